@@ -6,7 +6,7 @@ package import NIOSSL
 import NIOPosix
 import Synchronization
 
-/// The origin of a server's certificate.
+/// The source from which a server loads its certificate and private key.
 package enum CertificateSource: Sendable {
   /// An in-memory certificate and key.
   case fixed(ServingCertificate)
@@ -87,7 +87,7 @@ package struct ServingCertificate: Sendable {
     names: [String], at seconds: Int64
   ) throws -> (certificate: String, key: String) {
     let key = try PrivateKey.generateP256()
-    // Make it a CA certificate so that a scraper can use it as its trust root.
+    // Create a CA certificate, so that a metrics scraper can use it as a trust root.
     let certificate = try CertificateTemplate(
       .authority, CertificateSubject(commonName: names.first ?? "metallb"), dnsNames: names,
       validity: seconds - 3600..<seconds + 365 * 86_400
@@ -136,7 +136,8 @@ package func tlsConfiguration(
     certificateChain: initial.chain.map { .certificate($0) }, privateKey: .privateKey(initial.key))
   // The server never verifies client certificates, so avoid loading the system trust store.
   configuration.trustRoots = .certificates([])
-  // Scrapers keep connections open, so a shutdown must not wait long for them.
+  // Metrics scrapers keep idle connections open. Use a short TLS shutdown timeout so that they do not delay a server
+  // shutdown.
   configuration.shutdownTimeout = .milliseconds(100)
   options.apply(to: &configuration)
   if case .fixed = source { return configuration }

@@ -4,8 +4,8 @@ package import Logging
 package import NIOCore
 
 /// Enforces ``ConnectionLimits`` on a listening socket, so that a host that opens many connections cannot exhaust the
-/// process's file descriptors. The speaker needs descriptors for its packet sockets, and Swift's thread pool, which
-/// reads its threads' state from files, aborts the process if none are left.
+/// process's file descriptors. The speaker needs descriptors for its packet sockets. Swift's thread pool also needs
+/// them to read thread state, and aborts the process if none are left.
 ///
 /// It also catches per-connection errors, which the server would otherwise treat as a failure of the listening socket.
 package final class ConnectionLimitHandler: ChannelDuplexHandler {
@@ -51,7 +51,7 @@ package final class ConnectionLimitHandler: ChannelDuplexHandler {
     do {
       try await installed.get()
     } catch {
-      // This fails only if the listening socket is already closed.
+      // Adding the handlers fails only if the listening socket is already closed.
       logger.debug("cannot apply the connection limit", error: error)
     }
   }
@@ -109,8 +109,8 @@ private final class ConnectionErrorHandler: ChannelInboundHandler {
 }
 
 extension SocketAddress {
-  /// The IP address without the port. An IPv4-mapped address is converted to IPv4 so that it identifies the same
-  /// client.
+  /// The IP address without the port. An IPv4-mapped IPv6 address is converted to IPv4, so that both forms count as the
+  /// same client.
   fileprivate var clientIP: String {
     let text = ipAddress ?? ""
     let mapped = "::ffff:"

@@ -60,7 +60,8 @@ package struct ConnectionLimits: Sendable, Hashable {
     self.idleTimeout = idleTimeout
   }
 
-  /// Returns these limits scaled to a file descriptor limit, leaving most descriptors for other work.
+  /// Returns these limits, reduced if necessary so that connections use at most a quarter of the process's file
+  /// descriptors.
   func scaled(toDescriptorLimit descriptorLimit: Int) -> ConnectionLimits {
     var limits = self
     limits.total = max(4, min(total, descriptorLimit / 4))
@@ -68,7 +69,7 @@ package struct ConnectionLimits: Sendable, Hashable {
     return limits
   }
 
-  /// The limits for metrics and health endpoints. Prometheus reconnects after an idle connection is closed.
+  /// The limits for metrics and health endpoints. Closing idle connections is safe, because Prometheus reconnects.
   package static let monitoring = ConnectionLimits(
     total: 128, perClient: 32, idleTimeout: .seconds(60))
 }

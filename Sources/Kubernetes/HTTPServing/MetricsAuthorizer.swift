@@ -14,7 +14,7 @@ package final class MetricsAuthorizer: Sendable {
     case allowed
     /// The token is missing, or the API server does not accept it.
     case unauthenticated
-    /// The user is authenticated but lacks the permission.
+    /// The user is authenticated but lacks permission to read the metrics.
     case denied
     /// The request to the API server failed.
     case failed(any Error)
@@ -78,7 +78,7 @@ package final class MetricsAuthorizer: Sendable {
     cache.withLock { cache in
       if cache.count >= Self.capacity {
         cache = cache.filter { $0.value.expiry > now }
-        // Only an attacker would send this many different tokens, so clear the cache.
+        // If the cache is still full, clear it. Only an attacker would send this many different tokens.
         if cache.count >= Self.capacity { cache = [:] }
       }
       cache[key] = entry

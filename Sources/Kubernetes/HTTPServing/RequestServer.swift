@@ -61,7 +61,7 @@ package struct RequestServer: ServiceLifecycle.Service {
   ///
   /// - Parameters:
   ///   - name: The name used in log messages.
-  ///   - serve: Runs the server once.
+  ///   - serve: Runs the server until it stops. Called again for each restart.
   package func runSupervised(
     name: String, _ serve: (RequestServer) async throws -> Void = { try await $0.run() }
   ) async throws {

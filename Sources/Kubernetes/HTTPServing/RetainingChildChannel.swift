@@ -4,8 +4,8 @@ package import NIOCore
 
 /// A child channel that keeps its connection's resources alive until the connection is closed.
 ///
-/// When a server shuts down or its listening socket fails, it releases the connections that it has not handled yet.
-/// SwiftNIO aborts the process if a released connection is still open.
+/// When a server shuts down or its listening socket fails, it drops its references to the connections that it has not
+/// handled yet. SwiftNIO aborts the process if a connection is deallocated while it is still open.
 package struct RetainingChildChannel<Base: ServerChildChannel>: ServerChildChannel {
   private let base: Base
 

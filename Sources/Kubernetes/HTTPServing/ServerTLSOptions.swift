@@ -32,7 +32,7 @@ package struct ServerTLSOptions: Sendable, Hashable {
   }
 
   /// Parses the values leniently, for settings that several servers share, such as environment variables. Invalid
-  /// values are ignored, falling back to the newest version and the default suites and curves.
+  /// values are ignored, and the defaults apply instead: TLS 1.3 and the library's cipher suites and curves.
   ///
   /// - Parameter problems: Receives an error for each invalid value.
   package init(
@@ -56,7 +56,8 @@ package struct ServerTLSOptions: Sendable, Hashable {
       problems.append(.cipherSuitesNeedTLS12)
       self.cipherSuites = []
     }
-    // No TLS 1.2 suite is left. An empty list would enable the default suites, so disable TLS 1.2 instead.
+    // If none of the listed TLS 1.2 suites is usable, disable TLS 1.2, because an empty list would enable the default
+    // suites.
     if self.cipherSuites.isEmpty, !names.isEmpty { self.minimumVersion = .tlsv13 }
     var seen: Set<UInt16> = []
     for text in Self.splitList(curvePreferences) {

@@ -79,7 +79,7 @@ package struct AdmissionResponse: Sendable, Hashable {
   package struct Rejection: Sendable, Hashable {
     /// The message shown to the user after `admission webhook "…" denied the request:`.
     package var message: String
-    /// HTTP status code.
+    /// The HTTP status code of the rejection.
     package var code: Int
     /// A `metav1.Status` reason, such as `Forbidden` or `BadRequest`.
     package var reason: String

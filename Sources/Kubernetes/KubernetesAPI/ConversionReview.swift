@@ -6,7 +6,7 @@ package struct ConversionRequest: Sendable, Hashable {
   package var uid: String
   /// The version to convert to, such as `metallb.io/v1beta2`.
   package var desiredAPIVersion: String
-  /// The complete objects to convert. They are all of one kind but may be in any of its versions.
+  /// The complete objects to convert. They all have the same kind, but their API versions may differ.
   package var objects: [JSONValue]
 
   /// Parses the body of a webhook request.

@@ -1,4 +1,4 @@
-/// Go's duration format, as used by `metav1.Duration` and the ConfigMap's timers: `1m30s`, `150ms`, `1.5h`.
+/// Go's duration format, as used by `metav1.Duration` and the timers in the legacy ConfigMap: `1m30s`, `150ms`, `1.5h`.
 extension Duration {
   /// Parses an optional sign followed by decimal numbers, each with a unit (`ns`, `us`, `µs`, `ms`, `s`, `m`, `h`). A
   /// bare `0` needs no unit. Returns `nil` if the text is invalid or overflows 64 bits of nanoseconds.

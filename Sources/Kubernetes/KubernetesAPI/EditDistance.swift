@@ -29,7 +29,7 @@ extension String {
     let distances = Set(names).map {
       (name: $0, distance: normalized.editDistance(to: $0.normalizedForComparison))
     }
-    // A short word must match more closely.
+    // Allow at most one edit per three characters, so that short strings must match more closely.
     guard let minimumDistance = distances.map(\.distance).min(),
       minimumDistance <= Swift.min(2, normalized.count / 3)
     else {

@@ -1,6 +1,6 @@
 /// An undecoded object or list from the API server.
 ///
-/// The server responds in Protobuf only if the request accepts it, and may respond in JSON even then. Methods throw
+/// The server responds in Protobuf only if the request accepts it, and may still respond in JSON. Methods throw
 /// `DecodingError`, `JSONParsingError`, `ProtobufError` or ``ParsingError``.
 package enum EncodedObject: Sendable {
   case json(JSONText)

@@ -16,7 +16,8 @@ extension JSONValue: Encodable {
   }
 }
 
-/// Writes typed values straight to JSON text. Each value uses one container, as synthesized conformances do.
+/// Encodes `Encodable` values directly as JSON text. Each value may use only one container, as synthesized conformances
+/// do.
 final class JSONByteEncoder: Encoder {
   fileprivate var bytes: [UInt8] = []
   /// The bracket that closes the current value's container, or `nil` if no container has been opened.
@@ -85,7 +86,7 @@ extension JSONByteEncoder: SingleValueEncodingContainer {
     if let closingBracket { bytes.append(closingBracket) }
   }
 
-  /// Implements the requirements for all integer types.
+  /// Encodes an integer. This one method satisfies the protocol's requirements for all integer types.
   func encode(_ value: some FixedWidthInteger & Encodable) throws {
     guard let integer = Int64(exactly: value) else {
       throw EncodingError.invalidValue(

@@ -37,12 +37,12 @@ private struct JSONCodingKey: CodingKey {
 
 private struct JSONTextDecoder: Decoder {
   let text: JSONText
-  /// The index of the value at which coding paths begin.
+  /// The token index of the top-level value, to which coding paths are relative.
   let root: Int32
 
   var userInfo: [CodingUserInfoKey: Any] { [:] }
 
-  /// The path is needed only for errors, so it is computed on demand instead of being tracked.
+  /// The path from the top-level value to this value. It is needed only for errors, so it is computed on demand.
   var codingPath: [any CodingKey] {
     var path: [any CodingKey] = []
     var outer = text.at(root)
@@ -117,7 +117,7 @@ extension JSONTextDecoder: SingleValueDecodingContainer {
 
   func decode(_ type: Float.Type) throws -> Float { Float(try decode(Double.self)) }
 
-  /// Implements the requirements for all integer types.
+  /// Decodes an integer. This one method satisfies the protocol's requirements for all integer types.
   func decode<Value: FixedWidthInteger & Decodable>(_ type: Value.Type) throws -> Value {
     guard let wide = text.value.integerValue else { throw typeMismatch(type, "an integer") }
     guard let narrow = Value(exactly: wide) else {
@@ -128,7 +128,8 @@ extension JSONTextDecoder: SingleValueDecodingContainer {
   }
 
   func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
-    // Fast paths for collections that every object has. The standard library decodes them several times more slowly.
+    // Use fast paths for string dictionaries and string arrays, which are common in Kubernetes objects. The standard
+    // library decodes them several times more slowly.
     if type == [String: String].self { return try cast(decodeStringDictionary()) }
     if type == [String].self {
       return try cast(elements.map { try decoder(of: $0).decode(String.self) })
@@ -136,8 +137,8 @@ extension JSONTextDecoder: SingleValueDecodingContainer {
     return try Value(from: self)
   }
 
-  /// Casts a collection to `Value`. If this were inlined, callers would look up the metadata of `Value?` for every
-  /// value.
+  /// Casts a collection to `Value`. It is never inlined, because the caller would then look up the type metadata of
+  /// `Value?` for every decoded value.
   @inline(never)
   private func cast<Value: Decodable>(_ strings: some Any) throws -> Value {
     try strings as? Value ?? Value(from: self)
@@ -154,8 +155,8 @@ extension JSONTextDecoder: SingleValueDecodingContainer {
 
 /// Looks up the members of a JSON object by name.
 private struct JSONMembers {
-  /// The size of the largest object that is searched linearly for each key. Larger objects get a hash table, because
-  /// decoding a dictionary would otherwise take quadratic time.
+  /// The maximum number of members for which keys are looked up by linear search. Larger objects get a hash table,
+  /// because decoding a dictionary would otherwise take quadratic time.
   private static let linearSearchLimit = 64
 
   let object: JSONTextDecoder

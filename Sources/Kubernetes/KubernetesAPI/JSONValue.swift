@@ -45,7 +45,7 @@ package struct JSONObject: Sendable {
     members.removeValue(forKey: key)
   }
 
-  /// Orders the members by key, as Go prints maps.
+  /// Sorts the members by key, which is the order in which Go encodes maps.
   package mutating func sort() { members.sort { $0.key < $1.key } }
 }
 

@@ -47,7 +47,7 @@ package protocol KubernetesResource: Codable, Sendable, Hashable {
   typealias ProtobufDecoder = @Sendable (ProtobufMessage) throws -> Self
 
   static var resource: ResourceKind { get }
-  /// The Protobuf decoder, or `nil` if the kind is read only as JSON, as most kinds are.
+  /// The Protobuf decoder, or `nil` if the kind is always decoded from JSON. Most kinds have no Protobuf decoder.
   static var protobufDecoder: ProtobufDecoder? { get }
   var metadata: ObjectMeta { get set }
 }
@@ -57,13 +57,14 @@ extension KubernetesResource {
 
   package var namespacedName: NamespacedName { metadata.namespacedName }
 
-  /// Returns the complete object as the API expects it, starting with `apiVersion` and `kind`.
+  /// Returns the object as JSON for an API request, starting with `apiVersion` and `kind`.
   package func jsonValue() throws -> JSONValue { try JSONText(parsing: jsonBytes()).value }
 
   /// Returns ``jsonValue()`` in serialized form.
   package func jsonBytes() throws -> [UInt8] {
     var bytes = try JSONByteEncoder.bytes(of: self)
-    // Insert after the opening brace. The trailing comma is safe because every object has `metadata`.
+    // Insert `apiVersion` and `kind` after the opening brace. The trailing comma is valid because every object also has
+    // `metadata`.
     let head = #""apiVersion":"\#(Self.resource.apiVersion)","kind":"\#(Self.resource.kind)","#
     bytes.insert(contentsOf: Array(head.utf8), at: 1)
     return bytes

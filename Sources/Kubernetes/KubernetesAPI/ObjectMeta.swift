@@ -1,5 +1,5 @@
-/// `metav1.ObjectMeta` without `managedFields`, which is omitted to keep stores small. To access that field, read the
-/// object as a `JSONValue`.
+/// `metav1.ObjectMeta` without `managedFields`, which is omitted to keep informer caches small. To access that field,
+/// read the object as a `JSONValue`.
 package struct ObjectMeta: Sendable, Hashable {
   package var name: String
   package var generateName: String?

@@ -160,8 +160,9 @@ package struct EnvVar: Codable, Sendable, Hashable {
     package var apiVersion: String?
     package var fieldPath: String
 
-    /// Creates a reference with an explicit API version, even though it is the default. Server-side apply treats the
-    /// reference as atomic, so applying the same object without the version would cause a conflict.
+    /// Creates a reference with `apiVersion` set explicitly to its default, `v1`. Server-side apply treats the
+    /// reference as atomic, so reapplying an object without the version would conflict with the stored, defaulted
+    /// value.
     package init(fieldPath: String) {
       apiVersion = "v1"
       self.fieldPath = fieldPath
@@ -185,7 +186,7 @@ package struct EnvVar: Codable, Sendable, Hashable {
     self.value = value
   }
 
-  /// Creates a variable from a downward API field, such as `spec.nodeName` or `status.podIP`.
+  /// Creates an environment variable from a downward API field, such as `spec.nodeName` or `status.podIP`.
   package init(name: String, fieldPath: String) {
     self.name = name
     var source = Source()

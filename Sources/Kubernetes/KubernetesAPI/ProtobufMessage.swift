@@ -19,10 +19,10 @@ package enum ProtobufError: Error, Hashable, Sendable, CustomStringConvertible {
 
 /// An unvalidated message in the Protocol Buffers wire format (protobuf.dev, "Encoding").
 ///
-/// An API server encodes built-in kinds in this format at a third of the cost of JSON, and a reader can skip unused
-/// fields such as `managedFields` by their length. Only decoding is implemented, into the same types that are used for
-/// JSON. Field numbers come from `generated.proto` in k8s.io/api and k8s.io/apimachinery. Groups and packed fields are
-/// not supported, because those files do not use them.
+/// For built-in kinds, this format costs the API server a third as much to encode as JSON. Fields are length-prefixed,
+/// so a reader can skip unused fields such as `managedFields`. Only decoding is implemented, into the same types that
+/// are used for JSON. Field numbers come from `generated.proto` in k8s.io/api and k8s.io/apimachinery. Groups and
+/// packed fields are not supported, because those files do not use them.
 package struct ProtobufMessage: Sendable {
   /// The remaining unread bytes.
   private(set) var bytes: ArraySlice<UInt8>
@@ -100,7 +100,7 @@ struct ProtobufField {
     return ProtobufMessage(payload)
   }
 
-  /// Returns the field as a string. Invalid UTF-8 is replaced, matching what the server does in JSON.
+  /// Returns the field as a string. Invalid UTF-8 is replaced, as it is when the API server encodes JSON.
   func string() throws(ProtobufError) -> String {
     try message().bytes.withUnsafeBufferPointer { String(decoding: $0, as: UTF8.self) }
   }
@@ -138,8 +138,8 @@ extension [String: String] {
   }
 }
 
-/// Maps a zero value to `nil`. For a non-pointer Go field, the server writes the zero value in Protobuf but omits it in
-/// JSON, and both must decode the same way.
+/// Returns `nil` if `value` equals `zero`, and `value` otherwise. For a non-pointer Go field, the server writes the
+/// zero value in Protobuf but omits it in JSON, and both must decode the same way.
 func nilIfEqual<Value: Equatable>(_ zero: Value, _ value: Value) -> Value? {
   value == zero ? nil : value
 }

@@ -21,7 +21,7 @@ extension APIClient {
     try await list(kind, namespace: namespace, options: options, as: { try $0.value() })
   }
 
-  /// Lists all objects of a kind and converts each one as it arrives, so that the encoded list is never entirely in
+  /// Lists all objects of a kind and converts each one as it arrives, so that the whole encoded list is never held in
   /// memory.
   package func list<Item>(
     _ kind: ResourceKind, namespace: String?, options: ListOptions,
@@ -90,7 +90,7 @@ extension APIClient {
     return try await send(request)
   }
 
-  /// Replaces the object. If its metadata has a resource version, that version is a precondition.
+  /// Replaces the object. If its metadata has a resource version, the request fails unless that version is current.
   package func update(
     _ object: JSONValue, _ kind: ResourceKind, subresource: String? = nil,
     options: WriteOptions = WriteOptions()

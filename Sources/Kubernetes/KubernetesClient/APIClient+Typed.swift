@@ -37,8 +37,8 @@ extension APIClient {
     return try await write(.post, object, to: path, options)
   }
 
-  /// Replaces the object. Fields that the type does not declare are lost, so prefer `apply` or `patch` for partially
-  /// declared kinds.
+  /// Replaces the object. Fields that the type does not declare are lost, so prefer `apply` or `patch` if the Swift
+  /// type omits some of the kind's fields.
   package func update<R: KubernetesResource>(
     _ object: R, options: WriteOptions = WriteOptions()
   ) async throws -> R {

@@ -38,8 +38,8 @@ package struct APIClient: Sendable {
     namespace = configuration.namespace
   }
 
-  /// A message for readiness checks if the API server has rejected the credentials of every request for 30 seconds, and
-  /// `nil` otherwise.
+  /// The failure message for readiness checks, or `nil` unless the API server has rejected the credentials of every
+  /// request for 30 seconds.
   package var authenticationFailure: String? {
     guard transport.hasAuthenticationFailed else { return nil }
     return """
@@ -144,8 +144,8 @@ package struct APIClient: Sendable {
         response.code == 429 || response.code == 503,
         let wait = response.retryAfter, transport.time.now.advanced(by: wait) < alarm.deadline
       else { throw Self.error(response, request) }
-      // The watch cache usually initializes within milliseconds, although the server requests a delay of one second. In
-      // that case, wait for the full delay only before the last attempt.
+      // While its watch cache is initializing, the server requests a one-second delay, but the cache is usually ready
+      // within milliseconds. Retry sooner, and wait for the full delay only before the last attempt.
       let usesShortDelay =
         attempts < Self.maximumAttempts - 1
         && Self.error(response, request).isWatchCacheInitializing

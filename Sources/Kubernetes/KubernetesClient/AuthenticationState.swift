@@ -1,9 +1,9 @@
 /// Tracks whether the API server has stopped accepting a client's credentials.
 ///
-/// This happens when the ServiceAccount of a running Pod is deleted or recreated. Single 401 responses are normal, for
-/// example when a token is rotated.
+/// This happens when the ServiceAccount of a running Pod is deleted or recreated. Occasional 401 responses are normal,
+/// for example when a token is rotated.
 struct AuthenticationState: Sendable {
-  /// How long every response must have been a 401 before the failure is reported.
+  /// How long 401 responses must continue without interruption before the failure is reported.
   static let gracePeriod = Duration.seconds(30)
 
   private var firstRejection: ContinuousClock.Instant?

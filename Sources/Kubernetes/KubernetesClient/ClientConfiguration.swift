@@ -54,7 +54,7 @@ package struct ClientConfiguration: Sendable {
 
 /// A failure to load a usable client configuration.
 package enum ClientConfigurationError: Error, Sendable, Hashable {
-  /// Neither a kubeconfig nor a Pod's environment was found.
+  /// No kubeconfig was found, and the process is not running in a Pod.
   case notFound(searched: [String])
   case unreadable(path: String, reason: String)
   /// The file is not valid YAML or does not match the kubeconfig schema.

@@ -5,11 +5,11 @@ internal import NIOSSL
 internal import Synchronization
 internal import Timekeeping
 
-/// The credentials for a request, and the trust roots for verifying the server.
+/// The credentials for a request, and the TLS configuration that verifies the server.
 struct RequestCredentials: Sendable {
   var token: SecretBytes?
   var tls: TLSConfiguration?
-  /// A counter that increments whenever ``makeTLSConfiguration`` changes.
+  /// A counter that is incremented whenever the TLS configuration changes.
   var tlsGeneration = 0
 }
 

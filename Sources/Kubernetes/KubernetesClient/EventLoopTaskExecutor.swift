@@ -1,7 +1,7 @@
 internal import NIOCore
 internal import NIOPosix
 
-/// A task executor for the single thread that owns all API server connections.
+/// A task executor that runs jobs on the single event loop thread that owns all API server connections.
 ///
 /// Waking another thread costs more than encoding a request, so tasks that mostly send requests or read watches prefer
 /// this executor. They must not block, because that would stall every request in the process.

@@ -5,7 +5,7 @@ package import KubernetesAPI
 package struct KubernetesError: Error, Sendable {
   /// The category of a failure, which determines how it is handled.
   package enum Failure: Sendable, Hashable {
-    /// 400, or any other 4xx status that has no case of its own.
+    /// 400, or any 4xx status that no other case covers.
     case badRequest
     /// 401: credentials are missing, expired or wrong.
     case unauthorized

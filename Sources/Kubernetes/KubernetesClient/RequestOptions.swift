@@ -10,7 +10,7 @@ package enum Representation: Sendable, Hashable {
 
   private static let protobufOrJSON = "\(APIRequest.protobufContentType),application/json"
 
-  /// Selects the cheapest complete representation that the type can decode.
+  /// Selects Protobuf if the type can decode it, and JSON otherwise.
   package init<R: KubernetesResource>(of type: R.Type) {
     self = R.protobufDecoder == nil ? .json : .protobuf
   }
@@ -32,10 +32,10 @@ package struct ListOptions: Sendable, Hashable {
   package var labelSelector: String?
   /// A field selector, such as `metadata.name=config`.
   package var fieldSelector: String?
-  /// The number of objects per page, or 0 to disable pagination. The client follows pages and returns all objects.
+  /// The number of objects per page, or 0 to disable pagination. The client fetches every page and returns all objects.
   package var limit: Int
   package var representation: Representation
-  /// Whether the server may compress pages with gzip, which saves traffic and costs CPU time on both sides.
+  /// Whether the server may compress pages with gzip, which saves bandwidth but costs CPU time on both sides.
   package var acceptsGzip = false
 
   package init(
@@ -126,7 +126,7 @@ package enum Patch: Sendable, Hashable {
     }
   }
 
-  /// Whether the patch is safe to repeat. Merges and applies are, but a list of JSON Patch operations may not be.
+  /// Whether the patch is safe to repeat. Merge and apply patches are idempotent, but a JSON Patch may not be.
   var isIdempotent: Bool {
     switch self {
     case .json: false

@@ -24,8 +24,8 @@ struct APIResponse: Sendable {
 
 /// A pool of connections that share a TLS configuration. The connections close when the pool is released.
 ///
-/// Certificates could be passed with each request instead, but the HTTP client would then encode and hash them every
-/// time.
+/// The TLS configuration is set per pool, because the HTTP client would otherwise encode and hash the certificates for
+/// every request.
 final class ConnectionPool: Sendable {
   fileprivate let httpClient: HTTPClient
 
@@ -42,7 +42,7 @@ final class ConnectionPool: Sendable {
 /// Sends requests over HTTPS. It deliberately uses HTTP/1.1, with one request per connection at a time, so that a
 /// broken connection stalls only one request and a watch cannot block other requests.
 final class Transport: Sendable {
-  /// The maximum response size in bytes. A page of 500 of the largest objects fits within it.
+  /// The maximum response size in bytes. It is large enough for a list page of 500 very large objects.
   static let maximumBodySize = 512 * 1024 * 1024
   /// The maximum size of a compressed response after decompression, in bytes. Informers read larger lists uncompressed.
   static let maximumDecompressedSize = 64 * 1024 * 1024
@@ -70,7 +70,7 @@ final class Transport: Sendable {
     options.connectionPool.retryConnectionEstablishment = false
     options.httpVersion = .http1Only
     options.decompression = .enabled(limit: .size(Self.maximumDecompressedSize))
-    // Nothing collects trace spans, and creating one costs as much as writing a request.
+    // Disable tracing. Spans are never collected, and creating a span costs as much as writing a request.
     options.tracing.tracer = nil
     options.http1_1ConnectionDebugInitializer = { channel in
       Self.enableKeepalive(channel).flatMapThrowing { try RequestHeadCoalescer.add(to: channel) }
@@ -95,7 +95,8 @@ final class Transport: Sendable {
     authentication.withLock { $0.record(status: Int(status.code), at: time.now) }
   }
 
-  /// Enables TCP keepalive so that the kernel detects a dead connection within 30 seconds, which terminates its watch.
+  /// Enables TCP keepalive so that the kernel detects a dead connection within 30 seconds, which ends any watch on that
+  /// connection.
   private static func enableKeepalive(_ channel: any Channel) -> EventLoopFuture<Void> {
     #if canImport(Darwin)
       let idleTime = TCP_KEEPALIVE

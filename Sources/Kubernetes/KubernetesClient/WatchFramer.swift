@@ -28,7 +28,7 @@ struct WatchFramer {
   private var bytes: [UInt8] = []
   /// The offset of the next event.
   private var start = 0
-  /// The offset up to which the next event has been searched for a line feed.
+  /// The offset at which the search for the next line feed resumes.
   private var searchOffset = 0
 
   init(_ framing: Framing, limit: Int) {
@@ -37,7 +37,8 @@ struct WatchFramer {
   }
 
   mutating func append(_ received: ByteBuffer) {
-    // Release the capacity left by a long list, because individual events do not need it.
+    // Free the buffer once it is drained. It can grow large during the initial list, but later events need little
+    // space.
     if start == bytes.count { bytes = [] } else { bytes.removeFirst(start) }
     (start, searchOffset) = (0, searchOffset - start)
     received.withUnsafeReadableBytes { bytes.append(contentsOf: $0) }

@@ -70,7 +70,7 @@ package struct WatchStream: AsyncSequence {
 
   package struct Iterator: AsyncIteratorProtocol {
     let request: APIRequest
-    /// The pool is retained because releasing it would close the connection.
+    /// The connection pool, which is retained because releasing it would close the watch's connection.
     let pool: ConnectionPool
     var base: HTTPClientResponse.Body.AsyncIterator
     var framer: WatchFramer
@@ -114,7 +114,7 @@ extension APIClient {
       let (response, pool) = try await transport.startStreaming(request, until: alarm)
       let code = Int(response.status.code)
       if 200..<300 ~= code { return WatchStream(request: request, response: response, pool: pool) }
-      // A body that exceeds the limit cannot be a `Status`.
+      // Read at most 1 MiB of the error response, because a `Status` is never larger than that.
       let body: ByteBuffer
       do {
         body = try await alarm.run { try await response.body.collect(upTo: 1024 * 1024) }

@@ -2,8 +2,8 @@
 ///
 /// If each anchor refers to the previous anchor several times, a small text expands to more values than fit in memory
 /// ("billion laughs") before the reader can count them. Anchors and aliases are therefore counted in the raw text: `a`
-/// aliases of `l` anchors expand to at most `(a / l)^l` values. Matches in comments and strings are also counted, which
-/// matters only if there are many of them.
+/// aliases of `l` anchors expand to at most `(a / l)^l` values. Text in comments and strings that looks like an anchor
+/// or alias is also counted, so a large amount of such text can cause a rejection.
 struct YAMLAliasGuard {
   private var anchorCount = 0
   private var aliasCount = 0

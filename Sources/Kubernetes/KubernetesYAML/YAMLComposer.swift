@@ -36,7 +36,8 @@ private final class YAMLComposer {
     var height = 0
 
     mutating func add(_ part: Self) {
-      // The sum cannot overflow: each part is within the limit, and there are at most as many parts as bytes.
+      // The sum cannot overflow: each part has at most `maximumNodeCount` values, and there are no more parts than
+      // input bytes.
       size &+= part.size
       height = max(height, part.height + 1)
     }

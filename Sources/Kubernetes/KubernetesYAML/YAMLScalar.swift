@@ -1,6 +1,6 @@
 /// A YAML scalar and the rules for resolving its type.
 package struct YAMLScalar: Sendable, Hashable {
-  /// The value of a scalar.
+  /// The resolved type and value of a scalar.
   package enum Value: Sendable, Hashable {
     case null
     case bool(Bool)

@@ -5,9 +5,11 @@ extension AdmissionRequest {
   /// Decodes the object and validates it with `validate`.
   ///
   /// Deletions, terminating objects, and updates that change neither the spec nor relevant labels are allowed without
-  /// validation. This lets finalizers be removed from an object that predates the rules.
+  /// validation. Finalizers can therefore be removed from an object that was created before the validation rules
+  /// existed.
   ///
-  /// - Parameter comparesLabels: Whether labels are relevant because other objects select this kind by label.
+  /// - Parameter comparesLabels: Whether a label change also requires validation. Pass `true` if other objects select
+  ///   this kind by label.
   package func validated<R: KubernetesResource>(
     _ type: R.Type, comparesLabels: Bool = true, by validate: (R) async -> AdmissionResponse
   ) async -> AdmissionResponse {

@@ -5,7 +5,7 @@ import KubernetesAPI
 enum CertificatePlan: Sendable, Equatable {
   /// Keep the certificates, and check them again at `nextCheck`.
   case keep(WebhookCertificates, nextCheck: Timestamp)
-  /// Store these certificates for the given reason.
+  /// Write these certificates to the Secret. `reason` explains why, for logging.
   case write(WebhookCertificates, reason: String)
 }
 

@@ -11,8 +11,8 @@ package import Timekeeping
 ///
 /// It is level-triggered. Every timer and every change to the Secret or a target runs the same three steps:
 ///
-/// 1. `CertificatePlanner` checks the Secret, and any changes are stored. Replicas share the Secret, so a conflict
-///    causes the plan to be recomputed.
+/// 1. `CertificatePlanner` checks the Secret, and any changes are stored. Replicas share the Secret, so the plan is
+///    recomputed after a write conflict.
 /// 2. Each target's CA bundle is set to exactly the CAs in the Secret. Other fields are left unchanged.
 /// 3. The server switches to the Secret's certificate once every target has trusted it for `propagationDelay`. Until
 ///    then it serves the previous certificate, which is still trusted, so no call fails.
@@ -40,8 +40,8 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
     /// The CA that signed the Secret's certificate, and the time since which all targets have trusted it.
     var trustedAuthority: (authority: String, since: ContinuousClock.Instant)?
     var targetBackoffs: [InjectionTarget: BackoffLimiter] = [:]
-    /// The backoff for Secret writes that an admission policy mutates. Without it, such writes could repeat in a tight
-    /// loop.
+    /// The backoff that applies if an admission policy modifies the written Secret. Without it, the Secret could be
+    /// rewritten in a tight loop.
     var secretBackoff = BackoffLimiter.repairs
     var isReady = false
     /// Whether webhooks are disabled because reading the Secret is forbidden.
@@ -115,7 +115,8 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
 
   package func waitUntilReady() { trigger.schedule() }
 
-  /// The interval for rechecking missing RBAC permissions or webhooks.
+  /// The interval between retries while the Secret or a target is inaccessible, for example because of missing RBAC
+  /// permissions.
   private static let checkInterval = Duration.seconds(30)
 
   package func reconcile() async throws -> ReconcileResult {
@@ -143,7 +144,8 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
       let wait = try await injectCABundle(certificates, secret: secret)
       if let wait { next = min(next, wait) }
       if let wait = try updateServedCertificate(certificates) { next = min(next, wait) }
-      // Poll, because an informer sends no event when its permission is restored and the target does not exist.
+      // Poll while access to a target is forbidden. If the target does not exist, its informer sends no event when
+      // access is restored.
       if targets.contains(where: { $0.informer.unavailableError?.isForbidden == true }) {
         next = min(next, Self.checkInterval)
       }
@@ -207,7 +209,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
       guard let object = informer.store.values.first,
         let changed = object.injecting(bundle, service: target.service)
       else {
-        // The target is gone or up to date, so it no longer matters that an update was forbidden.
+        // The target is gone or up to date, so clear any earlier permission error.
         _ = state.withLock { $0.forbiddenTargets.remove(target) }
         continue
       }

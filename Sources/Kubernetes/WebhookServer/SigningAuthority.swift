@@ -19,7 +19,7 @@ struct CertificatePolicy: Sendable, Hashable {
 /// A CA certificate with its signing key.
 struct SigningAuthority: Sendable {
   let certificate: Certificate
-  /// The key in PEM-encoded PKCS #1, the only format that upstream can read.
+  /// The private key in PKCS #1 PEM format, which is the only format that upstream MetalLB can read.
   let key: SecretBytes
 
   /// Generates a new CA with the same subject and DNS name as upstream's CA.

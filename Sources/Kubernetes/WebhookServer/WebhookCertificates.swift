@@ -71,7 +71,8 @@ struct StoredCertificates: Sendable {
   var chain: [Certificate] = []
   var key: SecretBytes?
 
-  /// The maximum number of CAs that are accepted. A longer bundle is a mistake and slows down API servers.
+  /// The maximum number of CAs in a bundle. A longer bundle is discarded, because it indicates an error and would slow
+  /// down API servers.
   private static let maximumAuthorities = 8
 
   /// - Parameter data: The Secret's Base64-encoded data.

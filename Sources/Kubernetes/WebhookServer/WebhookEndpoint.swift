@@ -42,8 +42,8 @@ struct WebhookEndpoint: ServiceLifecycle.Service {
   let onListening: @Sendable (Int) async -> Void
   private let budget = BodyBudget(bytes: 192 << 20)
 
-  /// The limits are high because an API server opens one connection per concurrent request and keeps them open for a
-  /// while.
+  /// The connection limits. They are high because an API server opens one connection per concurrent request and keeps
+  /// idle connections open.
   private static let limits = ConnectionLimits(
     total: 1000, perClient: 500, idleTimeout: .seconds(120))
   /// The timeout for reading a request body.
@@ -82,7 +82,7 @@ struct WebhookEndpoint: ServiceLifecycle.Service {
     }
   }
 
-  /// Runs the server shielded from the process's graceful shutdown, and forwards the shutdown after `shutdownDelay`.
+  /// Runs the server, and delays its graceful shutdown until `shutdownDelay` after the process begins to shut down.
   private func serve(_ server: ServiceGroup) async throws {
     // Use a detached task, canceled below, because a child task would see the shutdown immediately.
     let serving = Task.detached { try await server.run() }

@@ -115,7 +115,7 @@ package struct WebhookService: ServiceLifecycle.Service {
     for check in Check.all { readiness.markReady(check) }
   }
 
-  /// Waits for the certificate, because a volume's files may appear after startup.
+  /// Waits until the certificate and key can be loaded, because the files in a mounted volume may appear after startup.
   private func waitForFiles(_ source: CertificateSource) async throws {
     while true {
       do throws(CertificateError) {

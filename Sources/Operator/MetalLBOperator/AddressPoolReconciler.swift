@@ -24,7 +24,7 @@ struct AddressPoolReconciler: SingletonReconciler {
   let recorder: EventRecorder
   let logger: Logger
   let trigger: Trigger
-  /// Sends the error message of each reconcile, or `nil` if it succeeded.
+  /// Publishes the outcome of each reconcile: an error message, or `nil` on success.
   let failures = EventSource<String?>()
 
   private var namespace: String { metalLBs.namespace }
@@ -37,7 +37,8 @@ struct AddressPoolReconciler: SingletonReconciler {
     return [
       .changes(of: addressPools),
       customResources.watch,
-      // Creating or deleting the MetalLB resource determines whether the ConfigMap should exist.
+      // Reconcile when the MetalLB resource is created or deleted, because the ConfigMap exists only while that
+      // resource does.
       .changes(of: metalLBs.informer) {
         $0.key == singleton && ($0.old == nil || $0.new?.isBeingDeleted ?? true)
       },
@@ -68,7 +69,8 @@ struct AddressPoolReconciler: SingletonReconciler {
     let localPools = pools.filter { $0.metadata.namespace == namespace && !$0.isBeingDeleted }
     let configMap = objects.object(configKey) ?? configMaps.store[configKey.name]
     let legacyChartConfigMap = configMap == nil ? configMaps.store.values.legacyChartConfigMap : nil
-    // Secrets are not read, so the passwords in them are not compared.
+    // The operator does not read Secrets here, so BGP passwords stored in Secrets are not compared with the ConfigMap's
+    // entries.
     var sources = ConfigurationSources(addressPools: localPools)
     customResources.populate(&sources)
     let ownership =

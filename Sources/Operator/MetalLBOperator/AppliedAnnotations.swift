@@ -19,7 +19,8 @@ enum AppliedAnnotations {
     return value
   }
 
-  /// Returns whether the live object results from applying `object`, with or without changes by admission.
+  /// Returns whether the live object is the result of applying `object`, ignoring any changes made by mutating
+  /// admission.
   ///
   /// - Parameter wasApplied: Whether `object` is the content that this process last applied. This is used as a fallback
   ///   if an admission policy removes the annotations.

@@ -96,8 +96,8 @@ enum AppliedState {
     "action": "replace",
   ]
 
-  /// Returns whether `live` equals `desired`, ignoring server-side defaults. An empty desired object matches any
-  /// members.
+  /// Returns whether `live` equals `desired`, ignoring server-side defaults. An empty desired object matches any live
+  /// value.
   private static func contains(
     _ live: JSONValue, _ desired: JSONValue, isQuantity: Bool
   ) -> Bool {

@@ -4,8 +4,8 @@ import MetalLBAPI
 import OperatorRendering
 import WebhookServer
 
-/// The cluster properties that rendering depends on. They are read once. The cluster's version and TLS settings can
-/// change at runtime and are watched elsewhere.
+/// The cluster properties that are needed to render the workloads. They are read once at startup. The cluster's version
+/// and TLS settings can change at runtime and are watched elsewhere.
 struct ClusterInfo: Sendable, Hashable {
   var platform: Platform
   /// The Kubernetes version, or `nil` if it is unknown.
@@ -19,7 +19,7 @@ struct ClusterInfo: Sendable, Hashable {
   /// OpenShift's cluster-wide TLS settings, or `nil` if there are none or the platform is not OpenShift.
   var tls: OperatorEnvironment.TLSOptions?
 
-  /// Reads the properties from the API server. Properties that have a default fall back to it if access is forbidden.
+  /// Reads the properties from the API server. If access to an optional property is forbidden, its default is used.
   /// - Throws: `KubernetesError` if the platform cannot be determined.
   static func read(
     _ client: APIClient, environment: OperatorEnvironment
@@ -82,7 +82,8 @@ struct ClusterInfo: Sendable, Hashable {
   private static func deployment(
     _ client: APIClient, _ environment: OperatorEnvironment
   ) async throws -> OwnerReference? {
-    // Both Deployments exist during an OLM upgrade. Prefer the first, because OLM then deletes the second.
+    // Both Deployments exist during an OLM upgrade. Prefer the bundle's Deployment, because OLM deletes the other one
+    // afterward.
     for name in [
       OperatorDeployment.bundleDeploymentName, environment.nameAffixes(OperatorDeployment.name),
     ] {

@@ -24,8 +24,8 @@ final class ClusterOwner: Sendable {
   func refresh() async throws {
     guard let previous = reference, previous.kind != Namespace.resource.kind else { return }
     let owner = try await ClusterInfo.clusterOwner(client, environment)
-    // Uninstalling deletes the owner first. Do not fall back to the namespace in that case, because it is not deleted
-    // and the objects would be left behind.
+    // During an uninstall, the webhook configuration is deleted first. Do not switch the owner to the namespace then,
+    // because the namespace is not deleted and the owned objects would be left behind.
     if owner?.kind == previous.kind { current.withLock { $0 = owner } }
   }
 }

@@ -7,12 +7,12 @@ import OperatorRendering
 import Synchronization
 
 /// Deletes the speakers' `FRRConfiguration metallb-NODE` objects once a backend other than frr-k8s is in use.
-/// Otherwise, FRR would keep its sessions alongside those of the speakers.
+/// Otherwise, FRR would keep its BGP sessions open in addition to the speakers' sessions.
 ///
 /// Each of our speakers deletes the object for its own node before it starts its own sessions, so the other nodes keep
-/// announcing. This type deletes the remaining objects after the last speaker of the old backend has exited. Upstream
-/// speakers do not delete any, so with them the sweep also runs before the first speaker of the new backend starts. It
-/// also runs when there is no MetalLB resource.
+/// announcing. This type deletes the remaining objects after the last speaker of the old backend has exited. Upstream's
+/// speakers never delete these objects, so if upstream's images are used, the cleanup also runs before the first
+/// speaker of the new backend starts. It also runs when there is no MetalLB resource.
 final class FRRConfigurationCleaner: Sendable {
   private let client: APIClient
   /// The operator's namespace.
@@ -25,8 +25,8 @@ final class FRRConfigurationCleaner: Sendable {
   private struct State {
     /// The namespaces that may still contain the speakers' FRRConfigurations.
     var pendingNamespaces: Set<String>
-    /// The namespaces from the operator's environment in which the speakers of an earlier MetalLB resource may have
-    /// created FRRConfigurations. They are searched only when there is no MetalLB resource.
+    /// The external frr-k8s namespaces that the operator's environment specifies. They may contain FRRConfigurations
+    /// left by earlier speakers, and are searched only when there is no MetalLB resource.
     var configuredNamespaces: Set<String>
   }
 
@@ -48,7 +48,8 @@ final class FRRConfigurationCleaner: Sendable {
         pendingNamespaces: [namespace], configuredNamespaces: Set([external].compactMap(\.self))))
   }
 
-  /// Records the namespaces that need to be cleaned up, and runs the pre-rollout sweep if one is required.
+  /// Records the namespaces that need to be cleaned up, and deletes the speakers' FRRConfigurations now if they must be
+  /// gone before the rollout.
   ///
   /// - Parameters:
   ///   - speaker: The DaemonSet of the running speakers.
@@ -63,13 +64,14 @@ final class FRRConfigurationCleaner: Sendable {
     try await sweepAll(isFinal: false)
   }
 
-  /// Runs the final sweep. Call this after the speaker rollout has completed.
+  /// Deletes the remaining FRRConfigurations of the speakers, unless the backend uses frr-k8s. Call this after the
+  /// speaker rollout has completed.
   func finishRollout(for backend: BGPBackend) async throws {
     guard backend == .native || backend == .frr else { return }
     try await sweepAll(isFinal: true)
   }
 
-  /// Runs the sweep when there is no MetalLB resource.
+  /// Deletes the speakers' FRRConfigurations. Call this when there is no MetalLB resource.
   ///
   /// - Parameters:
   ///   - speaker: The last known DaemonSet of the speakers.

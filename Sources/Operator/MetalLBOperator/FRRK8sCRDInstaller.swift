@@ -11,7 +11,7 @@ import Synchronization
 final class FRRK8sCRDInstaller: Sendable {
   private let client: APIClient
   private let logger: Logger
-  /// Whether the CRDs have been installed, and for which backend.
+  /// Whether the CRDs have been installed, and the backend that was in use at the time.
   private let installationState = Mutex<(isDone: Bool, backend: BGPBackend?)>((false, nil))
 
   init(client: APIClient, logger: Logger) {
@@ -33,7 +33,8 @@ final class FRRK8sCRDInstaller: Sendable {
       } catch let error as KubernetesError where error.isConflict {
         // Another installation has taken over the CRD.
       } catch let error as KubernetesError where !error.isTransient {
-        // Policy engines reject requests with various status codes. The other objects must still be installed.
+        // A policy engine may reject the CRD with any status code. Log the error and continue, so that the other
+        // objects are still installed.
         logger.warning(
           "cannot install frr-k8s CRD",
           metadata: ["object": "\(name)", "error": "\(error.plainText)"])

@@ -8,7 +8,8 @@ import Timekeeping
 /// meanwhile.
 struct ImagePullTracker: Sendable {
   enum Progress: Sendable, Hashable {
-    /// The speaker image has not changed, the nodes have pulled it, or the wait has timed out.
+    /// There is nothing to wait for: the speaker image is unchanged, the nodes have pulled it, or the wait has timed
+    /// out.
     case finished
     case running
     /// No node can pull the image, for the given reason.
@@ -19,7 +20,7 @@ struct ImagePullTracker: Sendable {
   let objects: OwnedObjects
   let client: APIClient
   let time: TimeSource
-  /// Called with a message when the speakers restart although some nodes may lack the image.
+  /// Called with a warning message if the wait times out, so that the speakers restart before every node has the image.
   let onTimeout: @Sendable (String) -> Void
 
   /// Returns the progress of the image pull. It compares the images that the operator applied, because admission
@@ -86,10 +87,11 @@ struct ImagePullTracker: Sendable {
     let creating = waiting.filter {
       ["ContainerCreating", "PodInitializing"].contains($0["reason"]?.stringValue ?? "")
     }
-    // A container that started and then failed must also have pulled the image.
+    // Count every other state as pulled, because even a container that started and then failed must have the image.
     let pulled = states.count - failed.count - creating.count
     if pulled >= speakers { return .finished }
-    // If no Pod reports a state, the cluster does not run these Pods, and waiting longer would not help.
+    // Report a failure only if at least one Pod has a container state. Otherwise, the cluster does not run the pull
+    // Pods at all, and the rollout proceeds after the timeout.
     if pulled == 0, !states.isEmpty, failed.count >= speakers || elapsed >= timeout {
       let error = failed.first.flatMap { $0["message"]?.stringValue ?? $0["reason"]?.stringValue }
       return .failed(error ?? "no pull has finished within five minutes")

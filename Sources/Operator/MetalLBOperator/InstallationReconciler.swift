@@ -114,7 +114,8 @@ final class InstallationReconciler: SingletonReconciler {
       .changes(of: stalePodRestarter.serviceAccounts) {
         $0.old?.metadata.uid != $0.new?.metadata.uid
       },
-      // The network policies must allow the controller to reach the floating IP hooks in these advertisements.
+      // Watch L2Advertisements, because the network policies must allow the controller to reach their floating IP
+      // hooks.
       .changes(of: installer.l2Advertisements) { $0.isGenerationChange },
       addressPoolReconciler.failures.watch.compactMap { [weak self] failure in
         self?.configFailure.withLock { exchange(&$0, with: failure) } == failure ? nil : ()
@@ -191,8 +192,8 @@ final class InstallationReconciler: SingletonReconciler {
       let (conflict, timeout) = (
         self.conflictProblem(), self.deadlineProblem(of: metalLB, rolloutState)
       )
-      // A timeout is only a symptom, so it ranks below its possible causes but above problems that do not affect the
-      // rollout.
+      // Report only the highest-ranked problem. An exceeded progress deadline is only a symptom, so it ranks below its
+      // possible causes but above problems that do not affect the rollout.
       let cause = problem?.effect == .unrelatedToRollout ? nil : problem
       let problems = [restart.problem, missingPods, conflict, cause, timeout, problem]
       try await reporter.report(
@@ -298,8 +299,8 @@ final class InstallationReconciler: SingletonReconciler {
     return backend == .native ? nil : reporter.speakerReports.frrRejection
   }
 
-  /// Reports the error in the status, on a best-effort basis. The caller still retries and logs the error if this
-  /// fails.
+  /// Reports the error in the status, on a best-effort basis. Even if the status update fails, the original error is
+  /// still logged and the reconcile is retried.
   private func reportFailure(of metalLB: MetalLB, _ error: any Error) async {
     let reason = MetalLBReason.failedToSync
     var problem = MetalLBConditions.Problem(

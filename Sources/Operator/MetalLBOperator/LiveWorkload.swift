@@ -58,7 +58,7 @@ struct LiveWorkload: Sendable, Hashable {
   /// Whether some of a DaemonSet's Pods may still use an earlier template.
   var hasOutdatedPods: Bool { createdCount > 0 && (!isObserved || updatedCount < createdCount) }
 
-  /// The `PriorityAdmission` that the workload was rendered with.
+  /// Whether the default priority class and CPU request were admitted when the workload was rendered.
   var priority: PriorityAdmission {
     PriorityAdmission(annotations: metadata.annotations, template: template)
   }

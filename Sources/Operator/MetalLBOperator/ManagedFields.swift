@@ -21,7 +21,7 @@ struct ManagedFields {
     }
   }
 
-  /// Returns the manager other than `manager` that changed the object most recently, ignoring status updates.
+  /// Returns the field manager that most recently changed the object, ignoring `manager` and status updates.
   func lastManager(otherThan manager: String) -> String? {
     entries.filter { $0["manager"]?.stringValue != manager && $0["subresource"] != "status" }
       .max { ($0["time"]?.stringValue ?? "") < ($1["time"]?.stringValue ?? "") }?["manager"]?
@@ -40,8 +40,8 @@ struct ManagedFields {
   /// Returns the entries with the legacy operator's fields transferred to `manager`, or `nil` if there are no such
   /// fields or `manager` has not applied the object yet.
   ///
-  /// - Parameter includingInstallers: Whether the object belonged to another installation until now. If so, the fields owned by
-  ///   kubectl or Helm are also transferred.
+  /// - Parameter includingInstallers: Whether to also transfer the fields owned by kubectl or Helm. Pass `true` when
+  ///   taking over an object from another installation.
   func transferringOwnership(to manager: String, includingInstallers: Bool) -> [JSONValue]? {
     let isReplaced = { entry in
       Self.isLegacyManager(entry) || includingInstallers && Self.isInstallerEntry(entry)

@@ -70,8 +70,8 @@ extension MetalLBConditions.Problem {
     case blocksRollout
     /// The problem can resolve itself.
     case delaysRollout
-    /// The workloads can run as specified. Reporting a failed rollout would make tools roll back a working load
-    /// balancer.
+    /// The problem does not keep the workloads from running. Reporting a failed rollout would make deployment tools
+    /// roll back a working load balancer.
     case unrelatedToRollout
   }
 

@@ -17,8 +17,8 @@ struct MetalLBObjects: Sendable {
   /// The MetalLB resource that takes effect, or `nil` if it does not exist or is being deleted.
   var current: MetalLB? { self[singletonKey] }
 
-  /// The resource with the given name. This is `nil` while it is being deleted, because nothing should be installed for
-  /// it.
+  /// The MetalLB resource with the given name, or `nil` if it does not exist or is being deleted. Nothing should be
+  /// installed for a resource that is being deleted.
   subscript(name: NamespacedName) -> MetalLB? {
     guard let object = informer.store[name], object.metadata.deletionTimestamp == nil else {
       return nil
@@ -26,7 +26,8 @@ struct MetalLBObjects: Sendable {
     return object
   }
 
-  /// The reason why MetalLB resources cannot be listed, which makes the operator unready, or `nil` if they can.
+  /// The reason why MetalLB resources cannot be listed, or `nil` if listing works. The operator is not ready while
+  /// listing fails.
   var readinessFailure: String? {
     guard let error = informer.unavailableError else { return nil }
     return error.isNotFound

@@ -56,7 +56,7 @@ extension Operator {
 
     manager.add(services: [recorder, scanner, metalLBs.informer])
     manager.add(services: addressPools.informers + installation.informers)
-    // These names are also used as metric label values.
+    // The reconciler names are also used as metric label values.
     manager.add(installation, name: "installation")
     manager.add(addressPools, name: "addresspools")
     manager.add(ignored, name: "refusal")

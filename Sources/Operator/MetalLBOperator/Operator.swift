@@ -23,8 +23,8 @@ package import Timekeeping
 /// MetalLB resource exists, including at startup, everything is removed. Only the operator that holds the Lease writes,
 /// and the others just watch. An operator that loses the Lease discards its state and rejoins the election.
 ///
-/// The health and metrics endpoints and the webhooks are not part of this type. The process adds them, and they get
-/// their TLS settings from ``tlsUpdates``.
+/// The health and metrics endpoints and the webhooks are not part of this type. The caller runs them separately, and
+/// they get their TLS settings from ``tlsUpdates``.
 package final class Operator: ServiceLifecycle.Service {
   /// The upper limit of the backoff after a failed reconcile.
   static let maximumRetryDelay = Duration.seconds(60)
@@ -80,7 +80,7 @@ package final class Operator: ServiceLifecycle.Service {
 
   /// Sends the TLS settings to ``tlsUpdates`` if they changed.
   ///
-  /// - Parameter tlsUpdates: The cluster's settings, which override those from the environment.
+  /// - Parameter tls: The cluster-wide TLS settings, or `nil` to use the settings from the environment.
   func publish(tls: OperatorEnvironment.TLSOptions?) {
     let current = (tls ?? options.environment.tls).normalizedForServers
     guard lastTLS.withLock({ exchange(&$0, with: current) }) != current else { return }
@@ -106,8 +106,8 @@ package final class Operator: ServiceLifecycle.Service {
     }
   }
 
-  /// Creates the leader elector. The operator's Deployment owns the Lease so that the Lease is garbage collected,
-  /// because uninstalling also removes the operator's permission to release it.
+  /// Creates the leader elector. Uninstalling removes the operator's permission to release the Lease, so the operator's
+  /// Deployment is made its owner and the Lease is garbage collected instead.
   private func makeElector(_ clusterInfo: ClusterInfo) -> LeaderElector {
     LeaderElector(
       client: client,

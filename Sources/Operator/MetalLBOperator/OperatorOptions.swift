@@ -13,7 +13,8 @@ package struct OperatorOptions: Sendable {
   package var platformScanInterval = Duration.seconds(600)
   /// How long Pods must be missing before the operator reports why, and how often it checks again.
   package var podDiagnosisInterval = Duration.seconds(10)
-  /// How long a rollout may make no progress before the operator reports it. Deployments have the same default.
+  /// How long a rollout may make no progress before the operator reports it. The default matches that of a Deployment's
+  /// `progressDeadlineSeconds`.
   package var progressDeadline = Duration.seconds(600)
   /// The identity for leader election, made unique by adding a random suffix to the Pod's name.
   package var identity: String

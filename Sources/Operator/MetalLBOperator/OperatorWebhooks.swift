@@ -8,9 +8,9 @@ package import WebhookServer
 
 /// Validates `MetalLB` and `AddressPool` objects before they are stored.
 ///
-/// Problems that the reconcilers report in a status cause only a warning: a MetalLB resource with another name, an
-/// object in another namespace, or a backend that this version does not support. Changes outside the spec are always
-/// allowed, so that an object that predates these rules can still be labeled and deleted.
+/// An object that the operator will ignore, because it has the wrong name or is in another namespace, is admitted with
+/// a warning. The reconcilers report the problem in its status. Changes outside the spec are always allowed, so that an
+/// object that predates these rules can still be labeled and deleted.
 package struct OperatorWebhooks: Sendable {
   private let client: APIClient
   private let environment: OperatorEnvironment
@@ -87,7 +87,7 @@ package struct OperatorWebhooks: Sendable {
         """)
     }
     var candidate = pool
-    // Rank the candidate last, so that existing objects win every conflict.
+    // Clear the creation time so that the pool being validated ranks last, and existing pools win every conflict.
     candidate.metadata.creationTimestamp = nil
     let others = pools.filter {
       $0.metadata.namespace == name.namespace && $0.namespacedName != name

@@ -88,10 +88,11 @@ final class OwnedObjects: Sendable {
       .filter { now < $0.expiry }.map(\.message).sorted()
   }
 
-  /// Returns the image that was applied to the main container of a DaemonSet, which a policy may have rewritten since.
+  /// Returns the image that the operator applied to a DaemonSet's main container. It can differ from the stored image
+  /// if an admission policy rewrote it.
   func appliedImage(of daemonSet: DaemonSet) -> String? {
     let key = ObjectKey(DaemonSet.resource, daemonSet.namespacedName)
-    // A policy may also have removed the annotation.
+    // Fall back to the apply history and then to the stored image, in case an admission policy removed the annotation.
     return daemonSet.metadata.annotations[AppliedImage.annotation]
       ?? history.withLock { $0[key]?.lastAppliedObject }.flatMap(AppliedAnnotations.image)
       ?? daemonSet.spec?.template.spec.containers?.first { $0.name == daemonSet.metadata.name }?
@@ -120,7 +121,7 @@ final class OwnedObjects: Sendable {
         // Now that we own all fields, another apply removes those that are not rendered.
         written = try await write(object)
       }
-      // Without a watch, the pending write would never be cleared.
+      // Record the write as pending only if the informer is running, because nothing else would clear it.
       if informer(of: key.resource)?.unavailableError == nil {
         pendingWrites.withLock { _ = $0.finish(key, written: written) }
       } else {

@@ -12,8 +12,8 @@ struct PlatformInfo: Sendable, Hashable {
   var nodeCountsByProvider: [NodeProvider: Int] = [:]
   /// A K3s server node that runs ServiceLB.
   var serviceLBNode: String?
-  /// A ServiceLB workload, such as `DaemonSet kube-system/svclb-web`. If several objects match a finding, the name that
-  /// sorts first is kept.
+  /// A ServiceLB workload, such as `DaemonSet kube-system/svclb-web`. If there are several, the name that sorts first
+  /// is kept.
   var serviceLBWorkload: String?
   /// A workload that runs keepalived, which fails over IP addresses with VRRP.
   var ipFailoverWorkload: String?
@@ -81,7 +81,7 @@ struct PlatformInfo: Sendable, Hashable {
     return !isDisabled
   }
 
-  /// Returns whether the container runs keepalived, on which OpenShift's IP failover and keepalived-vip are based.
+  /// Returns whether the container runs keepalived, as OpenShift's IP failover and keepalived-vip do.
   private static func runsKeepalived(_ container: JSONValue) -> Bool {
     let image = imageName(container)
     let variables = container["env"]?.arrayValue ?? []
@@ -110,7 +110,7 @@ struct PlatformInfo: Sendable, Hashable {
     return String(last.split(separator: ":").first ?? "")
   }
 
-  /// The name that sorts first, so that the result does not depend on the order in which objects are read.
+  /// Returns the name that sorts first, so that the result does not depend on the order in which objects are read.
   private static func smallerName(_ one: String?, _ other: String) -> String {
     one.map { min($0, other) } ?? other
   }

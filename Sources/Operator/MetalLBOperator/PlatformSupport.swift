@@ -32,8 +32,8 @@ extension PlatformSupport {
   /// most severe first.
   ///
   /// - Parameters:
-  ///   - loadBalancerClass: The class in the MetalLB resource. If it is set, there is no conflict with controllers that
-  ///     handle Services without a class.
+  ///   - loadBalancerClass: The class in the MetalLB resource. If it is set, MetalLB does not conflict with controllers
+  ///     that handle only Services without a class.
   ///   - rejections: The reasons why default priority classes were rejected, keyed by component name.
   ///   - extensions: The extensions in the MetalLB resource.
   ///   - hostRulesFailures: Why nodes cannot use nftables rules. Ignored unless an extension needs such rules.

@@ -14,8 +14,8 @@ final class PodDiagnoser: Sendable {
   /// The annotation that the operator changes to make a workload's controller retry immediately.
   static let retryAnnotation = "metallb.io/retry"
 
-  /// How often the diagnosis must be repeated while a workload is not ready. A rejection is reported only after the
-  /// workload has made no progress for this long, because Pods are also missing briefly during every rollout.
+  /// The interval between diagnoses while a workload is not ready. A rejection is reported only after the workload has
+  /// made no progress for this long, because Pods are also missing briefly during every rollout.
   let interval: Duration
   private let objects: OwnedObjects
   private let client: APIClient
@@ -102,7 +102,7 @@ final class PodDiagnoser: Sendable {
     let error = try await client.dryRun(pod: pod)
     if error == nil, wasRejected { try await requestRetry(workload) }
     stalls.withLock { $0[workload.metadata.name]?.wasRejected = error != nil }
-    // Server errors are included because an unavailable admission webhook causes one.
+    // Treat server errors as rejections too, because an unavailable admission webhook causes a server error.
     let rejections: [KubernetesError.Failure] = [.forbidden, .invalid, .badRequest, .serverError]
     guard let error, rejections.contains(error.failure), !error.deniesPodCreation else {
       return workload.podCreationFailure

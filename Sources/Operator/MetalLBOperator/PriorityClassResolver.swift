@@ -4,8 +4,9 @@ import OperatorRendering
 
 /// Determines whether the namespace admits the default priority class and CPU request of each workload.
 ///
-/// The rules of quotas and admission plugins cannot be read, so this type creates a sample Pod as a dry run. It does so
-/// before the first Pod is created, and again whenever Pods are missing. A rejection is recorded on the workload.
+/// The operator cannot inspect the rules of quotas and admission plugins, so this type creates a sample Pod as a dry
+/// run. It does so before the first Pod is created, and again whenever Pods are missing. A rejection is recorded on the
+/// workload.
 struct PriorityClassResolver: Sendable {
   let objects: OwnedObjects
   let client: APIClient
@@ -49,7 +50,7 @@ struct PriorityClassResolver: Sendable {
       input.priorityAdmissions[component] = admission
       return Workloads.dryRunPod(of: component, input)
     }
-    // Try the best outcome that is still possible first, and then the fallbacks.
+    // First try a Pod with all the defaults that have not been rejected yet, then Pods with fewer defaults.
     let best = current == .unknown ? .admitted : current
     let fallbacks: [(String) -> PriorityAdmission] = [
       PriorityAdmission.requestRejected, PriorityAdmission.classRejected,
@@ -63,7 +64,7 @@ struct PriorityClassResolver: Sendable {
       let reduced = sample(fallback(""))
       guard reduced != pod else { continue }
       if try await client.dryRun(pod: reduced.jsonValue()) == nil {
-        // Retry the rejected Pod, because its rejection may have had an unrelated cause that has since been fixed.
+        // Repeat the rejected dry run, in case it failed for an unrelated reason that has since been fixed.
         guard let repeated = try await client.dryRun(pod: pod.jsonValue()), !repeated.isTransient
         else { break }
         return fallback(repeated.message)

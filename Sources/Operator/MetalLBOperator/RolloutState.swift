@@ -5,7 +5,7 @@ enum RolloutState: Sendable, Hashable {
   case ready
   /// The rollout is in progress. The value is a user-facing description of what is missing.
   case waiting(String)
-  /// The rollout has finished, but a DaemonSet has no node to run on.
+  /// The rollout has finished, but no node is eligible to run a DaemonSet's Pods.
   case noMatchingNodes
 
   /// Whether the latest version of every workload runs on all matching nodes.

@@ -10,8 +10,8 @@ import Timekeeping
 
 /// Restarts the Pods whose ServiceAccount has been recreated, as happens when the operator is reinstalled.
 ///
-/// It deletes the Pods instead of changing their template, because a DaemonSet replaces all of its unready Pods at the
-/// same time.
+/// It deletes the Pods instead of changing their template, because a template change would make a DaemonSet replace all
+/// of its unready Pods at the same time.
 final class StalePodRestarter: Sendable {
   struct Status: Sendable, Hashable {
     /// A description of each workload that still has stale Pods.
@@ -40,7 +40,7 @@ final class StalePodRestarter: Sendable {
   private let client: APIClient
   private let time: TimeSource
   private let logger: Logger
-  /// The ServiceAccount UID that each workload had when it was last found to have no stale Pods.
+  /// For each workload, the UID of its ServiceAccount at the last check that found no stale Pods.
   private let checkedAccountUIDs = Mutex<[String: String]>([:])
 
   init(

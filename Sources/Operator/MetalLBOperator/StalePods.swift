@@ -3,8 +3,8 @@ import KubernetesAPI
 /// The Pods of one workload that are older than their ServiceAccount, and the next step in restarting them.
 ///
 /// A token is bound to the UID of its ServiceAccount, so these Pods get 401 responses. The API server admits a Pod only
-/// if its ServiceAccount exists. A Pod that is older than its ServiceAccount therefore started with a previous UID, and
-/// the operator needs no record of that UID, which a reinstallation would lose.
+/// if its ServiceAccount exists. A Pod that is older than its ServiceAccount must therefore have started with a
+/// previous UID. Comparing creation times avoids storing that UID, which would be lost in a reinstallation.
 struct StalePods: Sendable, Hashable {
   /// How long a Pod may take to exit or to become ready before it counts as stuck.
   static let timeout = Duration.seconds(120)

@@ -7,8 +7,8 @@ import Synchronization
 
 /// Deletes objects that only upstream's operator creates.
 ///
-/// They have no inventory label, so they are looked up by name. This runs once after each start. It deletes only
-/// objects that a MetalLB resource owns, because users may have objects with the same names.
+/// They have no inventory label, so they are looked up by name. The cleanup runs once each time the operator starts. It
+/// deletes only objects that a MetalLB resource owns, because users may have objects with the same names.
 final class UpstreamObjectCleaner: Sendable {
   private let client: APIClient
   private let platform: Platform

@@ -17,7 +17,7 @@ final class WebhookServerSettings: Sendable {
   /// Whether to restart servers that have outdated settings.
   private let restartsServers: Bool
   private let logger: Logger
-  /// The time of the last settings change for which outdated Pods have already been deleted.
+  /// The time of the last settings change that has been handled by deleting the outdated Pods.
   private let lastHandledChange = Mutex<Timestamp?>(nil)
 
   /// - Parameter owner: The owner of the settings ConfigMap. The ConfigMap is garbage collected when its owner is
@@ -47,8 +47,8 @@ final class WebhookServerSettings: Sendable {
     lastHandledChange.withLock { $0 = changed }
   }
 
-  /// Returns when the settings last changed, or `nil` if they have always been empty, so that no server can be
-  /// outdated.
+  /// Returns when the settings last changed, or `nil` if they have always been empty, in which case no server needs a
+  /// restart.
   private static func lastChange(_ settings: LiveObject) -> Timestamp? {
     let changed = ManagedFields(settings.value).lastApplyTime(by: FieldManager.objects)
     let isEmpty = (settings.value["data"]?.objectValue ?? [:]).allSatisfy { $0.value == "" }

@@ -53,7 +53,8 @@ struct WorkloadInstaller: Sendable {
     for object in rendered where !defersSpeakers || ObjectKey(object) != speaker {
       // Do not grant the node failure permission unless the admission policy that restricts it is in place.
       if object.resource == ClusterRoleBinding.resource, !hasAdmissionPolicy { continue }
-      // Do not replace running speakers with speakers that cannot start.
+      // If a ConfigMap or SecurityContextConstraints could not be applied, keep the running speakers, because new
+      // speakers might not start.
       if ObjectKey(object) == speaker, lacksPrerequisite, running != nil { continue }
       guard objects.isServed(object.resource) else {
         unknownKinds.insert(object.resource.kind)
@@ -91,7 +92,7 @@ struct WorkloadInstaller: Sendable {
         ObjectKey(ConfigMap.resource, ObjectName.frrStartupConfigMap, namespace: namespace))
     }
     if defersSpeakers {
-      // Without this DaemonSet, the next reconcile would start to pull the image again.
+      // Keep the image pull DaemonSet, or the next reconcile would start pulling the image again.
       kept.insert(ObjectKey(DaemonSet.resource, ComponentName.speakerImage, namespace: namespace))
     }
     let keepsFRRK8s = speakersNeedFRRK8s(
@@ -125,7 +126,7 @@ struct WorkloadInstaller: Sendable {
 
   // MARK: Switching backends
 
-  /// Returns the capabilities that the speakers' current template and their remaining older Pods may use.
+  /// Returns the Linux capabilities that running speakers may need, including speakers created from an older template.
   private func capabilitiesInUse(by running: DaemonSet?) -> Set<String> {
     guard let running else { return [] }
     let current = running.spec?.template.spec.addedCapabilities ?? []
@@ -136,7 +137,7 @@ struct WorkloadInstaller: Sendable {
     return current.union(allowed.compactMap(\.stringValue))
   }
 
-  /// Whether the old speakers must keep running until frr-k8s can announce in their place.
+  /// Returns whether the old speakers must keep running because frr-k8s is not ready to take over their announcements.
   private func isAwaitingFRRK8s(for backend: BGPBackend, over running: DaemonSet?) throws -> Bool {
     guard backend == .frrK8s, let running, let old = BGPBackend(speaker: running), old != backend
     else { return false }

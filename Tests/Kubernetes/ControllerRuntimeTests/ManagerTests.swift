@@ -99,7 +99,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       logger: noOpLogger, onRoleChange: { log.append("\($0)") })
   }
 
-  @Test func `a reconciler waits for its own caches, but not for those of others`() async throws {
+  @Test func `a reconciler waits only for the caches that it watches`() async throws {
     let (manager, log, synced) = (Manager(logger: noOpLogger), Log(), Latch())
     manager.add(
       KeyedReconciler(

@@ -72,7 +72,7 @@ import Testing
     #expect(currentVersion(writes, cached: configMap(version: "1")) == "1")
   }
 
-  @Test func `Versions that arrive during a write count as changes, except the write itself`() {
+  @Test func `Only other clients' changes that arrive during a write are reported`() {
     var writes = Writes()
     writes.begin(key)
     let needsHandling = writes.observe(key, configMap(version: "3"))

@@ -25,7 +25,7 @@ private struct WatchDriver {
     return machine.step(event, now: now, using: &generator)
   }
 
-  /// Returns a script whose state machine is watching from `version`.
+  /// Returns a driver whose state machine has an open watch that started at resource version `version`.
   static func watching(from version: String = "10") -> WatchDriver {
     var script = WatchDriver(streamsLists: false)
     _ = script.step(.start)
@@ -207,7 +207,7 @@ private struct WatchDriver {
     #expect(watchedVersion(again) == "10")
   }
 
-  @Test func `an initializing watch cache is retried quickly a limited number of times`() {
+  @Test func `quick retries are limited while the watch cache is initializing`() {
     var script = WatchDriver(streamsLists: true)
     _ = script.step(.start)
     let filling = KubernetesError(
@@ -279,7 +279,7 @@ private struct WatchDriver {
       ])
   }
 
-  @Test func `a watch that the server closes is reopened immediately`() {
+  @Test func `a long-running watch that the server closes is reopened immediately`() {
     var script = WatchDriver.watching()
     #expect(watchedVersion(script.step(.watchEnded, after: .seconds(300))) == "10")
   }

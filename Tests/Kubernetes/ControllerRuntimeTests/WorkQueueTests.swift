@@ -61,7 +61,7 @@ import Timekeeping
     #expect(await queue.next() == nil)
   }
 
-  @Test func `concurrent workers never receive the same key twice`() async {
+  @Test func `no key is delivered to more than one concurrent worker`() async {
     let queue = WorkQueue<Int>()
     let keys = 0..<1000
     let seen = await withTaskGroup(of: [Int].self) { group in

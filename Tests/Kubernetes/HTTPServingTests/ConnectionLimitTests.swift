@@ -35,7 +35,7 @@ import Testing
     }) { server in
       let idle = try await connect(100, to: try port(of: server))
       for _ in 0..<10 { #expect(try await server.get("/healthz").status == 200) }
-      // The connections beyond the limit were closed.
+      // The server has closed the oldest connections to stay within its limit.
       for channel in idle.prefix(80) { try await channel.closeFuture.get() }
       for channel in idle { channel.close(promise: nil) }
     }

@@ -22,7 +22,7 @@ import Testing
     }
     let evicted = table.add(from: "d").evictedID
     #expect(evicted == 3)
-    // In a tie, the client with the oldest connection loses it.
+    // If several clients have the most connections, the oldest of their connections is evicted.
     let next = table.add(from: "e").evictedID
     #expect(next == 1)
     // When an evicted connection closes later, it is not subtracted a second time.

@@ -117,7 +117,7 @@ import Testing
     }
   }
 
-  @Test func `Shutdown does not wait for the TLS close of idle connections`() async throws {
+  @Test func `Shutdown does not wait for idle TLS connections to close`() async throws {
     let certificate = try ServingCertificate.selfSigned(names: ["speaker"], at: currentUnixTime())
     let configuration = try tlsConfiguration(
       source: .fixed(certificate), options: ServerTLSOptions(), logger: Logger(label: "test"))

@@ -18,8 +18,8 @@ struct ServedEndpoint {
   let client: HTTPClient
   let baseURL: String
 
-  /// Sends a GET request on a new connection, so that it gets a fresh handshake. The connection is closed afterward
-  /// unless `keepsConnection` is set.
+  /// Sends a GET request on a new connection, so that each request performs a new handshake. The connection is closed
+  /// afterward unless `keepsConnection` is set.
   func get(
     _ path: String, authorization: String? = nil, keepsConnection: Bool = false
   ) async throws -> Response {

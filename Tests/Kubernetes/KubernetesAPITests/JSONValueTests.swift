@@ -106,7 +106,7 @@ import Testing
     #expect(left != ["a": 1])
   }
 
-  @Test func `Paths read, create and remove members`() {
+  @Test func `Members can be read, created and removed by path`() {
     var value: JSONValue = [:]
     value[path: ["spec", "template", "name"]] = "x"
     #expect(value == ["spec": ["template": ["name": "x"]]])

@@ -69,7 +69,7 @@ import Timekeeping
       let client = client(server, time: TimeSource(clock: clock))
       async let response = client.get(kind, "a", namespace: "ns")
       for _ in 0..<2 {
-        // The two sleepers are the request timeout and the retry delay.
+        // Wait until both the request timeout and the retry delay are sleeping on the clock.
         await clock.waitForSleepers(2)
         clock.advance(by: .seconds(3))
       }
@@ -138,7 +138,7 @@ import Timekeeping
     }
   }
 
-  @Test(.timeLimit(.minutes(3))) func `an initializing cache is retried quickly`() async throws {
+  @Test(.timeLimit(.minutes(3))) func `an initializing cache causes a quick retry`() async throws {
     try await ScriptedServer.run { request, response in
       guard request.number == 0 else { return try await response.send(200) }
       try await response.fail(
@@ -208,7 +208,7 @@ import Timekeeping
     }
   }
 
-  @Test func `a connection that breaks is a connection error`() async throws {
+  @Test func `a broken or refused connection is reported as a connection error`() async throws {
     try await ScriptedServer.run { _, response in
       try await response.sendHead(200, headers: ["Content-Length": "100"])
       try await response.write("{\"kind\":")

@@ -11,7 +11,7 @@ import Testing
      "name": "o", "uid": "1", "controller": false, "blockOwnerDeletion": true}]}
     """
 
-  /// The first sample sets every field, and the second sets as few as possible.
+  /// Sample Services. The first sets every field, and the second sets as few as possible.
   private static let services = [
     """
     {"metadata": \(metadata), "spec": {"type": "LoadBalancer", "selector": {"app": "web", "tier": "1"},
@@ -83,7 +83,7 @@ import Testing
         }
         let json = try await client.get(R.resource, name, namespace: namespace).decode(R.self)
         #expect(try await client.get(R.self, name, namespace: namespace) == json)
-        // Include the sample itself, because an older server drops newer fields.
+        // Also record the sample's own properties, because an older API server drops newer fields.
         Self.recordProperties(of: [json, try sample.decode(R.self)], in: &properties)
       }
       #expect(Set(properties.filter { !$1 }.keys.map(Self.lastPathComponent)).isSubset(of: unset))
@@ -178,7 +178,7 @@ import Testing
 
   @Test func `a Protobuf watch delivers error events`() async throws {
     try await withTestCluster { cluster in
-      // The server times out waiting for a version that it never reaches.
+      // Request a resource version that the server never reaches, so that it times out and sends an error event.
       let options = WatchOptions(
         resourceVersion: "\(Int64.max)", sendsInitialEvents: true, representation: .protobuf)
       do {

@@ -67,7 +67,7 @@ struct CertificatePlannerTests {
     var policy = CertificatePolicy()
     policy.serverLifetime = policy.authorityLifetime
     let first = try plannedCertificates(nil, at: start)
-    // Renew the server certificate so that it is not due before the CA.
+    // Renew the server certificate first, so that the CA is the next certificate that is due for renewal.
     let last = try plannedCertificates(first.secretData, at: timestamp(afterDays: 3500))
     let late = timestamp(afterDays: 3570)
     let second = try plannedCertificates(last.secretData, served: last, at: late)

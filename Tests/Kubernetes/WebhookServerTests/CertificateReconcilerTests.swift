@@ -10,7 +10,8 @@ import Timekeeping
 
 @testable import WebhookServer
 
-/// Tests certificate management against a real API server, whose webhook calls must never fail.
+/// Tests certificate management against a real API server, and checks that certificate changes never make a webhook
+/// call fail.
 @Suite(.timeLimit(.minutes(3))) struct CertificateReconcilerTests {
   static let configMaps = ResourceKind(version: "v1", kind: "ConfigMap", plural: "configmaps")
 
@@ -483,7 +484,7 @@ import Timekeeping
         ) { Fixture.bundle(of: $0) != nil }
         let calls = try await withAdmissionLoad(fixture) {
           ahead.withLock { $0 = .zero }
-          // Any event triggers a reconcile. Without one, the reconciler would check within twelve hours.
+          // Label the Secret to trigger a reconcile. Otherwise, the next check could be up to twelve hours away.
           _ = try await fixture.cluster.client.patch(
             Secret.self, fixture.secret.name, namespace: fixture.secret.namespace,
             .merge(["metadata": ["labels": ["look": "now"]]]))

@@ -102,7 +102,7 @@ import Testing
     }
   }
 
-  @Test func `Advertisements keep their own values`() async throws {
+  @Test func `Each BGP advertisement is rendered with its own settings`() async throws {
     try await withOperatorFixture { fixture in
       try await fixture.withOperator {
         try await fixture.createMetalLB()
@@ -285,7 +285,7 @@ import Testing
         try await fixture.cluster.eventually(AddressPool.self, "gold", "names what is missing") {
           $0?.status?.conditions?.first?.message.contains("pool \"silver\"") ?? false
         }
-        // A pool with the same name is not enough.
+        // A pool with the same name but different addresses does not replace the ConfigMap's entry.
         try await fixture.createPool("silver", ["192.0.2.32/28"])
         try await fixture.cluster.eventually(AddressPool.self, "silver", "says what differs") {
           $0?.status?.conditions?.first?.message.contains("192.0.2.16/28") ?? false
@@ -341,7 +341,7 @@ import Testing
     }
   }
 
-  @Test func `A legacy operator's ConfigMap is adopted once resources replace all of its entries`()
+  @Test func `A legacy operator's ConfigMap is adopted once every entry has a matching resource`()
     async throws
   {
     try await withOperatorFixture { fixture in

@@ -221,7 +221,7 @@ import Testing
     "fieldsV1": ["f:status": [:]],
   ]
 
-  @Test func `Transfers the predecessor's fields once`() throws {
+  @Test func `Transfers the legacy operator's fields only once`() throws {
     let fields = ManagedFields(
       Self.object(Self.legacyOperatorEntry, Self.operatorEntry, Self.statusEntry))
     #expect(fields.hasLegacyManager)

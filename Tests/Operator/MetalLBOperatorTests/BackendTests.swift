@@ -37,7 +37,8 @@ import Testing
       let speaker = try await fixture.client.get(
         DaemonSet.self, "speaker", namespace: fixture.namespace)
       #expect(BGPBackend(speaker: speaker) == backend)
-      // A new process reconciles everything again. Its event for a new pool shows that it has finished.
+      // A restarted operator reconciles everything again. Create an invalid pool and wait for its event to detect when
+      // the operator has finished.
       let before = fixture.writeCounter.count
       try await fixture.withOperator(Self.upstreamImageVariables) {
         try await fixture.createPool("silver", ["x"])
@@ -121,7 +122,8 @@ import Testing
           webhook, ObjectName.frrK8sWebhookConfiguration
         ) { $0 != nil }
         try await fixture.eventuallyExists(DaemonSet.self, "frr-k8s")
-        // Only inspect the webhook configuration. It is deleted below, because no server handles its requests.
+        // Check the webhook's failure policy. The configuration is deleted below, because no server runs to handle its
+        // requests.
         let configuration = try await fixture.client.get(
           webhook, ObjectName.frrK8sWebhookConfiguration)
         #expect(configuration["webhooks"]?[0]?["failurePolicy"] == "Fail")
@@ -142,7 +144,7 @@ import Testing
         ) { $0 == nil }
         try await fixture.cluster.waitForDeletion(FRRConfiguration.self, "metallb-a")
         try await fixture.cluster.waitForDeletion(FRRConfiguration.self, "metallb-b")
-        // An old speaker writes once more before it exits.
+        // Simulate an old speaker that recreates its FRRConfiguration just before it exits.
         _ = try await fixture.client.create(
           FRRConfiguration(
             metadata: ObjectMeta(name: "metallb-a", namespace: fixture.namespace),
@@ -157,7 +159,7 @@ import Testing
   }
 
   @Test(.needsExclusiveCluster)
-  func `Speakers keep running until frr-k8s can announce in their place`() async throws {
+  func `Speakers keep their old backend until frr-k8s is ready`() async throws {
     try await withOperatorFixture(isExclusive: true) { fixture in
       try await fixture.withOperator {
         try await fixture.createMetalLB()
@@ -216,7 +218,7 @@ import Testing
     }
   }
 
-  @Test(.needsExclusiveCluster) func `Removal leaves no webhook that rejects every change`()
+  @Test(.needsExclusiveCluster) func `Uninstalling deletes the frr-k8s webhook`()
     async throws
   {
     try await withOperatorFixture(isExclusive: true) { fixture in
@@ -302,7 +304,7 @@ import Testing
       try await fixture.withOperator {
         try await fixture.createPool("gold", ["192.0.2.0/28"])
         try await fixture.eventuallyPool("gold", accepted: "True", reason: "Accepted")
-        // By now, the installation has been either reconciled or enqueued.
+        // The installation reconcile has now run or is queued. Wait for one more pool so that it has time to run.
         try await fixture.createPool("silver", ["192.0.2.16/28"])
         try await fixture.eventuallyPool("silver", accepted: "True", reason: "Accepted")
       }

@@ -67,7 +67,7 @@ import Testing
     for (states, expected) in [
       ([], .running), ([creating, creating, creating], .running),
       ([running, failing, creating], .running), ([running, failing, running], .finished),
-      // One of three nodes with speakers is down.
+      // One of the three speaker nodes is down, so its container stays in `ContainerCreating`.
       ([Self.imagePullFailure, Self.imagePullFailure, creating], .running),
       (
         [Self.imagePullFailure, Self.imagePullFailure, Self.imagePullFailure], .failed("not found")
@@ -197,7 +197,7 @@ import Testing
     }
   }
 
-  @Test func `Objects left over while no operator ran are deleted at startup`() async throws {
+  @Test func `Obsolete objects from an earlier operator run are deleted at startup`() async throws {
     try await withOperatorFixture { fixture in
       let obsolete = ConfigMap(
         metadata: ObjectMeta(
@@ -237,7 +237,7 @@ import Testing
             && template?.metadata.annotations == ["a": "b"]
             && template?.spec.containers?.first?.args?.contains("--log-level=info") ?? false
         }
-        // Removing the setting removes the field.
+        // Removing `controllerConfig` restores the defaults in the Deployment.
         _ = try await fixture.client.patch(
           MetalLB.self, "metallb", namespace: fixture.namespace,
           .merge(["spec": ["controllerConfig": nil]]))

@@ -11,8 +11,8 @@ import Testing
 @Suite(.serialized, .timeLimit(.minutes(3)), .needsExclusiveCluster) struct MutatingAdmissionTests {
   private static let newImage = "example.org/metallb:v2"
 
-  /// A Python webhook server that rewrites images, injects a container, removes a field, and stamps every object with a
-  /// new number.
+  /// A Python webhook server that rewrites images, injects a container, removes a field, and adds a new serial number
+  /// to every object, so that no two writes store the same content.
   private static let webhookScript = """
     import base64, http.server, itertools, json, ssl, sys
     numbers = itertools.count()
@@ -139,7 +139,8 @@ import Testing
       let installed = try await client.get(DaemonSet.self, "speaker", namespace: namespace)
       #expect(installed.metadata.generation == 1)
 
-      // A new process accepts the objects as they are. The status shows that it has reconciled them.
+      // A restarted operator does not rewrite the mutated objects. Wait for a status change to confirm that it has
+      // reconciled them.
       try await fixture.withOperator {
         try await fixture.patchStatus(
           Deployment.self, "controller", ["readyReplicas": 0, "availableReplicas": 0])

@@ -7,8 +7,8 @@ import OperatorRendering
 import Testing
 import Timekeeping
 
-/// Tests the controller's permission to remove Pods on failed nodes from their Services. The permission exists only
-/// while the `nodeFailure` option is enabled.
+/// Tests the controller's permission to mark Pods on failed nodes as not ready, which removes them from their Services.
+/// The permission exists only while the `nodeFailure` option is enabled.
 @Suite(.serialized, .timeLimit(.minutes(3)), .needsExclusiveCluster) struct NodeFailureTests {
   private static let name = "metallb-node-failure"
 
@@ -89,7 +89,8 @@ import Timekeeping
           Deployment.self, "controller", "there are two"
         ) { $0?.spec?.replicas == 2 }
         #expect(deployment?.spec?.template.spec.topologySpreadConstraints?.count == 1)
-        // A new policy takes effect after a delay. Until then patches are accepted, so each attempt must be different.
+        // A new policy takes effect after a delay. Until then, patches succeed, so each attempt uses a new label value
+        // to make an actual change.
         var attempt = 0
         try await eventually {
           attempt += 1

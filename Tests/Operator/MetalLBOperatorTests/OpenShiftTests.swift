@@ -14,7 +14,7 @@ import Testing
       try await create(TLSProfile.resource, "cluster", [:], fixture)
       try await fixture.createMetalLB()
       try await fixture.withOperator(["TLS_MIN_VERSION": "VersionTLS13"]) {
-        // An empty profile means Intermediate, regardless of the operator's environment.
+        // An empty TLS profile defaults to Intermediate (TLS 1.2), which overrides the operator's environment.
         try await fixture.cluster.eventually(Deployment.self, "controller", "TLS 1.2") {
           arguments($0).contains("--tls-min-version=VersionTLS12")
         }
@@ -66,7 +66,7 @@ import Testing
     }
   }
 
-  @Test func `frr-k8s is enabled in the network operator once its version supports that`()
+  @Test func `frr-k8s is enabled in the network operator once that operator is new enough`()
     async throws
   {
     try await withOperatorFixture(isExclusive: true) { fixture in
@@ -95,7 +95,7 @@ import Testing
           providers($0) == ["Other", "FRR"]
         }
         try await fixture.eventuallyCondition("Degraded", "False")
-        // Like any other manual change, this one is reverted.
+        // The operator restores the FRR provider if it is removed manually.
         _ = try await fixture.client.patch(
           network, "cluster",
           .merge(["spec": ["additionalRoutingCapabilities": ["providers": ["Other"]]]]))

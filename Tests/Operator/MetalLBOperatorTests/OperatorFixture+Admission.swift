@@ -6,8 +6,8 @@ import Testing
 import Timekeeping
 
 extension OperatorFixture {
-  /// Returns a client with the permissions that the manifest for the cluster's platform grants the operator. Unlike an
-  /// administrator, this client is subject to Pod Security and OwnerReferencesPermissionEnforcement.
+  /// Returns a client with the operator's RBAC permissions, as defined in the manifest for the cluster's platform.
+  /// Unlike an administrator, this client is subject to Pod Security and OwnerReferencesPermissionEnforcement.
   func operatorClient() async throws -> APIClient {
     let groups = try await client.getJSON("/apis")["groups"]?.arrayValue ?? []
     let objects = try Installation(
@@ -56,7 +56,7 @@ extension OperatorFixture {
     try await waitForAdmission(admits: level == "privileged", pod)
   }
 
-  /// Creates a LimitRange for containers that rejects a CPU request of 100m.
+  /// Creates a container LimitRange with the given limits, and waits until it rejects a CPU request of 100m.
   func createCPULimitRange(_ limits: JSONValue) async throws {
     var item = limits
     item["type"] = "Container"
@@ -71,7 +71,7 @@ extension OperatorFixture {
     try await waitForAdmission(admits: false, pod)
   }
 
-  /// Creates a Pod as a dry run with the client `createAccount`. Returns the API server's error, or `nil` if the Pod is
+  /// Creates a Pod as a dry run, using `account` as the client. Returns the API server's error, or `nil` if the Pod is
   /// admitted.
   func admissionError(_ pod: PodSpec, as account: APIClient) async throws -> KubernetesError? {
     do {
@@ -84,7 +84,8 @@ extension OperatorFixture {
     }
   }
 
-  /// Writes the status that the DaemonSet controller reports for two nodes if it can create only some of the Pods.
+  /// Writes the status of a two-node DaemonSet that has `created` ready Pods, of which `updated` use the current
+  /// template.
   func reportPods(of name: String, created: Int, updated: Int) async throws {
     let daemonSet = try await eventuallyExists(DaemonSet.self, name)
     try await patchStatus(

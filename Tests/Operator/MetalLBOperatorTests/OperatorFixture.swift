@@ -111,8 +111,8 @@ struct OperatorFixture {
         metadata: ObjectMeta(name: name, namespace: namespace ?? self.namespace), spec: spec))
   }
 
-  /// Writes the status that kubelets and workload controllers would report once all Pods run. Cancels the test on a
-  /// cluster that has its own controllers.
+  /// Writes the status that kubelets and workload controllers would report once all Pods run. Cancels the test on an
+  /// external cluster, where real controllers write the status.
   func reportWorkloadsReady() async throws {
     if cluster.kind == .external { try Test.cancel("the cluster itself says what is ready") }
     let deployment = try await client.get(Deployment.self, "controller", namespace: namespace)
@@ -279,7 +279,7 @@ func withOperatorFixture(
     for crd in CustomResourceDefinitions.yaml where crd.plural != plural {
       try await cluster.installCRDs(yaml: crd.text)
     }
-    // The installation normally creates these accounts, and Pods are not admitted without them.
+    // The installation manifest normally creates these service accounts, and Pods are not admitted without them.
     for name in [ComponentName.speaker, ComponentName.controller] {
       _ = try await cluster.client.create(
         ServiceAccount(metadata: ObjectMeta(name: name, namespace: cluster.namespace)))

@@ -20,7 +20,7 @@ import WebhookTesting
         ]))
   }
 
-  /// Runs `body` with a cluster that has the CRDs and calls the operator's admission webhooks.
+  /// Runs `body` with a cluster in which the CRDs are installed and the operator's admission webhooks are registered.
   func withWebhooks(
     namespaces: [String] = [], _ body: (TestCluster) async throws -> Void
   ) async throws {

@@ -31,7 +31,7 @@ struct PackagingTests {
         BFDProfile(metadata: ObjectMeta(name: name, namespace: fixture.namespace))
       }
       _ = try await fixture.client.create(profile("fast"))
-      // The conversion webhook for peers is also down.
+      // Also create a BGPPeer, because the BGPPeer conversion webhook is down as well.
       var peer = BGPPeer.Spec(myASN: 64_512, peerASN: 64_513, peerAddress: "192.0.2.1")
       peer.bfdProfile = "fast"
       _ = try await fixture.client.create(
@@ -50,7 +50,7 @@ struct PackagingTests {
     }
   }
 
-  @Test func `The operator installs the CRDs of frr-k8s but leaves another installation's alone`()
+  @Test func `The operator installs the frr-k8s CRDs and overwrites only those that it needs`()
     async throws
   {
     try await withOperatorFixture(without: "frrconfigurations", isExclusive: true) { fixture in
@@ -74,7 +74,8 @@ struct PackagingTests {
         let binding = try await fixture.cluster.eventually(
           ClusterRoleBinding.self, "metallb-node-failure"
         ) { $0 != nil }
-        // Deleting this manifest does not delete the namespace, so another object must be the owner.
+        // This manifest does not include the namespace, so the webhook configuration owns the cluster-scoped objects
+        // instead.
         #expect(binding?.metadata.ownerReferences.map(\.kind) == ["ValidatingWebhookConfiguration"])
         for (name, isKept) in [(foreign, true), (written, false)] {
           let versions = try await fixture.client.get(resource, name)[path: ["spec", "versions"]]
@@ -169,7 +170,7 @@ struct PackagingTests {
         }
       }
 
-      // A peer that has no v1beta1 equivalent.
+      // Create a peer with fields that v1beta1 cannot represent.
       let spec: JSONValue = [
         "myASN": 64512, "dynamicASN": "external", "interface": "eth1", "vrf": "red",
         "nodeSelectors": [["matchExpressions": [["key": "edge", "operator": "Exists"]]]],

@@ -5,7 +5,7 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// Tests that the speakers' dependencies are kept until no Pod uses them.
+/// Tests that the objects that speakers depend on are kept until no speaker Pod uses them.
 @Suite(.serialized, .timeLimit(.minutes(3)), .needsExclusiveCluster) struct PrerequisiteTests {
   private static let scc = SecurityContextConstraints.resource
   private static let newImage = ["SPEAKER_IMAGE": "example.org/metallb:v2"]
@@ -35,7 +35,7 @@ import Testing
       try await fixture.installOpenShiftCRDs()
       try await fixture.withOperator {
         try await fixture.installMetalLB()
-        // The speakers wait for frr-k8s.
+        // The old speakers keep running until frr-k8s is ready, so their capabilities are still allowed.
         try await setBackend(.frrK8s, fixture)
         #expect(try await allowed() == ["NET_RAW", "NET_BIND_SERVICE"])
 

@@ -116,7 +116,8 @@ import Testing
         try await fixture.eventuallyPool("gold", accepted: "True", reason: "Accepted")
         try await fixture.eventuallyExists(ConfigMap.self, "config")
       }
-      // A new process reconciles everything again. The status of a new pool shows that it has finished.
+      // A restarted operator reconciles everything again. Create invalid pools and wait for their status to detect when
+      // the operator has finished.
       let before = fixture.writeCounter.count
       try await fixture.withOperator(variables) {
         try await fixture.createPool("silver", ["x"])
@@ -128,7 +129,7 @@ import Testing
         try await fixture.eventuallyPool("wood", accepted: "False", reason: "InvalidAddress")
         try await fixture.eventuallyEvent("InvalidAddress", about: "wood")
       }
-      // One status update and one event for each pool.
+      // The only writes are one status update and one event for each new pool.
       #expect(fixture.writeCounter.count - before == 4)
     }
   }
@@ -172,7 +173,7 @@ import Testing
     }
   }
 
-  /// The arguments are the field managers of upstream's legacy operator and of manifests applied with kubectl.
+  /// Runs once for the field manager of upstream's legacy operator, and once for that of `kubectl apply`.
   @Test(arguments: ["manager", "kubectl-client-side-apply"])
   func `Fields that another installation wrote are taken over`(manager: String) async throws {
     try await withOperatorFixture { fixture in
