@@ -46,7 +46,7 @@ extension Roles {
   func speakerRoles() throws -> [RenderedObject] {
     let name = ComponentName.speaker
     var rules: [PolicyRule] = [
-      // A speaker withdraws its routes permanently if its DaemonSet is being deleted.
+      // A speaker reads its DaemonSet, because it withdraws its routes permanently if the DaemonSet is being deleted.
       .allow(["get"], "daemonsets", group: "apps", named: [name]),
       .allow(
         ["create", "delete", "list", "update", "watch"], "bgpsessionstates",
@@ -72,7 +72,7 @@ extension Roles {
         .allow(
           ["create", "delete", "get", "list", "update", "watch"], "frrconfigurations",
           group: "frrk8s.metallb.io"),
-        // The status objects of frr-k8s, which may be in another namespace.
+        // Speakers read the status objects of frr-k8s, which may run in another namespace.
         .allow(Verbs.read, "bgpsessionstates", "frrnodestates", group: "frrk8s.metallb.io"),
       ])
       + role(

@@ -38,7 +38,8 @@ enum ControllerDeployment {
     let generation = images.controllerGeneration
     var container = Container(
       name: ComponentName.controller, image: images.controller.description)
-    // Always set the command, because one image contains every component. Upstream's image uses the same path.
+    // Always set the command, because one image contains every component. The controller binary has the same path in
+    // upstream's image.
     container.command = ["/controller"]
     container.args =
       input.commonArguments(generation)

@@ -12,7 +12,7 @@ struct FRRContainers {
   let metricsPort: Int
   /// The resource requirements of the FRR container. FRR's sessions drop if it is starved of CPU time.
   let resources: JSONValue?
-  /// Whether frr-metrics comes from one of upstream's releases that serve metrics over HTTP.
+  /// Whether frr-metrics serves HTTP instead of HTTPS, as it does in older upstream releases.
   var usesPlainHTTP = false
   /// Whether OpenShift issues a serving certificate for the metrics.
   private var hasServingCertificate: Bool { input.platform == .openshift }

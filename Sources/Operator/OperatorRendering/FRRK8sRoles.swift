@@ -3,7 +3,7 @@ import MetalLBAPI
 
 extension Roles {
   /// Returns the roles that frr-k8s and its status cleaner need with the `frr-k8s` backend. The cluster-scoped objects
-  /// do not have upstream's names, because a separate frr-k8s installation uses those names.
+  /// are named differently from upstream's, so that they do not collide with a separate frr-k8s installation.
   func frrK8sRoles() throws -> [RenderedObject] {
     let accounts = [ServiceAccountName.frrK8s]
     let group = "frrk8s.metallb.io"
@@ -62,7 +62,8 @@ extension Roles {
       [.allow(["use"], resource.plural, group: resource.group, named: ["privileged"])])
   }
 
-  /// Returns the roles for reading metrics: one that users can bind, and one for the token that PodMonitors use.
+  /// Returns two ClusterRoles for reading metrics. One is bound to the service account that PodMonitors use, and the
+  /// other is for users to bind.
   func metricsReaderRoles() throws -> [RenderedObject] {
     let rule = PolicyRule(nonResourceURLs: ["/metrics"], verbs: ["get"])
     return try clusterRole(

@@ -1,7 +1,7 @@
 /// The generation of an image, which determines the flags, probes and metrics of the controller and the speakers. The
 /// operator can also run upstream images of any release.
 enum ImageGeneration: Sendable, Hashable, Comparable {
-  /// Upstream 0.12 and earlier, which take the name of the `config` ConfigMap as a flag.
+  /// Upstream releases up to 0.12, which take the name of the `config` ConfigMap as a flag.
   case configMap
   /// Upstream 0.13 to 0.15, which serve metrics over HTTP and use the metrics endpoint for probes.
   case plainMetrics
@@ -12,8 +12,8 @@ enum ImageGeneration: Sendable, Hashable, Comparable {
   /// Our images and later upstream releases, which add periodic gratuitous ARP.
   case current
 
-  /// - Parameter tag: The tag of an upstream image. A tag that is not a release, such as `main`, is treated as the
-  ///   newest.
+  /// - Parameter tag: The tag of an upstream image. A tag that is not a version number, such as `main`, is treated as
+  ///   the newest generation.
   init(upstreamTag tag: String?) {
     let version = tag.flatMap { SemanticVersion($0.hasPrefix("v") ? String($0.dropFirst()) : $0) }
     switch version {

@@ -2,8 +2,8 @@ import KubernetesAPI
 import MetalLBAPI
 
 extension Installation {
-  /// The default resource requests of the installation's containers. If the controller's resources are set, they apply
-  /// instead.
+  /// The default resource requests of the installation's containers. They are overridden by
+  /// `controllerConfig.resources` if that field is set.
   static let defaultResources: JSONValue = ["requests": ["cpu": "50m", "memory": "20Mi"]]
 
   /// Returns a Deployment that is part of the installation, with a single unprivileged container.

@@ -33,7 +33,7 @@ package struct Installation: Sendable {
   /// The spec of the MetalLB resource. The operator and the webhook server get the controller's placement and
   /// resources.
   package var metalLBSpec = MetalLB.Spec()
-  /// The failure policy of the webhooks that would otherwise reject changes while their server is down.
+  /// The failure policy for the validating webhooks that default to `Fail`. All other webhooks always use `Ignore`.
   package var validationFailurePolicy = WebhookFailurePolicy.fail
   /// The API server ports that network policies allow the operator and the webhook server to reach. If empty, all TCP
   /// ports are allowed, because the API server's port is unknown before the operator runs and a network plugin may
@@ -59,8 +59,8 @@ package struct Installation: Sendable {
 
   package static let defaultNamespace = "metallb-system"
 
-  /// The name of a locally built image. With a tag other than `latest`, kubelets use the image on the node instead of
-  /// pulling it from a registry.
+  /// The name of a locally built image. Because its tag is not `latest`, kubelets use the copy on the node instead of
+  /// pulling the image from a registry.
   package static let defaultImage = "localhost/metallb:v\(ProductVersion.current)"
 
   /// Returns all objects except the CRDs, in an order that works with `kubectl apply`.
@@ -115,8 +115,8 @@ package struct Installation: Sendable {
     return variables.merging(platformVariables) { $1 }.merging(self.additionalVariables) { $1 }
   }
 
-  /// Platform-specific variables. OpenShift nodes already use some of the default ports, and OpenShift has the
-  /// Prometheus Operator, whereas MicroShift does not.
+  /// The platform-specific environment variables. OpenShift needs different ports, because its nodes already use some
+  /// of the defaults. Its ServiceMonitors are optional, because MicroShift has no Prometheus Operator.
   private var platformVariables: [String: String] {
     switch platform {
     case .kubernetes: return ["FRRK8S_EXTERNAL_NAMESPACE": "frr-k8s-system"]
@@ -138,7 +138,8 @@ package struct Installation: Sendable {
     ]
   }
 
-  /// The flags for webhook certificates. OLM mounts its own certificates at the servers' default path.
+  /// The flags that disable certificate rotation under OLM, which mounts its own certificates at the webhook servers'
+  /// default path.
   var certificateArguments: [String] {
     switch packaging {
     case .manifest: []

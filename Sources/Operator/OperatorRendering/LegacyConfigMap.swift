@@ -11,8 +11,8 @@ package enum LegacyConfigMap {
   /// The annotation that, when set to `true` on a user's ConfigMap, allows the operator to adopt it.
   package static let adoptAnnotation = "metallb.io/adopt"
 
-  /// Renders the ConfigMap, which the MetalLB resource owns. If that resource is recreated, so is the ConfigMap, as
-  /// long as there are pools.
+  /// Renders the ConfigMap, which the MetalLB resource owns. If that resource is recreated, the operator also recreates
+  /// the ConfigMap, provided that AddressPools exist.
   package static func render(
     _ document: LegacyDocument, for metalLB: MetalLB, namespace: String
   ) throws -> RenderedObject {

@@ -8,7 +8,7 @@ package enum Monitors {
   package static let prometheusRule = resource("PrometheusRule", "prometheusrules")
   package static let group = "monitoring.coreos.com"
 
-  /// The kinds in the order in which the objects are applied.
+  /// The Prometheus Operator kinds, in the order in which their objects are applied.
   package static let kinds = [podMonitor, serviceMonitor, prometheusRule]
 
   private static func resource(_ kind: String, _ plural: String) -> ResourceKind {
@@ -97,7 +97,7 @@ package enum Monitors {
     ]
   }
 
-  /// Renames the session metrics of frr-k8s to the MetalLB names that dashboards expect.
+  /// The relabeling rules that rename the session metrics of frr-k8s to the MetalLB names that dashboards expect.
   private static let frrK8sRelabelings: JSONValue = .array(
     ["bgp", "bfd"].map { family in
       [

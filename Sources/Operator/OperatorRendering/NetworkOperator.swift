@@ -1,7 +1,7 @@
 package import KubernetesAPI
 
-/// OpenShift's Cluster Network Operator. Recent versions can deploy frr-k8s on request. The operator uses this feature
-/// with the `frr-k8s-external` backend and `DEPLOY_FRRK8S_FROM_CNO`.
+/// OpenShift's Cluster Network Operator. Recent versions can deploy frr-k8s on request. The MetalLB operator uses this
+/// feature if the backend is `frr-k8s-external` and `DEPLOY_FRRK8S_FROM_CNO` is set.
 package enum NetworkOperator {
   /// The kind that reports the network operator's running version.
   package static let resource = ResourceKind(
@@ -50,7 +50,7 @@ package enum NetworkOperator {
     guard !providers.contains("FRR") else { return nil }
     var patch: JSONValue = [:]
     patch[path: path] = .array(providers + ["FRR"])
-    // The patch replaces the whole list, so it must apply only to the version that was read.
+    // The patch replaces the whole list, so include the `resourceVersion` to detect concurrent changes.
     if let version = network[path: ["metadata", "resourceVersion"]] {
       patch[path: ["metadata", "resourceVersion"]] = version
     }

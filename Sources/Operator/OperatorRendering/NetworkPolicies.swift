@@ -18,8 +18,8 @@ enum EgressDestination: Sendable, Hashable {
     case .apiServer(let ports), .floatingIPEndpoints(let ports):
       return .init(ports: ports.isEmpty ? [.init()] : ports.map { .init(port: .int($0)) })
     case .dns(let platform):
-      // OpenShift's DNS servers listen on a different port than their Service, and some network plugins match on that
-      // port.
+      // OpenShift's DNS servers listen on a different port than their Service, and some network plugins match on the
+      // servers' port.
       let ports = platform == .openshift ? [53, 5353] : [53]
       return .init(
         ports: ports.flatMap { port in
@@ -30,8 +30,9 @@ enum EgressDestination: Sendable, Hashable {
   }
 }
 
-/// The NetworkPolicies for MetalLB's Pods. Each policy denies all traffic that it does not allow, and none selects other
-/// Pods, because the namespace may be shared. Speakers use the host's network, where policies have no effect.
+/// The NetworkPolicies for MetalLB's Pods. Each policy denies all traffic that it does not allow. The policies select
+/// only MetalLB's Pods, because the namespace may be shared. Speakers use the host's network, where policies have no
+/// effect.
 enum NetworkPolicies {
   /// Returns the controller's policy, which allows all clients to reach its metrics. It is rendered with the workloads.
   static func controllerPolicy(_ input: RenderingInput) -> NetworkPolicy {
@@ -44,8 +45,8 @@ enum NetworkPolicies {
       ingress: ["metricshttps"])
   }
 
-  /// Returns the policy for a Pod that runs commands such as `metallb status`. It is needed if the namespace denies
-  /// traffic by default. `kubectl run metallb-tools` sets the label that it selects.
+  /// Returns the policy for a Pod that runs commands such as `metallb status`. The policy is needed if the namespace
+  /// denies traffic by default. It selects the label that `kubectl run metallb-tools` sets.
   static func toolsPolicy(namespace: String) -> NetworkPolicy {
     policy(
       "metallb-tools", namespace: namespace, pods: ["run": "metallb-tools"], egress: [.all],

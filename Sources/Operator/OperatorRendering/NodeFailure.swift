@@ -5,8 +5,8 @@ import MetalLBAPI
 /// Pod status only while the option is enabled, and an admission policy restricts it to setting `Ready=False`.
 ///
 /// The ClusterRole is part of the installation and is initially unbound. The operator is allowed to bind this one role,
-/// so it needs neither the permission itself nor the ability to grant other permissions. All four objects have the same
-/// name.
+/// so it needs neither the permission itself nor the ability to grant other permissions. The ClusterRole, the policy
+/// and their two bindings all have the same name.
 package enum NodeFailure {
   /// The ValidatingAdmissionPolicy kind, which is available as `admissionregistration.k8s.io/v1` since Kubernetes 1.30.
   package static let policy = ResourceKind(
@@ -21,7 +21,8 @@ package enum NodeFailure {
   static let environmentVariable = EnvVar(
     name: "METALLB_NODE_FAILURE", value: MetalLB.NodeFailureMode.fast.lowercaseValue)
 
-  /// Renders the objects. The policy comes first, so that the permission never exists without its restrictions.
+  /// Renders the admission policy, its binding and the ClusterRoleBinding. The policy comes first, so that the
+  /// controller never has unrestricted permission to update Pod status.
   static func render(_ input: RenderingInput) throws -> [RenderedObject] {
     guard input.usesFastNodeFailure else { return [] }
     let name = input.environment.nameAffixes(Self.name)
@@ -41,7 +42,7 @@ package enum NodeFailure {
                 "resources": ["pods/status"], "scope": "*",
               ]
             ],
-            // Set these explicitly, because the API server would default them and this struct is owned atomically.
+            // Spell out the API server's defaults, because server-side apply treats `matchConstraints` as atomic.
             "matchPolicy": "Equivalent", "namespaceSelector": [:], "objectSelector": [:],
           ],
           "matchConditions": [
@@ -61,8 +62,8 @@ package enum NodeFailure {
     ]
   }
 
-  /// Spreads the controller's Pods across nodes, because the leader may be on the node that fails. Nodes that do not
-  /// accept the Pods are ignored, so in a cluster with a single usable node, both Pods run there.
+  /// Spreads the controller's Pods across nodes, because the leader may be on the node that fails. Nodes with taints
+  /// that the Pods do not tolerate are ignored, so in a cluster with a single usable node, both Pods run there.
   static func addTopologySpread(_ pod: inout PodSpec, labels: [String: String]) {
     pod.topologySpreadConstraints = [
       [
@@ -96,7 +97,7 @@ package enum NodeFailure {
       "MetalLB may only change a Pod's status.conditions"
     ),
     (
-      // The API server controls the listed fields itself.
+      // Exempt the metadata fields that the API server itself updates.
       unchangedExpression(
         "metadata",
         except: [

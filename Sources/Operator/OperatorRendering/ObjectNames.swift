@@ -2,11 +2,11 @@
 package enum ComponentName {
   package static let controller = "controller"
   package static let speaker = "speaker"
-  /// Pulls a new image onto the nodes before the speakers restart with it.
+  /// The DaemonSet that pulls a new image onto the nodes before the speakers restart with it.
   package static let speakerImage = "speaker-image"
-  /// Controls FRR on each node when the `frr-k8s` backend is used.
+  /// The DaemonSet that controls FRR on each node when the `frr-k8s` backend is used.
   package static let frrK8s = "frr-k8s"
-  /// Validates frr-k8s configuration and removes the status objects of deleted nodes.
+  /// The Deployment that validates frr-k8s configuration and removes the status objects of deleted nodes.
   package static let statusCleaner = "statuscleaner"
 }
 
@@ -38,13 +38,13 @@ package enum ObjectName {
 package enum ServiceAccountName {
   package static let `operator` = "manager-account"
   package static let frrK8s = "frr-k8s-daemon"
-  /// The account of the webhook server. It has permissions that the main controller does not need.
+  /// The webhook server's service account. It is separate because it has permissions that the controller does not need.
   package static let webhookServer = "webhook-server"
-  /// The account that may only read metrics.
+  /// The service account that PodMonitors use. Its only permission is to read metrics.
   package static let metricsReader = "metrics-reader"
 }
 
-/// The names of field managers.
+/// The field manager names for server-side apply.
 package enum FieldManager {
   package static let objects = "metallb-operator"
   package static let status = "metallb-operator-status"

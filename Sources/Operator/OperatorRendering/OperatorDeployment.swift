@@ -50,7 +50,8 @@ package enum OperatorDeployment {
   private static func arguments(_ installation: Installation) -> [String] {
     [
       "--enable-leader-election", "--metrics-addr=:\(metricsPort)",
-      // Webhook servers read TLS settings only when they start.
+      // With this flag, the operator restarts the webhook server when the TLS settings change, because the server reads
+      // them only at startup.
       "--external-metallb-webhook-server",
     ] + installation.certificateArguments
   }
@@ -67,7 +68,8 @@ package enum OperatorDeployment {
 }
 
 extension EnvVar {
-  /// The variable from which a process derives the names of its installation's objects. See `NameAffixes`.
+  /// The environment variable that holds the Pod's service account name. A process derives the prefix and suffix of its
+  /// installation's object names from it. See `NameAffixes`.
   static let serviceAccount = EnvVar(
     name: "SERVICE_ACCOUNT_NAME", fieldPath: "spec.serviceAccountName")
 }

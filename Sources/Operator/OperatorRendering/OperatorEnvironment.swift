@@ -37,7 +37,8 @@ package struct OperatorEnvironment: Sendable, Hashable {
   /// The oldest version of the network operator that can run frr-k8s.
   package var minimumNetworkOperatorVersion: SemanticVersion?
 
-  /// A placeholder, like the default `--url` of `hack/release`. Release images set `RUNBOOKS_URL` to the real page.
+  /// A placeholder for the runbooks URL, based on the default `--url` of `hack/release`. Release images set
+  /// `RUNBOOKS_URL` to the real page.
   package static let defaultRunbooksURL =
     "https://example.org/metallb/blob/HEAD/docs/operations/runbooks.md"
 

@@ -12,7 +12,7 @@ extension Roles {
   private var clusterRules: [PolicyRule] {
     let webhooks = FRRK8sWebhook.resource
     var rules: [PolicyRule] = [
-      // These rules are cluster-wide, because an object in the wrong namespace also gets a status.
+      // These rules are cluster-wide, because the operator also writes the status of objects in the wrong namespace.
       .allow(Verbs.read, "metallbs", "addresspools", group: metalLBGroup),
       .allow(Verbs.update, "metallbs/status", "addresspools/status", group: metalLBGroup),
       .allow(["update"], "metallbs/finalizers", group: metalLBGroup),
@@ -43,8 +43,8 @@ extension Roles {
     return rules
   }
 
-  /// The rules for `nodeFailure`. With `bind`, the operator can grant the controller one role whose permissions it does
-  /// not have itself.
+  /// The rules for `nodeFailure`. The `bind` verb lets the operator grant the node failure role to the controller
+  /// without holding that role's permissions itself.
   private var nodeFailureRules: [PolicyRule] {
     let (own, writing) = ([NodeFailure.name], ["create", "delete", "get", "patch"])
     let access = ClusterRole.resource.group
@@ -79,7 +79,7 @@ extension Roles {
   private var namespaceRules: [PolicyRule] {
     [
       .allow(Verbs.readAndWrite, "configmaps", "secrets", "services"),
-      // Pods are restarted when their ServiceAccount is recreated.
+      // The operator watches ServiceAccounts, because it restarts Pods whose ServiceAccount was recreated.
       .allow(["delete", "get", "list", "watch"], "serviceaccounts"),
       // Pods are only created as a dry run, to find out which priority classes the namespace admits.
       .allow(["create", "delete", "list"], "pods"),
@@ -90,9 +90,10 @@ extension Roles {
       .allow(
         Verbs.readAndWrite, "podmonitors", "prometheusrules", "servicemonitors",
         group: Monitors.group),
-      // The operator may adopt a user's ConfigMap once these objects replace all its entries.
+      // The operator reads the configuration resources, because it may adopt a user's legacy ConfigMap once they
+      // replace all of its entries.
       readConfigurationRule,
-      // Speakers report in these objects when FRR rejects their configuration.
+      // Speakers use these objects to report that FRR has rejected their configuration.
       .allow(Verbs.read, "configurationstates", group: metalLBGroup),
       .allow(Verbs.lease, "leases", group: "coordination.k8s.io"),
     ]

@@ -4,7 +4,7 @@ import MetalLBAPI
 
 /// The Pod settings that the controller and the speaker have in common.
 extension RenderingInput {
-  /// Returns the leading flags that the controller and the speaker share.
+  /// Returns the flags that start the command line of both the controller and the speaker.
   func commonArguments(_ generation: ImageGeneration) -> [String] {
     var arguments = ["--port=\(environment.ports.metrics)"]
     switch generation {
@@ -18,7 +18,7 @@ extension RenderingInput {
     return arguments
   }
 
-  /// Returns the TLS flags that come last for both the controller and the speaker.
+  /// Returns the TLS flags that end the command line of both the controller and the speaker.
   func tlsArguments(_ generation: ImageGeneration = .current) -> [String] {
     guard generation >= .secureMetrics else { return [] }
     return tlsFlags
@@ -52,7 +52,7 @@ extension RenderingInput {
     container.livenessProbe = livenessProbe("/metrics", port: port)
     container.readinessProbe = readinessProbe("/metrics", port: port)
     guard generation == .secureMetrics else { return }
-    // The kubelet is not authorized to read the metrics endpoint.
+    // Use TCP probes, because the kubelet is not authorized to read the metrics endpoint.
     for probe in [\Container.livenessProbe, \.readinessProbe] {
       container[keyPath: probe]?.httpGet = nil
       container[keyPath: probe]?.tcpSocket = ["port": .integer(Int64(port))]

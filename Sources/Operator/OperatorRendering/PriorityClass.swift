@@ -4,9 +4,9 @@ import MetalLBAPI
 /// The built-in Kubernetes priority classes for Pods that are critical to a node or a cluster.
 ///
 /// By default, the speakers and the controller have such a class and a CPU request. Without the request, a busy Pod can
-/// starve a speaker of CPU time, so that it stops answering for its addresses but they do not fail over. Without the
-/// class, the request can leave a speaker pending on a full node. A Pod therefore never has the default request without
-/// the class.
+/// starve a speaker of CPU time, so that the speaker stops answering for its addresses without triggering a failover.
+/// Without the class, the request can leave a speaker pending on a full node. A Pod therefore never has the default
+/// request without the class.
 enum CriticalPriority: String {
   case node = "system-node-critical"
   case cluster = "system-cluster-critical"
@@ -14,8 +14,8 @@ enum CriticalPriority: String {
 
 /// Whether a namespace admits a workload's Pods with their default ``CriticalPriority`` and CPU request.
 ///
-/// A rejection is permanent, because an exhausted quota would admit another Pod whenever one exits, and because every
-/// change restarts the Pods. The associated values are the API server's messages.
+/// A rejection is permanent. Otherwise, the result would flip whenever an exiting Pod frees up quota, and every change
+/// would restart the Pods. The associated values are the API server's messages.
 package enum PriorityAdmission: Sendable, Hashable {
   case admitted
   /// Pods run with the class but without the default CPU request, typically because of a LimitRange.
@@ -49,7 +49,7 @@ package enum PriorityAdmission: Sendable, Hashable {
 /// The priority class and the default CPU request of one workload's Pods.
 struct PodPriority {
   var className: String?
-  /// The resources of the containers that need guaranteed CPU time, unless the user sets their resources.
+  /// The default resource requests for the containers that need guaranteed CPU time. The user's settings override them.
   var resources: JSONValue?
   /// The annotations that record a rejection on the workload.
   var annotations: [String: String] = [:]

@@ -25,7 +25,7 @@ enum PrometheusRules {
     /// How long the condition must hold, as a Prometheus duration. If nil, the alert fires immediately.
     var duration: String? = "1m"
     var summary: String
-    /// Further details, including the command to run for more information.
+    /// The alert's description, which includes a command to run for more information.
     var description: String
 
     func render(runbooksURL: String) -> JSONValue {
@@ -60,8 +60,8 @@ enum PrometheusRules {
         """),
   ]
 
-  /// The number of addresses in use. During a rollout, two controllers report the same pool, so the larger value is
-  /// used.
+  /// The PromQL expression for the number of addresses in use per pool. During a rollout, two controllers report the
+  /// same pool, so the larger value is used.
   private static let addressesInUse = "max by (pool) (metallb_allocator_addresses_in_use_total)"
   private static let totalAddresses = "max by (pool) (metallb_allocator_addresses_total)"
 
@@ -137,8 +137,8 @@ enum PrometheusRules {
         """),
   ]
 
-  /// Returns an expression for a counter's increase over ten minutes, by address. A counter that is created by its
-  /// first event shows no increase yet, so its appearance is also counted.
+  /// Returns an expression for a counter's increase over ten minutes, by address. A newly created series is counted as
+  /// well, because `increase` misses the event that created it.
   private static func increaseExpression(for counter: String) -> String {
     "sum by (ip) (increase(\(counter)[10m]) > 0 or (\(counter) unless \(counter) offset 10m))"
   }

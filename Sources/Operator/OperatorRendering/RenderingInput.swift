@@ -15,8 +15,8 @@ package struct RenderingInput: Sendable, Hashable {
   /// Whether each workload may have its default priority class and CPU request, keyed by name. The default is
   /// ``PriorityAdmission/admitted``.
   package var priorityAdmissions: [String: PriorityAdmission] = [:]
-  /// The capabilities of speakers that still run with an earlier template. The SecurityContextConstraints keep allowing
-  /// them.
+  /// The Linux capabilities of the speaker Pods that still use an earlier template. The SecurityContextConstraints keep
+  /// allowing them.
   package var capabilitiesInUse: Set<String> = []
   /// Whether the cluster supports ``NodeFailure/policy``.
   package var supportsAdmissionPolicies = true

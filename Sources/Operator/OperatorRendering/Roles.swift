@@ -67,7 +67,7 @@ struct Roles {
 }
 
 extension PolicyRule {
-  /// `group` is empty for the core group.
+  /// Returns a rule that allows the verbs on the resources. `group` is empty for the core API group.
   static func allow(
     _ verbs: [String], _ resources: String..., group: String = "", named names: [String]? = nil
   ) -> PolicyRule {
@@ -85,7 +85,7 @@ enum Verbs {
   static let read = ["get", "list", "watch"]
   static let readAndWrite = ["create", "delete", "get", "list", "patch", "update", "watch"]
   static let update = ["get", "patch", "update"]
-  /// The verbs that leader election needs for its Lease. OpenShift requires `delete` to add an owner to an existing
-  /// Lease, such as that of upstream's operator.
+  /// The verbs that leader election needs for its Lease. OpenShift requires `delete` for adding an owner reference to
+  /// an existing Lease, such as one that upstream's operator created.
   static let lease = ["create", "delete", "get", "patch", "update"]
 }

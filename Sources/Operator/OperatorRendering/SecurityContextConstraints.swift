@@ -18,7 +18,7 @@ package enum SecurityContextConstraints {
   static func speaker(_ input: RenderingInput) -> RenderedObject {
     let needed =
       input.runsFRRInSpeaker ? FRRContainers.capabilities : SpeakerDaemonSet.capabilities(input)
-    // Editing the DaemonSet must not be a way to obtain capabilities that no speaker ever needs.
+    // Keep only capabilities that a speaker can need, so that users cannot gain others by editing the DaemonSet.
     let retained = input.capabilitiesInUse.intersection(FRRContainers.capabilities + ["SYS_NICE"])
     let capabilities = needed + retained.subtracting(needed).sorted()
     let allowsFRR = Set(capabilities).isSuperset(of: FRRContainers.capabilities)
@@ -56,7 +56,7 @@ package enum SecurityContextConstraints {
 }
 
 extension PodSpec {
-  /// The capabilities that any of the containers adds.
+  /// The Linux capabilities that the Pod's containers and init containers add.
   package var addedCapabilities: Set<String> {
     let all = (initContainers ?? []) + (containers ?? [])
     return Set(all.flatMap { $0.securityContext?.capabilities?.add ?? [] })

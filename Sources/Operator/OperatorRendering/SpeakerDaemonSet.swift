@@ -128,7 +128,7 @@ enum SpeakerDaemonSet {
       + ["NET_RAW"] + (isNative && hasRealTimeBFD(input) ? ["SYS_NICE"] : [])
   }
 
-  /// Returns the variables of the optional features that are enabled.
+  /// Returns an environment variable for each enabled optional feature.
   private static func featureVariables(_ input: RenderingInput) -> [EnvVar] {
     let extensions = input.spec.extensions
     return [
@@ -141,7 +141,7 @@ enum SpeakerDaemonSet {
     input.spec.extensions?.bfdScheduling?.value == .realtime
   }
 
-  /// Returns the settings of the native BGP backend that differ from the defaults.
+  /// Returns the environment variables for the native BGP backend's non-default settings.
   private static func bgpVariables(_ input: RenderingInput) -> [EnvVar] {
     guard input.backend == .native else { return [] }
     var variables: [EnvVar] = []

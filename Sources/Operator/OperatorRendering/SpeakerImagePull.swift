@@ -10,10 +10,10 @@ enum SpeakerImagePull {
     let name = ComponentName.speakerImage
     let speaker = SpeakerDaemonSet.render(input).spec?.template.spec
     var pod = PodSpec()
-    // The speaker's service account has the image pull Secrets.
+    // Use the speaker's service account, because it lists the image pull Secrets.
     pod.serviceAccountName = speaker?.serviceAccountName
     pod.automountServiceAccountToken = false
-    // Like the speakers, these Pods do not depend on a network plugin.
+    // Use the host network, so that these Pods, like the speakers, do not depend on a network plugin.
     pod.hostNetwork = true
     pod.terminationGracePeriodSeconds = 1
     pod.nodeSelector = speaker?.nodeSelector
@@ -23,7 +23,7 @@ enum SpeakerImagePull {
     pod.securityContext = .unprivilegedWithHostNetwork(on: input.platform)
     var container = Container(name: name, image: input.environment.images.speaker.description)
     container.args = ["wait"]
-    // A ResourceQuota or a LimitRange that applies to the speakers also applies to these Pods.
+    // Copy the speakers' resources, because the same ResourceQuotas and LimitRanges apply to these Pods.
     container.resources = input.spec.speakerConfig?.resources
     container.securityContext = .restricted()
     pod.containers = [container]

@@ -49,7 +49,8 @@ enum StatusCleaner {
     var container = Container(
       name: containerName, image: input.environment.images.effectiveFRRK8s)
     container.command = ["/statuscleaner"]
-    // OpenShift issues the certificate. Elsewhere, the process issues it and then restarts to use it.
+    // OpenShift issues the webhook certificate. On other clusters, the status cleaner issues it and then restarts to
+    // load it.
     let certificates =
       switch input.platform {
       case .kubernetes: "--restart-on-rotator-secret-refresh=true"

@@ -8,9 +8,9 @@ enum TLSNames {
     "TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256",
   ]
 
-  /// Every suite that our servers or upstream's accept in a flag.
+  /// Every cipher suite that our servers or upstream's accept in `--tls-cipher-suites`.
   static let cipherSuites = Set(ianaNames.values).union(tls13CipherSuites).union([
-    // No profile lists this suite under its OpenSSL name.
+    // These names are missing from `ianaNames`, because no OpenShift profile has an OpenSSL name that maps to them.
     "TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA",
     "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305", "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305",
   ])
@@ -18,8 +18,8 @@ enum TLSNames {
   /// TLS Supported Groups: P-256, P-384, P-521, X25519, and the hybrids with ML-KEM.
   static let curves: Set<UInt16> = [23, 24, 25, 29, 4587, 4588, 4589]
 
-  /// Returns the IANA name of a suite in a profile, or `nil` for suites that Go and BoringSSL do not support. Profiles
-  /// list those suites, such as finite-field Diffie-Hellman, for other servers.
+  /// Returns the IANA name of a cipher suite from an OpenShift TLS profile. Returns `nil` for suites that Go and
+  /// BoringSSL do not support, such as finite-field Diffie-Hellman, which profiles list for other servers.
   static func ianaName(for name: String) -> String? {
     name.hasPrefix("TLS_") && cipherSuites.contains(name) ? name : ianaNames[name]
   }
@@ -55,7 +55,7 @@ extension OperatorEnvironment.TLSOptions {
     switch minVersion {
     case "VersionTLS10", "VersionTLS11", "VersionTLS12": options.minVersion = "VersionTLS12"
     case "": options.cipherSuites = ""
-    // This includes TLS versions that are newer than this binary.
+    // Unknown, newer TLS versions are also treated as TLS 1.3.
     default: (options.minVersion, options.cipherSuites) = ("VersionTLS13", "")
     }
     return options

@@ -35,7 +35,7 @@ package enum TLSProfile {
     return options
   }
 
-  // The profiles from OpenShift's API reference, without the suites that none of our servers support.
+  // These lists come from OpenShift's API reference and omit the cipher suites that our servers do not support.
 
   private static let intermediateCipherSuites =
     TLSNames.tls13CipherSuites + [

@@ -7,7 +7,8 @@ extension Roles {
   func toolRoles() throws -> [RenderedObject] {
     let view: [PolicyRule] = [
       .allow(Verbs.read, "events", "namespaces", "nodes", "pods", "services"),
-      // The legacy configuration, the ARP settings of kube-proxy, the excluded interfaces, and the retained addresses.
+      // These ConfigMaps hold the legacy configuration, the ARP settings of kube-proxy, the excluded interfaces, and
+      // the retained addresses.
       .allow(
         Verbs.read, "configmaps",
         named: [
@@ -23,7 +24,7 @@ extension Roles {
         "servicebgpstatuses", "servicel2statuses", group: metalLBGroup),
       .allow(["get"], "gateways", group: "gateway.networking.k8s.io"),
       .allow(Verbs.read, "bgpsessionstates", group: "frrk8s.metallb.io"),
-      // Needed to check the admission and conversion webhooks for these objects.
+      // The commands check MetalLB's admission and conversion webhooks.
       .allow(
         Verbs.read, "validatingwebhookconfigurations", group: "admissionregistration.k8s.io"),
       .allow(

@@ -70,8 +70,8 @@ enum WebhookRegistrations {
   }
 
   /// Returns a webhook's admission rule. The API server converts other versions of the kind before it calls the
-  /// webhook. The default scope is set explicitly, because the rule list is owned atomically and applying it without
-  /// the scope would cause a field manager conflict.
+  /// webhook. The default scope is set explicitly, because server-side apply treats the rule list as atomic, so
+  /// omitting the scope would cause a field manager conflict.
   static func rule(_ webhook: ValidatingWebhookDescriptor) -> JSONValue {
     [
       "apiGroups": [.string(webhook.resource.group)],

@@ -11,8 +11,8 @@ struct AddressDistributor: Sendable {
   private struct NodeQuota {
     var name: String
     var hash: UInt64
-    /// The number of addresses that the node can still receive. It receives the last one only if ``remainder`` is
-    /// positive.
+    /// The maximum number of addresses that the node can still receive. The last slot is available only while
+    /// ``remainder`` is positive.
     var capacity: Int
   }
 
@@ -32,7 +32,7 @@ struct AddressDistributor: Sendable {
     var left = count
     for index in present.indices {
       let width = index + 1
-      // Raise the least loaded nodes to the next level, as long as enough addresses remain.
+      // Fill the least loaded nodes up to the load of the next node, as long as enough addresses remain.
       if width < present.count, (present[width] - level) * width <= left {
         left -= (present[width] - level) * width
         level = present[width]
@@ -50,7 +50,7 @@ struct AddressDistributor: Sendable {
 
   /// Assigns an address and returns its node, or nil if there are no nodes.
   ///
-  /// - Parameter avoided: Nodes that receive the address only if there are no others.
+  /// - Parameter avoided: Nodes that receive the address only if there are no other nodes.
   mutating func assign(_ address: IPAddress, avoiding avoided: Set<String> = []) -> String? {
     let hash = address.bytes.stableHash
     var best: (index: Int, choice: Choice)?

@@ -16,7 +16,7 @@ extension AddressOwners {
   /// by at most one. Only `metallb rebalance` performs these moves.
   package func rebalancingMoves(_ cluster: ClusterView, policy: Layer2Policy) -> [Move] {
     var cluster = cluster
-    // A user who rebalances has decided which nodes stay, so treat new nodes as settled.
+    // The user explicitly requested the rebalance, so recently joined nodes receive addresses like any other node.
     cluster.tenures = [:]
     var planner = RebalancePlanner(self, cluster, policy)
     while planner.applyNextMove() {}
@@ -67,7 +67,8 @@ extension AddressOwners {
 
     private func addressCount(on node: String) -> Int { addressesByNode[node]?.count ?? 0 }
 
-    /// Performs one move that improves the balance, trying the most loaded node first. Returns false if there is none.
+    /// Plans one move that improves the balance, trying the most loaded node first. Returns false if no such move
+    /// exists.
     mutating func applyNextMove() -> Bool {
       let leastLoaded = preferredNodes.mapValues { nodes in
         nodes.min { addressCount(on: $0) < addressCount(on: $1) }

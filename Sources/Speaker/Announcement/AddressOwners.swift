@@ -42,7 +42,7 @@ package struct AddressOwners: Sendable {
     }
   }
 
-  /// A recorded owner.
+  /// A node that is recorded as the owner of an address, with its term and any requested successor.
   struct RecordedOwner {
     var node: String
     var term: Int64
@@ -68,7 +68,7 @@ package struct AddressOwners: Sendable {
       advertisements = service.l2Advertisements
     }
 
-    /// Omits the advertisements, which are expensive to hash.
+    /// Hashes the constraints except for the advertisements, which are expensive to hash.
     func hash(into hasher: inout Hasher) {
       hasher.combine(pool)
       hasher.combine(families.count)
@@ -92,8 +92,8 @@ package struct AddressOwners: Sendable {
   /// The Services that use each address in `Entry.groupKeys`. Services that share an address have the same owner.
   private(set) var servicesByAddress: [IPAddress: [NamespacedName]] = [:]
   private var records: [NamespacedName: [Record]] = [:]
-  /// The addresses that this node has taken over, with their terms. They take effect before other nodes have read the
-  /// record.
+  /// The addresses that this node has taken over, with their terms. These claims take effect locally even before other
+  /// nodes have read this node's record.
   private var acquiredTerms: [IPAddress: Int64] = [:]
   /// The next owner of each address that is unowned or is moving away from its owner.
   private var pendingOwners: [IPAddress: String] = [:]
@@ -112,7 +112,7 @@ package struct AddressOwners: Sendable {
 
   // MARK: Inputs
 
-  /// Updates a Service.
+  /// Adds, updates or removes the entry for a Service.
   ///
   /// - Parameter extensions: The capabilities that all speakers have.
   package mutating func update(
@@ -191,7 +191,7 @@ package struct AddressOwners: Sendable {
     func consider(_ node: String, _ term: Int64, _ successor: String? = nil) {
       guard nodes?.contains(node) ?? true else { return }
       if let best, term <= best.term {
-        // Two nodes took over the address at the same time.
+        // Equal terms mean that two nodes took over the address at the same time. The lower rank wins.
         guard term == best.term, node != best.node,
           AddressDistributor.rank(of: node, for: address)
             < AddressDistributor.rank(of: best.node, for: address)
@@ -205,7 +205,7 @@ package struct AddressOwners: Sendable {
         consider(record.node, term, record.successors[address])
       }
     }
-    // The informer may not have this node's own record yet.
+    // Also consider this node's local claim, because the informer may not have received its record yet.
     if let term = acquiredTerms[address], term > best?.term ?? -1 || best?.node != localNode {
       consider(localNode, term)
     }
@@ -242,7 +242,7 @@ package struct AddressOwners: Sendable {
     return terms
   }
 
-  /// Whether other nodes own all addresses that a record claims.
+  /// Returns whether a record is outdated because its node no longer owns any of the addresses that it claims.
   package func isOutdated(_ record: Record, for service: NamespacedName) -> Bool {
     (entries[service]?.groupKeys ?? []).allSatisfy { key in
       guard record.terms?[key] != nil || record.terms == nil else { return true }
@@ -288,7 +288,7 @@ package struct AddressOwners: Sendable {
     var eligibleNodes: [PlacementConstraints: EligibleNodes] = [:]
     var loads: [String: Int] = [:]
     var unowned: [PlacementConstraints: [IPAddress]] = [:]
-    // The owners of the addresses of each Service with several addresses.
+    // For each Service with several addresses, the nodes that own any of them.
     var siblingOwners: [NamespacedName: Set<String>] = [:]
     for (address, names) in servicesByAddress {
       guard let name = names.first, let entry = entries[name] else { continue }
@@ -369,7 +369,7 @@ package struct AddressOwners: Sendable {
     /// The nodes that may keep an address.
     var all: Set<String>
     /// The nodes that receive unowned addresses: those with the highest preference. Recently started nodes are excluded
-    /// unless there are no others.
+    /// unless no settled node has that preference.
     var preferredNodes: Set<String>
 
     init(_ constraints: PlacementConstraints, _ cluster: ClusterView, _ policy: Layer2Policy) {
@@ -387,8 +387,8 @@ package struct AddressOwners: Sendable {
 extension EligibleService {
   /// Returns whether the Service is configured for recorded ownership, which takes effect once all speakers support it.
   ///
-  /// Older speakers treat `Balanced` as `Upstream`. While one of them is a member, all speakers must do the same, or two
-  /// nodes would announce the same address.
+  /// Older speakers treat `Balanced` as `Upstream`. While such a speaker is a member, all speakers must do the same, or
+  /// two nodes would announce the same address.
   func recordsOwners(with extensions: SpeakerMetadata.Capabilities) -> Bool {
     let advertisements = l2Advertisements
     guard !advertisements.isEmpty else { return false }

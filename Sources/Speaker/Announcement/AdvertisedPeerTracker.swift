@@ -11,7 +11,7 @@ package struct AdvertisedPeerTracker: Sendable {
   private var peersByService: [NamespacedName: Set<String>] = [:]
   /// The peers whose session is down, with the time at which it went down.
   private var downSince: [String: ContinuousClock.Instant] = [:]
-  /// The time at which the sessions were started. A Service that has not reached any peer is not reported until
+  /// The time at which the sessions were started. A Service whose routes no peer has received is not reported until
   /// ``timeout`` after this time.
   private var start: ContinuousClock.Instant
 
@@ -22,7 +22,7 @@ package struct AdvertisedPeerTracker: Sendable {
   /// The peers that have the routes of a Service, or nil if that is not known yet.
   package subscript(service: NamespacedName) -> Set<String>? { peersByService[service] }
 
-  /// Updates which peers have a session.
+  /// Records which peers have an established session, and when each of the other sessions went down.
   package mutating func updateSessions(
     established: Set<String>, among all: Set<String>, now: ContinuousClock.Instant
   ) {

@@ -1,11 +1,12 @@
 package import ClusterConfiguration
 package import NetworkAddresses
 
-/// A node's own addresses on the links that it announces on, if gossip uses a different link.
+/// The node's IP addresses on the links where it announces Services. The list is empty if gossip uses one of those
+/// links.
 ///
 /// Other speakers probe these addresses when gossip cannot reach the node, and leave its Service addresses in place if
-/// all of them respond. A response on an unrelated link, such as a storage network, must not prevent a failover. The
-/// list is therefore empty unless every link that clients use is known and can be probed.
+/// every probe gets a response. A response on an unrelated link, such as a storage network, must not prevent a
+/// failover. The list is therefore empty unless every link that clients use is known and can be probed.
 package struct AnnouncedLinks: Sendable, Hashable {
   /// An address of a local interface, with its subnet.
   package struct Address: Sendable, Hashable {

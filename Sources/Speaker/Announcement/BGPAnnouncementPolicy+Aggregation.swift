@@ -8,7 +8,7 @@ package struct SuppressedAggregate: Sendable, Hashable {
     /// endpoint.
     case localPolicy
     /// The aggregate contains node addresses and is more specific than the prefix of their link. Routers would send the
-    /// traffic for those nodes to the node that advertises it.
+    /// traffic for those nodes to the node that advertises the aggregate.
     case containsNodeAddresses
   }
 

@@ -81,7 +81,8 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
     let families = Set(service.addresses.map(\.family))
     for (index, advertisement) in matching.enumerated() {
       let isCompatible = matching[..<index].allSatisfy {
-        // Both advertisements select this node.
+        // The closure returns false because the node selectors cannot be disjoint: both advertisements select this
+        // node.
         advertisement.hasCompatibleAttributes(with: $0, families: families) { false }
       }
       guard isCompatible else { throw .conflictingAdvertisements }
@@ -107,8 +108,8 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
     isAnnounced(by: cluster.members.subtracting([node]), snapshot, cluster)
   }
 
-  /// Returns false if a node whose name sorts before this node's name announces the Service. The first announcer
-  /// reports conditions that apply to all announcers.
+  /// Returns whether this node is the first announcer, which means that no node with a lower name announces the
+  /// Service. The first announcer reports conditions that apply to all announcers.
   package func isFirstAnnouncer(of snapshot: ServiceSnapshot, cluster: ClusterView) -> Bool {
     !isAnnounced(by: cluster.members.filter { $0 < node }, snapshot, cluster)
   }
@@ -126,7 +127,8 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
 
   // MARK: Deferring to other nodes
 
-  /// Returns why an advertisement assigns the Service to other nodes, or nil if this node announces it.
+  /// Returns the reason this node must leave an advertisement's routes to other nodes, or nil if it announces them
+  /// itself.
   private func drainReason(
     _ advertisement: ConfiguredBGPAdvertisement, _ service: EligibleService,
     _ endpoints: UsableEndpoints, _ cluster: ClusterView

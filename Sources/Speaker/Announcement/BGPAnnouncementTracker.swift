@@ -12,7 +12,8 @@ package import KubernetesAPI
 ///            └──────────────────────────────────────────┘
 /// ```
 ///
-/// A node that is draining first asks routers to prefer other nodes, so that no packets reach it after the withdrawal.
+/// Before a draining node withdraws its routes, it asks routers to prefer other nodes, so that no packets reach it
+/// after the withdrawal.
 package struct BGPAnnouncementTracker: Sendable {
   /// The result of the last decision about a Service.
   package enum Outcome: Hashable, Sendable {
@@ -54,7 +55,7 @@ package struct BGPAnnouncementTracker: Sendable {
 
   package subscript(service: NamespacedName) -> Outcome? { outcomes[service] }
 
-  /// The Services that have routes, in no particular order.
+  /// The Services whose routes this node advertises, in no particular order.
   package var announcedServices: [NamespacedName] {
     outcomes.filter { $0.value.announcement != nil }.map(\.key)
   }

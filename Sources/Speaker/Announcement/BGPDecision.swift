@@ -4,8 +4,8 @@ package import NetworkAddresses
 /// This node's decision on whether to announce a Service over BGP.
 package enum BGPDecision: Sendable, Hashable {
   case announce(BGPAnnouncement)
-  /// Other nodes announce the Service. If this node currently does too, it drains the traffic before it withdraws the
-  /// route.
+  /// Other nodes announce the Service. If this node also announces it, the node drains the traffic before it withdraws
+  /// the route.
   case drain(BGPAnnouncement, BGPWithholdReason)
   case withhold(BGPWithholdReason)
 }

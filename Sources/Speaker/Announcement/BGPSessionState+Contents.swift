@@ -33,7 +33,8 @@ package struct BGPSessionKey: Hashable, Sendable, CustomStringConvertible {
   package var description: String { vrf.isEmpty ? peer : "\(peer) \(vrf)" }
 }
 
-/// The objects use the same labels as frr-k8s, so that tools written for frr-k8s can read them.
+/// `BGPSessionState` objects have the same labels as those that frr-k8s writes, so that tools written for frr-k8s can
+/// read them.
 extension BGPSessionState: NodeStatusObject {
   private static let nodeLabel = "frrk8s.metallb.io/node"
   private static let peerLabel = "frrk8s.metallb.io/peer"

@@ -70,14 +70,15 @@ package struct ClusterView: Sendable, Hashable {
   /// The members that gossip cannot reach, but whose kernels respond on the links that they announce on (see
   /// ``AnnouncedLinks``). They keep their addresses.
   package var partitionedMembers: Set<String> = []
-  /// The members whose speaker is temporarily down while the node stays up and keeps its addresses. Another node
-  /// answers on their behalf, using these MAC addresses.
+  /// The MAC addresses of each member whose speaker is temporarily down, keyed by node name. Such a node stays up and
+  /// keeps its addresses, and another node answers on its behalf with these MAC addresses.
   package var restartingMembers: [String: NodeMACAddresses] = [:]
   /// The members on which kube-proxy does not forward traffic. They announce an address only if no other node can.
   package var kubeProxyFailedMembers: Set<String> = []
   /// The Nodes' own addresses. A Service with such an address is announced only by the Node that has it.
   package var nodeAddresses = NodeAddresses()
-  /// The tenure of members that are not settled yet.
+  /// The tenure of each member that is starting or has recently joined, keyed by node name. Settled members are
+  /// omitted.
   package var tenures: [String: SpeakerMetadata.Tenure] = [:]
   /// The handover links of each member that has connection handover active, keyed by node name.
   package var handoverLinks: [String: [HandoverLink]] = [:]
@@ -94,8 +95,8 @@ package struct ClusterView: Sendable, Hashable {
     return staying.isEmpty ? candidates : staying
   }
 
-  /// Returns one set of nodes for each Service address that is also a node's own address or is configured on a node.
-  /// Only a node that is in all sets may announce the Service. The result is usually empty.
+  /// Returns, for each Service address that is also a Node address or is configured on an interface, the nodes that
+  /// have that address. Only a node that is in all sets may announce the Service. The result is usually empty.
   func nodesWithAddresses(of service: EligibleService) -> [Set<String>] {
     service.addresses.compactMap { address in
       nodeAddresses[address].map { [$0] } ?? service.info.nodesByConfiguredAddress[address]

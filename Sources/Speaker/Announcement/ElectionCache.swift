@@ -10,7 +10,7 @@ import NetworkAddresses
 /// Each group records which nodes joined and left since the previous view, so that a cached leader is compared only
 /// with those nodes.
 package struct ElectionCache: Sendable {
-  /// The nodes that may announce a Service, and the one that does.
+  /// The candidates for announcing a Service, and the elected leader.
   struct Result {
     var candidates: [Layer2Election.Candidate]
     /// The names of ``candidates``.
@@ -41,10 +41,10 @@ package struct ElectionCache: Sendable {
     var isExact = true
   }
 
-  /// The number of changes that a group keeps.
+  /// The maximum number of entries in a group's `changes` history.
   private static let maximumChanges = 16
-  /// The number of candidates above which any node that ranks ahead of this node is provisionally treated as the
-  /// leader.
+  /// The candidate count above which the election is approximated. Any node that ranks ahead of this node is then
+  /// provisionally treated as the leader.
   private static let approximationThreshold = 100
   /// The number of cached leaders at which the cache is emptied.
   private static let maximumLeaders = 100_000
@@ -149,8 +149,8 @@ package struct ElectionCache: Sendable {
 
   /// Returns the leader for an address, using the cache if possible.
   ///
-  /// - Parameter node: The local node, if any node that ranks ahead of it is an acceptable result. Pass nil to get the
-  ///   actual leader.
+  /// - Parameter node: The name of the local node, which allows an approximate result: any node that ranks ahead of it.
+  ///   Pass nil to get the actual leader.
   private mutating func leader(
     of address: IPAddress, _ group: Group, _ node: String?
   ) -> String? {

@@ -11,10 +11,11 @@ package struct EndpointSliceWatchPolicy: Sendable {
     case names(Set<String>)
   }
 
-  /// The largest number of names in a selector. The API server compares every change with the names of every speaker.
+  /// The maximum number of Service names in a selector. It is limited because the API server evaluates every speaker's
+  /// selector for each change.
   package static let nameLimit = 1_000
-  /// The interval between periodic reevaluations. A burst counts as over once no further burst has occurred for this
-  /// long.
+  /// The interval between periodic reevaluations. After a burst, the selector is restored only once this much time has
+  /// passed without another burst.
   package static let reevaluationInterval = Duration.seconds(300)
   /// The number of changes within ``burstWindow`` that count as a burst.
   private static let burstSize = 10

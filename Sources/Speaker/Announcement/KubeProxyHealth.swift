@@ -22,11 +22,12 @@ package struct KubeProxyHealth: Sendable {
   /// How long kube-proxy may take to catch up after an API server has stopped or started. Its watches reconnect with a
   /// backoff of up to a minute.
   package static let catchUpGracePeriod = Duration.seconds(90)
-  /// The number of consecutive failed checks after which the rules count as missing.
+  /// The number of consecutive failed probes after which a check counts as failed.
   private static let failureThreshold = 5
-  /// The number of consecutive successful checks after which a failure is over.
+  /// The number of consecutive successful probes after which a failed check counts as healthy again.
   private static let successThreshold = 3
-  /// How many times a changed Service is probed. If only some of its endpoints are outdated, some connections succeed.
+  /// How many times a changed Service is probed. One probe is not enough, because some connections succeed if only some
+  /// of the endpoints are outdated.
   private static let maximumServiceProbes = 20
   private static let serviceFailureThreshold = 3
 
@@ -89,9 +90,10 @@ package struct KubeProxyHealth: Sendable {
   /// Whether the caller must probe the API servers directly after a connection to the cluster IP has failed.
   package var needsDirectProbes: Bool { rulesCheck.hasSucceeded }
 
-  /// Records a connection to the cluster IP of the `kubernetes` Service.
+  /// Records the result of a connection attempt to the cluster IP of the `kubernetes` Service.
   ///
-  /// - Parameter directResults: The results of connections to the Service's endpoints. They are ignored after a success.
+  /// - Parameter directResults: The results of connections to the Service's endpoints. They are ignored if `result` is
+  ///   a success.
   package mutating func recordClusterIPProbe(
     _ result: ProbeResult, directResults: [ProbeResult], now: ContinuousClock.Instant
   ) {
@@ -113,7 +115,7 @@ package struct KubeProxyHealth: Sendable {
 
   // MARK: Liveness
 
-  /// Records a request to kube-proxy's health port.
+  /// Records the result of a request to kube-proxy's health port.
   package mutating func recordLivenessProbe(_ result: ProbeResult, now: ContinuousClock.Instant) {
     if result == .success {
       livenessCheck.recordSuccess()

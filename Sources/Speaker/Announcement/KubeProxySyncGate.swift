@@ -32,7 +32,7 @@ package struct KubeProxySyncGate: Sendable {
   private var servedAddresses: [NamespacedName: [IPAddress]] = [:]
   private var waits: [NamespacedName: Wait] = [:]
   private var lastStatus: KubeProxySyncStatus?
-  /// The start of the last sync, relative to the Unix epoch.
+  /// The start time of kube-proxy's last sync for each family, relative to the Unix epoch.
   private var lastSyncStart: [AddressFamily: Duration] = [:]
 
   package init(node: String) {
@@ -103,7 +103,7 @@ package struct KubeProxySyncGate: Sendable {
     if let before = lastStatus?.statusByFamily[family], before.syncCount <= syncCount {
       syncCount -= before.syncCount
       syncDuration -= before.totalSyncDuration
-      // kube-proxy reports the duration of a sync shortly after the sync ends.
+      // Wait until the sync count increases, because kube-proxy reports the duration only shortly after a sync ends.
       guard syncCount > 0 || rules.lastQueued == nil else { return }
     }
     // After several syncs, their total duration is an upper bound for the duration of the last one.
@@ -114,7 +114,7 @@ package struct KubeProxySyncGate: Sendable {
     _ wait: Wait, _ rules: KubeProxySyncStatus.FamilyStatus, in family: AddressFamily,
     time: Duration
   ) -> Bool {
-    // kube-proxy may receive the change a moment later.
+    // Wait for at least `watchSkew`, because kube-proxy may receive the change slightly later than this speaker.
     guard let began = lastSyncStart[family], time >= wait.wallClockStart + Self.watchSkew else {
       return false
     }

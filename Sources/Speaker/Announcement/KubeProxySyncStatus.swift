@@ -12,8 +12,8 @@ package import NetworkAddresses
 /// kubeproxy_sync_proxy_rules_duration_seconds_count{ip_family="IPv4"} 1
 /// ```
 ///
-/// Releases before 1.34 have no label for the family. `…_service_changes_pending` is of no use: the tracker of the other
-/// family overwrites it with 0.
+/// Releases before 1.34 have no label for the family. `…_service_changes_pending` is not used, because kube-proxy's
+/// tracker for one family overwrites the other family's value with 0.
 package struct KubeProxySyncStatus: Sendable, Hashable {
   /// The sync state of one address family. Times are relative to the Unix epoch.
   package struct FamilyStatus: Sendable, Hashable {

@@ -26,8 +26,8 @@ package enum Layer2Election {
       .min { $0.rank < $1.rank }?.node
   }
 
-  /// Returns the first candidate found that ranks ahead of `own`, or nil if `own` is the leader. This usually computes
-  /// only a few digests, whereas ``leader(of:among:)`` computes one per candidate.
+  /// Returns any candidate that ranks ahead of `own`, or nil if `own` is the leader. This usually computes only a few
+  /// digests, whereas ``leader(of:among:)`` computes one per candidate.
   static func predecessor(
     of own: Candidate, for address: IPAddress, among candidates: some Sequence<Candidate>
   ) -> String? {

@@ -136,7 +136,7 @@ package struct Layer2Policy: Sendable, Hashable {
     if cluster.extensions.contains(.interfaceAvailability), advertisements.resolveAddresses {
       let supportedFamilies = names.reduce(into: [String: Set<AddressFamily>]()) {
         supportedFamilies, name in
-        // Assume that a node that answers on the link has an interface, unless its metadata shows otherwise.
+        // If a node answers on the link but has no known metadata, assume that it supports both address families.
         supportedFamilies[name] =
           observedOwners.contains(name) && cluster.interfaces[name] == nil
           ? Set(AddressFamily.allCases) : families(of: name, advertisements, cluster)

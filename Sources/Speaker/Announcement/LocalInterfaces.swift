@@ -96,7 +96,7 @@ extension InterfaceProblem: CustomStringConvertible {
   }
 }
 
-/// Addresses for which a node should answer but has no suitable interface.
+/// The addresses that a node should announce but cannot, because it has no suitable interface.
 package struct MissingInterfaces: Sendable, Hashable {
   package var addresses: [IPAddress]
   /// Whether the advertisements list specific interfaces, in which case other interfaces are ignored.
@@ -118,7 +118,7 @@ extension MissingInterfaces: CustomStringConvertible {
       return family
     }
     if !isExplicitSelection, let family = lacking.first {
-      // Some interface works for the other family.
+      // At least one interface is usable, but only for the other address family.
       return family == .ipv6
         ? "no interface has a link-local IPv6 address"
         : "no interface supports broadcast, which ARP requires"

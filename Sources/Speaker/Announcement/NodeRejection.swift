@@ -13,7 +13,7 @@ package enum NodeRejection: Sendable, Hashable, CaseIterable {
   /// No advertisement of the Service selects the node.
   case notSelected
   case networkUnavailable
-  /// A label excludes the node from external load balancing.
+  /// A well-known label excludes the node from external load balancing.
   case excluded
   /// The Service has `externalTrafficPolicy: Local`, and the node has no ready endpoint.
   case noLocalEndpoint
@@ -25,7 +25,7 @@ package enum NodeRejection: Sendable, Hashable, CaseIterable {
   case someFamiliesOnly
   /// The node is being drained, and other nodes can announce the Service.
   case draining
-  /// One of the addresses belongs to another node. An announcement would cut that node off.
+  /// One of the addresses belongs to another node. Announcing that address would make the other node unreachable.
   case addressOfOtherNode
 
   package var descriptor: ReasonDescriptor {
@@ -87,7 +87,7 @@ extension ClusterView {
   }
 }
 
-/// Which nodes may announce a Service on layer 2, and why the others may not.
+/// The nodes that may announce a Service on layer 2, and the reason each other node may not.
 package struct Layer2Eligibility: Sendable, Hashable {
   /// The candidates. The first one announces, and the others follow in election order.
   package var order: [String] = []

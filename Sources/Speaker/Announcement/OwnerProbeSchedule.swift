@@ -3,9 +3,9 @@ package import NetworkAddresses
 
 /// Schedules the probes with which this node verifies that the owner of a Service answers on the link.
 ///
-/// Only the next node in the election order probes, so that each address is probed by one node. After the owner
-/// changes, the probe goes to all hosts. Later probes go to the owner's MAC address every few minutes. An unanswered
-/// probe is retried sooner.
+/// Only the next node in the election order probes, so that each address is probed by one node. The first probe after
+/// an owner change is sent to all hosts on the link. Later probes go to the owner's MAC address every few minutes. An
+/// unanswered probe is retried sooner.
 package struct OwnerProbeSchedule: Sendable {
   /// The current owner, addresses and interfaces of a Service for which this node is next in the election order.
   package struct ProbeTarget: Sendable, Hashable {
@@ -45,8 +45,8 @@ package struct OwnerProbeSchedule: Sendable {
     entries[service] = target.map { ScheduledProbe(target: $0, dueTime: now) }
   }
 
-  /// Returns the Services that are due for a check. They all use the same interfaces and have at most about `limit`
-  /// addresses in total.
+  /// Returns the Services that are due for a check. They all use the same interfaces. No more Services are added once
+  /// the batch has `limit` addresses.
   package func dueProbes(
     limit: Int, now: ContinuousClock.Instant
   ) -> [(service: NamespacedName, target: ProbeTarget, hosts: [IPAddress: MACAddress])] {
@@ -77,7 +77,7 @@ package struct OwnerProbeSchedule: Sendable {
     return unanswered
   }
 
-  /// Postpones a check because this node currently has no suitable link.
+  /// Postpones the probe of a Service by ``interval``. Call this if this node has no suitable link to probe on.
   package mutating func postpone(_ service: NamespacedName, now: ContinuousClock.Instant) {
     entries[service]?.dueTime = now + Self.interval
   }

@@ -1,7 +1,7 @@
 package import Layer2
 package import NetworkAddresses
 
-/// The last known gossip metadata of other speakers, including lost ones.
+/// The last known gossip metadata of other speakers, including those that are no longer members.
 ///
 /// A node that is missing from gossip may still announce addresses, and this node must recognize its frames. Its
 /// metadata is therefore kept for as long as the Node exists.
@@ -27,7 +27,7 @@ package struct PeerMetadataCache: Sendable, Hashable {
     metadataByNode = metadataByNode.filter { nodes.contains($0.key) }
     for (node, bytes) in metadata where nodes.contains(node) {
       guard var new = SpeakerMetadata(decoding: bytes) else { continue }
-      // These fields are meaningless once the node is lost.
+      // Reset the fields that become meaningless once the node is no longer a member.
       (new.tenure, new.serving, new.handover) = (.settled, ServingStatus(), nil)
       metadataByNode[node] = new
     }

@@ -12,7 +12,7 @@ package enum ProbeResult: Sendable, Hashable {
 
   /// How long to wait for a connection.
   package static let connectTimeout = Duration.milliseconds(500)
-  /// How long to wait for an HTTP response. Gossip takes at least 0.8 seconds to suspect an unresponsive node, so a
-  /// node that hangs for up to 3 seconds keeps its addresses.
+  /// How long to wait for an HTTP response. Together with the 0.8 seconds or more that gossip takes to suspect a node,
+  /// this lets a node hang for up to 3 seconds without losing its addresses.
   package static let responseTimeout = Duration.milliseconds(2500)
 }

@@ -22,7 +22,7 @@ package struct ReasonDescriptor: Sendable, Hashable {
     /// The user configured this deliberately.
     case intentional
     case normal
-    /// Every affected node emits an event.
+    /// The reason indicates a problem, so every affected node emits an event.
     case warning
   }
 
@@ -39,7 +39,7 @@ package struct ReasonDescriptor: Sendable, Hashable {
   /// The machine-readable reason code for logs and JSON. It matches upstream's code if there is one, and must never be
   /// renamed.
   package var code: String
-  /// The reason code for BGP, if upstream uses a different one there.
+  /// The reason code for BGP, or nil if upstream uses the same code for both protocols.
   private var bgpCode: String?
   /// The human-readable reason, phrased to complete a sentence about the Service or the node.
   package var message: String

@@ -20,7 +20,7 @@ package struct ServiceInfo: Sendable, Hashable {
   package var hasSharingAnnotation: Bool
   /// Whether the Service requests several addresses per family, which are placed on different nodes.
   package var hasMultipleAddresses = false
-  /// The nodes on which addresses of the Service are configured, according to the controller. Usually empty.
+  /// The nodes that have each Service address configured on an interface, according to the controller. Usually empty.
   package var nodesByConfiguredAddress: [IPAddress: Set<String>] = [:]
   package var ports = Ports()
   package var hasOnlyTCPPorts = true
@@ -84,7 +84,7 @@ package struct ServiceInfo: Sendable, Hashable {
     }
   }
 
-  /// Corrects ``nodesByConfiguredAddress`` with the addresses that a node has right now.
+  /// Updates ``nodesByConfiguredAddress`` to match the addresses that are currently configured on a node.
   ///
   /// The controller's information is outdated after a virtual IP has moved. If the virtual IP is the API server's, an
   /// announcement from the previous node could prevent the controller from ever updating it.

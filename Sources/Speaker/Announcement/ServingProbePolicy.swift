@@ -71,7 +71,7 @@ package struct ServingProbePolicy: Sendable {
 
   private struct History {
     var hasSucceeded = false
-    /// The number of consecutive failures since the owner's absence state last changed.
+    /// The number of consecutive failures since the state of the owner's speaker last changed.
     var consecutiveFailures = 0
     var firstFailure: ContinuousClock.Instant?
     var lastResult: ProbeResult?
@@ -81,17 +81,19 @@ package struct ServingProbePolicy: Sendable {
   package static let sampleSize = 3
   package static let urgentProbeInterval = Duration.milliseconds(200)
   package static let probeInterval = Duration.seconds(120)
-  /// How long SYNs may time out. This is longer than the network outages that must not cause a failover.
+  /// How long SYN probes may keep timing out before the owner counts as failed. This is longer than the network outages
+  /// that must not cause a failover.
   private static let toleratedTimeoutDuration = Duration.seconds(4)
 
   private var owners: [NamespacedName: String] = [:]
   /// All targets, keyed by owner.
   private var targets: [String: [NamespacedName: Target]] = [:]
-  /// The targets that are probed, keyed by owner.
+  /// The sample of targets that is actually probed, keyed by owner.
   private var sampledTargets: [String: [Target]] = [:]
   private var histories: [Probe: History] = [:]
   private var absences: [String: ServingSummary.Absence] = [:]
-  /// The absent owners that do not serve traffic. An owner is removed when its speaker returns or stops being a member.
+  /// The owners whose speaker is down or suspected and whose node has failed the probes. An owner is removed when its
+  /// speaker returns or stops being a member.
   package private(set) var failedOwners: Set<String> = []
 
   package init() {}
@@ -99,7 +101,7 @@ package struct ServingProbePolicy: Sendable {
   /// Whether a probe is still needed.
   package func isNeeded(_ probe: Probe) -> Bool { histories[probe] != nil }
 
-  /// Updates a Service, and returns the probes to run now.
+  /// Sets or removes the probe target for a Service, and returns the probes to run now.
   ///
   /// - Parameter target: Nil unless this node is next in the election order.
   package mutating func setTarget(_ target: Target?, of service: NamespacedName) -> [Probe] {
@@ -143,7 +145,7 @@ package struct ServingProbePolicy: Sendable {
     for probe in target.probes { histories[probe] = nil }
   }
 
-  /// Updates the absent members, and returns the probes to run now.
+  /// Records which members' speakers are down or suspected, and returns the probes to run now.
   package mutating func setAbsences(_ new: [String: ServingSummary.Absence]) -> [Probe] {
     let changed = Set(absences.keys).union(new.keys).filter { absences[$0] != new[$0] }
     absences = new
@@ -176,7 +178,7 @@ package struct ServingProbePolicy: Sendable {
         result == history.lastResult ? history.consecutiveFailures + 1 : 1
       if result != history.lastResult { history.firstFailure = now }
       // Stop trusting a probe that fails while the owner is healthy. One failure is tolerated, because the owner may
-      // have just failed without being reported as absent yet.
+      // have just failed without being reported as down or suspected yet.
       if absences[owner] == nil, history.lastResult != nil, history.lastResult != .success {
         history.hasSucceeded = false
       }

@@ -69,9 +69,10 @@ package struct ServingSummary: Sendable, Hashable {
     case down
   }
 
-  /// The members whose nodes have to be probed. Empty unless all members support the probes.
+  /// The members whose speaker is down or suspected, keyed by node name. Their nodes must be probed. Empty unless all
+  /// members support the probes.
   package private(set) var absences: [String: Absence] = [:]
-  /// The members in ``absences`` that have failed the probes of any speaker.
+  /// The members in ``absences`` that at least one speaker reports as having failed its probes.
   package private(set) var failedOwners: Set<String> = []
   package private(set) var proxyFailures: [String: KubeProxyFailure] = [:]
   /// The member that writes ``proxyFailures`` to the API server, or nil if no member is healthy.

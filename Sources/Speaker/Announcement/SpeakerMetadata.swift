@@ -36,7 +36,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
   /// The node's handover status, or nil unless connection handover is enabled and works on the node.
   package var handover: HandoverStatus?
 
-  /// The age of a speaker, as a measure of its stability.
+  /// How long a speaker has been a member, which indicates how stable it is.
   package enum Tenure: UInt8, Sendable, Hashable {
     case settled = 0
     /// The speaker joined recently and may leave again, so settled nodes receive addresses first.
@@ -53,29 +53,29 @@ package struct SpeakerMetadata: Sendable, Hashable {
       self.rawValue = rawValue
     }
 
-    /// Prefers nodes that have an interface for the addresses.
+    /// The speaker prefers nodes that have an interface for the addresses.
     package static let interfaceAvailability = Capabilities(rawValue: 1)
-    /// Moves addresses away from a node that is being drained.
+    /// The speaker moves addresses away from a node that is being drained.
     package static let draining = Capabilities(rawValue: 2)
-    /// Considers which address families each interface supports.
+    /// The speaker considers which address families each interface supports.
     package static let familyAvailability = Capabilities(rawValue: 4)
-    /// Publishes its MAC addresses.
+    /// The speaker publishes its MAC addresses.
     package static let macAddresses = Capabilities(rawValue: 8)
-    /// Supports Node conditions as drain triggers.
+    /// The speaker supports Node conditions as drain triggers.
     package static let drainConditions = Capabilities(rawValue: 32)
-    /// Records address owners in status objects. See ``AddressOwners``.
+    /// The speaker records address owners in status objects. See ``AddressOwners``.
     package static let balancedOwnership = Capabilities(rawValue: 64)
 
     /// Marks the presence of ``SpeakerMetadata/linkAddresses``. It is set only in the encoded form.
     fileprivate static let linkAddresses = Capabilities(rawValue: 2048)
 
-    /// Probes the kernel of a silent node to determine whether the node is still up.
+    /// The speaker probes the kernel of a silent node to determine whether the node is still up.
     package static let kernelProbes = Capabilities(rawValue: 128)
-    /// Answers on behalf of speakers that are restarting.
+    /// The speaker answers on behalf of other speakers that are restarting.
     package static let gracefulRestart = Capabilities(rawValue: 256)
-    /// Understands `Balanced` as a value of `ownership`, in addition to the lowercase spelling.
+    /// The speaker accepts `Balanced` as a value of `ownership`, in addition to the lowercase spelling.
     package static let camelCaseValues = Capabilities(rawValue: 512)
-    /// Publishes a ``ServingStatus``, and moves addresses away from nodes that do not serve traffic.
+    /// The speaker publishes a ``ServingStatus``, and moves addresses away from nodes that do not serve traffic.
     package static let servingChecks = Capabilities(rawValue: 4096)
     /// Marks the presence of ``SpeakerMetadata/handover``. It is set only in the encoded form, and in
     /// ``ClusterView/extensions`` if all members publish the field.

@@ -14,7 +14,7 @@ package import KubernetesAPI
 package enum SpeakerShutdownReason: Sendable, Hashable {
   case restart
   case nodeDrain
-  /// The host is about to power off, whether or not other nodes announce its Services.
+  /// The host is about to power off, so it stops announcing even the Services that no other node announces.
   case nodeShutdown
 
   /// Classifies the shutdown of a speaker.

@@ -25,7 +25,7 @@ package struct StartupGracePeriod: Sendable {
     deadline = startingNodes.isEmpty ? now : now + Self.timeout
   }
 
-  /// Waits for the speakers on ready Nodes whose Pod is not ready or is being replaced.
+  /// Creates a grace period for the ready Nodes whose speaker Pod is not ready or is being replaced.
   package init(nodes: [Node], speakers: [Pod], now: ContinuousClock.Instant) {
     var starting = Set(nodes.filter(\.isReady).map(\.metadata.name))
     let placed = speakers.compactMap { $0.spec?.nodeName }
@@ -41,7 +41,7 @@ package struct StartupGracePeriod: Sendable {
   ///
   /// - Parameters:
   ///   - departures: The last metadata of the speakers that left before this speaker joined, by node name.
-  ///   - addingAwaitedSpeakers: The gossip metadata of each member, by node name.
+  ///   - members: The gossip metadata of each member, by node name.
   package func restartingSpeakers(
     among departures: [String: [UInt8]], members: [String: [UInt8]], now: ContinuousClock.Instant
   ) -> [String: [UInt8]] {
@@ -55,8 +55,8 @@ package struct StartupGracePeriod: Sendable {
   /// Adds the speakers that are still awaited to the members. They are assumed to have the same metadata as the local
   /// speaker.
   ///
-  /// Nothing is added once a member is found that was not restarted, because that member expects this speaker to reply
-  /// for the addresses of missing speakers.
+  /// Nothing is added if any member has not restarted, because that member expects this speaker to reply for the
+  /// addresses of missing speakers.
   ///
   /// - Parameter metadata: The gossip metadata of each member, by node name.
   package func addingAwaitedSpeakers(

@@ -52,8 +52,8 @@ package struct TakeoverHistory: Sendable {
   /// The recent moves, oldest first.
   package private(set) var moves: [Takeover] = []
   private var latestByService: [NamespacedName: Takeover] = [:]
-  /// The Services that this node has announced since startup and whose previous owner is unknown, with the time of the
-  /// first announcement.
+  /// The time of the first announcement of each Service that this node has announced since startup and whose previous
+  /// owner is still unknown.
   private var initialAnnouncementTimes: [NamespacedName: Timestamp] = [:]
 
   package init(startTime: Timestamp) { self.startTime = startTime }
@@ -61,7 +61,7 @@ package struct TakeoverHistory: Sendable {
   /// The move of the Service to this node, or nil if it had no previous owner or is not announced here.
   package subscript(service: NamespacedName) -> Takeover? { latestByService[service] }
 
-  /// Records a decision about a Service.
+  /// Updates the history with the result of reconciling a Service.
   ///
   /// - Parameters:
   ///   - now: The monotonic and wall-clock time at which this node started announcing the Service, if it did.

@@ -1,7 +1,7 @@
 /// Tracks the tenure that this speaker publishes, so that a node in a restart loop does not receive addresses after
 /// every restart.
 package struct TenureTracker: Sendable {
-  /// How long after this speaker's start other speakers may still be starting.
+  /// How long this speaker reports that it is starting. Other speakers may still be about to join during this time.
   package static let startupPeriod = Duration.seconds(10)
   /// How long a speaker counts as new after it joins. After that, it receives addresses like any other speaker.
   package static let probationPeriod = Duration.seconds(60)

@@ -33,7 +33,7 @@ package struct UsableEndpoints: Sendable, Hashable {
     if readyNodes.count < countsByNode.count { terminatingNodes = nodes.subtracting(readyNodes) }
   }
 
-  /// The nodes that host at least one usable endpoint. A node that is inserted counts as hosting one.
+  /// The nodes that host at least one usable endpoint. A node that is added to this set gets an endpoint count of 1.
   package var nodes: Set<String> {
     get { Set(countsByNode.keys) }
     set {

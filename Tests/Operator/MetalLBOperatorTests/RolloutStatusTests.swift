@@ -16,7 +16,8 @@ import Testing
     case failed = "Degraded"
     case current = "Healthy"
 
-    /// Applies the kstatus rules for custom resources. A resource without a status counts as current.
+    /// Derives the health of a MetalLB resource from the kstatus rules for custom resources. A resource without a
+    /// status counts as current.
     init(_ metalLB: MetalLB) {
       let active = (metalLB.status?.conditions ?? []).filter { $0.status == "True" }.map(\.type)
       let generation = metalLB.metadata.generation

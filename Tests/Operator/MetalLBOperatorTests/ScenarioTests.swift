@@ -7,7 +7,8 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// Scenarios from upstream's test suites that fit no other suite. `Scenarios.md` lists where the others are tested.
+/// Tests the upstream scenarios that no other suite covers. `Scenarios.md` lists where the remaining scenarios are
+/// tested.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct ScenarioTests {
   /// The environment variables that select upstream's images, which support every backend.
   private static let upstreamImageVariables = [
@@ -66,7 +67,7 @@ import Testing
           if label == "first" { try await fixture.createMetalLB { $0.bgpBackend = "frr" } }
           let map = try await fixture.eventuallyExists(ConfigMap.self, "frr-startup")
           try await fixture.eventuallyCondition("Progressing", "True")
-          // Trigger another full reconcile with a visible result.
+          // Change the log level to trigger another full reconcile, whose result shows in the controller's arguments.
           _ = try await fixture.client.patch(
             MetalLB.self, "metallb", namespace: fixture.namespace,
             .merge(["spec": ["logLevel": label == "first" ? "debug" : "warn"]]))
@@ -85,7 +86,7 @@ import Testing
     }
   }
 
-  @Test func `An object that sets every option is installed as specified`() async throws {
+  @Test func `A MetalLB resource with every option set is applied as specified`() async throws {
     let file = URL(filePath: #filePath).deletingLastPathComponent()
       .appending(path: "../../../samples/metallb-advanced.yaml").standardized
     var object = try JSONValue(yaml: String(contentsOf: file, encoding: .utf8))
@@ -163,7 +164,7 @@ import Testing
         let ports = policy.spec?.egress?.flatMap { $0.ports ?? [] }.compactMap(\.port) ?? []
         #expect(ports.contains(.int(16443)), "\(ports)")
       }
-      // An administrator can add a port. A wrong port does not block the discovered ports.
+      // An administrator can add a port. The discovered ports stay allowed even if the added port is wrong.
       try await fixture.withOperator(["KUBERNETES_API_PORT": "8443"]) {
         _ = try await fixture.cluster.eventually(NetworkPolicy.self, "controller") {
           $0?.spec?.egress?.first?.ports?.map(\.port) == [.int(443), .int(8443), .int(16443)]

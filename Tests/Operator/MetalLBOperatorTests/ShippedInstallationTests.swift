@@ -243,7 +243,8 @@ struct ShippedInstallationTests {
     }
   }
 
-  /// kustomize renames webhook configurations, but updates the RBAC rules that name them only if configured to.
+  /// Simulates a kustomize overlay that renames a webhook configuration without updating the RBAC rule that refers to
+  /// it.
   @Test func `Missing permission for a webhook configuration is reported`() async throws {
     try await withOperatorFixture(isExclusive: true) { fixture in
       try await install(.kubernetes, fixture)

@@ -124,7 +124,8 @@ import Testing
         try await fixture.eventuallyCondition("Degraded", "True", of: "wrong")
         try await fixture.createMetalLB()
         try await fixture.eventuallyCondition("Progressing", "True")
-        // There is one worker, so the second object's status was written after the first reconcile finished.
+        // The operator has a single worker, so the second object's status was written after the first reconcile
+        // finished.
         let page = fixture.metrics.render()
         #expect(page.contains("metallb_operator_leader_bool 1"))
         let lines = page.split(separator: "\n")

@@ -35,9 +35,9 @@ import Testing
       ([Self.pod("a", created: 1000), Self.pod("b", created: 1001)], 1010, [], false),
       ([bare, b, Self.pod("c", created: 1001)], 1010, ["b"], true),
       ([Self.pod("a", created: 1, deleted: 1020), b], 1010, [], true),
-      // The replacement is never created.
+      // The replacement Pod is never created.
       ([b], 1010, [], true), ([b], 2000, [], false),
-      // The replacement starts but never becomes ready.
+      // The replacement Pod starts but never becomes ready.
       ([Self.pod("c", created: 1500, isReady: false), b], 1510, [], true),
       ([Self.pod("c", created: 1500, isReady: false), b], 2000, [], false),
       ([Self.pod("c", created: 1500), b], 2000, ["b"], true),
@@ -107,7 +107,7 @@ import Testing
       try await fixture.withOperator(["METRICS_PORT": "9999"]) {
         try await fixture.eventuallyCondition("Available", "False")
         #expect(try await pods() == ["speaker-b"])
-        // A new template would replace all unready speakers at the same time.
+        // The operator postpones the template change, which would replace all unready speakers at the same time.
         let held = try await client.get(DaemonSet.self, "speaker", namespace: namespace)
         #expect(held.metadata.generation == speaker.metadata.generation)
 

@@ -17,7 +17,7 @@ import Testing
         metadata: ObjectMeta(name: name, namespace: fixture.namespace, labels: labels), spec: spec))
   }
 
-  @Test func `The settings exist without a MetalLB object, so that upstream's server can start`()
+  @Test func `The TLS ConfigMap exists even without a MetalLB resource`()
     async throws
   {
     try await withOperatorFixture { fixture in
@@ -35,7 +35,7 @@ import Testing
       }
       let map = try await fixture.eventuallyExists(ConfigMap.self, Self.configMapName)
       #expect(map.metadata.deletionTimestamp == nil)
-      // The settings were always empty, so the Pod is not restarted.
+      // The TLS settings never changed, so the Pod is not restarted.
       let pod = try await fixture.client.get(Pod.self, "first", namespace: fixture.namespace)
       #expect(pod.metadata.deletionTimestamp == nil)
     }

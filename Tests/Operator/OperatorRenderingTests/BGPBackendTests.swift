@@ -50,7 +50,7 @@ import Testing
     ImageCase(
       controller: "example.org/metallb:1", speaker: "example.org/metallb:1",
       areUpstreamImages: false),
-    // Our image under two different names.
+    // Both names refer to our image.
     ImageCase(
       controller: "example.org/a/metallb:1", speaker: "mirror.example.org/metallb:1",
       areUpstreamImages: false),

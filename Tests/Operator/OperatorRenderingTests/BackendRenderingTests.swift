@@ -80,7 +80,7 @@ import Testing
   func `Mount sources are rendered, created elsewhere, or optional`(combination: Combination) throws
   {
     var input = try Self.input(combination.backend, combination.platform)
-    // On OpenShift without monitors, missing certificates used to keep Pods from starting.
+    // Disable monitors to check that OpenShift still issues the certificates that the Pods mount.
     input.environment.monitors = .none
     let objects = try Workloads.render(input)
     let rendered = Set(objects.map { "\($0.resource.kind) \($0.name.name)" })

@@ -4,7 +4,7 @@ import KubernetesYAML
 import OperatorRendering
 import Testing
 
-/// The bundle as shipped in `bundle/`. `ShippedFilesTests` checks that the two are identical.
+/// A freshly rendered OLM bundle. `ShippedFilesTests` checks that it matches the files in `bundle/`.
 struct BundleFixture {
   let files: [OperatorBundle.File]
   let clusterServiceVersion: JSONValue

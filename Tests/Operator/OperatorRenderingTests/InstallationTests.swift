@@ -88,7 +88,7 @@ import Testing
         try objects.first { $0.resource == Service.resource && $0.name.name == names.service }?
           .value.decode(Service.self))
       for (webhook, expected) in zip(registration, names.webhooks) {
-        // The operator validates MetalLB resources again before acting on them.
+        // The MetalLB webhook may fail open, because the operator validates the resource again before acting on it.
         let isFree = expected.isAdvisory || [.metalLB, .bfdProfileDeletion].contains(expected)
         #expect(webhook["failurePolicy"] == (isFree ? "Ignore" : "Fail"))
         #expect(webhook["sideEffects"] == "None")

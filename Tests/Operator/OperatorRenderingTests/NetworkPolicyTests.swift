@@ -142,8 +142,8 @@ import Testing
       !Self.allows(Connection(Self.controllerLabels, 8080, ""), policies, pods) { $0.ingress })
   }
 
-  /// The source files that open connections in processes covered by network policies, each with its purpose. Add new
-  /// ones here and to `EgressDestination`.
+  /// The source files that open connections in processes covered by network policies, each with its purpose. When you
+  /// add a client, list its file here and add a case to `EgressDestination`.
   private static let clientSourceFiles = [
     "Controller/MetalLBController/FloatingIPs/HTTPFloatingIPClient.swift": "a floatingIPHook",
     "Kubernetes/KubernetesClient/Transport.swift": "the API server by its Service",

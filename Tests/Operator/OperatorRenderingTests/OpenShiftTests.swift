@@ -67,7 +67,7 @@ import Testing
     }
   }
 
-  /// This is the result of setting only the chart value `tls.cipherSuites`.
+  /// Covers a Helm release that sets `tls.cipherSuites` without lowering `tls.minVersion`.
   @Test func `Cipher suites are not passed to the webhook server with TLS 1.3`() throws {
     let variables = [
       "OPERATOR_NAMESPACE": "a", "CONTROLLER_IMAGE": "b", "SPEAKER_IMAGE": "b",
@@ -134,7 +134,7 @@ import Testing
     }
   }
 
-  @Test func `A network operator that reports no version has unknown capability`() throws {
+  @Test func `Support for frr-k8s is unknown if the network operator reports no version`() throws {
     let minimum = SemanticVersion("4.17.0-0")
     for object in [nil, JSONValue.object([:])] {
       guard

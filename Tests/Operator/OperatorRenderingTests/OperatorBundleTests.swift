@@ -142,7 +142,7 @@ import Testing
       for (part, key) in [("spec", "specDescriptors"), ("status", "statusDescriptors")] {
         let descriptors = entry[key]?.arrayValue ?? []
         let paths = descriptors.compactMap { $0["path"]?.stringValue }
-        // The members of Kubernetes' own types need no descriptors.
+        // Fields inside standard Kubernetes types, such as affinities, need no descriptors.
         let expected = Self.paths(schema[path: ["properties", part]], prefix: "").filter {
           !$0.contains(/(affinity|[rR]esources|Tolerations\[0\])\./)
         }
@@ -280,7 +280,7 @@ import Testing
         }
       }
     }
-    // The default FRR images that the operator uses if none is configured.
+    // The list also includes the default FRR and frr-k8s images.
     #expect(
       images.contains { $0.contains("/frr:") } && images.contains { $0.contains("/frr-k8s:") })
   }

@@ -85,7 +85,7 @@ import Testing
     #expect(variables.count >= 5)
     for name in variables.keys {
       let others = variables.merging([name: "other"]) { $1 }
-      // The change is either rejected or has an effect.
+      // Changing a variable must either cause an error or produce a different environment.
       let other = try? OperatorEnvironment(variables: others)
       #expect(other != environment, "\(name)")
     }

@@ -238,7 +238,8 @@ import Testing
     for (account, rule) in try permissions(platform) {
       for group in rule.apiGroups ?? [] {
         for resource in rule.resources ?? [] {
-          // frr-k8s uses upstream's image and roles, and the other account is OpenShift's Prometheus.
+          // Skip the accounts of third-party code: frr-k8s, which uses upstream's image and roles, and OpenShift's
+          // Prometheus.
           guard account != "frr-k8s-daemon", account != "prometheus-k8s" else { continue }
           names.insert("\(account) \(resource)\(group.isEmpty ? "" : ".\(group)")")
         }

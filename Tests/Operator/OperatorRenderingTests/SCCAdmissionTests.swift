@@ -4,7 +4,8 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// Checks that OpenShift admits and starts every Pod that MetalLB creates. The files in `Recordings` validate the model.
+/// Checks that OpenShift admits and starts every Pod that MetalLB creates. The `SCCAdmission` model is itself checked
+/// against the real admission results in `Recordings`.
 @Suite struct SCCAdmissionTests {
   private let installation: [RenderedObject]
   /// A cluster with OpenShift's default SCCs and the permissions of the OpenShift manifest.
@@ -131,7 +132,7 @@ import Testing
       try #require(try Self.templates(Workloads.render($0))["speaker"])
     }
     for old in speakers {
-      // FRR needs the default capabilities of a container.
+      // Admission must leave the FRR container unchanged, because FRR needs the default container capabilities.
       let frr = old.spec.containers?.first { $0.name == "frr" }
       for (var input, new) in zip(inputs, speakers) {
         input.capabilitiesInUse = old.spec.addedCapabilities
@@ -205,7 +206,7 @@ import Testing
     try cluster(with: Workloads.render(input))
   }
 
-  /// Returns the cluster after the SCC among the objects has been applied.
+  /// Returns a copy of the cluster model that includes the SCC from `objects`.
   private func cluster(with objects: [RenderedObject]) throws -> SCCAdmission {
     let scc = try #require(objects.first { $0.resource == SecurityContextConstraints.resource })
     var cluster = cluster
@@ -213,7 +214,7 @@ import Testing
     return cluster
   }
 
-  /// Returns the Pod templates among the objects, keyed by the name of the workload.
+  /// Returns the Pod template of each workload in `objects`, keyed by workload name.
   private static func templates(_ objects: [RenderedObject]) throws -> [String: PodTemplateSpec] {
     var templates: [String: PodTemplateSpec] = [:]
     for object in objects {

@@ -98,7 +98,7 @@ import Testing
         ].flatMap { argumentChanges($0, "--log-level=info", "--log-level=debug") })
     ) { $0.logLevel = "debug" },
     .spec("empty logLevel", changes: []) { $0.logLevel = "" },
-    // Upstream's speaker, which these inputs run, has no such flag.
+    // These tests use upstream's speaker image, which has no flag for this setting.
     .spec("speakerGratuitousARPInterval", changes: []) {
       $0.speakerGratuitousARPInterval = "1m30s"
     },

@@ -75,7 +75,8 @@ import Testing
         if old.name.name == name {
           #expect(selector == spec.selector, "\(name)")
         } else {
-          // The previous Service exists until the upgrade has succeeded, and has a different certificate.
+          // The previous Service must not select the new Pods. It exists until the upgrade has succeeded and has a
+          // different certificate.
           #expect(!selector.matches(spec.template.metadata.labels), "\(name)")
         }
       }

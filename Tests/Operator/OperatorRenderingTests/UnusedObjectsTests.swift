@@ -64,7 +64,7 @@ import Testing
       ])
   }
 
-  @Test func `The installation's own manifest has no leftovers`() throws {
+  @Test func `The installation's own manifest has no obsolete objects`() throws {
     let installation = Installation(
       platform: .kubernetes, image: try ImageReference(Installation.defaultImage))
     #expect(try Self.obsoleteObjects(installation.manifest()) == [])

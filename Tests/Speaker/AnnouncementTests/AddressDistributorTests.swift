@@ -62,7 +62,7 @@ import Testing
   }
 
   /// Speakers of all versions must compute the same order.
-  @Test func `The order of nodes never changes`() {
+  @Test func `The ranking of nodes for an address never changes`() {
     let address = IPAddress("192.168.1.241") ?? .v4(.unspecified)
     let order = ["node1", "node2", "node3"].sorted {
       AddressDistributor.rank(of: $0, for: address) < AddressDistributor.rank(of: $1, for: address)

@@ -6,8 +6,8 @@ import Testing
 
 @testable import Announcement
 
-/// A test case with the decision expected from this node. Each case modifies a baseline in which this node announces
-/// the Service.
+/// A test case and the BGP decision that the local node is expected to make. Each case modifies a baseline in which
+/// this node announces the Service.
 struct BGPScenario: CustomTestStringConvertible {
   /// A decision without the route attributes, which are tested separately.
   enum Outcome: Hashable {

@@ -55,7 +55,7 @@ import Testing
         == [.endAssistance(address, within: GracefulRestartHelper.maximumOverlap)])
   }
 
-  @Test func `A third node verifies that the assisting node's replies arrive`() throws {
+  @Test func `A third node verifies that the helper node's replies arrive`() throws {
     // The next node replies with its own MAC address if its speaker started after the owner's speaker went down.
     for peer in ["node3", "node1", nil] {
       let hasReply = peer != nil
@@ -97,7 +97,7 @@ import Testing
     #expect(reaction.commands.contains(.withdraw(address)))
   }
 
-  @Test func `A third node that starts assisting stops probing and keeps answering`() throws {
+  @Test func `A third node that becomes the helper stops probing and keeps answering`() throws {
     var ownership = ownership("node2")
     _ = try reconcile(&ownership, restarting: ["node3": macAddresses])
     let restarting = ["node3": macAddresses, "node1": macAddresses]
@@ -111,7 +111,7 @@ import Testing
     #expect(!end.repliesWereLost)
   }
 
-  @Test func `The assisting node takes over when the owner fails`() throws {
+  @Test func `The helper node takes over when the owner fails`() throws {
     var ownership = ownership()
     _ = try reconcile(&ownership, restarting: ["node3": macAddresses])
     #expect(
@@ -145,8 +145,8 @@ import Testing
     #expect(change.commands == [.announce(address, .all, .init())])
   }
 
-  /// The absent node never owned the address, so there is no reason to answer on its behalf.
-  @Test func `A node keeps an address that would move to an absent node`() throws {
+  /// The restarting node never owned the address, so there is no reason to answer on its behalf.
+  @Test func `A node keeps an address that would move to a restarting node`() throws {
     var ownership = ownership()
     _ = try reconcile(&ownership, members: ["node1", "node2"])
     let change = try reconcile(&ownership, restarting: ["node3": macAddresses])
@@ -173,13 +173,13 @@ import Testing
     }
   }
 
-  @Test func `Assistance is withdrawn when the process stops`() throws {
+  @Test func `The helper node stops answering for the owner when its process stops`() throws {
     var ownership = ownership()
     _ = try reconcile(&ownership, restarting: ["node3": macAddresses])
     #expect(ownership.stop().commands == [.withdraw(address)])
   }
 
-  @Test func `An absent member is removed if it has no MAC addresses or is shutting down`() {
+  @Test func `A restarting member is removed if it has no MAC addresses or is shutting down`() {
     var metadata = SpeakerMetadata(
       version: "1", capabilities: .supported, interfaces: ["eth0": [.ipv4]])
     let silent = metadata.encoded
@@ -194,7 +194,7 @@ import Testing
     #expect(view.restartingMembers == ["a": macAddresses])
   }
 
-  @Test func `Absent members are removed if any speaker lacks graceful restart`() {
+  @Test func `Restarting members are removed if any speaker lacks graceful restart`() {
     var metadata = SpeakerMetadata(
       version: "1", capabilities: .supported, interfaces: ["eth0": [.ipv4]])
     metadata.interfaceMACAddresses = macAddresses

@@ -3,7 +3,7 @@ import NetworkAddresses
 import Testing
 
 @Suite struct HandoverChainTests {
-  /// The path of a packet that no node has a connection for.
+  /// The nodes that a packet visits if none has a conntrack entry for it, and the action of the last node.
   private struct Trip: Equatable {
     var nodes: [Int]
     var finalAction: HandoverPolicy.Action
@@ -19,7 +19,7 @@ import Testing
     HandoverChain(hosts.map { member($0) } + silent.map { member($0, isSilent: true) })
   }
 
-  /// Follows a packet as the nftables rules would.
+  /// Traces a packet from node to node, applying each node's policy as the nftables rules would.
   ///
   /// - Parameter tag: A tag that the client has chosen as its TTL.
   private func trip(from origin: Int, tag: UInt8? = nil, policy: (Int) -> HandoverPolicy?) -> Trip {
@@ -86,7 +86,7 @@ import Testing
     }
   }
 
-  /// Each node may consider each node absent, alive or silent. The test follows every view of every node on the path.
+  /// A node may consider any node to be alive, silent or not in the chain. The test tries every such view at each hop.
   @Test(arguments: 1...4)
   func `No node is visited twice even if the nodes disagree`(origin: Int) {
     let hosts = Array(1...4)

@@ -11,7 +11,7 @@ import Testing
     var health = KubeProxyHealth()
     var now = ContinuousClock.now
 
-    /// Runs the checks with constant results, and returns the failure afterwards.
+    /// Runs the checks for `seconds` with fixed probe results, and returns the resulting kube-proxy failure, if any.
     @discardableResult
     mutating func run(
       for seconds: Int, clusterIP: ProbeResult = .success, direct: [ProbeResult] = [.success],

@@ -59,7 +59,7 @@ import Testing
       let after = Layer2Election.leader(of: address, among: nodes.filter { $0.node != "node3" })
       if before == "node3" { moved += 1 } else { #expect(after == before) }
     }
-    // About a seventh of the addresses.
+    // The lost node owned about a seventh of the 500 addresses.
     #expect((40...110).contains(moved))
   }
 }

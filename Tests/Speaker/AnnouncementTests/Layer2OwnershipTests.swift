@@ -94,7 +94,7 @@ import Testing
     #expect(back.commands == [.watch(address, .all)])
   }
 
-  /// A report may be delayed and refer to an earlier period in which the next owner had the address.
+  /// A claim event may arrive late and refer to an earlier period in which the next owner had the address.
   @Test func `Lets the responder decide whether the next owner has announced the address`() throws {
     var ownership = ownership()
     let members: Set = ["node1", "node3"]

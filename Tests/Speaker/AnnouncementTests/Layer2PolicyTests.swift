@@ -6,8 +6,8 @@ import Testing
 
 @testable import Announcement
 
-/// A test case with the decision expected from this node. Each case modifies a baseline in which this node announces
-/// the Service.
+/// A test case and the layer 2 decision that the local node is expected to make. Each case modifies a baseline in which
+/// this node announces the Service.
 struct Scenario: CustomTestStringConvertible {
   var testDescription: String
   var expected: Layer2Decision
@@ -229,7 +229,7 @@ extension ServiceInfo {
         .compactMap { IPAddress($0) }
     },
     Scenario("unselected nodes are not candidates", Scenario.announced()) {
-      // Without the selectors, node2 would lead this address.
+      // Without the selectors, node2 would be the leader for this address.
       $0.service?.addresses = [IPAddress("fc00:f853:ccd:e799::1")].compactMap(\.self)
       $0.advertisements = [.on(zone: "b")]
       $0.expected = Scenario.announced(["fc00:f853:ccd:e799::1"])

@@ -5,7 +5,7 @@ import KubernetesYAML
 ///
 /// See https://olm.operatorframework.io/docs/reference/file-based-catalogs/.
 enum BundleCatalog {
-  /// A placeholder for the bundle's image, which `hack/release` replaces.
+  /// A placeholder that `hack/release` replaces with the name of the bundle image.
   private static let bundleImage = "localhost/metallb-bundle:v\(ProductVersion.current)"
 
   /// Returns the catalog as YAML documents.

@@ -8,7 +8,7 @@ import KubernetesAPI
 struct BundlePermissions {
   /// The entries of `clusterPermissions`. OLM creates each service account that is listed here.
   let clusterPermissions: [JSONValue]
-  /// The Roles, the RoleBindings, and the ClusterRoles that are not bound.
+  /// The objects that ship as separate files: all Roles and RoleBindings, and the unbound ClusterRoles.
   let standaloneObjects: [RenderedObject]
 
   init(_ objects: [RenderedObject], namespace: String) {
@@ -33,8 +33,8 @@ struct BundlePermissions {
     standaloneObjects = unbound + objects.filter { $0.resource == Role.resource } + bindings
   }
 
-  /// Removes the namespace from the installation's own subjects, so that they refer to whichever namespace OLM creates
-  /// the binding in.
+  /// Clears the `namespace` field of the subjects in the installation's namespace. They then refer to whichever
+  /// namespace OLM creates the binding in.
   private static func withLocalSubjects(
     _ binding: RenderedObject, namespace: String
   ) -> RenderedObject {

@@ -1,7 +1,7 @@
 import KubernetesAPI
 
-/// A value of this Helm chart that upstream's chart does not have. `values.yaml`, `values.schema.json` and the chart's
-/// README are generated from these settings.
+/// A Helm value that exists in this chart but not in upstream's chart. `values.yaml`, `values.schema.json` and the
+/// chart's README are generated from these settings.
 struct ChartSetting {
   var name: String
   var description: String

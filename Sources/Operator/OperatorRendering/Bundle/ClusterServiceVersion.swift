@@ -20,7 +20,7 @@ struct ClusterServiceVersion {
       "kind": "ClusterServiceVersion",
       "metadata": [
         "name": .string(Self.name),
-        // Operator Lifecycle Manager (OLM) replaces this value.
+        // Operator Lifecycle Manager (OLM) replaces this placeholder with the installation's namespace.
         "namespace": "placeholder",
         "labels": .strings(architectureLabels),
         "annotations": .strings(try annotations()),

@@ -9,7 +9,7 @@ import MetalLBAPI
 /// The schema of the MetalLB resource comes from its CRD. Upstream chart values that map to fields of that resource
 /// refer to this schema.
 extension HelmChart {
-  /// The schema for a string value. Integers are also accepted, because `--set image.tag=7` produces one.
+  /// The schema for a string value. Integers are also accepted, because Helm parses `--set image.tag=7` as an integer.
   static let stringSchema: JSONValue = ["type": ["string", "integer", "null"]]
   static let booleanSchema: JSONValue = ["type": ["boolean", "null"]]
   private static let labelsSchema: JSONValue = [
@@ -34,7 +34,7 @@ extension HelmChart {
     schema = rejectingUnknownKeys(schema, allowsUnknownKeys: false)
     for setting in settings {
       var own = setting.schemaIncludingMembers
-      // Merge in the members of the upstream chart's group with the same name.
+      // If upstream's chart has a group with the same name, add its members to the schema.
       for (name, member) in schema[path: ["properties", setting.name, "properties"]]?.objectValue
         ?? [:]
       where own[path: ["properties", name]] == nil {
@@ -84,8 +84,9 @@ extension HelmChart {
     return ["type": ["string", "null"], "pattern": .string("^$|\(pattern)")]
   }
 
-  /// Turns every group into an object that allows only known keys. The frr-k8s subchart's values may still contain
-  /// unknown keys, because upstream's chart passes them through and they have no effect here.
+  /// Declares every group of values as an object that rejects unknown keys, unless `allowsUnknownKeys` is true. The
+  /// frr-k8s subchart's values may still contain unknown keys, because upstream's chart passes them through and they
+  /// have no effect here.
   private static func rejectingUnknownKeys(_ schema: JSONValue, allowsUnknownKeys: Bool)
     -> JSONValue
   {
@@ -130,7 +131,7 @@ extension HelmChart {
     return result
   }
 
-  /// Allows null, which both Helm and Kubernetes treat as absent.
+  /// Returns a copy of the schema that also allows null, which both Helm and Kubernetes treat as absent.
   private static func nullable(_ schema: JSONValue) -> JSONValue {
     var result = schema
     if let type = schema["type"] { result["type"] = .array((type.arrayValue ?? [type]) + ["null"]) }

@@ -106,7 +106,7 @@ package enum HelmChart {
         value.ignored.map { ["default": $0.defaultValue, "reason": .string($0.reason)] }
         ?? .object([:])
     }
-    // A group can also have members from upstream's chart, so list the members that this chart adds individually.
+    // List each member instead of the whole group, because a group can also contain values from upstream's chart.
     for setting in settings {
       for path in setting.members.isEmpty ? setting.paths : Array(setting.paths.dropFirst()) {
         known[path] = .object([:])
@@ -163,7 +163,7 @@ package enum HelmChart {
     var container = pod["containers"]?[0] ?? [:]
     container["resources"] = "chart-resources"
     if object.name.name == OperatorDeployment.name {
-      // Keep the variables that come from Pod fields. The others are set from values.
+      // Keep the environment variables that come from Pod fields. The template sets the others from chart values.
       let own = container["env"]?.arrayValue?.filter { $0["valueFrom"] != nil } ?? []
       container["env"] = .array(own + [["name": "chart-variables"]])
     }
@@ -174,7 +174,8 @@ package enum HelmChart {
     return value
   }
 
-  /// Adds the conditional template blocks that an object needs if it depends on chart values.
+  /// Adds the template blocks that depend on chart values: image pull Secrets for a ServiceAccount, and a condition
+  /// around a NetworkPolicy.
   private static func addingConditionalBlocks(to text: String, for object: RenderedObject) -> String
   {
     switch object.resource {

@@ -5,8 +5,8 @@ import MetalLBAPI
 /// Packages an installation as a `registry+v1` bundle for Operator Lifecycle Manager (OLM). The bundle uses the same
 /// images as the manifest.
 ///
-/// There is one bundle for Kubernetes and one for OpenShift. On OpenShift, the cluster chooses the user that a Pod runs
-/// as. Elsewhere the bundle must specify the user, because the image runs as root, which speakers need for NET_RAW.
+/// There is one bundle for Kubernetes and one for OpenShift. OpenShift chooses the user that a Pod runs as. On other
+/// clusters, the bundle must specify a user, because the image's default user is root (speakers need root for NET_RAW).
 /// OpenShift nodes also have different ports available.
 package enum OperatorBundle {
   /// One file of the bundle.
@@ -36,7 +36,8 @@ package enum OperatorBundle {
     for (plural, text) in CustomResourceDefinitions.packaged(namespace: namespace) {
       files.append(File(path: "manifests/\(plural).yaml", text: try withoutConversion(text)))
     }
-    // The other objects are part of the ClusterServiceVersion, or OLM creates them.
+    // Only network policies and RBAC objects need separate files. All other objects are part of the
+    // ClusterServiceVersion or are created by OLM.
     let objects = try installation.objects()
     let separate =
       objects.filter { $0.resource == NetworkPolicy.resource }
@@ -55,10 +56,10 @@ package enum OperatorBundle {
   /// Returns a CRD that works without its conversion webhook.
   ///
   /// OLM writes the bundle's CRDs several times during each installation and upgrade, and only later adds its own
-  /// Service and CA certificate. No webhook that the bundle specifies could be reached in between. Until then, the API
-  /// server converts objects by changing only `apiVersion`. The older version therefore preserves unknown fields, so
-  /// that an update does not remove them, and requires no fields, because OLM rejects an upgrade if a stored object is
-  /// invalid in any version. The admission webhook still validates each change.
+  /// Service and CA certificate. A conversion webhook in the bundle's CRD would be unreachable in the meantime. Without
+  /// a webhook, the API server converts objects by changing only `apiVersion`. The older version therefore preserves
+  /// unknown fields, so that an update does not remove them, and requires no fields, because OLM rejects an upgrade if
+  /// a stored object is invalid in any version. The admission webhook still validates each change.
   private static func withoutConversion(_ text: String) throws -> String {
     var definition = try JSONValue(yaml: text)
     guard definition[path: ["spec", "conversion", "strategy"]] == "Webhook" else { return text }

@@ -1,6 +1,6 @@
-/// The identity of this project in package metadata.
+/// The project name and URL that appear in the bundle and the Helm chart.
 enum Project {
   static let name = "MetalLB in Swift"
-  /// A placeholder, which `hack/release` replaces with its `--url` option.
+  /// The project's home page. `hack/release` replaces this placeholder with the value of its `--url` option.
   static let url = "https://example.org/metallb"
 }

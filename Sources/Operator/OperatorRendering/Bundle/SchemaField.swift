@@ -42,7 +42,7 @@ struct SchemaField: Sendable, Hashable {
     }
   }
 
-  /// The field's name as words. For example, `bgpBackend` becomes `BGP Backend`.
+  /// The field's name in human-readable form. For example, `bgpBackend` becomes `BGP Backend`.
   var displayName: String {
     let name = path.split(separator: ".").last.map(String.init) ?? path
     return Self.words(in: name).map { word in
@@ -64,7 +64,7 @@ struct SchemaField: Sendable, Hashable {
     case "boolean": return ["booleanSwitch"]
     case "integer": return ["number"]
     case "string":
-      // Some CamelCase values also have a lowercase spelling, which is accepted only for compatibility.
+      // Omit the lowercase spellings of CamelCase values, which are accepted only for compatibility.
       let choices = enumValues.filter { value in
         !enumValues.contains { $0 != value && $0.lowercased() == value }
       }

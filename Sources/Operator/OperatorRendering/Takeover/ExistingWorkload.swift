@@ -15,7 +15,7 @@ package struct ExistingWorkload: Sendable {
   /// default. A value from the downward API is given as its field path, such as `status.podIP`.
   let options: [String: String]
 
-  /// The flags whose default comes from an environment variable, keyed by that variable.
+  /// Maps each environment variable to the flag whose default value it provides.
   private static let flagsByVariable = [
     "METALLB_NAMESPACE": "--namespace", "METALLB_NODE_NAME": "--node-name",
     "METALLB_POD_NAME": "--pod-name", "METALLB_HOST": "--host",
@@ -105,7 +105,7 @@ package struct ExistingWorkload: Sendable {
       } else if arguments.first?.hasPrefix("-") == false {
         text = arguments.removeFirst()
       }
-      // The kubelet expands references to variables.
+      // Expand a `$(NAME)` reference to an environment variable, as the kubelet does.
       if let name = variables.keys.first(where: { text == "$(\($0))" }) {
         text = variables.removeValue(forKey: name) ?? text
       }

@@ -8,11 +8,12 @@ package import MetalLBAPI
 /// field. Unknown flags, variables and Pod fields count as lost too. Ports, probes and security contexts that differ
 /// between upstream's releases are not compared.
 package struct WorkloadTakeover: Sendable {
-  /// The annotation on the MetalLB resource that makes the operator replace the workloads regardless.
+  /// The annotation on the MetalLB resource that makes the operator replace the workloads even if settings would be
+  /// lost.
   package static let forceAnnotation = "metallb.io/force-takeover"
 
   package struct LostSetting: Sendable, Hashable, CustomStringConvertible {
-    /// How to keep a setting.
+    /// What the user must do to preserve a setting.
     package enum Remediation: Sendable, Hashable {
       /// Set this field of the MetalLB resource.
       case field(String)
@@ -26,7 +27,7 @@ package struct WorkloadTakeover: Sendable {
     package var object: String
     /// The flag, variable or field, such as `--lb-class`.
     package var name: String
-    /// The value, if it is short and cannot be a credential.
+    /// The setting's value, or `nil` if it is long or might contain a credential.
     package var value: String?
     package var remediation: Remediation
 
@@ -106,7 +107,7 @@ package struct WorkloadTakeover: Sendable {
     if name.hasPrefix("--tls-"), input.platform == .openshift { return true }
     switch name {
     case "--namespace": return value == input.namespace
-    // Upstream's manifests set this for the controller's webhooks.
+    // Upstream's manifests set TLS 1.2 as the minimum for the controller's webhooks.
     case "--tls-min-version": return value == "VersionTLS12" && !old.isSpeaker
     // The components find the ConfigMap of a legacy Helm chart by its labels.
     case "--config": return old.metadata.name != old.component
@@ -284,7 +285,7 @@ package struct WorkloadTakeover: Sendable {
   /// The earliest upstream release whose manifests are known to exclude interfaces.
   private static let firstVersionWithExcludedInterfaces = SemanticVersion(0, 13, 12)
 
-  /// Finds defaults that the user has removed from the speakers, and that the operator would restore.
+  /// Records the defaults that the user has removed from the speakers, and that the operator would restore.
   private mutating func recordRemovedDefaults(_ old: ExistingWorkload) {
     if old.options["--ml-bindaddr"] == nil || old.options["--ml-labels"] == nil {
       record("gossip disabled", of: old, .unsupported)
@@ -324,7 +325,7 @@ package struct WorkloadTakeover: Sendable {
           object: object, name: "entries for \(added.joined(separator: ", "))",
           remediation: remediation))
     }
-    // Upstream added the expression for lxc in 0.15.
+    // Skip `^lxc.*`, which upstream's manifests lack before version 0.15.
     for pattern in defaults
     where pattern != "^lxc.*" && !patterns.map(withoutAnchors).contains(withoutAnchors(pattern)) {
       lostSettings.append(
@@ -372,7 +373,7 @@ extension MetalLB.ComponentConfig: SpecSection { fileprivate static var empty: S
 extension MetalLB.FRRK8sConfig: SpecSection { fileprivate static var empty: Self { Self() } }
 
 extension Optional where Wrapped: SpecSection {
-  /// The section, which is created when one of its fields is set.
+  /// The section, or an empty section if it is `nil`. Setting a field through this property creates the section.
   fileprivate var orEmpty: Wrapped {
     get { self ?? .empty }
     set { self = newValue }

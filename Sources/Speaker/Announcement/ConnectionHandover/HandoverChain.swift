@@ -3,9 +3,9 @@ package import NetworkAddresses
 /// The nodes that may hold a connection to an address, and the order in which a packet visits them.
 ///
 /// The node at which a packet arrives from the client is its origin. If the origin has no conntrack entry for the
-/// packet, it sends the packet to the first node of the chain. Each node that has no entry either sends it to the node
-/// with the next higher name, skipping the origin. The last node processes the packet normally, so the client receives
-/// a reset.
+/// packet, it sends the packet to the first node of the chain. If that node has no entry, it passes the packet on to
+/// the next node in name order, skipping the origin, and so on. The last node processes the packet normally, so the
+/// client receives a reset.
 ///
 /// ```
 ///              client ─▶ c
@@ -32,7 +32,7 @@ package struct HandoverChain: Sendable, Hashable {
     }
   }
 
-  /// The maximum number of members. Each one needs a tag.
+  /// The maximum number of members in a chain, which is limited because each member needs a distinct TTL tag.
   package static let memberLimit = 64
 
   /// The members, sorted by node name.
@@ -47,7 +47,7 @@ package struct HandoverChain: Sendable, Hashable {
     (members.filter { !$0.isSilent } + members.filter(\.isSilent)).map(\.node)
   }
 
-  /// Returns what a node does with packets for which it has no conntrack entry, or nil if it never forwards them.
+  /// Returns a node's policy for packets that have no conntrack entry, or nil if it never forwards them.
   ///
   /// - Parameter local: The node, which does not have to be a member.
   package func policy(of local: Member) -> HandoverPolicy? {
@@ -75,8 +75,8 @@ package struct HandoverChain: Sendable, Hashable {
     if let next = ahead.first(where: { !$0.isSilent }) ?? ahead.first {
       return .forward(to: next.address)
     }
-    // Do not forward to a silent node with a lower name. It may already have received the packet from a node that
-    // considers it alive.
+    // Do not forward to a silent node that sorts earlier. That node may already have received the packet from a node
+    // that considers it alive.
     return candidates.contains(where: \.isSilent) ? .drop : .accept
   }
 
@@ -102,7 +102,7 @@ package struct HandoverChain: Sendable, Hashable {
   }
 }
 
-/// What one node does with a packet for which it has no conntrack entry. See ``HandoverChain``.
+/// The rules by which one node handles a packet that has no conntrack entry. See ``HandoverChain``.
 package struct HandoverPolicy: Sendable, Hashable {
   package enum Action: Sendable, Hashable {
     case forward(to: IPAddress)

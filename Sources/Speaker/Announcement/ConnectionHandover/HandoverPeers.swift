@@ -21,7 +21,8 @@ package struct HandoverPeers: Sendable, Hashable {
 
   /// How long a lost node stays at the end of its chains.
   package static let silenceTimeout = Duration.seconds(10)
-  /// How long a node without a speaker is relied on to forward packets. Its rules outlast this time.
+  /// How long a node stays in the chains while its speaker is down. The node's nftables rules remain in place for
+  /// longer than this.
   package static let restartTimeout = Duration.seconds(30)
   /// How long gossip may take to catch up after an outage.
   package static let recoveryTime = Duration.seconds(5)
@@ -29,13 +30,13 @@ package struct HandoverPeers: Sendable, Hashable {
   private var records: [String: Record] = [:]
   private var awaitedNodes: Set<String>
   private var firstUpdate: ContinuousClock.Instant?
-  /// When a node was last suspected or silent.
+  /// The last time at which any node was suspected or silent, or nil once ``recoveryTime`` has passed since then.
   private var lastOutage: ContinuousClock.Instant?
   /// The number of times that a silent node has returned. Such a node has missed the local node's status updates.
   package private(set) var rejoinCount: UInt8 = 0
 
-  /// Whether the peers' address sets may be stale because of a recent outage. If the local node was the one that was
-  /// cut off, the peers have taken over its addresses.
+  /// Whether the peers' address sets may be stale because of a recent outage. If the outage cut off the local node, the
+  /// peers have taken over its addresses.
   package var mayBeOutdated: Bool { lastOutage != nil }
 
   /// Whether a node that may hold connections has not published its status since the local speaker started.
@@ -54,7 +55,7 @@ package struct HandoverPeers: Sendable, Hashable {
   ///   - members: The status of each other member that has connection handover enabled.
   ///   - nonparticipants: The members that have connection handover disabled.
   ///   - absentees: The members whose speaker is down while the node is up.
-  ///   - hasSuspects: Whether any member has missed a probe.
+  ///   - hasSuspects: Whether any member has missed a gossip probe.
   package mutating func update(
     members: [String: HandoverStatus], nonparticipants: Set<String> = [],
     absentees: Set<String> = [], hasSuspects: Bool = false,

@@ -18,10 +18,10 @@ package struct HandoverPlanner: Sendable, Hashable {
 
   private let node: String
   private let links: [HandoverLink]
-  /// All nodes that take part, including the local one.
+  /// The nodes that take part in connection handover, including the local node, keyed by name.
   private let nodes: [String: HandoverPeers.Peer]
-  /// The addresses for which every node is in the chain. After an outage in a small cluster, these are the addresses
-  /// that the local node holds.
+  /// The addresses whose chain includes every node. This is nil except after an outage in a small cluster, when other
+  /// nodes may have taken over the addresses that the local node holds.
   private let contestedAddresses: AddressBitmap?
 
   /// - Parameter held: The addresses that the local node has published.
@@ -47,7 +47,8 @@ package struct HandoverPlanner: Sendable, Hashable {
       guard let link else { continue }
       let local = HandoverChain.Member(node: node, address: link.address)
       let candidates = self.candidates(in: link.subnet)
-      // The policy of a long chain is expensive to compute, and most addresses have the same members.
+      // Cache the policies, because they are expensive to compute for a long chain and most addresses have the same
+      // chain.
       var cache: [[Int]: HandoverPolicy?] = [:]
       for (bit, addresses) in Dictionary(grouping: addresses, by: AddressBitmap.bit(of:)) {
         let indices = candidates.indices.filter { isInChain(candidates[$0], bit: bit) }
@@ -113,7 +114,7 @@ extension ClusterView {
     }
   }
 
-  /// The properties of a Service that its coverage depends on. Most Services share them.
+  /// The Service properties that determine whether connection handover covers it. Most Services have the same key.
   private struct CoverageKey: Hashable {
     var pool: String
     var advertisementMatches: [Bool]
@@ -168,7 +169,7 @@ extension ServiceSnapshot {
 extension EligibleService {
   fileprivate enum AnnouncementProtocol { case layer2, bgp }
 
-  /// Returns whether a chain has room for all nodes that may advertise the Service with BGP, and for one that is draining.
+  /// Returns whether a chain has room for all nodes that may advertise the Service with BGP, plus one draining node.
   ///
   /// - Parameter nodeCount: The number of nodes that could advertise the Service without `maxNextHops`.
   fileprivate func fitsInChain(nodeCount: Int) -> Bool {

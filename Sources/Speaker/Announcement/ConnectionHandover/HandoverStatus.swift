@@ -9,7 +9,7 @@ package struct HandoverStatus: Sendable, Hashable {
   /// The maximum number of links that are published.
   package static let linkLimit = 6
 
-  /// The addresses at which the node receives forwarded packets. Those of its primary interface come first.
+  /// The addresses at which the node receives forwarded packets. The primary interface's addresses come first.
   package var links: [HandoverLink]
   /// The addresses that the node announces or holds connections for. Nil while the speaker is starting.
   package var addresses: AddressBitmap?

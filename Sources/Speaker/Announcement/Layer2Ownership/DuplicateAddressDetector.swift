@@ -15,7 +15,7 @@ package struct DuplicateAddressDetector: Sendable {
 
   /// How long a conflict is kept after the last frame from the conflicting host.
   package static let conflictLifetime = Duration.seconds(600)
-  /// How long a conflict must be quiet before a different conflicting host is reported in a new event.
+  /// How long there must be no conflicting frames before a different host is reported in a new event.
   private static let quietPeriod = Duration.seconds(60)
   /// How long an address counts as new after it is assigned. Only new addresses are probed.
   package static let newAddressLifetime = Duration.seconds(600)

@@ -2,12 +2,12 @@ import KubernetesAPI
 import Layer2
 import NetworkAddresses
 
-/// Verifies that replies sent on behalf of an absent owner are delivered.
+/// Verifies that replies sent on behalf of a restarting owner are delivered.
 ///
 /// Some switches inspect ARP and drop frames whose sender MAC address differs from the frame's source. A third node,
-/// which follows the assisting node in the election order, therefore sends requests for an address of the absent owner.
-/// If it gets no reply, graceful restart must not be used on this network. A two-node cluster has no third node, so the
-/// address stays with its owner.
+/// which follows the helper node in the election order, therefore sends requests for one of the restarting owner's
+/// addresses. If it gets no reply, graceful restart must not be used on this network. A two-node cluster has no third
+/// node, so the address stays with its owner.
 extension GracefulRestartHelper {
   struct Verification: Sendable, Hashable {
     var owner: String
@@ -20,7 +20,7 @@ extension GracefulRestartHelper {
   /// How long to wait for a reply. This allows for three requests.
   package static let replyTimeout = Duration.milliseconds(3500)
 
-  /// Starts and stops the checks for a Service. One address is checked per absent node.
+  /// Starts and stops the reply verification for a Service. One address is verified per restarting node.
   mutating func verifyReplies(
     for snapshot: ServiceSnapshot, outcome: Outcome, cluster: ClusterView,
     table: Layer2AnnouncementTable, now: ContinuousClock.Instant
@@ -52,12 +52,12 @@ extension GracefulRestartHelper {
     return (commands + [.watch(service.primaryAddress, service.layer2Interfaces)], hasTimedOut)
   }
 
-  /// Whether a check for a Service is in progress.
+  /// Returns whether a reply verification is in progress for a Service.
   func isVerifyingReplies(for service: NamespacedName) -> Bool {
     verifications.values.contains { $0.service == service && $0.hasReply == nil }
   }
 
-  /// Whether this node follows the assisting node in the election order.
+  /// Returns whether this node follows the helper node in the election order.
   private mutating func isNextAfterHelper(
     for service: EligibleService, _ snapshot: ServiceSnapshot, _ cluster: ClusterView
   ) -> Bool {
@@ -68,14 +68,14 @@ extension GracefulRestartHelper {
       == policy.node
   }
 
-  /// Whether this node answers for an address itself, for example after the assisting node has gone away, too.
+  /// Whether this node answers for an address itself, for example because the helper node's speaker is also down.
   private func isResponding(_ address: IPAddress, _ table: Layer2AnnouncementTable) -> Bool {
     serviceCounts[address] != nil || !table.services(of: address).isEmpty
   }
 
   /// Records that a node answers for an address, and returns the commands that stop the check.
   ///
-  /// A reply from any node counts, because a speaker that has just started has no record of the absent speaker and
+  /// A reply from any node counts, because a speaker that has just started has no record of the restarting speaker and
   /// announces the address as its own.
   mutating func recordReply(for address: IPAddress, table: Layer2AnnouncementTable) -> [Command] {
     guard let check = verifications[address], check.hasReply == nil else { return [] }

@@ -5,14 +5,15 @@ import NetworkAddresses
 /// Decides when this node answers on behalf of a node whose speaker is temporarily down.
 ///
 /// Such a node still forwards traffic, so its addresses do not have to move. Only ARP and NDP requests would go
-/// unanswered. The next node in the election order answers them with the owner's MAC address. All speakers compute the
-/// same order, so exactly one node assists. That node takes over the address instead if:
+/// unanswered. The next node in the election order, called the helper, answers them with the owner's MAC address. All
+/// speakers compute the same order, so there is exactly one helper. The helper takes over the address instead if:
 ///
-/// - it announced the address itself until now, or the last owner was a third node, so the absent node never owned it;
+/// - it announced the address itself until now, or the last owner was a third node, so the restarting node never owned
+///   it;
 /// - the owner's MAC address is unknown on every link that this node can answer on.
 ///
-/// If the owner fails, is absent for too long or becomes ineligible, it stops being a candidate and the election
-/// chooses a new owner.
+/// If the owner fails, is down for too long or becomes ineligible, it stops being a candidate and the election chooses
+/// a new owner.
 package struct GracefulRestartHelper: Sendable {
   typealias Command = Layer2Ownership.Command
   typealias Outcome = Layer2Ownership.Outcome
@@ -33,7 +34,7 @@ package struct GracefulRestartHelper: Sendable {
     case takeOver(Outcome)
   }
 
-  /// The maximum time for which this node keeps assisting after the owner's speaker has returned.
+  /// The maximum time for which this node keeps answering on an owner's behalf after the owner's speaker has returned.
   package static let maximumOverlap = Duration.seconds(3)
 
   let policy: Layer2Policy
@@ -42,13 +43,13 @@ package struct GracefulRestartHelper: Sendable {
   /// The number of Services in `assistance` that use each address.
   private(set) var serviceCounts: [IPAddress: Int] = [:]
   var verifications: [IPAddress: Verification] = [:]
-  /// The last view of the cluster, and the same view without its absent members.
+  /// The last view of the cluster, and the same view without the members whose speaker is restarting.
   private var views = (all: ClusterView(), present: ClusterView())
   private var helperElectionCache = ElectionCache()
 
   init(policy: Layer2Policy) { self.policy = policy }
 
-  /// Elects the assisting node for a Service among the members whose speaker is running.
+  /// Elects the helper node for a Service among the members whose speaker is running.
   mutating func electHelper(
     for service: EligibleService, _ endpoints: UsableEndpoints, _ cluster: ClusterView
   ) -> ElectionCache.Result {
@@ -60,7 +61,7 @@ package struct GracefulRestartHelper: Sendable {
   /// Returns this node's role for a Service.
   ///
   /// - Parameters:
-  ///   - outcome: The result of the election among all members, including absent ones.
+  ///   - outcome: The result of the election among all members, including those that are restarting.
   ///   - previous: The outcome of the previous reconciliation, if any.
   ///   - elections: The cache of the election among all members.
   mutating func role(
@@ -119,7 +120,7 @@ package struct GracefulRestartHelper: Sendable {
     for (address, last) in old.sorted(by: { $0.key < $1.key }) where new[address] == nil {
       let others = serviceCounts[address, default: 1] - 1
       serviceCounts[address] = others > 0 ? others : nil
-      // Another Service may share the address, and this node may have taken it over.
+      // Keep answering if another Service shares the address or if this node has taken the address over.
       guard others == 0, table.services(of: address).isEmpty else { continue }
       let isBack =
         cluster.members.contains(last.owner) && cluster.restartingMembers[last.owner] == nil

@@ -94,7 +94,8 @@ extension Layer2Ownership {
     reaction.services = announced
     reaction.schedule(announced + yielded, after: SplitBrainResolver.recheckDelay)
     reaction.commands = restartHelper.recordReply(for: claim.address, table: table)
-    // After the overlap, the node that lost the election should have stopped.
+    // A brief overlap is normal during a move. After that, the node that lost the election should have stopped
+    // announcing.
     guard claim.stage == .announcing, duration >= SplitBrainResolver.toleratedOverlap else {
       return
     }

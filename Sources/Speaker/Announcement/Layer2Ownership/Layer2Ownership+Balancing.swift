@@ -1,7 +1,8 @@
 package import KubernetesAPI
 package import NetworkAddresses
 
-/// Connects the decisions to ``AddressOwners``, which balances addresses by recording their owners in status objects.
+/// Connects the layer 2 decisions to ``AddressOwners``, which balances addresses by recording their owners in status
+/// objects.
 extension Layer2Ownership {
   /// Updates the ownership records of all nodes for a Service. Returns whether they changed.
   package mutating func setRecords(

@@ -47,7 +47,7 @@ extension Layer2Ownership {
     }
   }
 
-  /// Returns the owner of a Service if this node is next in the election order, and nil otherwise.
+  /// Returns the owner of a Service if this node directly follows that owner in the election order, and nil otherwise.
   ///
   /// In a large cluster, ``reconcile(_:cluster:interfaces:now:)`` may have named a node that is not the leader. This
   /// method completes the election and corrects the stored outcome.

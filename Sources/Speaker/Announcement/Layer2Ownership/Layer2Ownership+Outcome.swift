@@ -51,7 +51,7 @@ extension Layer2Ownership {
     case defend(IPAddress)
     /// Answer on behalf of an owner whose speaker is down, using the owner's MAC addresses.
     case assist(IPAddress, NameSelection, as: NodeMACAddresses)
-    /// Stop assisting when the owner announces the address or the timeout expires.
+    /// Stop answering on the owner's behalf when the owner announces the address or the timeout expires.
     case endAssistance(IPAddress, within: Duration)
   }
 
@@ -67,10 +67,10 @@ extension Layer2Ownership {
     package var addresses: [IPAddress]
     /// Whether owner recording was turned on or off for the Service, which changes its status object.
     package var togglesOwnerRecording = false
-    /// Whether this node is waiting for the reply of an assisting node. If so, reconcile the Service again after
-    /// ``GracefulRestartHelper/replyTimeout``.
+    /// Whether this node is waiting for the reply that a helper node sends on behalf of a restarting owner. If so,
+    /// reconcile the Service again after ``GracefulRestartHelper/replyTimeout``.
     package var isVerifyingReplies = false
-    /// Whether the wait for the assisting node's reply timed out.
+    /// Whether the wait for the helper node's reply timed out.
     package var repliesWereLost = false
 
     /// Whether the outcome or the addresses differ from the previous ones.
@@ -79,7 +79,7 @@ extension Layer2Ownership {
 }
 
 extension Layer2Ownership.Outcome {
-  /// Restricts a decision to the addresses that this node can serve.
+  /// Returns the outcome of a decision after removing the addresses that this node cannot serve.
   ///
   /// - Parameter pendingAddresses: The addresses for which kube-proxy has no rules on this node yet.
   static func applying(

@@ -66,7 +66,7 @@ package struct Layer2Ownership: Sendable {
     activeAddresses[service] ?? []
   }
 
-  /// The addresses that are announced or probed, in ascending order.
+  /// The addresses that this node is announcing or probing, in ascending order.
   package var announcedAddresses: [IPAddress] { table.addresses.sorted() }
 
   /// The addresses for which this node answers on behalf of other nodes, with the names of their owners.
@@ -152,7 +152,7 @@ package struct Layer2Ownership: Sendable {
         probesFirst: settings.detectsDuplicates && mayProbe,
         refreshInterval: settings.refreshInterval)
       duplicateDetector.markAnnounced([address])
-      // Other nodes are about to learn of the new owner, so only the frames that they send from now on count.
+      // Discard earlier claims by other nodes, because they were sent before this node announced the address.
       splitBrainResolver.remove(address)
       if options.probesFirst { duplicateDetector.beginProbing(address) }
       return .announce(address, settings.interfaces, options)
@@ -178,7 +178,7 @@ package struct Layer2Ownership: Sendable {
     }
   }
 
-  /// Returns the commands for the addresses that this node no longer watches and does not announce either.
+  /// Returns a `withdraw` command for each previously watched address that this node now neither watches nor announces.
   private func commandsToStopWatching(_ previous: Outcome?, _ outcome: Outcome) -> [Command] {
     guard let previous else { return [] }
     let watched = outcome.watchedAddresses

@@ -50,7 +50,8 @@ package struct SplitBrainResolver: Sendable {
     return now - observation.firstSeen
   }
 
-  /// Marks a split brain as reported to users. Returns true only once until the other node stops answering.
+  /// Marks a split brain as reported to users. Returns false if it has already been reported since the other node
+  /// started answering.
   mutating func markReported(_ node: String, for address: IPAddress) -> Bool {
     guard observations[address]?[node]?.isReported == false else { return false }
     observations[address]?[node]?.isReported = true
