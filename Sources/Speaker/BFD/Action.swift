@@ -1,5 +1,5 @@
-/// An action that ``BFDStateMachine`` asks its caller to perform, in order. Sessions are identified by local
-/// discriminator.
+/// An action that the caller of ``BFDStateMachine`` must perform. Actions must be performed in order. Sessions are
+/// identified by local discriminator.
 package enum Action: Hashable, Sendable {
   /// Send a Control packet to the peer's single-hop or multihop port, according to `kind`.
   case send(ControlPacket, session: UInt32, kind: SessionKind)

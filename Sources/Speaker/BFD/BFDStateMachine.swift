@@ -16,7 +16,7 @@ package import NetworkAddresses
 package struct BFDStateMachine: Sendable {
   package typealias Instant = ContinuousClock.Instant
 
-  /// The sessions by slot. A session keeps its slot, and free slots are reused.
+  /// The sessions, indexed by slot. A session keeps its slot for its lifetime, and free slots are reused.
   private var sessions: [Entry?] = []
   private var freeSlots: [Int] = []
   private var deadlines = DeadlineHeap()
@@ -40,9 +40,9 @@ package struct BFDStateMachine: Sendable {
   package struct PacketMetadata: Hashable, Sendable {
     package var source: IPAddress
     package var destination: IPAddress
-    /// The kind of session, as determined by the destination port.
+    /// Whether the packet is single-hop or multihop, as determined by its destination port.
     package var kind: SessionKind
-    /// The index of the interface.
+    /// The index of the interface on which the packet arrived.
     package var interface: Int32
     /// The TTL or hop limit, or -1 if it is unknown.
     package var timeToLive: Int32
@@ -105,7 +105,8 @@ package struct BFDStateMachine: Sendable {
     _ settings: SessionSettings, now: Instant, using generator: inout some RandomNumberGenerator,
     into actions: inout [Action]
   ) {
-    // The peer has already been sent one AdminDown. Another one would take the new session down.
+    // Drop any sessions to this peer that are still shutting down. Each has already sent AdminDown once, and a repeat
+    // would take the new session down.
     for slot in slotsByPeer[settings.key.peer] ?? []
     where sessions[slot]?.session.isShuttingDown == true {
       remove(slot, into: &actions)
@@ -207,7 +208,7 @@ package struct BFDStateMachine: Sendable {
     return interfaceIndices[interface] == metadata.interface
   }
 
-  /// Checks a packet against the state of its session.
+  /// Throws, and records the drop, if the session is shutting down or does not accept the packet's TTL or kind.
   private mutating func validate(_ metadata: PacketMetadata, _ slot: Int) throws(DropReason) {
     guard var entry = sessions[slot] else { throw .noSession }
     defer { sessions[slot] = entry }

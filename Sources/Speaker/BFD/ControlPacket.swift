@@ -15,7 +15,7 @@ package struct ControlPacket: Hashable, Sendable {
   /// The Poll bit, which asks the peer to respond with ``isFinal`` set.
   package var isPoll = false
   package var isFinal = false
-  /// Whether BFD keeps running while the control plane restarts.
+  /// Whether the sender's BFD keeps running while its control plane restarts.
   package var isControlPlaneIndependent = false
   /// The Demand bit, which asks the peer to stop sending periodic packets and only respond to polls.
   package var isDemand = false

@@ -5,7 +5,7 @@ package enum DropReason: String, Error, Hashable, Sendable, CaseIterable {
   /// The packet is shorter than 24 bytes.
   case truncated
   case version
-  /// The length field does not match the packet.
+  /// The Length field is less than 24 or greater than the size of the payload.
   case length
   case detectMult
   case multipoint

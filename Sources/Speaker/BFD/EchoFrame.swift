@@ -28,7 +28,7 @@ package struct EchoFrame: Hashable, Sendable {
     guard isIPv4 || etherType == 0x86dd,
       let destinationMAC = MACAddress(bytes: frame.array(0..<6)),
       let sourceMAC = MACAddress(bytes: frame.array(6..<12)),
-      // Version 4 with 20 bytes of header, or version 6.
+      // Accept IPv4 with a 20-byte header, or IPv6.
       let version = frame.readInteger(at: 14, as: UInt8.self),
       isIPv4 ? version == 0x45 : version >> 4 == 6,
       let protocolNumber = frame.readInteger(at: isIPv4 ? 23 : 20, as: UInt8.self),
@@ -76,7 +76,7 @@ package struct EchoFrame: Hashable, Sendable {
     datagram.append(bigEndian: session)
     let checksum = InternetChecksum.of(
       datagram.span.bytes, from: source, to: destination, protocolNumber: 17)
-    // A checksum of 0 would mean that there is no checksum.
+    // Send a computed checksum of 0 as 0xffff, because in UDP 0 means that there is no checksum.
     datagram.replaceSubrange(6..<8, with: Self.bytes(checksum == 0 ? 0xffff : checksum))
 
     bytes += destinationMAC.bytes + sourceMAC.bytes

@@ -29,7 +29,7 @@ struct Session: Sendable {
   /// The number of AdminDown packets that remain to be sent before the session is removed.
   private var remainingAdminDownPackets = 0
 
-  /// The contents of the peer's last packet.
+  /// The remote state variables, copied from the last packet that the peer sent.
   struct Remote: Hashable, Sendable {
     var discr: UInt32 = 0
     var state = BFDSessionState.down
@@ -126,7 +126,7 @@ struct Session: Sendable {
     if packet.isPoll {
       send(isFinal: true, into: &actions)
     } else if sessionState != oldState {
-      // §6.8.7: a change of state need not wait for the timer.
+      // §6.8.7: a state change is sent immediately instead of waiting for the transmit timer.
       transmit(now: now, using: &generator, into: &actions)
     }
     if let event { report(event, into: &actions) }
@@ -205,7 +205,7 @@ struct Session: Sendable {
     if oldState != .down { enter(.down, diagnostic: diagnostic, now: now) }
     reschedule(now: now, using: &generator)
     guard oldState != .down else { return }
-    // Notify the peer, because the path to it may still work.
+    // Notify the peer that the session is down, because packets may still get through in that direction.
     if timing.nextTransmission != nil { transmit(now: now, using: &generator, into: &actions) }
     if oldState == .up { report(.down(reason), into: &actions) }
   }
@@ -276,7 +276,7 @@ struct Session: Sendable {
     echoTiming.recordReception(now: now, multiplier: settings.detectMultiplier)
   }
 
-  /// Handles an echo packet that could not be sent, so that its absence does not take the session down.
+  /// Handles an echo packet that could not be sent, so that the missing echo does not take the session down.
   mutating func echoSendFailed() {
     counters.echoPacketsSent -= 1
     echoTiming.suspend()

@@ -38,13 +38,13 @@ package struct SessionKey: Hashable, Sendable {
 /// The settings of a session. Changing anything except the key or the kind keeps the session up.
 package struct SessionSettings: Hashable, Sendable {
   package var key: SessionKey
-  /// The initial kind. While the session is down, it adopts the kind that the peer uses.
+  /// Whether the session starts as single-hop or multihop. While it is down, it adopts the kind that the peer uses.
   package var kind: SessionKind
-  /// The shortest interval between packets that this end can receive.
+  /// The minimum interval at which this end is willing to receive Control packets.
   package var receiveInterval: Duration = .milliseconds(300)
   /// The desired interval between sent packets.
   package var transmitInterval: Duration = .milliseconds(300)
-  /// The number of missing packets after which the peer takes the session down.
+  /// The number of consecutive missed packets after which the peer takes the session down.
   package var detectMultiplier: UInt8 = 3
   /// Whether to send echo packets (single-hop only).
   package var isEchoEnabled = false

@@ -15,7 +15,7 @@ package struct SessionCounters: Hashable, Sendable {
 /// A snapshot of a session's state.
 package struct SessionStatus: Hashable, Sendable {
   package var key: SessionKey
-  /// The kind of the session, which may have been adopted from the peer.
+  /// Whether the session is single-hop or multihop. The kind may have been adopted from the peer.
   package var kind: SessionKind
   package var state: BFDSessionState
   package var stateChangedAt: ContinuousClock.Instant

@@ -66,14 +66,14 @@ struct SessionTiming: Hashable, Sendable {
     }
   }
 
-  /// Abandons the poll because the peer is gone.
+  /// Abandons the poll sequence when the peer times out or the session shuts down.
   mutating func cancelPoll() {
     pollState = .idle
     transmitInterval = desiredMinTxInterval
     receiveInterval = requiredMinRxInterval
   }
 
-  /// Adapts the running timer to the current interval, measured from the last packet.
+  /// Reschedules the next transmission for the current interval, measured from the last sent packet.
   ///
   /// A shorter interval takes effect immediately (§6.8.3). Otherwise, the peer's shorter detection time could expire
   /// before the old timer does.

@@ -11,7 +11,7 @@ package struct SessionTransition: Hashable, Sendable {
 
 /// The reason why a session went down.
 package enum DownReason: String, Hashable, Sendable, CaseIterable {
-  /// The path is broken, or the peer is gone.
+  /// No Control packet arrived within the detection time, because the path or the peer has failed.
   case detectionTimeExpired
   case echoFailed
   /// The peer reports a path failure, usually because it receives no packets from this end.

@@ -17,7 +17,7 @@ package final class BFDDaemon: Service {
     /// Whether to request real-time scheduling for the thread. Without the SYS_NICE capability, it runs at normal
     /// priority.
     package var isRealTime = false
-    /// How long a port that another process was using must stay free before BFD binds it.
+    /// After a port conflict with another process, how long the port must stay free before the daemon binds it.
     package var portReuseDelay = Duration.seconds(10)
 
     package init() {}

@@ -131,7 +131,7 @@ final class BFDEventLoop {
       do throws(LinuxError) {
         try listener.socket.receive(into: &received)
       } catch {
-        // The socket reports this error once, when an interface goes down.
+        // A receive error is transient: the socket reports it once when an interface goes down.
         return
       }
       let now = ContinuousClock.now

@@ -75,7 +75,7 @@ struct BFDEventRecorder {
   }
 }
 
-/// The metric series of one session, named as in upstream's FRR mode.
+/// The metric series of one session. The metric names match those of upstream's FRR mode.
 private struct SessionSeries {
   private let upGauge: Gauge
   private let counters: [(Counter, (SessionCounters) -> Int)]

@@ -32,7 +32,7 @@ struct ControlSockets {
   /// The socket errors of a session.
   struct SocketErrors {
     var count = 0
-    /// The reason why the session cannot send or listen now.
+    /// The reason why the session currently cannot send or listen, or nil if its sockets work.
     var message: String?
     var conflictingPort: UInt16?
   }
@@ -40,7 +40,7 @@ struct ControlSockets {
   /// Why a listener could not be opened.
   private struct ListenFailure {
     var error: LinuxError
-    /// When the port was first found to be free again.
+    /// When the port was first seen to be free after a conflict with another process.
     var freeSince: ContinuousClock.Instant?
   }
 

@@ -17,7 +17,7 @@ struct EchoSockets {
 
   private final class Link {
     let socket: PacketSocket
-    /// The last Control packet from each peer to which echo packets are sent.
+    /// The last Control frame received from each echo peer. The value is nil until the first frame arrives.
     var lastControlFrames: [IPAddress: EchoFrame?] = [:]
     var wasRecentlyUsed = true
 
@@ -70,7 +70,7 @@ struct EchoSockets {
       do throws(LinuxError) {
         try link.socket.receive(into: &received)
       } catch {
-        // The socket reports this error once, when the interface goes down.
+        // A receive error is transient: the socket reports it once when the interface goes down.
         return
       }
       for index in 0..<received.count {

@@ -44,7 +44,7 @@ struct AdjRIBOut: Sendable {
     return sent == 0 || sent == Self.needsResend ? nil : sent - 1
   }
 
-  /// Whether the slot is advertised or dirty.
+  /// Returns whether the prefix in the slot is advertised or dirty, in which case the slot must not be freed.
   func references(_ slot: Slot) -> Bool {
     Int(slot) < prefixStates.count
       && (prefixStates[Int(slot)].advertisedID != 0 || prefixStates[Int(slot)].isDirty)
@@ -103,7 +103,7 @@ struct AdjRIBOut: Sendable {
 
     fileprivate(set) var announced: [Group] = []
     fileprivate(set) var withdrawn: [AddressFamily: [CIDRBlock]] = [:]
-    /// The approximate length in bytes.
+    /// The approximate encoded size of the batch in bytes.
     fileprivate var size = 0
     private var groupIndices: [UInt64: Int] = [:]
     /// The group of the previous prefix, cached because the next prefix usually belongs to the same group.

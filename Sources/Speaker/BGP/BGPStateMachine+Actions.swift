@@ -22,9 +22,9 @@ extension BGPStateMachine {
     case openDelay(ConnectionID)
     case hold(ConnectionID)
     case keepalive(ConnectionID)
-    /// RFC 9687.
+    /// Closes the session if the peer stops reading (RFC 9687).
     case sendHold(ConnectionID)
-    /// Ends the period in which routers move traffic to other nodes.
+    /// Ends the drain period, during which routers move traffic to other nodes.
     case drain
   }
 }

@@ -66,7 +66,7 @@ package struct BGPStateMachine: Sendable {
     return Set(peerIndices.map { peers[$0].settings.name })
   }
 
-  /// Returns a peer's session for a BMP station, or nil if the session is not Established.
+  /// Returns the details of a peer's session to report to a BMP station, or nil if the session is not Established.
   package func bmpSession(of peer: String) -> BMPSession? {
     peers.first { $0.settings.name == peer }?.bmpSession
   }
@@ -209,7 +209,7 @@ package struct BGPStateMachine: Sendable {
       // Some routers do not accept a BGP session until BFD is up.
       case (.up, _): peer.connectImmediately(&context)
       case (.down, let index?): peer.closeConnection(at: index, reason: .bfdDown, &context)
-      // A peer that has lost the session responds with a RST, which closes the session immediately.
+      // Send a KEEPALIVE. If the peer has lost the BGP session, it responds with a RST, which closes it immediately.
       case (.restarted, let index?): peer.sendKeepalive(on: index, &context)
       case (.down, nil), (.restarted, nil): break
       }

@@ -64,8 +64,8 @@ struct Connection: Sendable {
     }
   }
 
-  /// Whether both connections were being opened at the same time. This allows for a delay between the peer's connection
-  /// attempt and its arrival here.
+  /// Returns whether this connection was opened before `session` was established, or shortly afterward. The margin
+  /// allows for the time that the peer's SYN takes to arrive.
   func collides(with session: Connection) -> Bool {
     guard let start = session.establishedAt else { return true }
     return createdAt < start + Peer.Timeouts.collisionWindow
@@ -76,7 +76,7 @@ struct Connection: Sendable {
   /// The message format. Extended messages are not allowed until they have been negotiated.
   var format: MessageFormat { negotiated?.format ?? MessageFormat() }
 
-  /// The state of the peer while this is its only connection.
+  /// The session state that the peer has if this is its only connection.
   var sessionState: SessionState {
     switch state {
     case .connecting: .connect

@@ -3,7 +3,7 @@ struct InternedValues<Value: Hashable & Sendable>: Sendable {
   typealias ID = UInt32
 
   private var ids: [Value: ID] = [:]
-  /// Indexed by ID. Free IDs hold nil.
+  /// The interned values, indexed by ID. Free IDs hold nil.
   private var values: [Value?] = []
   private var freeIDs: [ID] = []
 

@@ -4,7 +4,7 @@ package import NetworkAddresses
 package struct LocalAddress: Sendable, Hashable {
   package var address: IPAddress
   package var prefixLength: Int
-  /// The name of its interface.
+  /// The name of the interface that has the address.
   package var interface: String
   /// Whether the address is usable: not tentative, deprecated or a duplicate.
   package var isUsable: Bool
@@ -30,7 +30,7 @@ package struct LocalAddress: Sendable, Hashable {
   }
 }
 
-/// The addresses that belong to this node, and those that may move between nodes.
+/// This node's fixed addresses, and the pool ranges whose addresses may move between nodes.
 package struct NodeAndPoolAddresses: Sendable, Hashable {
   /// The addresses in the Node object, which never move to another node.
   package var nodeAddresses: Set<IPAddress>
@@ -138,7 +138,7 @@ package struct NextHopSelector: Sendable {
     guard !local.isLoopback else { return false }
     if isSourceAddressConfigured || local.isLinkLocal { return true }
     guard let candidate = addresses.first(where: { $0.address == local }) else { return false }
-    // If the node's routes select the address of another interface, that is intentional.
+    // If routing chose a source address on an interface other than the peer's link, assume that it is intentional.
     return candidate.interface != link.interface || addressRank(of: candidate) != nil
   }
 

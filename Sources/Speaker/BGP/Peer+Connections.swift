@@ -63,7 +63,8 @@ extension Peer {
       sendOpen(on: connections.count - 1, &context)
     } else {
       context.setTimer(.openDelay(id), after: Timeouts.openDelay)
-      // If the peer has lost the session, it responds with a RST, which closes the session immediately.
+      // Test the existing session with a KEEPALIVE. If the peer has lost the session, it responds with a RST, which
+      // closes the session immediately.
       if let establishedIndex { sendKeepalive(on: establishedIndex, &context) }
     }
     return id
@@ -109,7 +110,7 @@ extension Peer {
   ///
   /// - Parameters:
   ///   - notification: The NOTIFICATION to send, or nil to close without one.
-  ///   - isAlreadyClosed: Whether the connection is already closed.
+  ///   - isAlreadyClosed: Whether the transport has already closed the connection, so that no close action is needed.
   mutating func closeConnection(
     at index: Int, reason failure: SessionFailure, sending notification: NotificationMessage?,
     isAlreadyClosed: Bool = false, _ context: inout BGPEventContext
@@ -186,7 +187,7 @@ extension Peer {
     guard isRunning else { return }
     let delay: ClosedRange<Duration>
     if let configured = settings.connectRetryTime {
-      // RFC 4271 §10
+      // Apply the jitter from RFC 4271 §10.
       delay = configured * 3 / 4...configured
     } else {
       delay =

@@ -27,7 +27,7 @@ extension Peer {
       closeForRestart(
         at: index, reason: .settingsChanged, fallback: .cease(.otherConfigurationChange), &context)
     }
-    // Connections that are not yet Established were opened with the old settings.
+    // Close the connections that are not yet Established, because they were opened with the old settings.
     while !connections.isEmpty {
       removeConnection(at: 0, sending: .cease(.otherConfigurationChange), &context)
     }

@@ -130,7 +130,7 @@ extension Peer {
     }
   }
 
-  /// Closes a connection in favor of another one.
+  /// Closes the connection that lost a collision, sending a Cease.
   private mutating func closeCollidingConnection(
     _ connection: ConnectionID, _ context: inout BGPEventContext
   ) {
@@ -188,7 +188,7 @@ extension Peer {
       let hasReceivedMessage = connections[index].lastReceived != connections[index].establishedAt
       (limit, failure) = (negotiated.holdTime, hasReceivedMessage ? .holdTimerExpired : .noResponse)
     }
-    // Messages do not restart the timer, so there may be time left.
+    // Received messages update `lastReceived` without restarting the timer, so the hold time may not have expired yet.
     let left = limit - (context.now - connections[index].lastReceived)
     guard left <= .zero else { return context.setTimer(.hold(connection), after: left) }
     closeConnection(at: index, reason: failure, &context)

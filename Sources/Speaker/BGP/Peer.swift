@@ -31,7 +31,7 @@ struct Peer: Sendable {
 
   let id: PeerID
   var settings: PeerSettings
-  /// Whether to connect to the peer.
+  /// Whether the peer has been started, so that connections are initiated and accepted.
   var isRunning = false
   var connections: [Connection] = []
   var lastConnectionNumber: UInt32 = 0
@@ -39,7 +39,7 @@ struct Peer: Sendable {
   /// How routes are encoded for the peer. Set only while the session is Established.
   var export: RouteExport?
   var hasSentEndOfRIB = false
-  /// Whether messages were written since the last ``PeerReport/Event/synchronized``.
+  /// Whether UPDATEs were written since the last ``PeerReport/Event/synchronized``.
   var hasUnreportedUpdates = false
   /// Whether the peer may still have routes that the previous speaker process advertised.
   var isRestarting = true

@@ -9,9 +9,9 @@ package struct PeerSettings: Sendable, Hashable {
   /// The AS that the peer is expected to be in.
   package enum RemoteAS: Sendable, Hashable {
     case number(ASNumber)
-    /// The AS of this node.
+    /// The peer is in the same AS as this node (iBGP).
     case `internal`
-    /// Any other AS.
+    /// The peer is in any AS other than this node's (eBGP).
     case external
   }
 
@@ -26,7 +26,7 @@ package struct PeerSettings: Sendable, Hashable {
   package var name: String
   package var endpoint: Endpoint
   package var port: UInt16 = 179
-  /// The AS number that the peer sees.
+  /// The local AS number that this node presents to the peer.
   package var localAS: ASNumber
   package var remoteAS: RemoteAS
   /// The BGP identifier ("router ID"): not zero, and normally the same for all peers.

@@ -21,7 +21,7 @@ package struct PeerStatus: Sendable, Hashable {
   /// The subset of ``familiesWithoutNextHop`` for which routes are actually being withheld.
   package var withheldFamilies: Set<AddressFamily> = []
   package var counters = MessageCounters()
-  /// The last failure: why there is no session, or why the previous one ended.
+  /// The most recent failure, which explains why there is no session or why the previous session ended.
   package var lastFailure: SessionFailure?
   /// The last NOTIFICATION received since a session was last established. Cleared once the peer's BGP process has
   /// exited.
@@ -36,7 +36,7 @@ package struct PeerStatus: Sendable, Hashable {
   /// Why the peer cannot connect even though ``PeerSettings/acceptsConnections`` allows it. Nil if the peer can connect
   /// or does not need to.
   package var listenError: String?
-  /// The number of sessions that were established.
+  /// The number of sessions established since the peer was added.
   package var sessionCount = 0
   /// Whether ``counters`` and ``sessionCount`` are maintained. False if FRR runs the session.
   package var hasCounters = true
@@ -50,8 +50,8 @@ package struct PeerStatus: Sendable, Hashable {
     self.stateChangedAt = stateChangedAt
   }
 
-  /// The failure that is most useful to show. Some peers send the reason once and then close later connections
-  /// silently.
+  /// The failure that is most useful to show. It may be an earlier NOTIFICATION, because some peers send the reason
+  /// once and then close later connections silently.
   package var mostRelevantFailure: SessionFailure? {
     guard lastFailure == .rejected || lastFailure == .connectionLost, let lastNotification else {
       return lastFailure == .rejected && wasUnresponsive ? .noResponse : lastFailure
@@ -63,7 +63,7 @@ package struct PeerStatus: Sendable, Hashable {
 }
 
 extension NotificationMessage {
-  /// Whether this is a Cease that gives no persistent reason.
+  /// Whether this is a Cease that neither reports an exceeded prefix limit nor includes a shutdown communication.
   fileprivate var isCeaseWithoutReason: Bool {
     code == 6 && cease != .maximumPrefixes && (shutdownCommunication ?? "").isEmpty
   }
@@ -103,7 +103,8 @@ package struct PeerReport: Sendable, Hashable {
     case noNextHop(AddressFamily)
     /// All pending announcements and withdrawals have been sent to the peer.
     case synchronized
-    /// The peer cannot connect; see ``PeerStatus/listenError``. This speaker continues to initiate connections.
+    /// This speaker cannot accept connections from the peer; see ``PeerStatus/listenError``. This speaker continues to
+    /// initiate connections.
     case cannotAccept
   }
 

@@ -76,7 +76,8 @@ package struct AnnouncementAttributes: Sendable, Hashable {
     asPathPrepend = min(asPathPrepend, other.asPathPrepend)
     communities = Set(communities).union(other.communities).sorted()
     extendedCommunities = Set(extendedCommunities).union(other.extendedCommunities).sorted()
-    // Services that share an address and use node-local endpoints have the same endpoints.
+    // Take the maximum rather than the sum, because Services that share an address under the Local traffic policy have
+    // the same endpoints.
     linkBandwidth = [linkBandwidth, other.linkBandwidth].compactMap(\.self).max()
     isDraining = isDraining && other.isDraining
   }

@@ -70,7 +70,8 @@ struct RouteExport: Sendable, Hashable {
       return addresses.ipv6.map { .ipv6($0, linkLocal: addresses.linkLocal) }
     }
     guard case .v6(let address)? = addresses.nextHop else { return nil }
-    // On an unnumbered link, the peer may have no route to our global address. Some routers would still use it.
+    // On an unnumbered link, send only the link-local address. Some routers would use a global next hop even though
+    // they have no route to it.
     return .ipv6(address, linkLocal: address.isLinkLocal ? address : addresses.linkLocal)
   }
 

@@ -39,7 +39,7 @@ struct RouteTable: Sendable {
     var claim: Claim
   }
 
-  /// Indexed by slot. Free slots hold nil.
+  /// The claims for each prefix, indexed by slot. Free slots hold nil.
   private var entries: [Entry?] = []
   /// The prefix of each slot. A free slot keeps its last prefix. A `Dictionary` would need several times the memory.
   private var prefixes: OrderedSet<CIDRBlock> = []
@@ -61,7 +61,7 @@ struct RouteTable: Sendable {
   func attributes(_ id: AttributesID) -> AnnouncementAttributes? { attributes[id] }
   func slots(of source: RouteSource) -> [Slot] { sources[source]?.map(\.slot) ?? [] }
 
-  /// The sources of each slot, sorted.
+  /// The sorted sources that announce each prefix, keyed by slot.
   var sourcesBySlot: [Slot: [RouteSource]] {
     var found: [Slot: [RouteSource]] = [:]
     for (source, routes) in sources.sorted(by: { $0.key < $1.key }) {

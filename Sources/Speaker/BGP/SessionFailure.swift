@@ -30,7 +30,7 @@ package enum SessionFailure: Error, Sendable, Hashable {
   /// The peer stopped reading from the connection (RFC 9687).
   case sendHoldTimerExpired
   case bfdDown
-  /// The peer has restarted and lost this session.
+  /// The peer restarted and opened a new connection, which replaces this session.
   case replacedByPeer
   /// The local settings changed.
   case settingsChanged

@@ -6,7 +6,7 @@ package struct ASPath: Sendable, Hashable {
     package enum Kind: UInt8, Sendable, Hashable, CaseIterable {
       case set = 1
       case sequence = 2
-      /// RFC 5065.
+      /// An AS_CONFED_SEQUENCE segment (RFC 5065).
       case confederationSequence = 3
       case confederationSet = 4
     }

@@ -10,9 +10,9 @@ package enum AttributeType: UInt8, Sendable, Hashable, CaseIterable {
   case communities = 8
   case originatorID = 9
   case clusterList = 10
-  /// MP_REACH_NLRI
+  /// Multiprotocol Reachable NLRI (RFC 4760 §3).
   case mpReachNLRI = 14
-  /// MP_UNREACH_NLRI
+  /// Multiprotocol Unreachable NLRI (RFC 4760 §4).
   case mpUnreachNLRI = 15
   case extendedCommunities = 16
   case as4Path = 17

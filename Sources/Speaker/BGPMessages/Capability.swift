@@ -4,14 +4,14 @@ package import NetworkAddresses
 package enum Capability: Sendable, Hashable {
   /// Support for the given address family (RFC 4760 §8).
   case multiprotocol(RouteFamily)
-  /// RFC 2918.
+  /// Support for ROUTE-REFRESH messages (RFC 2918).
   case routeRefresh
   /// IPv4 unicast routes with IPv6 next hops (RFC 8950 §4). Other combinations of families are ignored.
   case extendedNextHop
-  /// RFC 8654.
+  /// Support for messages longer than 4096 bytes (RFC 8654).
   case extendedMessage
   case gracefulRestart(GracefulRestart)
-  /// RFC 6793.
+  /// Support for four-octet AS numbers, with the sender's AS number (RFC 6793).
   case fourOctetASNumber(ASNumber)
   /// Path identifiers (RFC 7911 §4).
   case additionalPaths([AdditionalPaths])
@@ -86,7 +86,7 @@ extension Capability {
     var reader = ByteReader(value)
     switch code {
     case Code.multiprotocol where value.count == 4:
-      // AFI, a reserved byte, SAFI
+      // The value consists of the AFI, a reserved byte and the SAFI.
       guard let afi = reader.readUInt16(), reader.readUInt8() != nil, let safi = reader.readUInt8()
       else {
         return nil

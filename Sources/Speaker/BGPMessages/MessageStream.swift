@@ -14,7 +14,7 @@ package enum MessageType: UInt8, Sendable, Hashable, CaseIterable {
   case update = 2
   case notification = 3
   case keepalive = 4
-  /// RFC 2918.
+  /// A ROUTE-REFRESH message (RFC 2918).
   case routeRefresh = 5
 
   /// Returns the valid lengths of this message type, including the header.
@@ -35,7 +35,7 @@ package struct RawMessage: Sendable, Hashable {
   package var type: MessageType
   package var body: ArraySlice<UInt8>
 
-  /// The message with its header.
+  /// The wire format of the message, including its header.
   package var encoded: [UInt8] {
     var bytes: [UInt8] = []
     MessageHeader.encode(type, bodyLength: body.count, into: &bytes)
@@ -50,7 +50,7 @@ package struct MessageStream: Sendable {
 
   package init() {}
 
-  /// Appends received bytes. The caller must drain all messages with ``takeNext(_:)`` before appending again.
+  /// Appends received bytes. The caller must drain all messages with ``next(_:)`` before appending again.
   package mutating func append(_ bytes: [UInt8]) {
     guard readerIndex < buffer.count else {
       buffer = bytes
@@ -70,7 +70,7 @@ package struct MessageStream: Sendable {
     guard let marker = header.readBytes(count: 16), let length = header.readUInt16(),
       let number = header.readUInt8()
     else { return nil }
-    // RFC 4271 §6.1
+    // Validate the header (RFC 4271 §6.1).
     guard marker.allSatisfy({ $0 == 0xff }) else { throw .notSynchronized }
     guard MessageHeader.length...format.maximumLength ~= Int(length) else {
       throw .badMessageLength(length)

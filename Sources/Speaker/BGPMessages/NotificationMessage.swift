@@ -62,7 +62,7 @@ extension NotificationMessage {
   package static let invalidNetworkField = Self(code: 3, subcode: 10)
 
   package static let holdTimerExpired = Self(code: 4, subcode: 0)
-  /// RFC 9687.
+  /// The Send Hold Timer Expired error (RFC 9687).
   package static let sendHoldTimerExpired = Self(code: 8, subcode: 0)
 
   /// The state in which an unexpected message arrived (RFC 6608).
@@ -92,7 +92,7 @@ extension NotificationMessage {
     case hardReset = 9
     case bfdDown = 10
 
-    /// RFC 9003 §2.
+    /// Whether a Cease with this subcode may carry a shutdown communication (RFC 9003 §2).
     fileprivate var allowsShutdownCommunication: Bool {
       self == .administrativeShutdown || self == .administrativeReset
     }

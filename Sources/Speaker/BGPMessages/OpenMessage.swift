@@ -28,7 +28,8 @@ package struct OpenMessage: Sendable, Hashable {
 
   private static let version: UInt8 = 4
   private static let capabilitiesParameter: UInt8 = 2
-  /// In the length field and the first type field, this value indicates two-byte parameter lengths (RFC 9072 §2).
+  /// The value in the optional parameters' length field and first type field that indicates two-byte parameter lengths
+  /// (RFC 9072 §2).
   private static let extendedLengthMarker: UInt8 = 255
 }
 

@@ -20,13 +20,13 @@ package struct ReceivedUpdate: Sendable, Hashable {
   /// - Throws: The NOTIFICATION to send in response, if an error makes the message impossible to parse.
   init(decoding body: ArraySlice<UInt8>, format: MessageFormat) throws(NotificationMessage) {
     var reader = ByteReader(body)
-    // RFC 4271 §6.3, RFC 7606 §3 b
+    // A length that runs past the end of the message resets the session (RFC 4271 §6.3, RFC 7606 §3 b).
     guard let withdrawnLength = reader.readUInt16(),
       let withdrawn = reader.readBytes(count: Int(withdrawnLength)),
       let attributesLength = reader.readUInt16(),
       let attributes = reader.readBytes(count: Int(attributesLength))
     else { throw .malformedAttributeList }
-    // RFC 7606 §5.3
+    // A malformed prefix list resets the session (RFC 7606 §5.3).
     guard let withdrawn = PrefixList(.ipv4, decoding: withdrawn),
       let announced = PrefixList(.ipv4, decoding: reader.readRemainingBytes())
     else { throw .invalidNetworkField }
@@ -34,7 +34,7 @@ package struct ReceivedUpdate: Sendable, Hashable {
     message.announced = announced
     try decodeAttributes(attributes, format)
     checkMandatoryAttributes(format)
-    // RFC 7606 §5.2: the error may hide the routes themselves.
+    // RFC 7606 §5.2: reset the session if an UPDATE with errors has no routes, because the error may have hidden them.
     let hasRoutes = !announced.isEmpty || message.reachable != nil
     guard hasRoutes || !isTreatedAsWithdraw else { throw .malformedAttributeList }
   }
@@ -64,7 +64,7 @@ package struct ReceivedUpdate: Sendable, Hashable {
         continue
       }
       guard seen.insert(type).inserted else {
-        // RFC 7606 §3 g
+        // A repeated multiprotocol attribute resets the session, and other repeats are discarded (RFC 7606 §3 g).
         guard type != .mpReachNLRI, type != .mpUnreachNLRI else { throw .malformedAttributeList }
         recordError(type, .attributeDiscard)
         continue
@@ -90,7 +90,7 @@ package struct ReceivedUpdate: Sendable, Hashable {
       }
     }
     guard !isWellFormed else { return }
-    // RFC 4760 §7
+    // A malformed multiprotocol attribute resets the session (RFC 4760 §7).
     guard rule.errorHandling != .sessionReset else { throw .optionalAttributeError(attribute) }
     recordError(type, rule.errorHandling)
   }

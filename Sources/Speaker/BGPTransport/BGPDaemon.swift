@@ -170,7 +170,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
 
   /// Runs the sessions until graceful shutdown, then closes any that are still open, using ``BGPShutdownMode/restart``.
   ///
-  /// Throws when the network namespace cannot be entered.
+  /// Throws if the network namespace cannot be entered.
   package func run() async throws {
     // A new thread inherits the namespace of the thread that starts it.
     let group = try await NetworkThread.run(name: "bgp", in: configuration.namespace) {

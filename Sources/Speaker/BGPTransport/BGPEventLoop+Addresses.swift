@@ -6,7 +6,7 @@ import NetworkAddresses
 
 /// Tracks this node's addresses, from which next hops are selected.
 extension BGPEventLoop {
-  /// Updates which addresses belong to this node.
+  /// Sets the node's addresses and the pool ranges, and reselects the next hops if they changed.
   func setNodeAndPoolAddresses(_ ownership: NodeAndPoolAddresses) {
     guard ownership != self.ownership else { return }
     self.ownership = ownership

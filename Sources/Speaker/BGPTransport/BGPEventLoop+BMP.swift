@@ -142,7 +142,7 @@ extension BGPEventLoop {
 
   // MARK: Events
 
-  /// Sends the station a copy of the UPDATEs for a peer.
+  /// Sends the BMP station a copy of the UPDATEs that were written to a peer.
   func mirrorToStation(_ messages: [UInt8], on connection: ConnectionID) {
     guard bmp?.channel != nil, let session = bmp?.sessions[connection] else { return }
     var bytes: [UInt8] = []

@@ -19,7 +19,7 @@ extension BGPEventLoop {
       return dispatch { $0.closed(id, error, now: $1) }
     }
     ClientBootstrap(group: eventLoop)
-      // A route change is a single small segment, which must not be delayed until an acknowledgment arrives.
+      // Disable Nagle's algorithm, because a route change is a single small segment that must not wait for an ACK.
       .channelOption(.tcpOption(.tcp_nodelay), value: 1)
       .channelInitializer { channel in
         // Register the channel before it connects, so that the attempt can be canceled.

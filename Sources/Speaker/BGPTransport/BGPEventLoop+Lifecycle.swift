@@ -63,7 +63,7 @@ extension BGPEventLoop {
     lock = nil
   }
 
-  /// Listens only in the VRFs of peers that may connect.
+  /// Opens a listener in each VRF that has a peer that may connect, and closes all other listeners.
   func updateListeners() {
     let accepting = peers.filter(\.acceptsConnections)
     var wanted: Set<String?> = []

@@ -32,7 +32,7 @@ actor BGPEventLoop {
   /// The configuration, or nil until ``start(with:)`` is called.
   var configuration: BGPDaemon.Configuration?
   var lock: NamespaceLock?
-  /// The scheduled next attempt to acquire the lock.
+  /// The scheduled retry for acquiring `lock`.
   var lockRetryTask: Scheduled<Void>?
   /// Whether the loop connects to peers, which requires that peers exist and that this speaker holds the lock.
   var isActive = false
@@ -68,7 +68,7 @@ actor BGPEventLoop {
   /// Closes all sessions. Returns when they are closed or `duration` has elapsed.
   func shutDown(_ mode: BGPShutdownMode, within duration: Duration) async {
     guard !isClosed else { return }
-    // Connections need a moment to close.
+    // End the drain 500 ms early, so that the connections have time to close.
     let drainPeriod = max(.zero, duration - .milliseconds(500))
     dispatch { $0.shutDown(mode, after: drainPeriod, now: $1) }
     let limit = eventLoop.scheduleTask(in: TimeAmount(duration)) {

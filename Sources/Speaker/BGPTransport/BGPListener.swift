@@ -8,7 +8,8 @@ import NetworkAddresses
 /// because other processes on the node, such as Calico's BIRD, may need the port.
 struct BGPListener {
   private(set) var channel: (any Channel)?
-  /// Why listening failed. It is not retried, because a process that owns the port must find it free after a restart.
+  /// The reason why listening failed. Listening is not retried, because a retry could take the port from another
+  /// process while that process restarts.
   var listenError: String?
   private var keys: [TCPMD5Signature.Peers: BGPPassword] = [:]
 
@@ -50,8 +51,8 @@ struct BGPListener {
 }
 
 extension PeerSettings {
-  /// Returns the addresses for which the listener needs the key, or nil if there is no key or the address is not yet
-  /// known.
+  /// Returns the peer address to which the listener's TCP MD5 key applies, or nil if the peer has no password or its
+  /// address is not yet known.
   ///
   /// - Parameter vrf: The interface index of the peer's VRF if the listener serves several VRFs, and 0 otherwise.
   func md5Peers(

@@ -5,7 +5,7 @@ import LinuxNetwork
 /// The session metrics, with the names that upstream uses in native and FRR mode. Use only on the event loop.
 struct BGPMetrics {
   private struct Series {
-    /// The value of the `peerLabel` label, in the form `ADDRESS:PORT`.
+    /// The value of the "peer" label, in the form `ADDRESS:PORT`.
     let peerLabel: String
     let gauges: [Gauge]
     let counters: [Counter]
@@ -54,7 +54,7 @@ struct BGPMetrics {
     [
       ("session_up", status.state == .established ? 1 : 0),
       ("announced_prefixes_total", status.announcedPrefixes),
-      // Upstream's name for all prefixes that should be announced.
+      // As in upstream, this metric counts all prefixes that should be announced, including those already sent.
       ("pending_prefixes_total", status.announcedPrefixes + status.pendingPrefixes),
     ]
   }

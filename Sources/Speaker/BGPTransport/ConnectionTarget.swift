@@ -91,7 +91,7 @@ extension SocketAddress {
 }
 
 extension SessionFailure.ConnectionError {
-  /// Converts the error from a connection attempt.
+  /// Classifies the system error from a failed connection attempt.
   init(_ error: any Error, _ settings: PeerSettings) {
     let code: Int32
     switch error {

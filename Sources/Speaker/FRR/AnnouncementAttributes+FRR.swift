@@ -70,7 +70,7 @@ extension BGPCommunity {
 }
 
 extension BGPExtendedCommunity {
-  /// FRR's keyword and value for the community, or nil if it has no textual form.
+  /// The keyword (`rt` or `soo`) and value that FRR uses for the community, or nil for other community types.
   fileprivate var frrText: (kind: String, value: String)? {
     let kind: String
     switch rawValue >> 48 & 0xFF {

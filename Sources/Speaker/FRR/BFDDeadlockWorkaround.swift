@@ -78,7 +78,7 @@ package struct BFDDeadlockWorkaround: Sendable {
     var routerLine: String
     var vrf: String
     var name: String
-    /// The neighbor's BFD configuration lines.
+    /// The configuration lines that enable BFD for the neighbor.
     var bfdLines: [String] = []
   }
 

@@ -24,7 +24,8 @@ package struct FRRK8sRollbackPolicy: Sendable {
   private struct Trial {
     var spec: Spec
     var start: ContinuousClock.Instant
-    /// Whether an error can be attributed to this spec alone.
+    /// Whether frr-k8s reported no error before this spec replaced the previous one, so that the spec is the likely
+    /// cause of a new error.
     var isOnlySuspect: Bool
   }
 

@@ -15,7 +15,7 @@ package struct FRRSessionTracker: Sendable {
     var reportedFailure: SessionFailure?
   }
 
-  /// Keyed by VRF and neighbor, which stay the same when a peer is renamed.
+  /// The tracked sessions, keyed by VRF and neighbor so that the key does not change when a peer is renamed.
   private var entries: [[String]: Entry] = [:]
 
   package init() {}
@@ -66,7 +66,7 @@ extension FRRSessionTracker.Entry {
     let age = session.establishedAt.map { max(.zero, timeSinceEpoch - .seconds($0)) } ?? .zero
     status = PeerStatus(
       name: peer.name, port: peer.port, state: state,
-      // Keep the time stable, because it is visible to users.
+      // Keep the previous timestamp while the state is unchanged, so that the value shown to users does not drift.
       stateChangedAt: isSame ? before?.status.stateChangedAt ?? now : now - age)
     status.hasCounters = false
     if case .address(let address) = peer.endpoint { status.address = address }
@@ -108,7 +108,7 @@ extension FRRSessionTracker.Entry {
 }
 
 extension SessionFailure {
-  /// Converts FRR's reason for a reset.
+  /// Creates a failure from the reason that FRR reports for the last session reset.
   fileprivate init(frr reset: String) {
     self =
       switch reset {

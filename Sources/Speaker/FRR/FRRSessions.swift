@@ -20,7 +20,7 @@ package struct FRRSessions: Sendable, Hashable {
     package var isUp: Bool { state == .established }
     /// The number of prefixes advertised to the peer, across all families.
     package var announcedPrefixes: Int64
-    /// The message counters, keyed by metric name without the prefix.
+    /// The message counters, keyed by metric name without the `metallb_bgp_` prefix.
     package var messageCounters: [String: Int64]
   }
 
@@ -28,7 +28,7 @@ package struct FRRSessions: Sendable, Hashable {
     package var peer: String
     package var vrf: String
     package var isUp: Bool
-    /// The counters, keyed by metric name without the prefix.
+    /// The packet and event counters, keyed by metric name without the `metallb_bfd_` prefix.
     package var counters: [String: Int64]
   }
 
@@ -39,7 +39,8 @@ package struct FRRSessions: Sendable, Hashable {
   package static let bfdCommand = "show bfd peers json"
   package static let bfdCountersCommand = "show bfd peers counters json"
 
-  /// Parses the output of the three commands. Empty output means that there are no sessions.
+  /// Parses the output of ``bgpCommand``, ``bfdCommand`` and ``bfdCountersCommand``. Empty output means that there are
+  /// no sessions.
   package init(bgp: String, bfd: String, bfdCounters: String) throws {
     self.bgp = try Self.parseJSON(bgp).map(Self.bgpSessions) ?? []
     let counters = try Self.parseJSON(bfdCounters)?.arrayValue ?? []

@@ -6,9 +6,9 @@ import NetworkAddresses
 
 /// Where frr-k8s reads session passwords from.
 package enum FRRK8sPasswordSource: Sendable, Hashable {
-  /// In Secrets in the given namespace, which is the namespace of frr-k8s.
+  /// Passwords are stored in Secrets in the given namespace, where frr-k8s runs.
   case secrets(namespace: String)
-  /// Inline in the object, because frr-k8s reads Secrets only from its own namespace.
+  /// Passwords are written into the FRRConfiguration, because frr-k8s reads Secrets only from its own namespace.
   case inline
 }
 

@@ -39,7 +39,8 @@ extension IntegratedConfiguration {
     }
     return lines + [
       "hostname \(hostname)", "ip nht resolve-via-default", "ipv6 nht resolve-via-default",
-      // This is the shortest delay that FRR supports. It applies to lists in the extra configuration.
+      // Use the shortest route map delay that FRR supports. It affects changes to lists in the user's extra
+      // configuration.
       "bgp route-map delay-timer 1",
     ]
   }
@@ -91,7 +92,7 @@ extension BGPInstance.Neighbor {
           + filter.attributes.frrLines(
             asn: peer.localASN ?? peer.myASN, isInternal: peer.isInternal) + ["exit"]
       }
-      // Add a final entry, numbered above all tags, because the map must not be empty.
+      // Add a final deny entry, numbered above all tags, because the outbound route map must not be empty.
       + [["route-map \(name)-out deny 65535", "exit"]]
   }
 

@@ -31,7 +31,7 @@ package struct IntegratedConfiguration: Sendable, Hashable {
   package let logLevel: LogLevel
   /// The BGP instances, sorted by VRF with the default VRF first.
   let routers: [BGPInstance]
-  /// Sorted by name.
+  /// The BFD profiles that the peers use, sorted by name.
   let bfdProfiles: [ConfiguredBFDProfile]
   /// Extra configuration from the user, included verbatim.
   let extras: String
@@ -104,7 +104,7 @@ struct BGPInstance: Sendable, Hashable {
 
   struct Neighbor: Sendable, Hashable {
     var peer: ConfiguredPeer
-    /// Sorted by tag.
+    /// The outbound filters, sorted by tag.
     var filters: [Filter]
   }
 
@@ -112,7 +112,7 @@ struct BGPInstance: Sendable, Hashable {
   let vrf: String
   let asn: UInt32
   let id: IPv4Address?
-  /// Sorted by identifier.
+  /// The neighbors, sorted by `frrIdentifier`.
   let neighbors: [Neighbor]
   /// The routes that are advertised to at least one neighbor, sorted by prefix.
   let routes: [Route]

@@ -15,7 +15,7 @@ internal import Subprocess
 package struct FRRReloader: Sendable {
   /// The directory that is shared with the speaker's container.
   package let directory: String
-  /// The file that FRR's daemons read when they start.
+  /// The configuration file that FRR's daemons read when they start.
   package let startupFile: String
   private let shell: VTYShell
   private let bgpd: DaemonSocket
@@ -43,7 +43,7 @@ package struct FRRReloader: Sendable {
   }
 
   package var configurationFile: String { directory + "/frr.conf" }
-  /// The file that contains the PID to send SIGHUP to.
+  /// The file that contains the reloader's PID, to which the speaker sends SIGHUP.
   package var pidFile: String { directory + "/reloader.pid" }
   /// The file that contains `SECONDS success` or `SECONDS failure` without a newline, where `SECONDS` is the Unix time.
   package var statusFile: String { directory + "/.status" }
@@ -130,8 +130,8 @@ package struct FRRReloader: Sendable {
     throw FRRReloadError(output: result.standardOutput + result.standardError)
   }
 
-  /// Returns lines that keep FRR's reload tool from enabling forwarding. A node that forwards IPv6 ignores the default
-  /// route from router advertisements.
+  /// Returns the running configuration's lines that disable IP forwarding, so that FRR's reload tool does not enable
+  /// it. With IPv6 forwarding enabled, the node would ignore the default route from router advertisements.
   private func forwardingLines() async -> String {
     let running = (try? await shell.run("show running-config")) ?? ""
     return running.split(separator: "\n")

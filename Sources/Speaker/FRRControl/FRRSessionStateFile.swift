@@ -11,7 +11,7 @@ package struct FRRSessionStateFile: Sendable {
   private let path: String
   private let bgpd: DaemonSocket
   private let bfdd: DaemonSocket
-  /// The file that FRR's daemons read when they start.
+  /// The configuration file that FRR's daemons read when they start.
   private let startupFile: String
   private var lastWrite: (text: String, time: Int64)?
   private var deadlockWorkaround = BFDDeadlockWorkaround()

@@ -1,6 +1,6 @@
 package import NetworkAddresses
 
-/// One element of the nftables table.
+/// An element of one of the sets in the node's nftables table.
 package enum HostRuleElement: Hashable, Sendable {
   /// New connections to this address are rejected, except to the ports in ``port(_:_:)``.
   case address(IPAddress)
@@ -8,7 +8,8 @@ package enum HostRuleElement: Hashable, Sendable {
   case echo(IPAddress)
   /// Connections to this port are not rejected.
   case port(IPAddress, HostPort)
-  /// Only clients in ``source(_:_:)`` get a response from the node. The rules do not apply to other clients.
+  /// The node sends rejections and ping replies for this address only to clients in a ``source(_:_:)`` range. The rules
+  /// do not apply to other clients.
   case restricted(IPAddress)
   case source(IPAddress, CIDRBlock)
 
@@ -29,7 +30,7 @@ package enum HostRuleElement: Hashable, Sendable {
   }
 }
 
-/// One transaction for the table.
+/// The changes to apply to the nftables table in one transaction.
 package struct HostRuleChange: Hashable, Sendable {
   /// Whether the table must be rewritten from scratch with the added elements.
   package var replacesTable = false

@@ -46,7 +46,7 @@ package struct HostRules: Sendable {
 
   private var services: [NamespacedName: ServiceRecord] = [:]
   private var servicesByAddress: [IPAddress: Set<NamespacedName>] = [:]
-  /// The addresses whose packets arrive at this node.
+  /// The Service addresses whose traffic still arrives at this node.
   ///
   /// The address of a Service without endpoints is not announced by any node, but clients with a cached path still
   /// reach the node that announced it last.
@@ -54,7 +54,7 @@ package struct HostRules: Sendable {
   private var changedAddresses: Set<IPAddress> = []
   /// The Services that have had no endpoint for less than ``idleTimeout``.
   private var pendingIdleServices: Set<NamespacedName> = []
-  /// The elements in the table.
+  /// The elements currently in the nftables table, keyed by address.
   private var entries: [IPAddress: Entry] = [:]
   /// A lower bound on the renewal times in ``entries``.
   private var oldestRenewal: ContinuousClock.Instant?
@@ -111,12 +111,12 @@ package struct HostRules: Sendable {
     return true
   }
 
-  /// Whether the table has this element.
+  /// Returns whether the nftables table contains an element.
   package func contains(_ element: HostRuleElement) -> Bool {
     entries[element.address]?.elements.contains(element) ?? false
   }
 
-  /// Returns the next transaction and assumes that it will be applied.
+  /// Returns the next nftables transaction and records it as applied. Call ``invalidate()`` if the transaction fails.
   package mutating func nextChange(now: ContinuousClock.Instant) -> HostRuleChange {
     let change = computeChange(now: now)
     if change.added.contains(where: { $0.allowsResponse && !change.removed.contains($0) }) {

@@ -12,7 +12,8 @@ package struct HostedService: Hashable, Sendable {
   package var sourceRanges: Set<CIDRBlock>
   /// Whether an endpoint is ready on any node.
   package var hasEndpoints: Bool
-  /// Whether packets arriving at this node reach a ready endpoint. `externalTrafficPolicy: Local` requires a local one.
+  /// Whether packets arriving at this node reach a ready endpoint. With `externalTrafficPolicy: Local`, the endpoint
+  /// must be on this node.
   package var hasUsableEndpoint: Bool
 
   package init(

@@ -42,9 +42,9 @@ package enum AddressEvent: Hashable, Sendable {
   case handedOver(IPAddress, to: MACAddress?)
 }
 
-/// The options of an announced address.
+/// The per-address options that control conflict probing and periodic gratuitous frames.
 package struct AnnouncementOptions: Hashable, Sendable {
-  /// Whether to probe the address before it is announced.
+  /// Whether to probe for a conflicting host before announcing the address.
   package var probesFirst: Bool
   /// The interval between gratuitous frames after the initial burst, or nil to send none.
   package var refreshInterval: Duration?

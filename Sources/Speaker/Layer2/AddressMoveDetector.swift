@@ -8,7 +8,7 @@ package struct AddressMoveDetector: Sendable {
   /// An announcement that changes the owner of an address or ends an outage.
   package struct Move: Hashable, Sendable {
     package var address: IPv4Address
-    /// The previous owner, or nil if no announcement was seen before.
+    /// The MAC address of the previous owner, or nil if no announcement was seen before.
     package var from: MACAddress?
     package var to: MACAddress
     /// The time from the first unanswered request to the announcement, or nil if no client was waiting.

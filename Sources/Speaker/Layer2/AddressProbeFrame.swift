@@ -6,7 +6,7 @@ struct AddressProbeFrame {
   /// The complete Ethernet frame.
   let frame: [UInt8]
 
-  /// Builds the frame.
+  /// Builds an ARP request or neighbor solicitation for `address`.
   ///
   /// - Parameters:
   ///   - source: The source address of a solicitation. Nil sends duplicate address detection (RFC 4862 §5.4.2), to

@@ -13,7 +13,7 @@ package import NetworkAddresses
 package struct FlightRecorder: Sendable {
   package struct Frame: Sendable, Hashable {
     package var time: ContinuousClock.Instant
-    /// The index of the interface.
+    /// The index of the interface on which the frame was sent or received.
     package var interface: Int32
     package var bytes: [UInt8]
   }
@@ -36,7 +36,7 @@ package struct FlightRecorder: Sendable {
   private var recordings: [IPAddress: Recording] = [:]
   /// The keys of ``recordings``, oldest first.
   private var recordingOrder: [IPAddress] = []
-  /// The end of the latest recording.
+  /// The time at which the most recently started recording ends.
   private var recordingDeadline: ContinuousClock.Instant?
 
   package init() {}

@@ -29,7 +29,7 @@ package enum FrameIgnoreReason: String, Error, Hashable, Sendable, CaseIterable 
   case notAnnounced
   /// The address is announced, but not on this interface.
   case otherInterface
-  /// The address is not announced yet, because this node is still probing it or another host has it.
+  /// The address is not announced yet, because this node is still probing it or another host is using it.
   case probedAddress
   /// The requester exceeded its rate limit.
   case rateLimited

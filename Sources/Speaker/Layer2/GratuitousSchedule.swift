@@ -2,9 +2,9 @@ import Timekeeping
 
 /// Schedules gratuitous frames, which announce the owner of an address.
 ///
-/// Each target gets a burst: one round immediately and further rounds one period apart. A rate limit shared by all
-/// targets on a link keeps a failover of thousands of addresses from flooding switches. First rounds take priority over
-/// repetitions, because clients are waiting for them.
+/// A round is one transmission of a target's gratuitous frames. Each target gets a burst: one round immediately and
+/// further rounds one period apart. A rate limit shared by all targets on a link keeps a failover of thousands of
+/// addresses from flooding switches. First rounds take priority over repetitions, because clients are waiting for them.
 package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
   package struct Timing: Hashable, Sendable {
     /// The interval between two rounds for one target.
@@ -90,7 +90,7 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
     bursts[target].map { $0.roundsLeft > 0 } ?? false
   }
 
-  /// Returns the targets whose round is due, in order, as far as the rate limit allows.
+  /// Returns the targets whose next round of gratuitous frames is due, in order, as far as the rate limit allows.
   ///
   /// Call this method until it returns no targets, and again at ``nextDeadline(now:)``.
   package mutating func takeDueRounds(now: ContinuousClock.Instant) -> [Target] {

@@ -6,7 +6,8 @@ package struct Layer2Peers: Hashable, Sendable {
   package var addresses: [IPAddress: String]
   /// The peer name for each MAC address that a peer has published.
   package var macAddresses: [MACAddress: String]
-  /// False while a running peer is unreachable by gossip, in which case an unknown host may be that peer.
+  /// Whether all peers are known. It is false while a running peer is unreachable by gossip, in which case an unknown
+  /// host may be that peer.
   package var isComplete: Bool
 
   package init(
@@ -47,7 +48,7 @@ struct PeerTable: Sendable {
   mutating func learn(_ macAddress: MACAddress, for address: IPAddress) {
     guard peers.addresses[address] != nil, learnedAddresses[macAddress]?.contains(address) != true
     else { return }
-    // Each peer has only a few MAC addresses, so this many must be forged.
+    // Reset an oversized table. Each peer has only a few MAC addresses, so most of the entries must be forged.
     if learnedAddresses.count > 8 * peers.addresses.count + 64 { learnedAddresses = [:] }
     learnedAddresses[macAddress, default: []].insert(address)
   }

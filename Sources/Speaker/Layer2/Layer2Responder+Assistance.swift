@@ -21,7 +21,7 @@ extension Layer2Responder {
 
   /// Stops ``assist(_:on:as:)`` once the owner has announced the address itself, or at the deadline.
   ///
-  /// Until then, both nodes send the same reply, unless the owner's MAC address has changed.
+  /// In the meantime, this node and the owner send the same reply, unless the owner's MAC address has changed.
   package mutating func endAssistance(_ address: IPAddress, until deadline: ContinuousClock.Instant)
   {
     guard let entry = entries[address], entry.stage == .assisting else { return }

@@ -10,7 +10,7 @@ import Timekeeping
 /// | before that claim is accepted while a peer is partitioned | 30 s | ``UnknownClaimants`` |
 /// | between peer queries on an interface | 500 ms, growing while new hosts make claims | ``reservePeerQuerySlot(on:now:)`` |
 /// | before an address in use by another host is probed again | 500 ms | |
-/// | of silence before that host is assumed to have released the address | 1 s | |
+/// | without a reply before that host is assumed to have released the address | 1 s | |
 /// | between requests for a watched address | 1 s | |
 /// | between two defenses of an address | 10 s | DEFEND_INTERVAL of RFC 5227 §1.1 |
 /// | between two reports of claims to one address | 1 s, or 30 s before it is announced | |
@@ -122,12 +122,12 @@ extension Layer2Responder {
       entries[address]?.handover = (end, sender)
       setTimer(address, due: end)
     case .assisting:
-      // Stop only after gossip has reported the owner's return, because its frames can be forged. Any sender counts,
-      // because the owner's MAC address may have changed.
+      // Stop replying for the owner only after gossip has reported its return, because its frames can be forged. Any
+      // sender counts, because the owner's MAC address may have changed.
       guard entry.handover == nil else { return replace(address, with: nil, now: nil) }
       entries[address]?.lastClaim = (now, sender)
     case .probing, .confirmingConflict, .inUse:
-      // A peer that is still replying is about to stop.
+      // A peer's reply is not a conflict, because the peer is about to release the address.
       guard peer == nil, !proxyDetector.isProxy(sender, for: address, on: interface),
         confirmClaim(by: sender, to: address, on: interface, now: now)
       else { return }
@@ -182,7 +182,7 @@ extension Layer2Responder {
     on interface: Int32, now: ContinuousClock.Instant
   ) -> ContinuousClock.Instant {
     let (due, isNew) = reservePeerQuerySlot(on: interface, now: now)
-    // A query that is already scheduled also covers this claim.
+    // If a peer query is already scheduled on this interface, it also covers this claim.
     guard isNew else { return due }
     // Sort the keys, so that simulations are deterministic.
     for address in peerTable.peers.addresses.keys.sorted() {
@@ -299,7 +299,7 @@ extension Layer2Responder {
   ) -> [Target] {
     let claimants = claimants(of: address, entry)
     let targets = claimants.isEmpty ? targets(of: address, entry) : claimants
-    // Without an interface to probe on, there is no reply to wait for.
+    // If there is no interface to probe on, no reply can arrive, so finish probing immediately.
     entries[address]?.stage = .probing(sent: targets.isEmpty ? entry.requiredProbes : sent + 1)
     setTimer(address, due: targets.isEmpty ? now : now + Self.probeInterval)
     return targets
@@ -323,13 +323,14 @@ extension Layer2Responder {
       .map { Target(address: address, interface: $0.index) }.sorted { $0.interface < $1.interface }
   }
 
-  /// Returns a request for the owner of an address: an ARP probe (RFC 5227 §1.1) or a neighbor solicitation.
+  /// Returns a frame that asks which host owns an address: an ARP probe (RFC 5227 §1.1) or a neighbor solicitation.
   ///
   /// A request for a peer's node address is sent from the interface's IPv4 address, if it has one. A solicitation uses
   /// duplicate address detection (RFC 4862 §5.4.2) only while this node is probing the address, because upstream
   /// speakers do not reply to it, and because it makes a host that is about to configure the address give it up.
   ///
-  /// The second probe of an address is an ordinary request, because EVPN leaves may suppress the other kind or its reply.
+  /// The second probe of an address is an ordinary request, because EVPN leaves may suppress an ARP probe or duplicate
+  /// address detection, or the reply to it.
   package func probeFrame(for target: Target) -> [UInt8]? {
     guard let interface = interfaces[target.interface] else { return nil }
     var (source, sender) = (interface.linkLocalAddress, IPv4Address?.none)

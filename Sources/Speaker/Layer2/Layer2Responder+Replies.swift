@@ -91,8 +91,8 @@ extension Layer2Responder {
       handleClaim(by: sender, to: .v6(solicitation.source), on: interface, now: now)
     }
     let address = IPAddress.v6(solicitation.target)
-    // A unicast solicitation may omit the option (RFC 4861 §4.3), in which case the frame's source is used. Duplicate
-    // address detection also omits it, and gets a multicast reply (RFC 4862 §5.4.3).
+    // A unicast solicitation may omit the source link-layer address option (RFC 4861 §4.3), in which case the frame's
+    // source is used. Duplicate address detection also omits it, and gets a multicast reply (RFC 4862 §5.4.3).
     let isDuplicateAddressDetection = solicitation.source == .unspecified
     let isUnicast = !solicitation.destination.isMulticast
     guard
@@ -137,7 +137,8 @@ extension Layer2Responder {
     return .ignored(.notSolicitation)
   }
 
-  /// Returns the MAC address for a reply: the interface's own, or the owner's while this node assists.
+  /// Returns the MAC address to put in a reply: the interface's address, or the owner's if this node replies on its
+  /// behalf. Throws if the request must not be answered. A reply counts toward the requester's rate limit.
   private mutating func authorizeReply(
     for address: IPAddress, to requester: MACAddress, on interface: ResponderInterface,
     now: ContinuousClock.Instant

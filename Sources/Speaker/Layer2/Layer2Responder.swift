@@ -52,7 +52,8 @@ package struct Layer2Responder: Sendable {
     /// When a claim was last reported, separately for peers and for other hosts.
     var lastReport: (peer: ContinuousClock.Instant?, other: ContinuousClock.Instant?) = (nil, nil)
     var lastDefense: ContinuousClock.Instant?
-    /// The last claim by a peer while the address was announced, or by any host while this node was assisting.
+    /// The last claim by a peer while the address was announced, or by any host while this node was replying on behalf
+    /// of the owner.
     var lastClaim: (time: ContinuousClock.Instant, by: MACAddress)?
     var unknownClaimants = UnknownClaimants()
     /// Whether probing has found that another host uses the address.
@@ -81,7 +82,7 @@ package struct Layer2Responder: Sendable {
     case assisting
   }
 
-  /// Add and remove entries only through ``replace(_:with:now:)``.
+  /// The state of each address. Add and remove entries only through ``replace(_:with:now:)``.
   var entries: [IPAddress: Entry] = [:]
   private var ipv6EntryCount = 0
   var interfaces: [Int32: ResponderInterface] = [:]
@@ -98,7 +99,7 @@ package struct Layer2Responder: Sendable {
   var proxyDetector = ProxyARPDetector()
   var lastGeneration: UInt64 = 0
   var probeLimiter = RateLimiter(burst: 64, interval: .microseconds(200))
-  /// The schedule of each interface, because each link has its own rate limit.
+  /// The gratuitous frame schedules, one per interface because each link has its own rate limit.
   private var schedules: [Int32: GratuitousSchedule<IPAddress>] = [:]
   private let timing: GratuitousSchedule<IPAddress>.Timing
   private var groups = SolicitedNodeGroups()
@@ -106,9 +107,9 @@ package struct Layer2Responder: Sendable {
   enum Timer {
     /// Advances an address to the next step of its stage, such as sending the next probe or ending a handover.
     case step(IPAddress, generation: UInt64)
-    /// Send a request for a peer's address, or a probe that tests whether a host is a proxy.
+    /// Sends a request for a peer's address, or a probe that tests whether a host is a proxy.
     case probe(Target)
-    /// The peer query triggered by this host's claim to this address is being sent.
+    /// Records that the peer query triggered by the given host's claim to the given address has been sent.
     case peerQuerySent(IPAddress, MACAddress)
   }
 
@@ -169,8 +170,8 @@ package struct Layer2Responder: Sendable {
     replace(address, with: nil, now: nil)
   }
 
-  /// Replaces the entry of an address and updates the bursts and groups on each interface. No burst starts if `now` is
-  /// nil.
+  /// Replaces the entry of an address and updates the bursts and multicast groups on each interface. No burst starts if
+  /// `now` is nil.
   mutating func replace(
     _ address: IPAddress, with entry: Entry?, now: ContinuousClock.Instant?
   ) {
@@ -266,7 +267,7 @@ package struct Layer2Responder: Sendable {
 
   // MARK: Gratuitous frames
 
-  /// Returns the targets whose round is due. See ``GratuitousSchedule/takeDueRounds(now:)``.
+  /// Returns the targets whose next round of gratuitous frames is due. See ``GratuitousSchedule/takeDueRounds(now:)``.
   package mutating func takeDueRounds(now: ContinuousClock.Instant) -> [Target] {
     // Sort the keys, so that simulations are deterministic.
     var targets: [Target] = []
@@ -284,7 +285,7 @@ package struct Layer2Responder: Sendable {
     return times.compactMap(\.self).min()
   }
 
-  /// Returns whether a burst is in progress for an address.
+  /// Returns whether a burst of gratuitous frames is in progress for an address.
   func isBursting(_ address: IPAddress) -> Bool {
     schedules.values.contains { $0.isBursting(address) }
   }
@@ -297,7 +298,7 @@ package struct Layer2Responder: Sendable {
       .start(address, refreshInterval: entry.options.refreshInterval, now: now)
   }
 
-  /// Starts another burst for an announced address.
+  /// Starts another burst of gratuitous frames for an announced address.
   mutating func repeatBurst(
     _ address: IPAddress, _ entry: Entry, now: ContinuousClock.Instant
   ) {
@@ -306,7 +307,7 @@ package struct Layer2Responder: Sendable {
     }
   }
 
-  /// Returns the frames of one round, or none if the target is no longer announced.
+  /// Returns one round of gratuitous frames, or none if the target is no longer announced.
   ///
   /// An IPv4 round is a gratuitous request and a gratuitous reply. An IPv6 round is one unsolicited advertisement to
   /// all nodes (RFC 4861 §7.2.6).
@@ -347,7 +348,7 @@ package struct Layer2Responder: Sendable {
     }
   }
 
-  /// The number of IPv6 addresses above which rounds omit the router solicitation.
+  /// The number of IPv6 addresses above which the router solicitation is omitted from the gratuitous frames.
   ///
   /// The solicitation creates a cache entry on every host that forwards packets, including all nodes. Linux has room for
   /// 1,024 entries by default.

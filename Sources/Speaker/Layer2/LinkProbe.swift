@@ -37,7 +37,7 @@ package struct LinkProbe: Sendable {
   /// A host that replied for an address.
   package struct Reply: Hashable, Sendable {
     package var address: IPAddress
-    /// The index of the interface.
+    /// The index of the interface on which the reply arrived.
     package var interface: Int32
     package var macAddress: MACAddress
     /// The time between the most recent request and the reply.

@@ -71,7 +71,7 @@ enum NeighborDiscovery {
 
 /// A neighbor solicitation (RFC 4861 §4.3), which requests the link-layer address of `target`.
 package struct NeighborSolicitation: Hashable, Sendable {
-  /// The unspecified address during duplicate address detection (RFC 4862 §5.4.2).
+  /// The source address, which is the unspecified address during duplicate address detection (RFC 4862 §5.4.2).
   package var source: IPv6Address
   package var destination: IPv6Address
   package var target: IPv6Address

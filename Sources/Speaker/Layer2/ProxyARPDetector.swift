@@ -9,7 +9,7 @@ import NetworkAddresses
 /// - The adjacent address. A router that proxies only for other networks, and really has the claimed address, does not
 ///   reply for it.
 ///
-/// A lost reply therefore errs on the safe side: the address is treated as taken.
+/// If a reply is lost, the detector therefore errs on the safe side and treats the address as in use.
 struct ProxyARPDetector: Sendable {
   /// How long the result of a probe is kept.
   private static let lifetime = Duration.seconds(60)

@@ -12,12 +12,12 @@ struct UnknownClaimants: Sendable {
   static let partitionedConfirmationDelay = Duration.seconds(30)
   /// How long a claim is remembered.
   private static let claimLifetime = Duration.seconds(60)
-  /// The delay above which a query is treated as late.
+  /// How far behind schedule a peer query may be sent and still count as sent on time.
   private static let lateQueryThreshold = Duration.milliseconds(100)
   private static let maximumClaims = 8
 
   private struct Claim {
-    /// When the peer query is scheduled.
+    /// The time for which the peer query is scheduled.
     var queryDeadline: ContinuousClock.Instant
     /// When the peer query was sent: at ``queryDeadline``, or later if this process stalled.
     var querySentTime: ContinuousClock.Instant?

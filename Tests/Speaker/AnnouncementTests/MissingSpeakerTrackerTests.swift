@@ -21,7 +21,7 @@ import Testing
 
   @Test func `A write to the API server proves that a speaker is alive`() {
     var tracker = MissingSpeakerTracker()
-    // A write made while the speaker was still a member proves nothing.
+    // A write made while the speaker was still a gossip member does not prove that it is alive now.
     let early = tracker.recordWrite(by: { $0 == "b" }, now: start)
     #expect(!early)
     tracker.update(running: ["a", "b"], members: ["a"], now: start)

@@ -26,7 +26,7 @@ import Testing
     #expect(marker.requiredCapabilities.isEmpty == isKnownToUpstream)
   }
 
-  /// Tools read these codes from logs and JSON.
+  /// The reason codes must not change, because tools read them from logs and JSON output.
   @Test(
     arguments: [
       (.networkUnavailable, "networkUnavailable", "nodeNetworkUnavailable"),

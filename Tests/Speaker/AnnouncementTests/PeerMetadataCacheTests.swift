@@ -56,7 +56,7 @@ import Testing
     #expect(peers(cache).isComplete)
     cache.update(["node1": metadata(firstMAC)], nodes: nodes, running: ["node1"])
     #expect(peers(cache).isComplete)
-    // The node is up, and its MAC address may have changed since its last gossip message.
+    // node2 is up but missing from gossip, so its MAC address may have changed since its last gossip message.
     let all = ["node1": metadata(firstMAC), "node2": metadata(secondMAC)]
     cache.update(all, nodes: nodes, running: nodes, absentees: ["node2"])
     #expect(!peers(cache).isComplete)

@@ -22,7 +22,7 @@ import Testing
     return try #require(ServingProbePolicy.Target(snapshot, owner: "node1"))
   }
 
-  /// A node that probes one Service of `node1` on a virtual clock.
+  /// A simulated node that probes one Service owned by `node1`, using a virtual clock.
   private struct Prober {
     var policy = ServingProbePolicy()
     var now = ContinuousClock.now
@@ -77,7 +77,7 @@ import Testing
   ]
 
   @Test(arguments: rows)
-  func `The verdict depends on the kind of absence and on the probe results`(row: Row) throws {
+  func `Owner failure depends on the speaker's state and the probe results`(row: Row) throws {
     var prober = Prober()
     prober.setTarget(try Self.target(isLocal: row.isLocal, tcp: row.tcp))
     prober.run(1, syn: .success, health: .success)

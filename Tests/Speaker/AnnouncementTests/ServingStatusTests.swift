@@ -25,7 +25,7 @@ import Testing
     #expect(SpeakerMetadata(decoding: metadata { $0.serving = status })?.serving == status)
   }
 
-  @Test func `A node reported as failed loses membership only while its speaker is absent`() {
+  @Test func `A node reported as failed stays a member while its speaker is healthy`() {
     var all = ["a": metadata(), "b": metadata { $0.serving.setFailedOwners(["a"]) }]
     #expect(ClusterView(nodes: nodes, metadata: all).members == ["a", "b"])
     #expect(ClusterView(nodes: nodes, metadata: all, suspects: ["a"]).members == ["b"])

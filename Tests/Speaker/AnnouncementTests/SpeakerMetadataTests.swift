@@ -69,7 +69,7 @@ struct SpeakerMetadataTests {
     #expect(SpeakerMetadata(decoding: metadata.encoded + [1, 2, 3]) == metadata)
   }
 
-  @Test func `Interfaces that do not fit are omitted along with their capabilities`() throws {
+  @Test func `Oversized interface lists are omitted along with the related capabilities`() throws {
     let names = (0..<40).map { ("interface-name\($0)", Set<AddressFamily>.both) }
     let metadata = SpeakerMetadata(
       version: String(repeating: "v", count: 300),

@@ -31,10 +31,10 @@ import Testing
     #expect(SpeakerShutdownReason(node: row.node, isReplaced: row.isReplaced) == row.expected)
   }
 
-  /// A DaemonSet at template generation 3 and the Pod that is stopping.
+  /// A test case that describes a stopping speaker Pod and its DaemonSet, which is at template generation 3.
   struct Update: Sendable, CustomTestStringConvertible {
     var testDescription: String
-    /// The version and the hash of the Pod's template.
+    /// The template generation and revision hash of the stopping Pod.
     var pod: (template: String, hash: String) = ("3", "c")
     var otherPods: [(template: String, hash: String)] = []
     var isRolloutComplete = false

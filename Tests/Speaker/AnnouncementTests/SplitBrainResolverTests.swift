@@ -6,7 +6,7 @@ import Testing
   private let start = ContinuousClock.now
   private let address = IPAddress("203.0.113.7") ?? .v4(.unspecified)
 
-  @Test func `A node counts as answering for three seconds after its last frame`() {
+  @Test func `A node counts as responding for three seconds after its last frame`() {
     var resolver = SplitBrainResolver()
     _ = resolver.recordFrame(from: "a", for: address, now: start)
     let before = resolver.nodes(respondingFor: [address], now: start + .milliseconds(2999))
@@ -15,7 +15,7 @@ import Testing
     #expect(after.isEmpty)
   }
 
-  @Test func `A gap between frames resets how long a node has been answering`() {
+  @Test func `A gap between frames resets how long a node has been responding`() {
     var resolver = SplitBrainResolver()
     let durations = [0, 2, 6].map {
       resolver.recordFrame(from: "a", for: address, now: start + .seconds($0))

@@ -5,8 +5,8 @@ import KubernetesAPI
 import NetworkAddresses
 import Testing
 
-/// A cluster in which no node announces a Service, with the expected explanation. Each case modifies a baseline in
-/// which the Service is announced.
+/// A test case with a Service, its cluster, and the expected reason why no node announces the Service. Each case
+/// modifies a baseline in which the Service is announced.
 struct ReasonCase: CustomTestStringConvertible {
   var testDescription: String
   /// The text that the description must contain, or nil if no reason is expected.

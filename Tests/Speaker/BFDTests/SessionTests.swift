@@ -126,7 +126,7 @@ struct SessionTests {
   }
 
   @Test(arguments: Transition.all)
-  func `Each state handles each received state`(transition: Transition) {
+  func `A received state causes the transition that the RFC specifies`(transition: Transition) {
     var harness = Harness()
     harness.advance()
     switch transition.from {
@@ -200,7 +200,7 @@ struct SessionTests {
     }
   }
 
-  /// The peer expects the new interval as soon as it is advertised.
+  /// The peer expects packets at the faster rate as soon as the shorter interval is advertised.
   @Test func `The first packet after coming up does not wait for the slow timer`() {
     var harness = Harness()
     harness.advance()
@@ -317,7 +317,7 @@ struct SessionTests {
 
   // MARK: Roles
 
-  @Test func `A passive end waits for the peer initially and after each timeout`() {
+  @Test func `A passive session waits for the peer initially and after each timeout`() {
     var harness = Harness { $0.isPassive = true }
     #expect(harness.session.deadline == nil)
     #expect(harness.receive(.down, yourDiscr: 0).packets.map(\.state) == [.initialize])

@@ -13,7 +13,7 @@ struct Simulation {
     var settings: SessionSettings
     var stateMachine = BFDStateMachine()
     var isAlive = true
-    /// When the last packet arrived.
+    /// When this endpoint last received a packet.
     var lastReceived: Instant?
     var state = BFDSessionState.down
     /// The earliest time at which the next packet can arrive.
@@ -49,7 +49,7 @@ struct Simulation {
 
   /// Creates both ends.
   ///
-  /// - Parameter updateSettings: Called once per end to adjust its settings.
+  /// - Parameter change: Called once per end to adjust its settings.
   init(seed: UInt64, _ change: (inout SessionSettings, inout SeededGenerator) -> Void) {
     generator = SeededGenerator(seed: seed)
     now = start
@@ -76,7 +76,7 @@ struct Simulation {
     applySettings(of: index)
   }
 
-  /// Kills the process without sending AdminDown.
+  /// Simulates a crash of an endpoint's process, which sends no AdminDown.
   mutating func kill(_ index: Int) {
     endpoints[index].isAlive = false
     endpoints[index].stateMachine = BFDStateMachine()
@@ -158,7 +158,7 @@ struct Simulation {
 
   var downEvents: [Event] { events.filter { $0.event != .up } }
 
-  /// Returns the detection time of an end, as negotiated with the other end.
+  /// Returns the negotiated detection time of the endpoint at `index`.
   func detectionTime(_ index: Int) -> Duration {
     max(endpoints[index].settings.receiveInterval, endpoints[1 - index].settings.transmitInterval)
       * Int(endpoints[1 - index].settings.detectMultiplier)

@@ -91,7 +91,7 @@ struct SimulationTests {
     }
   }
 
-  @Test func `Ends that are configured with different kinds converge (long)`() {
+  @Test func `A single-hop end and a multihop end converge on one kind (long)`() {
     for seed in 0..<1_000 as Range<UInt64> {
       var kinds: [SessionKind] = [.singleHop, .multihop]
       var simulation = Simulation(seed: seed) { settings, _ in settings.kind = kinds.removeFirst() }

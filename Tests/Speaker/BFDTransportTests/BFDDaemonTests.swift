@@ -7,7 +7,7 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// Two BFD daemons connected by a real link.
+/// Tests two BFD daemons that run in separate network namespaces and share a link.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(2)))
 struct BFDDaemonNamespaceTests {
   private func withBothEnds(

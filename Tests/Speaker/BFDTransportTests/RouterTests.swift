@@ -52,7 +52,7 @@ struct RouterNamespaceTests {
 
   @Test func `FRR: both ends send echo packets`() async throws {
     try await BFDLink.with { link in
-      // Three echoes take 150 ms, and a busy machine can stall either end for that long.
+      // Raise the detect multiplier, because a busy machine can stall either end for three echo intervals (150 ms).
       let settings = try session { ($0.isEchoEnabled, $0.detectMultiplier) = (true, 30) }
       let peer = " peer 192.0.2.1\n  echo-mode\n  detect-multiplier 30"
       try await RunningBFDDaemon.with(in: link.node, [settings]) { node in
@@ -178,7 +178,7 @@ struct RouterNamespaceTests {
     }
   }
 
-  /// BIRD behaves like this for iBGP on a shared link.
+  /// For iBGP on a shared link, BIRD uses multihop BFD with TTL 64.
   @Test func `BIRD: a single-hop session adopts multihop with TTL 64`() async throws {
     try await BFDLink.with { link in
       try await RunningBFDDaemon.with(in: link.node, [try session()]) { node in

@@ -2,7 +2,7 @@ import Testing
 
 @testable import BGPMessages
 
-/// UPDATE error handling (RFC 7606).
+/// Tests the handling of errors in UPDATE messages (RFC 7606).
 struct UpdateErrorTests {
   typealias AttributeError = ReceivedUpdate.AttributeError
 
@@ -69,7 +69,7 @@ struct UpdateErrorTests {
     Row("AS4_AGGREGATOR length", "c01206 fc00 0a62000e", .attributeDiscard),
     Row("large communities length", "c0200b 0000fc00 00000001 000000", .treatAsWithdraw),
     Row("empty large communities", "c02000", .treatAsWithdraw),
-    // §3 c: flags
+    // §3 c: wrong Optional or Transitive flags
     Row("COMMUNITIES flags", "400804 fde90064", .treatAsWithdraw),
     Row("ATOMIC_AGGREGATE flags", "c00600", .treatAsWithdraw),
   ])
@@ -133,7 +133,7 @@ struct UpdateErrorTests {
       // §3 b: lengths that run past the end of the message
       ("0001 0000", .malformedAttributeList), ("0000 0001", .malformedAttributeList),
       ("0005 0000", .malformedAttributeList),
-      // §5.3
+      // §5.3: malformed prefixes
       ("0000 0000 21 cb00710100", .invalidNetworkField),
       ("0000 0000 20 cb0071", .invalidNetworkField),
       ("0002 2101 0000", .invalidNetworkField),

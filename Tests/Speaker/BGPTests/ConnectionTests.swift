@@ -4,7 +4,7 @@ import Testing
 
 @testable import BGP
 
-/// Active opens, passive opens and connection collisions.
+/// Tests active opens, passive opens and connection collisions.
 struct ConnectionTests {
   private let peer = PeerID(number: 1)
 
@@ -234,7 +234,7 @@ struct ConnectionTests {
     let old = session.connection
     _ = session.takeActions()
     session.accept()
-    // If the old session were dead, the peer would respond to this with a RST.
+    // If the old session were dead, the peer would respond to this KEEPALIVE with a RST.
     #expect(session.takeActions() == ["KEEPALIVE"])
     session.receive(TestSession.open())
     #expect(session.takeActions() == ["6/7", "close"])
@@ -329,7 +329,7 @@ struct ConnectionTests {
     #expect(session.status.mostRelevantFailure == .rejected)
   }
 
-  /// A router with TTL security completes the handshake with a peer that lacks it, but then drops that peer's packets.
+  /// If only the router uses TTL security, it completes the TCP handshake but then drops the speaker's packets.
   @Test func `A peer that does not confirm our OPEN is reported before the hold timer expires`() {
     var session = TestSession()
     session.start()

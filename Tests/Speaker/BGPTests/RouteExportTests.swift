@@ -44,7 +44,7 @@ struct RouteExportTests {
         local: .v4(TestSession.localAddress), remote: .v4(TestSession.router),
         ipv4: TestSession.localAddress,
         ipv6: global, linkLocal: linkLocal),
-      // This capability has an effect only over IPv6.
+      // The extended next hop capability has no effect on a session over IPv4.
       capabilities: [.extendedNextHop], ipv4: .ipv4(TestSession.localAddress),
       ipv6: .ipv6(global, linkLocal: linkLocal)),
     Row(

@@ -41,7 +41,7 @@ struct SessionShutdownTests {
     #expect(session.takeActions() == ["6/2", "close"])
   }
 
-  /// Any code other than Cease makes BIRD reject the speaker for a minute.
+  /// Any NOTIFICATION code other than Cease makes BIRD reject the speaker's connections for a minute.
   @Test func `A permanent shutdown sends a Cease so that no routes are retained`() {
     var session = session()
     session.perform { $0.shutDown(.withdraw, now: $1) }

@@ -42,7 +42,7 @@ struct ListeningTests {
     }
   }
 
-  /// Calico runs BIRD like this on every node. If BIRD finds the port in use, it continues without listening.
+  /// Calico runs BIRD on every node. If BIRD finds the port in use, it continues without listening.
   @Test func `A routing daemon on the node never loses its port`() async throws {
     try await RouterLink.with { link in
       let daemon = Router(

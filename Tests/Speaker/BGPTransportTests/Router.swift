@@ -16,7 +16,7 @@ struct Router: Sendable, CustomTestStringConvertible {
   /// The router's AS.
   var asNumber: UInt32 = 64513
   var peerAS: UInt32 = 64512
-  /// The speaker's address, or nil for an unnumbered link.
+  /// The address of the router's neighbor (the speaker), or nil for an unnumbered link.
   var peer: String? = "10.99.0.1"
   var address = "10.99.0.2"
   var password: String?
@@ -55,7 +55,7 @@ struct Router: Sendable, CustomTestStringConvertible {
       return try await TestProcess.run(
         enter + ["gobgpd", "-f", path("conf"), "--api-hosts", "127.0.0.1:50051"], while: body)
     case .openbgpd:
-      // OpenBGPD's chroot directory.
+      // Create OpenBGPD's chroot directory.
       try await TestProcess.run("mkdir", "-p", "/run/openbgpd")
       return try await TestProcess.run(
         enter + ["/usr/sbin/bgpd", "-d", "-f", path("conf")], while: body)

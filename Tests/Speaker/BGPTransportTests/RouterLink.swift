@@ -55,8 +55,7 @@ struct RouterLink: Sendable {
     return settings
   }
 
-  /// Runs a speaker on the node until `body` returns. Any sessions that are still open are then closed as for a
-  /// restart.
+  /// Runs a speaker on the node until `body` returns. Any sessions that are still open are then closed in restart mode.
   func runSpeaker<Result: Sendable>(
     _ peers: [PeerSettings], routes: [RouteAnnouncement] = [], station: BMPStation? = nil,
     hasAllRoutes: Bool = true, log: any LogHandler = SwiftLogNoOpLogHandler(),

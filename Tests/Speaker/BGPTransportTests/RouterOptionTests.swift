@@ -57,7 +57,7 @@ struct RouterOptionTests {
   }
 
   @Test(arguments: [Router.Implementation.bird, .frr, .gobgp, .openbgpd])
-  func `A router may be several hops away`(implementation: Router.Implementation) async throws {
+  func `Multihop sessions come up`(implementation: Router.Implementation) async throws {
     let router = Router(implementation: implementation, address: "10.99.1.2", isMultihop: true)
     try await withSession(router) { link, _ in
       try await router.waitForRoute(Self.prefix, in: link.router)
@@ -92,7 +92,7 @@ struct RouterOptionTests {
     }
   }
 
-  @Test func `An unnumbered link needs no address`() async throws {
+  @Test func `A session comes up over an unnumbered link`() async throws {
     let router = Router(implementation: .frr, peer: nil)
     try await withSession(router) { link, _ in
       try await router.waitForRoute(Self.prefix, in: link.router)

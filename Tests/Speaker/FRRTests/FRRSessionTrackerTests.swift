@@ -65,7 +65,8 @@ import Testing
     #expect(tracker.peers.first?.stateChangedAt == start - .seconds(1000))
   }
 
-  /// bfdd starts only once the session is up. Without an event, the status written at that time would never be updated.
+  /// bfdd starts only once the session is up. Without an event for the BFD change, the status written when the session
+  /// came up would never be updated.
   @Test func `A BFD state change is reported while the session stays up`() throws {
     var tracker = FRRSessionTracker()
     let peers = try configuredPeers([peer("a")])

@@ -356,7 +356,7 @@ import Testing
     #expect(try probe([text], &responder) { _ in true } == [text])
   }
 
-  /// Each new claim postpones the next peer query further.
+  /// Each new claim increases the peer query backoff, which must not delay detecting that an address was released.
   @Test func `Addresses are announced soon after a release, however many claims came before`()
     throws
   {
@@ -380,9 +380,9 @@ import Testing
     #expect(responder.ownedAddresses.count == held.count)
   }
 
-  /// This is the default behavior of many routers.
+  /// Many routers enable proxy ARP for other networks by default.
   @Test(arguments: [nil, "10.98.0.0/24"])
-  func `A router that proxies for other networks keeps its own address`(subnet: String?) throws {
+  func `A proxy ARP router's own address is still treated as in use`(subnet: String?) throws {
     var responder = try responder()
     var interface = ResponderInterface(index: 1, name: "eth0", macAddress: mac(0x0d))
     interface.ipv4Subnets = [subnet.flatMap { CIDRBlock($0) }].compactMap(\.self)
@@ -525,7 +525,7 @@ import Testing
     var responder = try responder()
     let text = "10.98.0.150"
     responder.announce(try address(text), on: .all, now: start)
-    // The host was already claiming the address before the handover.
+    // The unknown host was already claiming the address before the handover.
     _ = receive(try claimFrame(for: text, by: Self.conflictingMAC), &responder)
     _ = run(&responder, until: .seconds(5))
     _ = receive(try claimFrame(for: text, by: Self.conflictingMAC), &responder, at: .seconds(5))

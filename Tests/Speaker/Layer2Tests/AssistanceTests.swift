@@ -86,7 +86,7 @@ import Testing
     #expect(!(try sendRequest(&responder)).isEmpty)
   }
 
-  @Test func `Assistance stops at the deadline after the owner returns`() throws {
+  @Test func `Replies on the owner's behalf stop at the deadline after it returns`() throws {
     var responder = try responder()
     responder.endAssistance(ipv4Address, until: start + .seconds(3))
     #expect(!(try sendRequest(&responder, at: .seconds(2))).isEmpty)
@@ -94,7 +94,7 @@ import Testing
     #expect(try sendRequest(&responder, at: .seconds(3)).isEmpty)
   }
 
-  @Test func `The owner's frames stop assistance only after gossip reports its return`() throws {
+  @Test func `The owner's frames stop the replies only once gossip reports its return`() throws {
     var responder = try responder()
     responder.setPeers(Layer2Peers(macAddresses: [mac(0x0e): "node3"]))
     var frame: [UInt8] = []

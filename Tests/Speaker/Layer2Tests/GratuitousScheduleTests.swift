@@ -87,7 +87,7 @@ import Testing
     for target in 0..<200 { schedule.start(target, now: start) }
     let sent = run(&schedule)
     #expect(sent.count == 1000)
-    // Ten at once, then one every 10 ms.
+    // Ten rounds are sent back to back, followed by one every 10 ms.
     #expect(sent.prefix(12).map(\.milliseconds) == [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 10, 20])
     #expect(sent.prefix(200).map(\.target) == Array(0..<200))
     for window in 0..<sent.count - 11 {

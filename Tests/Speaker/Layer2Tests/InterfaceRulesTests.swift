@@ -8,7 +8,7 @@ import Testing
     ("kube-ipvs0", true), ("nodelocaldns", true), ("lxcbr0", true), ("lxc_health", true),
     ("eth0", false), ("bond0.100", false), ("br-lan", false), ("eno1docker", false),
   ])
-  func `The default patterns keep the node's own interfaces`(name: String, isExcluded: Bool)
+  func `The default patterns do not exclude host NICs`(name: String, isExcluded: Bool)
     throws
   {
     #expect(try InterfaceExclusion().excludes(name) == isExcluded)
