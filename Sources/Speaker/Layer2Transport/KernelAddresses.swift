@@ -3,8 +3,9 @@ package import NetworkAddresses
 
 /// The addresses configured on this node, and those for which the kernel itself replies to ARP requests.
 ///
-/// Linux replies for all its addresses on all interfaces, unless `arp_ignore` restricts that. If a service proxy
-/// assigns Service addresses to an interface of its own (kube-proxy in IPVS mode to `kube-ipvs0`, kube-router to
+/// By default, Linux replies to ARP requests for any local address on any interface; `arp_ignore` restricts this. If a
+/// service proxy assigns Service addresses to a dummy interface (kube-proxy in IPVS mode to `kube-ipvs0`, kube-router
+/// to
 /// `kube-dummy-if`), every node therefore replies for them, not only the announcing node. For IPv6, the kernel replies
 /// only for addresses of the interface that receives the request.
 package struct KernelAddresses: Sendable, Hashable {
@@ -41,8 +42,8 @@ package struct KernelAddresses: Sendable, Hashable {
     self.arpIgnore = arpIgnore
   }
 
-  /// Reads the settings of the calling thread's network namespace. A link whose settings cannot be read is assumed
-  /// safe.
+  /// Reads the settings of the calling thread's network namespace. If a link's settings cannot be read, the kernel is
+  /// assumed not to reply on that link.
   ///
   /// - Parameters:
   ///   - interfaces: All interfaces of the node.

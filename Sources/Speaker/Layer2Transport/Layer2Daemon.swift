@@ -54,10 +54,10 @@ package final class Layer2Daemon: Sendable {
   let frameCounters = SentFrameCounters()
   let eventContinuation: AsyncStream<AddressEvent>.Continuation
 
-  /// The address events caused by received frames or timers.
+  /// Events about addresses, such as claims by other hosts and completed handovers.
   ///
   /// The stream supports one consumer and finishes when ``run()`` returns. It drops the oldest events if the consumer
-  /// falls thousands behind.
+  /// falls 4,096 events behind.
   package let events: AsyncStream<AddressEvent>
 
   /// Creates a daemon.
@@ -114,7 +114,7 @@ package final class Layer2Daemon: Sendable {
     }
   }
 
-  /// Stops replying for an address and periodically reports its owner.
+  /// Stops replying for an address, and periodically probes it to report which host replies.
   package func watch(_ address: IPAddress, interfaces: NameSelection) {
     updateResponder { $0.watch(address, on: interfaces, now: ContinuousClock.now) }
   }
@@ -126,7 +126,7 @@ package final class Layer2Daemon: Sendable {
     updateResponder { $0.assist(address, on: interfaces, as: owner) }
   }
 
-  /// Stops assisting once the owner announces the address itself or the duration elapses.
+  /// Stops replying on the owner's behalf once the owner announces the address itself or the duration elapses.
   package func endAssistance(_ address: IPAddress, within duration: Duration) {
     updateResponder { $0.endAssistance(address, until: ContinuousClock.now + duration) }
   }
@@ -197,7 +197,7 @@ package final class Layer2Daemon: Sendable {
     }
   }
 
-  /// Makes ``run()`` return. No frames are sent, because the next owner of each address announces it.
+  /// Makes ``run()`` return. Stopping sends no frames, because each address is announced by its next owner.
   package func stop() {
     signal.stop()
   }

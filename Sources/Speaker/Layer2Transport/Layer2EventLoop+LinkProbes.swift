@@ -20,7 +20,7 @@ extension Layer2EventLoop {
     for socket in running.sockets.values { poller.remove(socket.socket.descriptor) }
     running.finish(makeResult(of: running.probe))
     activeLinkProbe = nil
-    // Another link probe may be queued.
+    // Ask to be called again immediately, because another link probe may be queued.
     return now
   }
 
@@ -76,7 +76,7 @@ extension Layer2EventLoop {
     }
   }
 
-  /// Reads the responses to SYNs.
+  /// Reads the TCP responses to the active link probe's SYNs and passes them to the probe.
   func readLinkProbeSocket(_ token: UInt64, _ buffers: inout FrameBuffers) {
     guard let socket = activeLinkProbe?.sockets[token] else { return }
     do throws(LinuxError) {

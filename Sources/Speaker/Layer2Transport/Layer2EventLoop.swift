@@ -124,7 +124,7 @@ final class Layer2EventLoop {
     }
     let isFirst = daemon.interfaces.isEmpty
     let changes = try monitor.resynchronize()
-    // Changes may have been lost before a failure, so all interfaces are applied again.
+    // An earlier failure may have dropped changes, so reapply the state of every interface.
     let removedIndexes = Set(daemon.interfaces.map(\.index)).subtracting(
       monitor.interfaces.map(\.index))
     try apply(
@@ -321,7 +321,7 @@ final class Layer2EventLoop {
   ) {
     outgoing.removeAll()
     outcomes.removeAll(keepingCapacity: true)
-    // Hold the lock while sending, so that no reply is sent after a withdrawal.
+    // Hold the lock while sending, so that no reply is sent after its address has been withdrawn.
     let now = ContinuousClock.now
     let sent = daemon.state.withLock { state in
       for index in 0..<received.count {
@@ -411,8 +411,8 @@ final class Layer2EventLoop {
 
   // MARK: Other hosts
 
-  /// Delivers address events. For a claim by an unknown host, it first reads the kernel's neighbor table, which
-  /// contains most peers.
+  /// Publishes the responder's pending address events. If an unknown host has claimed an address, it first tries to
+  /// identify the host from the kernel's neighbor table, which contains most peers.
   private func deliverEvents() {
     let events = daemon.state.withLock { $0.responder.takeEvents() }
     for event in events {

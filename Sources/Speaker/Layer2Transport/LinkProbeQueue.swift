@@ -51,7 +51,7 @@ final class ActiveLinkProbe {
   }
 
   deinit {
-    // The thread exited during the link probe.
+    // If the thread exited during the link probe, resume the caller with an empty result.
     if !isCompleted { continuation.resume(returning: LinkProbeResult()) }
   }
 

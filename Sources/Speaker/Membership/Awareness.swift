@@ -1,6 +1,6 @@
 /// The local health score from Lifeguard, where 0 is healthy.
 ///
-/// Each point gives other members more time to respond, because the problem may be on this node.
+/// A higher score lengthens probe timeouts, because missed responses may be caused by this node rather than its peers.
 struct Awareness: Hashable, Sendable {
   private let maximumScore: Int
   private(set) var score = 0

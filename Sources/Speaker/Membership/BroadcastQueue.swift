@@ -2,8 +2,8 @@ import Algorithms
 
 /// The broadcasts waiting to be gossiped. A new broadcast about a member replaces the previous one about that member.
 struct BroadcastQueue: Sendable {
-  /// The order of transmission: fewest transmissions first, then the longest so that datagrams are filled well, then
-  /// the newest.
+  /// The sort key for transmission. Broadcasts with the fewest transmissions go first. Ties favor longer messages,
+  /// which fill datagrams better, and then newer ones.
   private struct Rank: Comparable {
     var transmissions = 0
     var length: Int

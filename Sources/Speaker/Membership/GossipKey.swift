@@ -19,7 +19,7 @@ package struct GossipKey: Sendable, Equatable {
     bytes = Array((secret + padding).prefix(32))
   }
 
-  /// Uses the SHA-256 digest of a secret as the key, as later versions of MetalLB may do.
+  /// Creates a key from the SHA-256 digest of a secret. Later versions of MetalLB may derive their key this way.
   package init(digestOf secret: [UInt8]) {
     bytes = SHA256Digest(of: secret).bytes
   }

@@ -23,7 +23,8 @@ enum LZW {
       return output.finish()
     }
 
-    /// Accounts for a code that the decoder also adds to its table. Returns false if the table was cleared.
+    /// Allocates the next code in step with the decoder's table. Returns false if the table was full and has been
+    /// cleared.
     func advance() -> Bool {
       newest += 1
       if newest == 1 << UInt32(width) { width += 1 }
@@ -51,7 +52,8 @@ enum LZW {
     return output.finish()
   }
 
-  /// A hash table with open addressing. A slot holds a 20-bit key above its 12-bit code, or 0 if it is free.
+  /// A hash table with open addressing. Each slot holds the key in its upper 20 bits and the code in its lower 12 bits,
+  /// or 0 if it is free.
   private struct CodeTable {
     private var slots: [UInt32]
 

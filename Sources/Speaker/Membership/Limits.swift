@@ -1,4 +1,4 @@
-/// The limits for received data.
+/// Limits on message sizes and resource usage in the gossip protocol.
 package enum Limits {
   /// The maximum size of a member's metadata, in bytes. Peers use the same limit.
   package static let maximumMetadataSize = 512
@@ -7,7 +7,7 @@ package enum Limits {
   /// The maximum size of a stream message in bytes, whether encrypted, compressed or decompressed. This fits a table of
   /// about 6,000 members with full metadata.
   static let maximumStreamMessageSize = 4 << 20
-  /// The maximum size of one table row or of a small stream message, in bytes.
+  /// The maximum size in bytes of one push/pull row, or of an uncompressed stream message such as a ping or an error.
   static let maximumRowSize = 8 << 10
   /// The maximum decompressed size of all parts of one datagram, in bytes. Peers fill datagrams up to 1,400 bytes.
   static let maximumDecompressedDatagramSize = 256 << 10

@@ -4,7 +4,7 @@ struct LocalMember: Sendable {
   let address: MemberAddress
   let versions: ProtocolVersions
   var metadata: [UInt8]
-  /// The highest incarnation so far.
+  /// The member's current incarnation number.
   private(set) var incarnation: UInt32 = 0
 
   /// Increases the incarnation. After the maximum it wraps to 1, which other members accept from the member itself.
@@ -13,7 +13,7 @@ struct LocalMember: Sendable {
     incarnation = highest == .max ? 1 : highest + 1
   }
 
-  /// The metadata to send, or nil if it is empty, which matches upstream.
+  /// The metadata to send. As in upstream, empty metadata is sent as nil.
   var wireMetadata: [UInt8]? { metadata.isEmpty ? nil : metadata }
 
   var aliveMessage: Alive {

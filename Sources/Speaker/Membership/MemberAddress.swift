@@ -34,7 +34,8 @@ package struct MemberAddress: Sendable {
     return bytes
   }
 
-  /// The address for sockets: 4 bytes for IPv4, whatever the form on the wire.
+  /// The IP address bytes to use with sockets. An IPv4 address has 4 bytes, even if it was received in IPv4-mapped
+  /// form.
   package var unmappedBytes: [UInt8] {
     isIPv4 ? bytes.suffix(4) : bytes
   }

@@ -1,9 +1,10 @@
-/// The timing and limits of a member. The names follow those of memberlist, so that its tuning file maps onto them.
+/// The timing parameters and limits of the gossip protocol. They are named after memberlist's settings, so that the
+/// fields of a memberlist tuning file map onto them.
 ///
 /// Members with different parameters interoperate. All members of a cluster should still use the same probe interval
 /// and suspicion multiplier, because the smallest values determine when a member is declared dead.
 package struct MemberlistParameters: Hashable, Sendable {
-  /// The timeout for a whole stream, including connecting.
+  /// The timeout for a complete TCP exchange, including connection setup.
   package var streamTimeout: Duration
   /// The number of members that are asked to ping an unresponsive member.
   package var indirectChecks: Int
@@ -75,7 +76,7 @@ package struct MemberlistParameters: Hashable, Sendable {
     return parameters
   }()
 
-  /// Parameters for nodes on one switch that must detect a crash within a second.
+  /// Parameters that detect a crash within a second, for nodes that share a switch.
   ///
   /// With three nodes, the two survivors each probe the crashed node every 300 ms, so the first failing probe starts
   /// 0–300 ms after the crash and lasts 150 ms. The suspicion lasts 450 ms if the other node confirms it, and 1.8 s

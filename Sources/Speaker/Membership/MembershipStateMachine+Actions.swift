@@ -6,7 +6,8 @@ package struct StreamID: Hashable, Sendable {
 /// The identifier that the state machine and its transport use for a kernel probe.
 package struct KernelProbeID: Hashable, Sendable {
   let number: UInt32
-  /// The link address that is probed, or nil for the gossip address.
+  /// The node's IP address on an announcement link if the probe targets that link, or nil if it targets the gossip
+  /// address.
   var linkAddress: MemberAddress?
 }
 
@@ -52,7 +53,8 @@ extension MembershipStateMachine {
     case updated(Member)
     /// A member is gone. Its state shows whether it died or left.
     case left(Member)
-    /// A member did not respond to a probe from the member `by`. It may still refute the suspicion.
+    /// A member is suspected because it did not respond to a probe. `by` names the accuser. The member may still refute
+    /// the suspicion.
     case suspected(Member, by: String)
     /// The health of a member's node changed. If the health is nil, only the gossip state applies.
     case nodeHealthChanged(Member, NodeHealth?)
@@ -93,9 +95,9 @@ extension MembershipStateMachine {
     case invalidVersions(String)
     /// The message has an incarnation that the named member cannot have reached.
     case invalidIncarnation(String)
-    /// The named member has an address in the other IP family, which this member cannot reach.
+    /// The named member is unreachable because its address is in a different IP family from this member's.
     case otherFamily(String)
-    /// The table is full.
+    /// The member table is full.
     case tooManyMembers
     /// There are too many streams or relayed pings at the same time.
     case tooBusy

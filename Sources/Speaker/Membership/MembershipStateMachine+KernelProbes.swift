@@ -47,7 +47,7 @@ extension MembershipStateMachine {
   mutating func runFailureDetectorCommands(
     _ context: inout EventContext<some RandomNumberGenerator>
   ) {
-    // An accusation may lead to further commands.
+    // Repeat until no commands remain, because raising a suspicion can queue more.
     while case let commands = failureDetector.takeCommands(), !commands.isEmpty {
       for command in commands {
         switch command {
@@ -73,7 +73,7 @@ extension MembershipStateMachine {
 
   /// Sends a heartbeat: an ack without fields, which is the shortest message that every member parses and ignores.
   ///
-  /// Broadcasts are not piggybacked. They would not spread, because heartbeats always go to the same member.
+  /// Broadcasts are not piggybacked on heartbeats, which always go to the same member and so would not spread them.
   private mutating func sendHeartbeat(
     to address: MemberAddress, _ context: inout EventContext<some RandomNumberGenerator>
   ) {

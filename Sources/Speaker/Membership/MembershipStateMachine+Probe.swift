@@ -92,7 +92,7 @@ extension MembershipStateMachine {
     guard let probe, probe.sequenceNumber == sequenceNumber else {
       return failureDetector.handleAck(sequenceNumber, now: context.now)
     }
-    // Only a direct ack shows that this node is healthy.
+    // Improve the local health score only if the ack arrived before indirect pings were requested.
     if probe.expectedNacks == nil { awareness.apply(-1) }
     finishProbe(&context)
   }
@@ -110,7 +110,7 @@ extension MembershipStateMachine {
     }
     defer { finishProbe(&context) }
     if probe.receivedTCPAck { return context.report(.reachableOnlyOverTCP(probe.target)) }
-    // Missing nacks from the helpers indicate a problem on this node.
+    // If the members that were asked to ping the target did not even send a nack, the problem is probably on this node.
     let expected = probe.expectedNacks ?? 0
     awareness.apply(expected > 0 ? max(0, expected - probe.receivedNacks) : 1)
     handleSuspect(

@@ -24,7 +24,7 @@ extension MembershipStateMachine {
     broadcastQueue.add(Message.alive(localMember.aliveMessage).encoded, about: name)
   }
 
-  /// Refutes a message about this member, with a higher incarnation.
+  /// Refutes a message about this member by broadcasting an `alive` message with a higher incarnation.
   private mutating func refute(
     accusedIncarnation: UInt32, _ context: inout EventContext<some RandomNumberGenerator>
   ) {
@@ -36,9 +36,10 @@ extension MembershipStateMachine {
     if failureDetector.isEnabled { sendToMembers(.alive(localMember.aliveMessage), &context) }
   }
 
-  /// Corrects a member that holds an impossibly high incarnation for this member.
+  /// Sends a correction to a peer that has recorded an impossibly high incarnation for this member.
   ///
-  /// Members running this implementation revert to the real incarnation. Other implementations need a higher one.
+  /// Members running this implementation revert to the real incarnation. Other implementations accept only an even
+  /// higher incarnation, so both are sent.
   private mutating func correctIncarnation(
     _ incarnation: UInt32, heldBy peer: MemberAddress?,
     _ context: inout EventContext<some RandomNumberGenerator>
@@ -54,7 +55,7 @@ extension MembershipStateMachine {
     send(replies, to: peer, knownAs: nil, &context)
   }
 
-  /// Handles an `aliveMessage` message.
+  /// Handles an `alive` message.
   ///
   /// - Parameter source: The sender of the message, if known.
   mutating func handle(
@@ -165,7 +166,7 @@ extension MembershipStateMachine {
     }
   }
 
-  /// Handles a forwarded `aliveMessage` message about this member, which may originate from a previous process.
+  /// Handles a forwarded `alive` message about this member, which may originate from a previous process.
   private mutating func handleAliveSelf(
     _ alive: Alive, from source: MemberAddress?,
     _ context: inout EventContext<some RandomNumberGenerator>
@@ -221,7 +222,7 @@ extension MembershipStateMachine {
     if failureDetector.isEnabled, accusation.node == name,
       accusation.incarnation < localMember.incarnation, let source
     {
-      // The sender has missed the refutation.
+      // The accusation has already been refuted, but the sender missed the refutation, so resend it.
       return send(
         [Message.alive(localMember.aliveMessage).encoded], to: source, knownAs: nil, &context)
     }
@@ -308,7 +309,8 @@ extension MembershipStateMachine {
     guard accusation.node != name, let member = table[accusation.node]?.member else { return }
     failureDetector.handleDeparture(of: member, now: context.now)
     context.report(.left(member))
-    // Members that left receive no gossip, so send the message directly. If it is false, the member can refute it.
+    // Members that left receive no gossip, so forward the leave message to the member directly. If the message is
+    // forged, the member can then refute it.
     if member.state == .left, source != member.address {
       send([Message.dead(accusation).encoded], to: member.address, knownAs: member, &context)
     }

@@ -25,7 +25,7 @@ extension MembershipStateMachine {
   /// ``Event/peerFailed(_:_:)``. A peer that is already a member is reported as joined immediately. Addresses in the
   /// other IP family are skipped; see ``MemberAddress/isOfSameFamily(as:)``.
   ///
-  /// - Parameter addressesByName: The expected address of each member name. This lets a replacement machine reuse a name at a new
+  /// - Parameter names: The expected address of each member name. This lets a replacement machine reuse a name at a new
   ///   address immediately.
   package mutating func setPeers(
     _ addresses: some Sequence<MemberAddress>, names: [String: MemberAddress] = [:],
@@ -194,7 +194,7 @@ extension MembershipStateMachine {
   ) {
     switch (role, message) {
     case (.inbound, .pushPull(let table)):
-      // Respond before merging, because the peer does not need its own rows back.
+      // Respond before merging, so that the response does not echo the rows that the peer just sent.
       finish(id, pushPullMessage(isJoin: table.isJoin), &context)
       if let conflict = versionConflict(with: table.rows) {
         context.report(.ignored(.invalidVersions(conflict.name), from: nil))

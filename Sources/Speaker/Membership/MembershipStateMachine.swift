@@ -17,8 +17,9 @@
 /// ```
 ///
 /// A member's incarnation is increased only by that member, so the message with the higher incarnation is newer. If the
-/// incarnations are equal, the worse state wins. Broadcasts are piggybacked on pings and acks, and sent in gossip
-/// datagrams. Periodically, and when joining, two members exchange their complete tables over a stream ("push/pull").
+/// incarnations are equal, dead overrides suspect, and suspect overrides alive. Broadcasts are piggybacked on pings and
+/// acks, and sent in gossip datagrams. Periodically, and when joining, two members exchange their complete tables over
+/// a stream ("push/pull").
 ///
 /// This value type has no clock, sockets or tasks. The caller passes in events with the current time and performs the
 /// returned actions in order. If keys are configured, the generator must be cryptographically secure, because it
@@ -39,9 +40,9 @@ package struct MembershipStateMachine: Sendable {
   package struct Configuration: Sendable {
     /// A name that is unique in the cluster: the name of the Kubernetes node.
     package var name: String
-    /// The address at which others reach this member.
+    /// The address at which other members reach this member.
     package var address: MemberAddress
-    /// The metadata that all members receive, at most ``Limits/maximumMetadataSize`` bytes.
+    /// The metadata that this member publishes to the cluster, at most ``Limits/maximumMetadataSize`` bytes.
     package var metadata: [UInt8] = []
     /// The cluster label, at most 255 bytes. Clusters with different labels ignore each other.
     package var label: String = ""
@@ -84,7 +85,8 @@ package struct MembershipStateMachine: Sendable {
   var streams = OpenStreams()
   var peers = SeedPeers()
   var failureDetector: NodeFailureDetector
-  /// The last metadata of members that left before this member joined, by name, as reported by another member.
+  /// The final metadata of members that left before this member joined, keyed by member name. It is learned from
+  /// push/pull exchanges.
   package internal(set) var earlierDepartures: [String: [UInt8]] = [:]
   private var lastEventTime: ContinuousClock.Instant?
 
@@ -160,7 +162,7 @@ package struct MembershipStateMachine: Sendable {
     }
   }
 
-  /// Changes the metadata that all members receive.
+  /// Changes the metadata that this member publishes to the cluster.
   ///
   /// - Throws: `metadataTooLong` if it exceeds ``Limits/maximumMetadataSize`` bytes.
   package mutating func setMetadata(

@@ -119,7 +119,7 @@ enum CompressedMessage {
     do throws(WireError) {
       return try LZW.decompress(buffer, limit: limit)
     } catch .truncated {
-      // The buffer is complete, so its content is malformed.
+      // The whole buffer has arrived, so truncated LZW data means that the message is malformed.
       throw .malformed
     }
   }

@@ -1,7 +1,8 @@
 /// Sends kernel probes and handles their results.
 extension NodeFailureDetector {
   mutating func startProbe(of name: String, isRoutine: Bool, now: ContinuousClock.Instant) {
-    // If the kernel is not known to respond, a timeout proves nothing and would cause a false accusation.
+    // Unless the node's kernel is known to respond to probes, a timeout proves nothing and would cause a false
+    // accusation.
     guard let node = nodes[name], isRoutine || node.isProbeReliable || node.state != .present else {
       return
     }
@@ -26,7 +27,8 @@ extension NodeFailureDetector {
     nodes[name]?.probe?.indirectPingSequenceNumber = sequenceNumber
   }
 
-  /// Handles the response to a probe of a link address. The speaker does not listen there, so a refusal is expected.
+  /// Handles the result of probing a node on one of its announcement links. The speaker does not listen on that
+  /// address, so a refused connection counts as a response.
   mutating func handleProbeResult(
     _ result: KernelProbeResult, for number: UInt32, onLink address: MemberAddress
   ) {
@@ -94,8 +96,8 @@ extension NodeFailureDetector {
   mutating func continueProbe(_ name: String, now: ContinuousClock.Instant) {
     guard var probe = nodes[name]?.probe, let node = nodes[name] else { return }
     if now - probe.deadline > Self.stallThreshold { (probe.attempts, probe.startTime) = (0, now) }
-    // If another probe would run past the last attempt that is needed to declare the node dead, extend this probe
-    // instead.
+    // If at most two more attempts are needed to declare the node dead, add them to this probe. Starting a new probe
+    // would delay the decision.
     let isExtended = node.unreachableSince.map(conclusiveAttemptTime).map { conclusiveTime in
       probe.lastAttempt < conclusiveTime && conclusiveTime <= now + Self.attemptInterval * 2
     }
@@ -127,8 +129,8 @@ extension NodeFailureDetector {
     guard let node = nodes[name], node.probe?.isEscalated == false else { return }
     nodes[name]?.probe?.isEscalated = true
     if node.state == .present { pendingCommands.append(.raiseSuspicion(name)) }
-    // Their responses show that the local node is not the one that is isolated. Several nodes may have failed together,
-    // so choose those that are most likely to be up.
+    // Probe two other nodes to confirm that the local node is not the isolated one. Several nodes may have failed
+    // together, so choose those that are most likely to be up.
     let referenceNodes = presentNodes(except: name).sorted { left, right in
       guard left.didTimeOut == right.didTimeOut else { return right.didTimeOut }
       return (left.lastContact, left.member.name) > (right.lastContact, right.member.name)
@@ -164,7 +166,8 @@ extension NodeFailureDetector {
     let start = node.unreachableSince ?? probe.startTime
     // A node that falls silent after its speaker has stopped is probably shutting down, so it gets no extra time.
     if unreachableTimeout > .zero, node.state == .present || node.state == .partitioned {
-      // Silence does not count while the local node is isolated, because paths recover one by one afterward.
+      // Time during which the local node is isolated does not count toward the timeout, because after an outage some
+      // peers become reachable later than others.
       let counts =
         isConclusive && hasContactWithPeers(except: name, since: now - Self.isolationTimeout)
       nodes[name]?.unreachableSince = counts ? start : nil
@@ -177,7 +180,7 @@ extension NodeFailureDetector {
     }
     guard isConclusive, hasContactWithPeers(except: name, since: probe.startTime) else { return }
     nodes[name]?.unreachableSince = nil
-    // The member that watches this node missed a heartbeat shortly before the first probe started.
+    // Estimate when the node fell silent: its ring successor missed a heartbeat shortly before the first probe started.
     let missed = start - Self.heartbeatInterval - Self.heartbeatTolerance - Self.attemptInterval
     let contactTimes = [node.lastHeartbeat, node.lastProbeResponse, missed].compactMap(\.self)
     transition(name, to: .dead(since: contactTimes.max() ?? missed, detectedAt: now), now: now)

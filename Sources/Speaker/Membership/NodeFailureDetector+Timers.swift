@@ -67,7 +67,7 @@ extension NodeFailureDetector {
     }
   }
 
-  /// Sends a heartbeat to the next member in the ring, and selects the previous member to watch.
+  /// Sends a heartbeat to this member's ring successor, and selects the predecessor whose heartbeats it monitors.
   private mutating func sendHeartbeat(now: ContinuousClock.Instant) {
     let regular = (nextHeartbeat ?? now) + Self.heartbeatInterval
     nextHeartbeat = regular > now ? regular : now + Self.heartbeatInterval

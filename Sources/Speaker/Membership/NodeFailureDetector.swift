@@ -40,7 +40,8 @@ struct NodeFailureDetector: Sendable {
     var attempts = 1
     /// When the latest attempt times out.
     var deadline: ContinuousClock.Instant
-    /// Whether the probe only checks that the kernel responds at all.
+    /// Whether this is a background probe that tests if the kernel responds, rather than a reaction to a suspected
+    /// failure.
     var isRoutine: Bool
     var isEscalated = false
     /// Whether an attempt failed locally, which makes a timeout meaningless.
@@ -100,7 +101,7 @@ struct NodeFailureDetector: Sendable {
     /// When to probe the node's kernel again.
     var nextProbeTime: ContinuousClock.Instant?
     var lastRoutineProbe: ContinuousClock.Instant?
-    /// Whether the node's kernel accepted a connection while the member was healthy.
+    /// Whether a probe timeout can be trusted, because the node's kernel accepted a probe while the member was healthy.
     var isProbeReliable = false
     var didTimeOut = false
     /// The number of consecutive heartbeats that the member missed while its kernel accepted connections.
@@ -132,17 +133,17 @@ struct NodeFailureDetector: Sendable {
   static let crashLoopThreshold = 3
   static let crashLoopWindow = Duration.seconds(300)
   static let minimumAbsenceProbeInterval = Duration.milliseconds(200)
-  /// The minimum average interval between probes of one node by all members combined.
+  /// The probe interval added per cluster member. It caps the combined rate at which all members probe one node.
   private static let absenceProbeIntervalPerMember = Duration.milliseconds(20)
   static let retryInterval = Duration.seconds(1)
   static let routineProbeInterval = Duration.seconds(30)
   /// The interval between routine probes while some kernels have never been probed.
   static let initialRoutineProbeInterval = Duration.milliseconds(100)
-  /// The delay of the routine probe after a false alarm, which lets a short outage pass.
+  /// How long to wait after a false alarm before the next routine probe, so that a short outage has time to end.
   private static let recheckDelay = Duration.seconds(5)
   /// The time without contact with any other member after which the local node is considered isolated.
   static let isolationTimeout = Duration.seconds(1)
-  /// How long a node without a speaker is remembered.
+  /// How long the entry for a dead node or a permanently stopped speaker is kept.
   static let retentionPeriod = Duration.seconds(600)
 
   let localName: String
@@ -159,7 +160,7 @@ struct NodeFailureDetector: Sendable {
   /// The preceding member in the ring, whose heartbeats this member monitors.
   var watchedMember: (name: String, since: ContinuousClock.Instant)?
   var pendingCommands: [Command] = []
-  /// Whether ``nextDeadline`` may be earlier than at the last call of ``takeTimerUpdate()``.
+  /// Whether ``nextDeadline`` may have moved earlier since ``takeTimerUpdate()`` was last called.
   var needsTimerUpdate = false
 
   init(localName: String, unreachableTimeout: Duration) {
@@ -243,7 +244,7 @@ struct NodeFailureDetector: Sendable {
         nodes[name]?.crashTimes.removeLast()
         recordFalseAlarm(for: name, now: now)
       }
-    // If the partition ended now, the member would count as dead until its refutation arrives.
+    // Keep the node marked as partitioned until its refutation arrives, because gossip still lists the member as dead.
     case .partitioned where !node.isGossipMember: return recordHeartbeat(from: name, now: now)
     case .partitioned, .speakerGone, .dead: break
     }
@@ -259,7 +260,7 @@ struct NodeFailureDetector: Sendable {
     if node.state == .present, !node.isSuspected { nodes[name]?.nextProbeTime = nil }
     guard node.didTimeOut else { return }
     nodes[name]?.didTimeOut = false
-    // The attempts made before an outage ended must not count as a second false alarm.
+    // Reset the current probe, so that attempts lost in the same outage do not cause a second false alarm.
     nodes[name]?.probe?.attempts = 0
     recordFalseAlarm(for: name, now: now)
   }

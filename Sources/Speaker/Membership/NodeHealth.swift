@@ -23,7 +23,7 @@ package enum NodeHealth: Sendable, Hashable {
   case speakerDown(since: ContinuousClock.Instant)
   /// The node is up, but its speaker is not expected back.
   case speakerGone
-  /// Gossip cannot reach the node, but clients can.
+  /// The node is unreachable at its gossip address, but responds on the links where it announces Service addresses.
   case partitioned
   /// The node is down. `since` is the time of its last sign of life.
   case dead(since: ContinuousClock.Instant)

@@ -28,8 +28,8 @@ package struct PushPull: Hashable, Sendable {
 }
 
 extension PushPull.Row {
-  /// Decodes a row. Returns nil if it is well formed but unusable, for example without an address. This does not affect
-  /// the other rows.
+  /// Decodes a row. Returns nil if the row is well formed but unusable, for example because it has no address. The
+  /// caller can still decode the remaining rows.
   init?(reading reader: inout MessagePackReader) throws(WireError) {
     var address: [UInt8]?
     var port: UInt16 = 0
@@ -90,7 +90,7 @@ struct PushPullReader {
       consumed = reader.offset
       return PushPull(isJoin: header.isJoin, rows: rows, userState: userState)
     } catch .truncated {
-      // An incomplete row is read again with the next bytes, so it must stay small.
+      // An incomplete row is parsed again whenever more bytes arrive, so limit its size.
       guard rowsRead == header?.rowCount || bytes.byteCount - consumed <= Limits.maximumRowSize
       else {
         throw .tooLarge(limit: Limits.maximumRowSize)

@@ -1,4 +1,4 @@
-/// The peers that are expected to be members, according to a source other than gossip.
+/// The peers to join, which the caller discovers outside of gossip, and the progress of the current join round.
 struct SeedPeers: Sendable {
   var addresses: Set<MemberAddress> = []
   /// The expected address of each member name.

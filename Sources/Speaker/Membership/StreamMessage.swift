@@ -66,7 +66,7 @@ struct StreamDecoder {
     }
     buffer.append(contentsOf: bytes)
     let message = try decodeNext()
-    // The limit also counts the rows that have been read.
+    // Rows that have already been decoded and removed from the buffer also count toward the limit.
     guard consumedByteCount + buffer.count <= Limits.maximumStreamMessageSize else {
       throw .tooLarge(limit: Limits.maximumStreamMessageSize)
     }

@@ -1,4 +1,4 @@
-/// The suspicion that a member is dead, and its accusers. As in Lifeguard, more accusers shorten the timeout.
+/// Tracks the timeout and the accusers of a suspected member. As in Lifeguard, more accusers shorten the timeout.
 struct Suspicion: Hashable, Sendable {
   private let requiredConfirmations: Int
   private let minimumTimeout: Duration

@@ -1,4 +1,4 @@
-/// The framing of this cluster's messages.
+/// The label, encryption and compression settings used to frame gossip messages.
 ///
 /// ```
 /// datagram = [label header] encrypt?( [checksum header] compress?( message | compound ) )
@@ -115,7 +115,7 @@ struct WireFormat: Sendable {
   }
 }
 
-/// The messages of one datagram.
+/// The messages decoded from one datagram, and an error for each invalid part.
 struct DatagramMessages {
   private(set) var messages: [Message] = []
   private(set) var errors: [WireError] = []

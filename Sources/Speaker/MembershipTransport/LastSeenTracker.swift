@@ -1,6 +1,7 @@
 import Membership
 
-/// Estimates when departed members were last alive, which bounds how long their addresses had no owner.
+/// Estimates when departed members were last alive, which gives an upper bound on how long their Service addresses were
+/// unreachable.
 ///
 /// In a small cluster, this member receives datagrams from every other member each second. In a large cluster they are
 /// rare, but each member is probed by some other member about once per interval. A member that becomes suspect was
@@ -25,7 +26,7 @@ struct LastSeenTracker {
     switch event {
     case .joined(let member), .updated(let member): lastDatagramTimes[member.address] = now
     case .suspected(let member, _): lastSuspicionTimes[member.name] = now
-    // Leaving is a sign of life.
+    // A leave message shows that the member was alive until now.
     case .left(let member) where member.state == .left: lastDatagramTimes[member.address] = now
     case .left, .nodeHealthChanged, .conflict, .refuted, .reachableOnlyOverTCP, .stalled,
       .peerJoined, .peerFailed, .ignored, .hasLeft:

@@ -18,7 +18,7 @@ package struct MembershipConfiguration: Sendable {
   package var label = ""
   /// The gossip keys. The first key encrypts, and any key can decrypt. An empty list disables encryption.
   package var keys: [GossipKey] = []
-  /// The metadata that all members receive, at most `Limits.maximumMetadataSize` bytes.
+  /// The metadata that this member publishes to the cluster, at most `Limits.maximumMetadataSize` bytes.
   package var metadata: [UInt8] = []
   package var versions = ProtocolVersions()
   package var parameters = MemberlistParameters.lan
@@ -77,9 +77,9 @@ package struct MembershipView: Sendable, Hashable {
   /// The configured peers that gossip cannot reach because they have no address in this member's IP family. Their
   /// liveness has to come from another source.
   package var unreachablePeers: Set<MemberAddress> = []
-  /// The last metadata of members that left before this member joined, by name.
+  /// The final metadata of members that left before this member joined, keyed by member name.
   package var earlierDepartures: [String: [UInt8]] = [:]
-  /// Whether the initial join has finished. A peer that is still missing at that point was not running.
+  /// Whether the initial join has finished. A peer that has not joined by then is assumed not to be running.
   package var isInitialJoinComplete = false
   /// The local health score. It is 0 when this member is healthy, and rises when the probes that it sends fail.
   package var healthScore = 0
@@ -92,7 +92,7 @@ package struct MembershipView: Sendable, Hashable {
     members.filter { nodeHealth[$0.name]?.isPresent ?? $0.state.isPresent }
   }
 
-  /// The names of members that are expected back soon and whose nodes still forward traffic.
+  /// The names of members whose speaker is temporarily down while their node still forwards traffic.
   package var absentees: Set<String> {
     Set(nodeHealth.filter(\.value.isPresent).keys).subtracting(partitionedMembers)
   }

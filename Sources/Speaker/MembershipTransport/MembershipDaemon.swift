@@ -59,7 +59,8 @@ package final class MembershipDaemon: ServiceLifecycle.Service {
     updateDesiredState { $0.peers = (peers, names) }
   }
 
-  /// Changes the metadata that all members receive. It must not exceed `Limits.maximumMetadataSize` bytes.
+  /// Changes the metadata that this member publishes to the cluster. It must not exceed `Limits.maximumMetadataSize`
+  /// bytes.
   package func setMetadata(_ metadata: [UInt8]) {
     guard metadata.count <= Limits.maximumMetadataSize else {
       return assertionFailure("metadata must not exceed the size limit")

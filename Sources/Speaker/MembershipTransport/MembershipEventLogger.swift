@@ -180,7 +180,7 @@ extension MembershipStateMachine.MessageIgnoreReason {
     }
   }
 
-  /// Whether messages are also ignored for this reason in normal operation.
+  /// Whether this reason occurs in normal operation and therefore does not warrant a warning.
   fileprivate var isExpected: Bool {
     switch self {
     case .wrongRecipient, .userMessage, .otherFamily: true

@@ -8,7 +8,7 @@ extension MembershipEventLoop {
     let host = channel.remoteAddress.flatMap { MemberAddress($0) }?.unmappedBytes ?? []
     guard streams.canAccept(from: host), let id = acceptStream() else {
       metrics.recordRejectedStream()
-      // The failure closes the channel.
+      // NIO closes the channel when its initializer fails.
       return channel.eventLoop.makeFailedFuture(MembershipError.tooManyStreams)
     }
     streams.add(id, channel, from: host)
@@ -78,7 +78,7 @@ extension MembershipEventLoop {
   }
 }
 
-/// Passes the bytes of a connection to the loop.
+/// Forwards a TCP connection's data and close events to the ``MembershipEventLoop``.
 final class StreamHandler: ChannelInboundHandler {
   typealias InboundIn = ByteBuffer
 
@@ -114,7 +114,7 @@ final class StreamHandler: ChannelInboundHandler {
   }
 }
 
-/// Passes datagrams to the loop.
+/// Forwards received datagrams to the ``MembershipEventLoop``.
 final class DatagramReceiver: ChannelInboundHandler {
   typealias InboundIn = AddressedEnvelope<ByteBuffer>
 

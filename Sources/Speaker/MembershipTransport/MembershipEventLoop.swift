@@ -36,7 +36,7 @@ actor MembershipEventLoop {
   /// The suspected members in the last published view.
   private var suspects: Set<String> = []
   private var peers: Set<MemberAddress>?
-  /// The peers to which this member cannot send.
+  /// The peers that are unreachable because they use the other IP family.
   private var unreachablePeers: Set<MemberAddress> = []
   private var addressesByName: [String: MemberAddress] = [:]
   private var metadata: [UInt8]?
@@ -173,7 +173,7 @@ actor MembershipEventLoop {
 
   func apply(_ desired: MembershipDaemon.DesiredState) {
     if let keys = desired.keys { stateMachine?.setKeys(keys) }
-    // The daemon has checked the length.
+    // This cannot throw, because `MembershipDaemon` has already checked the metadata size.
     if let metadata = desired.metadata { try? setMetadata(metadata) }
     stateMachine?.setLinkAddresses(desired.linkAddresses)
     stateMachine?.setFastFailover(desired.isFastFailoverEnabled)
@@ -182,7 +182,7 @@ actor MembershipEventLoop {
   }
 
   private func setPeers(_ peers: Set<MemberAddress>, names: [String: MemberAddress]) {
-    // The state machine retries missing peers on its own.
+    // Skip unchanged peers, because the state machine already retries the missing ones.
     guard let address, stateMachine != nil, peers != self.peers || names != self.addressesByName
     else {
       return
@@ -194,7 +194,7 @@ actor MembershipEventLoop {
     let isNew = unreachable != unreachablePeers
     unreachablePeers = unreachable
     metrics.recordUnreachablePeers(unreachable.count)
-    // This must come first, because peers that are already members are reported as joined immediately.
+    // Begin the initial join before setting the peers, because existing members are reported as joined immediately.
     advanceInitialJoin(initialJoin.begin(peers.subtracting(unreachable).subtracting([address])))
     perform(stateMachine?.setPeers(peers, names: names, now: .now, using: &generator))
     if isNew { publishView() }

@@ -14,8 +14,8 @@ struct MembershipSockets: Sendable {
   /// Fulfilled when one of the two sockets is closed.
   let closeFuture: EventLoopFuture<Void>
 
-  /// The listen backlog. When it is full, the kernel stops responding, and other members would declare the node of a
-  /// stalled process dead.
+  /// The listen backlog. When it is full, the kernel stops responding, so other members would mistake a stalled process
+  /// for a dead node.
   private static let backlog: CInt = 4096
   /// The `TCP_DEFER_ACCEPT` time in seconds (tcp(7)). It keeps a `KernelProbe`, which sends no data, out of the
   /// accept queue.

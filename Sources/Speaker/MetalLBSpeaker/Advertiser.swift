@@ -33,7 +33,7 @@ protocol Advertiser: Reconciler {
   /// Records a change to a Service without blocking. The Service is queued afterward.
   func prepare(for change: Change<KubernetesAPI.Service>)
 
-  /// Applies a new view without blocking. All Services are queued afterward.
+  /// Applies a new view of the cluster and configuration without blocking. All Services are queued afterward.
   func apply(_ view: SpeakerView)
 
   /// Reconciles the announcement of one Service with the view.
@@ -46,7 +46,7 @@ protocol Advertiser: Reconciler {
   /// complete.
   func didCompleteInitialSync()
 
-  /// Returns the parts of the configuration that this node cannot satisfy.
+  /// Returns warnings about configured settings that cannot take effect on this node.
   ///
   /// - Parameter labels: This node's labels.
   func warnings(
@@ -84,13 +84,13 @@ extension Advertiser {
   var problems: [ConfigurationProblem] { [] }
 }
 
-/// Whether an advertiser announces a Service.
+/// The outcome of reconciling a Service: either this node announces it, or the reason why it does not.
 enum AnnouncementResult: Sendable, Hashable {
   enum Reason: Sendable, Hashable {
     case layer2(Layer2WithholdReason)
     /// This node was elected for layer 2, but has no suitable interface.
     case interfacesMissing
-    /// A node that is missing from gossip is replying to ARP or NDP requests for the addresses.
+    /// A node that is not a gossip member is replying to ARP or NDP requests for the addresses.
     case splitBrain
     case bgp(BGPWithholdReason)
     case shuttingDown

@@ -2,7 +2,7 @@ import Announcement
 import Layer2
 import ServiceLifecycle
 
-/// Starts the advertisers once the view is complete, and coordinates their shutdown.
+/// Starts the advertisers once the first ``SpeakerView`` has been loaded, and coordinates their shutdown.
 ///
 /// On shutdown, every advertiser first stops making new announcements. The speaker then leaves the gossip cluster, and
 /// each advertiser keeps announcing until other nodes have taken over.
@@ -47,8 +47,8 @@ struct AdvertiserLifecycle: ServiceLifecycle.Service {
 
   private func shutDown() async {
     coordinator.stop()
-    // Publish this first: the node may be shutting down, and determining the cause takes seconds if the API server is
-    // unreachable.
+    // Publish `isStopping` before determining the cause, which takes seconds if the API server is unreachable. The node
+    // may be powering off in the meantime.
     gossip.updateMetadata { $0.serving.isStopping = true }
     let cause = await shutdownInspector.determineCause(viewReconciler.store.current)
     let timeout =

@@ -4,7 +4,7 @@
 /// Such changes come in bursts, for example during a rollout or a drain, and each must pass through the API server
 /// before it reaches the speaker.
 struct AnnouncementBurst: Sendable {
-  /// The number of pending writes above which they count as a backlog.
+  /// Pending writes are treated as a backlog when there are more than this many.
   static let backlogThreshold = 32
   /// How long backlogs pause after a change. During a rollout or a drain, Pods change at intervals of about a second or
   /// less.
@@ -13,7 +13,7 @@ struct AnnouncementBurst: Sendable {
   /// as long.
   private static let timeSlice = Duration.seconds(10)
 
-  /// The first and last change of the current burst. A gap of one time slice ends a burst.
+  /// The times of the first and last change in the current burst. A burst ends after ``timeSlice`` without a change.
   private var changeTimes: (first: ContinuousClock.Instant, last: ContinuousClock.Instant)?
 
   mutating func recordChange(now: ContinuousClock.Instant) {

@@ -41,7 +41,7 @@ final class AnnouncementCoordinator: Sendable {
     self.kubeProxy = kubeProxy
     self.metrics = metrics
     self.time = time
-    // The first view covers all Services, so earlier changes are not queued.
+    // Changes that arrive before the first view are not queued, because the initial sync reconciles every Service.
     informers.services.onChange { [self] change in
       for advertiser in advertisers { advertiser.prepare(for: change) }
       guard viewStore.current != nil else { return }

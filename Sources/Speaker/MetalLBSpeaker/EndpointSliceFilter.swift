@@ -43,7 +43,7 @@ final class EndpointSliceFilter: ServiceLifecycle.Service {
 
   private func updateFilterPeriodically() async throws {
     var total = await countSlices() ?? 0
-    // In a small cluster, there is no need to wait for the Services.
+    // A small cluster is never filtered, so the EndpointSlice informer can start without waiting for the Services.
     if !EndpointSliceWatchPolicy.isWorthwhile(names: 0, total: total) { filterChosen.open() }
     try await services.waitForSync()
     while true {

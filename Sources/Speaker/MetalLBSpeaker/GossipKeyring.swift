@@ -18,7 +18,7 @@ struct GossipKeyring {
   static let propagationDelay = Duration.seconds(120)
   static let retentionPeriod = Duration.seconds(300)
 
-  /// The keys in the files at the last read.
+  /// The keys that were last read from the key files.
   private var fileKeys: [GossipKey]
   /// The key for encryption.
   private var primaryKey: GossipKey?

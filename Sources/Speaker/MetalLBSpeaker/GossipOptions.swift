@@ -3,7 +3,7 @@ package import NetworkAddresses
 
 /// The gossip options of a speaker.
 package struct GossipOptions: Sendable, Hashable {
-  /// The trade-off between the speed and the cost of failure detection.
+  /// A failure detection preset. Faster detection costs more traffic and tolerates shorter outages.
   package enum Profile: String, Sendable, Hashable, CaseIterable {
     /// Memberlist's defaults, as used by upstream speakers. Detection takes about 6 seconds, or between 3 and 4 seconds
     /// with ``GossipOptions/usesKernelProbes``.

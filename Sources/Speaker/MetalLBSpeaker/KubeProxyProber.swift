@@ -31,7 +31,7 @@ final class KubeProxyProber: Sendable {
   private let fetchSyncStatus: @Sendable () async -> KubeProxySyncStatus?
   private let runProbe: TCPProbe.Runner
   private let time: TimeSource
-  /// Opens with the first health check. Earlier Service changes, such as the initial list, are irrelevant.
+  /// Opens when the first health check starts. Service changes before then, such as the initial list, are not recorded.
   private let healthChecksStarted = Latch()
   private let state: Mutex<State>
 
@@ -86,14 +86,14 @@ final class KubeProxyProber: Sendable {
 
   // MARK: Health
 
-  /// How kube-proxy has failed on this node, or nil if it works.
+  /// The current kube-proxy failure on this node, or nil if kube-proxy is healthy.
   var failure: KubeProxyFailure? { state.withLock(\.failure) }
 
   private func recordChange(from old: EndpointSlice?, to new: EndpointSlice?) {
     guard let key = (new ?? old)?.service else { return }
     if key == Self.apiService {
       let now = time.now
-      // The initial list is not a change.
+      // Ignore newly listed slices, because the initial list does not indicate an API server change.
       if old != nil { state.withLock { $0.health.recordAPIServerChange(now: now) } }
       return
     }
@@ -149,12 +149,13 @@ final class KubeProxyProber: Sendable {
     }
   }
 
-  /// Returns a probe that checks whether a Service works on this node. It may work without kube-proxy, for example if
-  /// another service proxy has replaced kube-proxy.
+  /// Returns a probe that checks whether a Service works on this node. The Service may work without kube-proxy, for
+  /// example if another service proxy has replaced kube-proxy.
   private func makeProbe(for key: NamespacedName) -> TCPProbe? {
     guard let service = informers.services.store[key] else { return nil }
     guard let port = ServiceInfo(service).ports.healthCheck else { return service.clusterIPProbe }
-    // The cluster IP ignores the `Local` policy, so it would also reach the Pods of other nodes.
+    // Probe the health check node port, because the cluster IP ignores the `Local` policy and also reaches Pods on
+    // other nodes.
     return informers.node(named: node).flatMap { NodeInfo($0).addresses.first }
       .map { TCPProbe(address: $0, port: port, path: "/healthz") }
   }

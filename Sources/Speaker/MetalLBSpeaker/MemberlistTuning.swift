@@ -8,8 +8,8 @@ import Membership
 /// The file is a JSON object whose keys are memberlist's field names. As in upstream, durations are strings such as
 /// `500ms` and are required, and a missing number or Boolean is treated as 0 or false.
 enum MemberlistTuning {
-  /// Returns the parameters of a speaker. With `nodeFailure: Fast`, `unreachableTimeout` is zero regardless of the
-  /// profile.
+  /// Returns the memberlist parameters for a speaker's options. With `nodeFailure: Fast`, `unreachableTimeout` is zero
+  /// regardless of the profile.
   ///
   /// - Parameter gossip: The gossip options, or nil if gossip is off.
   static func parameters(

@@ -88,7 +88,8 @@ actor NodeStateReconciler: Reconciler {
       stateWriter.assessmentUpdates.watch.compactMap { _ in .configurationStatus },
       Watch { [informers, gossip] enqueue in
         gossip.onChange { failures.forEach(enqueue) }
-        // The object may be created later, or may still contain the previous speaker's status.
+        // Reconcile whenever the `ConfigurationState` changes, because it may be created late or still contain the
+        // previous speaker's status.
         informers.configurationStates.onChange { _ in
           (failures + [.configurationStatus, .nodeAddresses, .query]).forEach(enqueue)
         }

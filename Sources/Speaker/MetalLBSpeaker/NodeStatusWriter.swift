@@ -35,7 +35,8 @@ extension NodeStatusSource {
   func didLoseAccess() {}
 }
 
-/// Keeps this node's status objects of one kind up to date: one for each subject with a status, and no others.
+/// Keeps this node's status objects of one kind up to date. It maintains exactly one object for each subject, such as a
+/// Service or a BGP session, that has a status.
 ///
 /// A startup or failover schedules thousands of subjects, which take the API server half a minute to write. These are
 /// moved to a backlog, so that later changes are written immediately and the backlog can yield to announcements.
@@ -55,14 +56,14 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     case checkLater
   }
 
-  /// A queue of subjects that has its own workers.
+  /// The priority class of a write. Each lane has a separate queue and workers.
   enum Lane: Hashable, Sendable {
     case immediate
     /// The lane for bulk writes, which pauses while announcements are changing.
     case backlog
   }
 
-  /// The keys of this writer in the queue of ``StatusReconciler``.
+  /// The work items that this writer adds to the ``StatusReconciler`` queue.
   enum Work: Hashable, Sendable {
     /// Waits for the cache, and then starts writing.
     case start
@@ -84,7 +85,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     mutating func popFirst() -> Object.Subject? {
       guard let subject = subjects.popFirst() else { return nil }
       members.remove(subject)
-      // Release the storage for thousands of subjects.
+      // Replace the empty queue to free its storage, which may have grown to thousands of subjects.
       if subjects.isEmpty { self = SubjectQueue() }
       return subject
     }
@@ -122,7 +123,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     }
   }
 
-  /// The delay after another writer has changed or deleted the same object.
+  /// The retry delay after an update fails because another client changed or deleted the object.
   private static var conflictDelay: Duration { .milliseconds(500) }
   /// The delay before a deleted object is created again. It limits the rate at which two nodes delete each other's
   /// objects.
@@ -344,7 +345,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     let key = object.namespacedName
     state.withLock { $0.pendingWrites.begin(key) }
     do {
-      // A status update of a custom resource ignores all other fields.
+      // Send only the identifying metadata, because a custom resource's status update ignores all other fields.
       let identity = ObjectMeta(
         name: key.name, namespace: key.namespace, uid: object.metadata.uid,
         resourceVersion: object.metadata.resourceVersion)
@@ -370,7 +371,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
       state.withLock { $0.pendingWrites.finish(key, deleted: object) }
     } catch {
       state.withLock { _ = $0.pendingWrites.fail(key) }
-      // Another client has deleted or replaced it.
+      // Ignore the error if another client has already deleted or replaced the object.
       if let apiError = error as? KubernetesError, apiError.isNotFound || apiError.isConflict {
         return
       }

@@ -8,8 +8,8 @@ import Timekeeping
 
 /// Responds to user queries, one at a time. Queries arrive as annotations on this speaker's `ConfigurationState`.
 ///
-/// A query names a Service, never an address. The Service is read again for each query and limits which packets may be
-/// sent, so queries cannot be used to scan the network.
+/// A query names a Service, never an address. The Service is fetched for each query, and only its addresses and ports
+/// are probed, so queries cannot be used to scan the network.
 actor QueryResponder {
   /// The maximum number of ports to probe for one Service.
   private static let maximumProbedPorts = 8

@@ -29,7 +29,7 @@ struct ShutdownInspector: Sendable {
 
   /// The timeout for the API requests. Sessions and routes stay unchanged in the meantime.
   private static let timeout = Duration.seconds(3)
-  /// The timeout on a host that may soon lose its network.
+  /// The API request timeout while the node is being drained and may soon lose its network.
   private static let shortTimeout = Duration.seconds(1)
 
   let client: APIClient

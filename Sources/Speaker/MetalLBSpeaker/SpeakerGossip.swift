@@ -27,10 +27,10 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   enum MembershipState: Sendable {
     /// Membership follows the readiness reported by the API server.
     case useReadiness
-    /// The first join attempt has not finished. No decisions change until it has.
+    /// The first join attempt has not finished. Announcements stay unchanged until it does.
     case joining
     /// The metadata of each member, keyed by node name. The speakers of `absentees` are expected to return soon. For
-    /// the nodes in `unreachablePeers`, readiness is used instead of gossip. The nodes in `partitionedMembers` respond only on
+    /// the nodes in `unreachablePeers`, readiness is used instead of gossip. The nodes in `partitioned` respond only on
     /// the links where they announce addresses.
     case members(
       [String: [UInt8]], absentees: Set<String>, unreachablePeers: Set<String>,
@@ -154,7 +154,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     state.withLock { state in
       var addresses: [String: Set<MemberAddress>] = [:]
       let members = state.announcedLinks.addresses.isEmpty ? [] : state.view?.presentMembers ?? []
-      // A node that no longer has a speaker Pod is not kept as a member.
+      // Skip nodes that no longer have a speaker Pod, so that responses on their links do not keep them in the cluster.
       for member in members where state.peers[member.name] != nil {
         let published = SpeakerMetadata(decoding: member.metadata)?.linkAddresses ?? []
         addresses[member.name] = Set(
@@ -165,7 +165,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     }
   }
 
-  /// Returns how a former member left.
+  /// Returns whether a former member left gracefully, and when it was last seen.
   func departure(of node: String) -> Takeover.Departure {
     state.withLock { state in
       Takeover.Departure(

@@ -26,7 +26,7 @@ struct SpeakerInformers: Sendable {
   let services: Informer<KubernetesAPI.Service>
   /// Watches only the `kubernetes` Service (``KubeProxyProber/apiService``).
   let apiService: Informer<KubernetesAPI.Service>
-  /// Watches the EndpointSlices of LoadBalancer Services and ``apiService``, and possibly others.
+  /// Watches at least the EndpointSlices of LoadBalancer Services and ``apiService``. See ``EndpointSliceFilter``.
   let endpointSlices: Informer<EndpointSlice>
   let nodes: Informer<Node>
   /// The speakers' Pods, or nil if every Node is assumed to run a speaker.
@@ -52,8 +52,8 @@ struct SpeakerInformers: Sendable {
       listPolicy: streamed, time: time, logger: logger
     ) { [options, sliceFilterChosen] service in
       service.dropUnusedFields(keepsPorts: options.hasHostRules)
-      // With this many LoadBalancer Services, EndpointSlices are not filtered, so their informer can start before the
-      // Service list is complete.
+      // Once the number of LoadBalancer Services exceeds the name limit, EndpointSlices are not filtered, so their
+      // informer can start before the Service list is complete.
       if service.spec?.type == .loadBalancer,
         counts.loadBalancers.add(1, ordering: .relaxed).newValue == EndpointSliceWatchPolicy
           .nameLimit + 1
@@ -133,7 +133,7 @@ extension SpeakerInformers {
 
   /// Returns the Services whose announcement may depend on a change, starting with the changed Service.
   func services(affectedBy change: Change<KubernetesAPI.Service>) -> [NamespacedName] {
-    // Whether a Service of another class is announced depends on the other Services that have its address.
+    // A Service of another load balancer class is also affected if it shares an address with the changed Service.
     let (old, new) = (change.old?.addressKeys ?? [], change.new?.addressKeys ?? [])
     guard old != new || change.old?.metadata.labels != change.new?.metadata.labels else {
       return [change.key]
@@ -224,7 +224,7 @@ extension Node {
     keptSpec.taints = spec?.taints?.filter { $0.key == DrainTrigger.outOfServiceTaint }
     spec = keptSpec
     var kept = Status()
-    // Frames from the node may use any of these addresses.
+    // Keep internal and external IPs, because either kind can identify the node as the sender of a frame.
     kept.addresses = status?.addresses?.filter {
       $0.type == .internalIP || $0.type == .externalIP
     }

@@ -38,7 +38,7 @@ struct SpeakerMetrics: Sendable {
     configurationStale.record(0)
   }
 
-  /// Records that a configuration has been applied. `configurationStale` is true if the latest version of any object is missing
+  /// Records that a configuration has been applied. `isStale` is true if the latest version of any object is missing
   /// from it.
   func recordConfiguration(isStale: Bool) {
     configurationLoaded.record(1)

@@ -66,10 +66,10 @@ import Testing
     return frame
   }
 
-  // MARK: The recording
+  // MARK: Packet capture comparisons
 
   @Test func `Recorded ARP requests get the recorded replies, byte for byte`() throws {
-    // Replay node3's role until it is killed.
+    // Act as node3 for the part of the capture before node3 is killed.
     let responder = try makeResponder(["10.98.0.150"])
     let frames = WireRecording.arp.filter { $0.time < .seconds(40) }
     let client = mac(0x64).bytes
@@ -91,7 +91,8 @@ import Testing
   }
 
   @Test func `Recorded solicitations get the recorded advertisements with Override set`() throws {
-    // Replay node2's role until node3 is killed. Upstream omits the Override flag, which RFC 4861 §7.2.4 calls for.
+    // Act as node2 for the part of the capture before node3 is killed. Upstream omits the Override flag, which RFC 4861
+    // §7.2.4 calls for.
     var responder = Layer2Responder()
     responder.update(
       ResponderInterface(
@@ -396,7 +397,7 @@ import Testing
     #expect(takeDueTargets(&responder, at: .seconds(2)) == [try target("10.0.0.1", 2)])
   }
 
-  @Test func `A new refresh interval applies to an announced address without a burst`() throws {
+  @Test func `Changing the refresh interval takes effect without sending a burst`() throws {
     var responder = Layer2Responder()
     responder.update(try makeInterface(), now: start)
     let wanted = try address("10.98.0.150")
@@ -423,7 +424,7 @@ import Testing
     #expect(takeDueTargets(&responder) == [try target("10.0.0.1", 1)])
   }
 
-  @Test func `A new interface gets a burst for every address that selects it`() throws {
+  @Test func `A new interface gets a burst for every address announced on it`() throws {
     var responder = Layer2Responder()
     responder.announce(try address("10.0.0.1"), on: .all, now: start)
     responder.announce(try address("10.0.0.2"), on: .named(["eth9"]), now: start)

@@ -152,7 +152,7 @@ import Testing
     for host in [ownerMAC, localMAC, other, ownerMAC] {
       _ = linkProbe.receive(reply(from: host).span.bytes, receivedOn: 2, now: start)
     }
-    // This frame arrives on another interface.
+    // This frame arrives on an interface that is not being probed.
     _ = linkProbe.receive(reply(from: localMAC).span.bytes, receivedOn: 3, now: start)
     #expect(linkProbe.replies.map(\.macAddress) == [ownerMAC, other])
   }

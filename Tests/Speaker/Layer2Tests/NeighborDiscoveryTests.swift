@@ -13,7 +13,8 @@ import Testing
     WireRecording.neighborDiscovery(type: 135).map(packet).first { $0.count == 72 } ?? []
   }
 
-  /// Recomputes the checksum after a modification, so that the decoder rejects the modification itself.
+  /// Recomputes the checksum of a modified packet, so that the decoder reports the modified field instead of a checksum
+  /// error.
   private func withValidChecksum(_ packet: [UInt8]) -> [UInt8] {
     var packet = packet
     (packet[42], packet[43]) = (0, 0)

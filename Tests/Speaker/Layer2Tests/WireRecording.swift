@@ -49,7 +49,7 @@ enum WireRecording {
   static let arp = frames.filter { $0.etherType == EthernetHeader.arp }
   static let ipv6 = frames.filter { $0.etherType == EthernetHeader.ipv6 }
 
-  /// Returns the neighbor solicitations or advertisements.
+  /// Returns the recorded frames with the given ICMPv6 type: 135 for solicitations, 136 for advertisements.
   static func neighborDiscovery(type: UInt8) -> [Frame] {
     ipv6.filter { $0.bytes[20] == 58 && $0.bytes[54] == type }
   }

@@ -3,7 +3,7 @@ import LinuxNetwork
 import NetworkAddresses
 import Testing
 
-/// Sends ARP requests for many addresses from one interface in the thread's namespace.
+/// A test client that sends ARP requests in bulk from one interface in the calling thread's network namespace.
 final class ARPClient {
   private let socket: PacketSocket
   private let poller: Poller

@@ -161,7 +161,7 @@ struct AddressConflictNamespaceTests {
     }
   }
 
-  @Test func `An address is handed over to the host that takes it`() async throws {
+  @Test func `A handover completes when another host announces the address`() async throws {
     try await Layer2Link.with { link in
       link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
       link.daemon.handOver(try address("10.98.0.150"), within: .seconds(60))
@@ -177,7 +177,7 @@ struct AddressConflictNamespaceTests {
 
   @Test func `The daemon survives a flood and still replies to other hosts`() async throws {
     var limit = ReplyRateLimit()
-    // This is far below the rate that even a heavily loaded machine achieves.
+    // Set the limit low enough that the flood exceeds it even on a heavily loaded machine.
     (limit.repliesPerSecond, limit.burst) = (100, 1_000)
     try await Layer2Link.with(rounds: 0, configure: { [limit] in $0.requesterLimit = limit }) {
       link in

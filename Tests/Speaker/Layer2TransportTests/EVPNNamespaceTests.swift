@@ -71,7 +71,7 @@ struct EVPNNamespaceTests {
         try await namespace.ip("addr", "add", "10.98.0.\(number)/24", "dev", "eth0")
         try await namespace.ip("addr", "add", "fd98::\(number)/64", "dev", "eth0")
       }
-      // Keep entries reachable, so that only an announcement can update them.
+      // Keep neighbor entries in the REACHABLE state, so that only an announcement can update them.
       for (namespace, interface) in [(leaves[0], "br0"), (client, "eth0")] {
         try await namespace.ip(
           "ntable", "change", "name", "arp_cache", "dev", interface, "base_reachable", "3600000")
@@ -119,7 +119,7 @@ struct EVPNNamespaceTests {
     """
   }
 
-  @Test func `A move to another leaf updates the previous leaf and its IPv4 clients`() async throws
+  @Test func `Moving an address between leaves updates the old leaf and IPv4 clients`() async throws
   {
     try await withFabric { fabric in
       let observers = [

@@ -108,7 +108,8 @@ struct KeepalivedNamespaceTests {
           try await link.capture(EthernetHeader.arp, on: "vrrp.51") { frames in
             link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
             link.daemon.announce(try address("10.98.0.151"), interfaces: .named(["vrrp.51"]))
-            // Rounds are sent in order, so a frame for the first address would arrive first.
+            // Gratuitous frames are sent in order, so if 10.98.0.150 were announced on this interface, its frame would
+            // arrive first.
             let first = await frames.stream.first {
               MACAddress(bytes: $0[6..<12]) == MACAddress(Self.virtualMAC) && $0[31] != 200
             }

@@ -24,7 +24,7 @@ import Testing
     #expect(kernel.exposure(of: .v4(IPv4Address(rawValue: 0xcb00_7108))) == nil)
   }
 
-  @Test func `No address is exposed without a link`() {
+  @Test func `No exposure is reported if the node has no links to announce on`() {
     let kernel = KernelAddresses(interfaceNames: [Self.target: "kube-ipvs0"], arpIgnore: [:])
     #expect(kernel.exposure(of: .v4(Self.target)) == nil)
   }

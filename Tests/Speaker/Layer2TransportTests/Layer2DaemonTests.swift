@@ -35,8 +35,8 @@ struct Layer2DaemonNamespaceTests {
 
   @Test func `The client's kernel reaches an announced IPv4 address`() async throws {
     try await Layer2Link.with { link in
-      // The address is on the loopback interface, and the kernel replies to ARP only for the receiving interface's
-      // addresses.
+      // Put the address on the loopback interface and set `arp_ignore`, so that the kernel accepts its traffic but does
+      // not reply to ARP requests for it.
       try await link.node.run("sh", "-c", "echo 1 > /proc/sys/net/ipv4/conf/all/arp_ignore")
       try await link.node.ip("addr", "add", "10.98.0.150/32", "dev", "lo")
       try await link.node.ip("route", "add", "10.98.0.0/24", "dev", "eth0")
@@ -129,7 +129,7 @@ struct Layer2DaemonNamespaceTests {
               + [UInt8](repeating: 0, count: 18)
             #expect(await frames.next() == expected)
           }
-          // Upstream does not send the request for the dummy address.
+          // The third frame is a request for the dummy address 192.0.0.8, which upstream does not send.
           let request = try #require(await frames.next())
           #expect(Array(request[20..<32]) == [0, 1] + mac + ip)
           #expect(request[38..<42] == [192, 0, 0, 8])
@@ -181,7 +181,7 @@ struct Layer2DaemonNamespaceTests {
 
   // MARK: Interfaces
 
-  @Test func `An interface that appears later gets a burst and replies`() async throws {
+  @Test func `An interface added later is used for bursts and replies`() async throws {
     try await Layer2Link.with { link in
       link.daemon.announce(try address("10.98.0.150"), interfaces: .named(["eth1"]))
       let silent = try await link.client.run(
@@ -296,7 +296,7 @@ struct Layer2DaemonNamespaceTests {
   /// Returns this process's netlink socket that monitors the interfaces of a namespace.
   private func routeSocket(in namespace: TestNamespace) async throws -> Int32? {
     try await NetworkThread.run(name: "search", in: namespace.networkNamespace) {
-      // SO_NETNS_COOKIE
+      // Option 71 is SO_NETNS_COOKIE, which identifies the socket's network namespace.
       func cookie(_ descriptor: Int32) -> UInt64? {
         var (cookie, size) = (UInt64(0), socklen_t(MemoryLayout<UInt64>.size))
         return getsockopt(descriptor, SOL_SOCKET, 71, &cookie, &size) == 0 ? cookie : nil

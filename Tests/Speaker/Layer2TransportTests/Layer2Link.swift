@@ -7,7 +7,7 @@ import NamespaceTesting
 import NetworkAddresses
 import Testing
 
-/// A test link that connects a client to a node with a running daemon.
+/// A test fixture that connects a client namespace to a node namespace in which a `Layer2Daemon` runs.
 struct Layer2Link {
   let node: TestNamespace
   let client: TestNamespace

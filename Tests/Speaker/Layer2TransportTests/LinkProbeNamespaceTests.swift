@@ -9,7 +9,7 @@ import Testing
 /// Tests link probes with two speakers on a link: one announces an address, and the other probes it.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct LinkProbeNamespaceTests {
-  /// Runs `body` with a daemon on the client's side.
+  /// Runs `body` with a second daemon in the client's namespace.
   private func withProber(
     _ link: Layer2Link, _ body: (Layer2Daemon) async throws -> Void
   ) async throws {
@@ -40,7 +40,7 @@ struct LinkProbeNamespaceTests {
       try await link.node.ip("addr", "add", "\(address)/\(address.family.bitWidth)", "dev", "lo")
       try await link.node.ip("route", "add", "10.98.0.0/24", "dev", "eth0")
       try await link.node.ip("route", "add", "fd98::/64", "dev", "eth0")
-      // Otherwise the kernel replies for the addresses of all interfaces.
+      // Set `arp_ignore`, so that the kernel does not reply to ARP requests for the address on `lo`.
       try await link.node.run("sh", "-c", "echo 1 > /proc/sys/net/ipv4/conf/all/arp_ignore")
       try await withProber(link) { prober in
         let request = LinkProbeRequest(addresses: [address], ports: [9], interfaces: .named(["c0"]))

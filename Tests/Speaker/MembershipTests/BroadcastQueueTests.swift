@@ -33,7 +33,7 @@ struct BroadcastQueueTests {
     queue.add(message("c", 30), about: "c")
     #expect(take(&queue, limit: 134) == "ac")
     #expect(take(&queue, limit: 133) == "bc")
-    // c has been sent more often, but still fits after a.
+    // Broadcast "c" has been sent most often, but it is included because only it fits alongside "a".
     #expect(take(&queue, limit: 134) == "ac")
     #expect(take(&queue, limit: 2) == "")
     #expect(take(&queue, limit: -5) == "")

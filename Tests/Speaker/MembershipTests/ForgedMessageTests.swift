@@ -3,7 +3,8 @@ import Testing
 
 @testable import Membership
 
-/// Checks that one gossip exchange restores a live member's state, whatever messages an attacker with the key forges.
+/// Checks that one gossip exchange restores a live member's state, no matter which messages an attacker forges with the
+/// key.
 struct ForgedMessageTests {
   private static let incarnations: [UInt32] = [
     1, 2, 3, 1 << 16, 1 << 30 - 1, 1 << 30, 1 << 30 + 1, 1 << 31 - 1, 1 << 31, 1 << 31 + 1,

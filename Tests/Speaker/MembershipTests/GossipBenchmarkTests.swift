@@ -6,7 +6,7 @@ import Testing
 /// Measures gossip traffic and failure detection time in clusters that are too large to run on one machine.
 ///
 /// The results are printed. `METALLB_GOSSIP_NODES=1000` adds another size, which takes minutes in a debug build. The
-/// tests run serially, because each of N nodes stores N members.
+/// tests run serially to limit memory usage, which grows quadratically with the cluster size.
 @Suite(.serialized) struct GossipBenchmarkTests {
   static let clusterSizes =
     [100]
@@ -96,7 +96,7 @@ struct MixedClusterTests {
   }
 
   @Test(arguments: SimulatedProfile.allCases, 0..<3)
-  func `Metadata on some members is harmless`(profile: SimulatedProfile, seed: Int) throws {
+  func `Only some members have metadata`(profile: SimulatedProfile, seed: Int) throws {
     var simulation = try Simulation.converged(
       nodes: 6, parameters: profile.parameters, seed: seed
     ) { configuration, index in

@@ -34,8 +34,8 @@ struct LZWTests {
       codes.append((UInt32(byte), next < 512 ? 9 : next < 1024 ? 10 : next < 2048 ? 11 : 12))
       next += 1
     }
-    codes.append((258, 12))  // the first two bytes
-    codes.append((4095, 12))  // the last entry
+    codes.append((258, 12))  // expands to the first two input bytes
+    codes.append((4095, 12))  // the last table entry
     codes.append((257, 12))
     var packed: [UInt8] = []
     var (pending, bits): (UInt64, UInt64) = (0, 0)
@@ -63,9 +63,9 @@ struct LZWTests {
   }
 
   @Test func `Undefined codes and a missing end code are rejected`() throws {
-    // clear, 258 before any literal
+    // The input is a clear code, followed by code 258 before any literal has defined it.
     #expect(throws: WireError.malformed) { try LZW.decompress(bytes("000502"), limit: 100) }
-    // clear, 'A', 260
+    // The input is a clear code, the literal 'A' and the undefined code 260.
     #expect(throws: WireError.malformed) { try LZW.decompress(bytes("00831004"), limit: 100) }
     let complete = LZW.compress(Array("banana bandana".utf8))
     for length in 0..<complete.count - 1 {

@@ -37,7 +37,7 @@ struct MembershipHarness {
     configuration.metadata = metadata
     stateMachine = try MembershipStateMachine(configuration)
     _ = stateMachine.start(now: now, using: &generator)
-    // Ticks are counted from the first one that the test fires.
+    // Discard the random initial deadlines, so that each periodic timer counts from when the test first fires it.
     stateMachine.periodicTimers = MembershipStateMachine.PeriodicTimers()
     for (index, other) in others.enumerated() {
       receiveDatagram(.alive(try Self.alive(other, "10.0.0.\(index + 2)", versions: versions)))

@@ -31,7 +31,7 @@ struct MembershipProbeTests {
       }
       let coming = others.map { _ in next(&ahead) }
       if coming.starts(with: ["b", "c"].prefix(others.count)) { return harness }
-      // Try the next position, or another seed, which gives a different probe order.
+      // Advance to the next position in the probe order. If the order itself is wrong, try another seed.
       _ = next(&harness.stateMachine.table)
       if coming.first == "b" {
         harness = try MembershipHarness(others: others, versions: versions, seed: harness.seed + 1)
@@ -48,7 +48,7 @@ struct MembershipProbeTests {
         .timer(.probe, .seconds(1)), .send([ping(1, "b")], to: "10.0.0.2"),
         .timer(.probeTimeout, .milliseconds(500)), .timer(.probeDeadline, .seconds(3)),
       ])
-    // Neither message matches the probe.
+    // An ack with the wrong sequence number and an unrequested nack are both ignored.
     #expect(harness.receiveDatagram(.ack(sequenceNumber: 2)) == [])
     #expect(harness.receiveDatagram(.nack(sequenceNumber: 1)) == [])
     #expect(
@@ -127,7 +127,7 @@ struct MembershipProbeTests {
     #expect(harness.state("b") == .suspect)
   }
 
-  @Test func `Old members send no nacks and are not pinged over TCP`() throws {
+  @Test func `Protocol 2 members are not asked for nacks or pinged over TCP`() throws {
     let versions = ProtocolVersions(bytes: [1, 2, 2, 0, 0, 0])
     var harness = try makeHarness(["b", "c"], versions: versions)
     harness.fire(.probe)

@@ -150,7 +150,7 @@ struct MembershipStateTests {
     #expect(harness.member("b")?.address == new)
     #expect(harness.member("b")?.incarnation == 1)
     #expect(harness.state("b") == .alive)
-    // Remaining gossip about the previous machine has no effect.
+    // Stale gossip about the machine that previously used the name has no effect.
     harness.receiveDatagram(.alive(try MembershipHarness.alive("b", "10.0.0.2", incarnation: 57)))
     #expect(harness.member("b")?.address == new)
     #expect(harness.state("b") == .alive)
@@ -329,7 +329,8 @@ struct MembershipStateTests {
     var harness = try MembershipHarness(others: ["b", "c"])
     for name in ["me", "b"] {
       let ignored = MembershipHarness.Effect.event(.ignored(.invalidIncarnation(name), from: nil))
-      // A member that forwards such an accusation about the local member has accepted it, so it gets a correction.
+      // The sender has accepted the impossible incarnation. If the accusation is about the local member, the sender
+      // gets a correction.
       let responses = name == "me" ? [try correction(for: incarnation)] : []
       for message in [
         Message.suspect(accusation(name, by: "c", incarnation)),
@@ -383,7 +384,7 @@ struct MembershipStateTests {
     #expect(
       accused.receiveDatagram(.dead(accusation("me", by: "x", highest)))
         == [.event(.refuted(incarnation: highest + 1))])
-    // Further accusations are valid only relative to the member's new incarnation.
+    // Later accusations are validated against the member's new incarnation.
     #expect(
       accused.receiveDatagram(.dead(accusation("me", by: "x", highest + 1)))
         == [.event(.refuted(incarnation: highest + 2))])
@@ -492,7 +493,7 @@ struct MembershipStateTests {
     let hosts = ["10.0.0.2", "10.0.0.3", "10.0.0.4"]
     #expect(Set(effects) == Set(hosts.map { .send([message], to: $0) }))
     #expect(harness.broadcasts == [message])
-    // This also applies when other members still hold data from a previous process with this name.
+    // Members are also notified directly when they still hold metadata from a previous process with this name.
     let old = Message.alive(
       try MembershipHarness.alive("me", MembershipHarness.localHost, incarnation: 7, metadata: [2]))
     let refutation = Message.alive(

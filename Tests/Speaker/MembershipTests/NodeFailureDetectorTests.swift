@@ -85,7 +85,7 @@ struct NodeFailureDetectorTests {
     #expect(simulation.nodeHealth.isEmpty)
   }
 
-  @Test func `A speaker that leaves is down immediately and dead once its node fails`() throws {
+  @Test func `A leaving speaker is reported as down, then dead once its node fails`() throws {
     var simulation = try makeCluster(3, seed: 1)
     simulation.call(1) { stateMachine, now, generator in
       stateMachine.leave(now: now, using: &generator)
@@ -177,7 +177,7 @@ struct NodeFailureDetectorTests {
     #expect(simulation.departures(of: 1, since: simulation.start).count == 3)
   }
 
-  @Test func `A leaving speaker is gone immediately when a firewall drops the probes`()
+  @Test func `A leaving speaker is reported as gone if a firewall drops the probes`()
     throws
   {
     var simulation = try makeCluster(3, seed: 1) { $0.network.dropsKernelProbes = true }
@@ -227,7 +227,7 @@ struct NodeFailureDetectorTests {
     )
   }
 
-  /// Counts UDP and TCP payload. A heartbeat has 31 bytes and is sent 3.3 times per second.
+  /// The measured rate includes UDP and TCP payload bytes. A heartbeat has 31 bytes and is sent 3.3 times per second.
   @Test(arguments: [3, 30]) func `Traffic stays below 400 bytes per second`(count: Int) throws {
     let key = try #require(GossipKey(bytes: Array(repeating: 7, count: 32)))
     var simulation = try makeCluster(count, seed: 0, keys: [key])

@@ -12,12 +12,12 @@ struct RecordingTests {
     /// The number of messages of each type, as counted by an independent decoder.
     var messageCounts: [String: Int]
     var streamCounts: [String: Int]
-    /// The number of streams with a different label.
+    /// The number of recorded streams that are rejected because of a label mismatch.
     var rejectedStreamCount = 0
 
     var testDescription: String { name }
 
-    /// Returns a format whose key decrypts the message.
+    /// Tries each key in turn, and returns the first wire format with which the closure decodes its message.
     func format(opening: (WireFormat) throws(WireError) -> Void) throws -> WireFormat {
       var format = WireFormat()
       format.label = Array(label.utf8)
@@ -84,7 +84,7 @@ struct RecordingTests {
       #expect(read.errors == [], "frame \(datagram.frame)")
       for message in read.messages { counts["\(message.type)", default: 0] += 1 }
 
-      // The message alone determines whether and how it is compressed.
+      // Compression is deterministic, so only the checksum flag and the nonce have to be taken from the recording.
       let opened = try format.open(datagram: bytes)
       let hasChecksum = opened.first == MessageType.checksum.rawValue
       let parts = read.messages.map(\.encoded)

@@ -22,7 +22,7 @@ struct Simulation {
       var to: Int
     }
 
-    /// Cuts two groups off from each other.
+    /// Blocks all traffic between two groups of nodes.
     mutating func partition(_ left: [Int], from right: [Int]) {
       for (one, other) in left.flatMap({ one in right.map { (one, $0) } }) {
         for pair in [Pair(from: one, to: other), Pair(from: other, to: one)] {
@@ -52,7 +52,7 @@ struct Simulation {
     var configuration: MembershipStateMachine.Configuration
     var stateMachine: MembershipStateMachine?
     var power = Power.stopped
-    /// The generation of the process, used to drop events for an earlier one.
+    /// Incremented when the process starts or stops, so that events scheduled for an earlier process are dropped.
     var processGeneration = 0
     var timers: [MembershipStateMachine.Timer: Int] = [:]
     var queuedEvents: [SimulationEvent] = []
@@ -96,7 +96,7 @@ struct Simulation {
   private(set) var now: ContinuousClock.Instant
   var network = Network()
   private(set) var nodes: [Node] = []
-  /// The node at each address.
+  /// The index of each node, keyed by its address.
   private var nodesByAddress: [MemberAddress: Int] = [:]
   /// Every datagram sent so far, or nil if recording is off.
   var recordedDatagrams: [[UInt8]]?

@@ -175,7 +175,7 @@ struct StreamDecoderTests {
     #expect(throws: rejection.error) { try decoder.receive(rejection.bytes) }
   }
 
-  @Test func `A stream that never completes a value fails at the limit`() throws {
+  @Test func `A stream with an endless value is rejected at the size limit`() throws {
     let heads = [
       "06 81 a44a6f696e",  // a header with a missing value
       "06 81 a54e6f646573 7f 8f",  // a row of many pairs
@@ -194,7 +194,7 @@ struct StreamDecoderTests {
     }
   }
 
-  @Test func `Many small rows also fail at the limit`() throws {
+  @Test func `A table of many small rows is rejected at the size limit`() throws {
     var decoder = StreamDecoder(format: WireFormat(), isInitiator: false)
     #expect(throws: WireError.tooLarge(limit: Limits.maximumStreamMessageSize)) {
       _ = try decoder.receive(bytes("06 81 a54e6f646573 ce7fffffff"))

@@ -101,7 +101,7 @@ struct AlertmanagerTests {
     try await ObservedMember.run(configuration, peers: peers) { _ in
       try await waitForPeerListing(1, true)
     }
-    // This time the member stopped without leaving.
+    // The second run stopped without a leave message, so Alertmanager has to detect the failure itself.
     try await waitForPeerListing(1, false)
   }
 

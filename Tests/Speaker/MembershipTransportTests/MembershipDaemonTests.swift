@@ -49,13 +49,13 @@ struct MembershipDaemonTests {
             try await member.waitForView { $0.members.contains { $0.state == .left } }
           }
         }
-        // Stopping after the leave message was not treated as a death.
+        // node3 stopped after sending its leave message, so it is listed as left rather than dead.
         #expect(first.view.members.first { $0.name == "node3" }?.state == .left)
       }
     }
   }
 
-  /// Otherwise the member would wait for a response to a join request that it never needs to send.
+  /// No join request is sent to existing members, so the initial join must not wait for their responses.
   @Test func `The initial join completes immediately if all peers are already members`()
     async throws
   {
@@ -67,7 +67,7 @@ struct MembershipDaemonTests {
         try await second.waitForView { $0.presentMembers.count == 2 }
         #expect(!second.view.isInitialJoinComplete)
         second.daemon.setPeers(addresses)
-        // One metadata change may be applied before the peers are, but not two.
+        // Wait for two metadata changes. By the time the second is visible, the new peers have been applied.
         for value in [7, 8] as [UInt8] {
           second.daemon.setMetadata([value])
           try await second.waitForView { $0.members.contains { $0.metadata == [value] } }
@@ -142,7 +142,7 @@ struct MembershipDaemonTests {
     }
   }
 
-  @Test func `IPv6 works like IPv4`() async throws {
+  @Test func `Members discover each other over IPv6`() async throws {
     let loopback = try #require(IPAddress("::1"))
     var first = MembershipConfiguration(name: "one", bindAddress: loopback, port: 0)
     first.parameters = .fast

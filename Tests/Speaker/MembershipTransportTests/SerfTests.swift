@@ -152,7 +152,8 @@ struct SerfTests {
       ) {
         ours in
         try await ours.waitForView { $0.presentMembers.count == 2 }
-        // Serf queries all members and fails because ours does not respond, but it still changes its own keyring.
+        // Each command fails because our member does not respond to Serf queries, but Serf still updates its own
+        // keyring.
         for step in ["-install", "-use"] {
           _ = try? await TestProcess.run("serf", "keys", rpc, step, newKey)
         }

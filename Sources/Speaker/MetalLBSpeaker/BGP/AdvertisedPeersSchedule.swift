@@ -12,7 +12,7 @@ struct AdvertisedPeersSchedule {
   var hasPeerCaughtUp = false
   /// The Services that have changed since the last check.
   private var changedServices: Set<NamespacedName> = []
-  /// The time of each change that may not have reached all peers yet.
+  /// The time of each Service's latest route change, kept until the change is assumed to have reached all peers.
   private var undeliveredChanges: [NamespacedName: ContinuousClock.Instant] = [:]
   /// The time at which to check all Services.
   private var nextFullCheck: ContinuousClock.Instant?

@@ -47,7 +47,7 @@ extension BGPReconciler {
     bfdState.withLock { state in
       let old = state.sessions.map(\.settings)
       state.sessions = state.peers.compactMap { peer in
-        // A renamed peer has no status yet, but its BFD session must stay up.
+        // A renamed unnumbered peer has no discovered address yet, so reuse the old one to keep its BFD session up.
         let previous = old.first {
           $0.key.interface.map(ConfiguredPeer.Endpoint.interface) == peer.endpoint
         }
@@ -62,7 +62,7 @@ extension BGPReconciler {
 
   /// Returns the state of the path to a peer, or nil if the BFD daemon does not monitor it.
   ///
-  /// `problem` is the local reason why the path cannot be monitored.
+  /// `problem` describes a local socket error that prevents monitoring, if there is one.
   func bfdStatus(of peer: String) -> (isUp: Bool, problem: String?, isPortTaken: Bool)? {
     guard let session = bfdState.withLock({ $0.sessions }).first(where: { $0.peer == peer })
     else { return nil }

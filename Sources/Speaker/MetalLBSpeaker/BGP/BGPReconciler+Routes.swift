@@ -46,7 +46,8 @@ extension BGPReconciler {
   func updateLinkNetworks(from view: SpeakerView) {
     guard view.configuration.hasAggregates else { return }
     let (addresses, networks) = (view.nodeAddresses[view.node] ?? [], Self.readLinkNetworks())
-    // Routes must not change just because the node's address is briefly missing.
+    // Keep the previous networks if none contains a node address, so that a briefly missing address does not change
+    // routes.
     guard addresses.contains(where: { address in networks.contains { $0.contains(address) } })
     else { return }
     state.withLock { $0.announcements.policy.localNetworks = networks }

@@ -25,8 +25,8 @@ extension BGPReconciler {
     queue.add(.advertisedPeers, after: Self.debounceInterval, priority: Priority.sessionsAndStatus)
   }
 
-  /// Queries the backend for the peers that have received each due Service's routes, and records the `nodeAssigned`
-  /// events that were deferred until a peer had a route.
+  /// For each Service that is due for a check, queries the backend for the peers that have received its routes. Also
+  /// records the `nodeAssigned` events that were deferred until a peer had a route.
   ///
   /// The query waits only for the backend's event loop, which processes every route anyway.
   func reconcileAdvertisedPeers() async {
@@ -52,7 +52,7 @@ extension BGPReconciler {
         of: changed.filter { receivers[$0]?.count == sessions.count })
       let assigned = receivers.filter { !$0.value.isEmpty }.keys
         .compactMap { state.servicesAwaitingEvent.remove($0) }
-      // A slow router may receive a route only after this check.
+      // Schedule a full check as a follow-up, because a slow router may not have received the routes yet.
       let needsFullCheck = due != nil || state.advertisedPeers.hasPendingTimeout(now: now)
       let next = needsFullCheck ? state.advertisedPeersSchedule.scheduleFullCheck(now: now) : nil
       return (assigned, changed, next)
@@ -116,7 +116,8 @@ extension BGPReconciler {
 }
 
 extension BGPReconciler.State {
-  /// Returns whether this node announces a Service, or nil if there is no decision or shutdown has started.
+  /// Returns whether this node announces a Service, or nil if the Service has not been reconciled or shutdown has
+  /// started.
   fileprivate func isAnnounced(_ service: NamespacedName) -> Bool? {
     isShuttingDown ? nil : announcements[service].map { $0.announcement != nil }
   }

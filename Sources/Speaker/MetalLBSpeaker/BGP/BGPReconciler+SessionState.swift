@@ -118,8 +118,8 @@ extension SpeakerResponse.SessionError {
 }
 
 extension SessionState {
-  /// Whether a connection attempt is in progress. These states can change every second, so they are reported as one
-  /// state to avoid writes to the API server.
+  /// Whether a connection attempt is in progress. A connecting session can change state every second, so all such
+  /// states are reported as Active to avoid constant writes to the API server.
   fileprivate var isConnecting: Bool {
     switch self {
     case .connect, .active, .openSent, .openConfirm: true

@@ -11,7 +11,8 @@ import Timekeeping
 extension BGPReconciler {
   /// The timeout for closing all sessions, including the time that routers need to shift traffic to other nodes.
   private static let closeTimeout = Duration.seconds(3)
-  /// The part of `closeTimeout` in which routers shift traffic to other nodes.
+  /// How long routers get to shift traffic to other nodes before routes are withdrawn. It is shorter than
+  /// `closeTimeout`.
   private static let drainPeriod = Duration.milliseconds(2500)
 
   /// Stops making new announcements. Existing routes remain until the sessions close.

@@ -33,7 +33,7 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
     case advertisedPeers
   }
 
-  /// The queue priorities that let keys overtake a backlog of changed Services, which have priority 0.
+  /// Queue priorities for work that must run ahead of a backlog of changed Services, which have priority 0.
   enum Priority {
     static let drainTimer = 1
     static let sessionsAndStatus = 2
@@ -56,7 +56,7 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
     var statusLimit = ServiceBGPStatusLimit()
 
     var isShuttingDown = false
-    /// The last view in which this node is a member. Set when shutdown begins.
+    /// The view captured when shutdown begins, before this node leaves the gossip cluster.
     var finalView: SpeakerView?
   }
 

@@ -4,7 +4,7 @@ import ClusterConfiguration
 import KubernetesAPI
 import NetworkAddresses
 
-/// The information about each peer's session that cannot be derived from its current status.
+/// Stores the session details that `PeerStatus` lacks: wall-clock transition times and the password in use.
 struct BGPSessionHistory {
   private typealias Instant = ContinuousClock.Instant
 

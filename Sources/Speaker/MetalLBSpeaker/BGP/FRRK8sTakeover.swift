@@ -18,7 +18,7 @@ struct FRRK8sTakeover: Sendable {
   /// How long to wait for frr-k8s, which takes 3 to 5 seconds to apply changes to its objects.
   private static let timeout = Duration.seconds(20)
   private static let pollInterval = Duration.milliseconds(100)
-  /// The timeout for the API requests. Delaying the sessions any longer would be worse than having two speakers.
+  /// The timeout for the API requests. Delaying the sessions any longer would be worse than overlapping with frr-k8s.
   private static let requestTimeout = Duration.seconds(5)
 
   let options: SpeakerOptions
@@ -38,7 +38,7 @@ struct FRRK8sTakeover: Sendable {
     if didDelete == true { try await waitForConnectionsToClose(peers: peers) }
   }
 
-  /// Removes the objects of a previous speaker. Returns whether there were any.
+  /// Deletes the FRRConfigurations that a previous speaker created for this node. Returns whether there were any.
   private func deleteOldConfigurations() async -> Bool {
     do {
       let name = "metallb-\(options.nodeName)"

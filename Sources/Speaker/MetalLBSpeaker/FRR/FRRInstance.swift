@@ -11,9 +11,9 @@ protocol FRRInstance: Sendable {
   var mode: IntegratedConfiguration.Consumer { get }
   /// The minimum interval between two configurations. Changes in between are batched.
   var minimumInterval: Duration { get }
-  /// How long after being accepted a configuration may still be rejected.
+  /// How long after ``apply(_:)`` succeeds FRR may still report that it rejected the configuration.
   var rejectionWindow: Duration { get }
-  /// The object to report problems against if no other object caused them.
+  /// The object on which errors are reported when they cannot be attributed to a specific resource.
   var problemObject: ConfigurationObject { get }
   /// The interval at which to call ``readSessions()``, or nil if ``watches`` report every session change.
   var sessionPollInterval: Duration? { get }

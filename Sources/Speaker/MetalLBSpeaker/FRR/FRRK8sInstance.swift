@@ -101,7 +101,7 @@ final class FRRK8sInstance: FRRInstance {
       hostname: labels?["kubernetes.io/hostname"] ?? node, passwords: passwordSource)
     let live = configurations.store[name]
     let current = live.flatMap { currentSpec(of: $0) }
-    // The error may still refer to the previous spec, in which case another update will follow.
+    // The FRRNodeState error may still refer to the previous spec. If so, frr-k8s updates it again later.
     let (error, now) = (nodeStates.store.values.first?.lastError, time.now)
     let choice = state.withLock {
       $0.rollbackPolicy.choose(spec, current: current, errorMessage: error, now: now)

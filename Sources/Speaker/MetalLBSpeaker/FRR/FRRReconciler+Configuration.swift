@@ -11,7 +11,8 @@ import Timekeeping
 
 /// Applies the configuration to FRR and reports the outcome.
 extension FRRReconciler {
-  /// The retry interval for a rejected configuration. The rejection may have been caused by another object.
+  /// The retry interval for a rejected configuration. A retry can succeed, because the rejection may have been caused
+  /// by an object that the speaker does not manage.
   private static let rejectionRetryInterval = Duration.seconds(30)
   /// How long FRR may take to start before its failure to respond is reported.
   private static let startupTimeout = Duration.seconds(30)
@@ -19,7 +20,7 @@ extension FRRReconciler {
   private static let startupRetryInterval = Duration.seconds(1)
   /// The retry interval after `startupTimeout`. It is longer because each attempt starts a process.
   private static let outageRetryInterval = Duration.seconds(10)
-  /// The maximum number of Services that receive an event with the same message.
+  /// The maximum number of Services on which an event is recorded for one FRR error.
   private static let maximumEventsPerError = 20
 
   func reconcileConfiguration() async throws -> ReconcileResult {
@@ -104,7 +105,7 @@ extension FRRReconciler {
     for source in affected { events.recordFailure(error, of: source.service) }
   }
 
-  /// Publishes the parts of the configuration that are not applied.
+  /// Updates the list of configuration problems, and triggers a configuration check if it has changed.
   ///
   /// - Parameter unsupported: The parts that FRR's configuration cannot express.
   private func updateProblems(
@@ -116,7 +117,8 @@ extension FRRReconciler {
         name: ConfigurationInformers.frrExtrasName))
     var problems = unsupported
     if let error {
-      // The `extras` text is the only part of the configuration that a user writes directly.
+      // Attribute the error to the extras ConfigMap if it is in use, because it is the only hand-written FRR
+      // configuration.
       problems.append(
         ConfigurationProblem(
           object: frr.mode == .frr && hasExtras ? extras : frr.problemObject,

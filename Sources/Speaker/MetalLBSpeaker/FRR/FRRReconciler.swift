@@ -23,7 +23,7 @@ final class FRRReconciler: Reconciler, BGPBackend {
   enum Key: Hashable, Sendable {
     /// The desired configuration may have changed, or a retry is due.
     case configuration
-    /// FRR may have lost the last configuration, or may have accepted or rejected it since.
+    /// The configuration must be reapplied, because FRR may have lost it or reported a new result for it.
     case resync
     /// The sessions may have changed.
     case sessions
@@ -130,7 +130,8 @@ final class FRRReconciler: Reconciler, BGPBackend {
   var problems: [ConfigurationProblem] { state.withLock { $0.problems } }
 
   func setPeers(_ peers: [ConfiguredPeer], identifier: IPv4Address) {
-    // Another object may also set an identifier, and frr-k8s rejects all objects if two identifiers differ.
+    // Omit the router ID with frr-k8s. Another FRRConfiguration may set one, and frr-k8s rejects all objects if the IDs
+    // differ.
     let identifier = frr.mode == .frr ? identifier : nil
     update { ($0.peers, $0.identifier) = (peers, identifier) }
     reportSessionChanges()

@@ -6,14 +6,15 @@ import KubernetesAPI
 import ServiceLifecycle
 import Timekeeping
 
-/// FRR in the speaker's Pod, with a reloader that shares a directory with the speaker.
+/// An FRR instance that runs as a sidecar in the speaker's Pod. It is configured through a directory shared with its
+/// reloader.
 ///
 /// If FRR starts later than the speaker, the first configurations fail and are retried.
 struct FRRSidecar: FRRInstance {
   let mode = IntegratedConfiguration.Consumer.frr
   let minimumInterval = Duration.zero
   let rejectionWindow = Duration.zero
-  /// The reloader's report is polled because inotify would require a thread.
+  /// The reloader's session state file is polled because inotify would require a thread.
   let sessionPollInterval: Duration? = .milliseconds(500)
   let services: [any ServiceLifecycle.Service] = []
   let watches: [Watch<FRRReconciler.Key>] = []

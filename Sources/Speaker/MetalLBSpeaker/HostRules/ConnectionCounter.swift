@@ -29,7 +29,7 @@ struct ConnectionCounter {
   /// Returns the connection count for each address, excluding connections from this node and its Pods, whose packets
   /// never arrive at another node.
   ///
-  /// A Pod is recognized by a route without a gateway through a veth device or bridge that is not in `links`.
+  /// A client counts as a local Pod if it is directly reachable through a veth device or bridge that is not in `links`.
   func externalConnections(links: [HandoverLink]) throws(LinuxError) -> [IPAddress: Int] {
     guard !countsByAddress.isEmpty else { return [:] }
     let podInterfaces = try NetworkInterface.all().filter { interface in

@@ -2,7 +2,8 @@ import Announcement
 import LinuxNetwork
 import NetworkAddresses
 
-/// The nftables table `metallb-handover` of one address family, and what this process has written to it.
+/// The nftables table `metallb-handover` of one address family, with a record of the contents that this process has
+/// written.
 ///
 /// ```
 /// prerouting  -200  connection tracking
@@ -98,7 +99,7 @@ struct HandoverTable: Sendable {
     do {
       try socket.commit(makeTransaction(for: policies, now: now))
     } catch {
-      // An element may have expired before it was removed.
+      // Removing an element that has already expired fails the transaction, so rewrite the table from scratch.
       contents = nil
       guard !isNew else { throw error }
       _ = try update(policies, through: socket, now: now)
@@ -117,7 +118,7 @@ struct HandoverTable: Sendable {
 
   // MARK: Transactions
 
-  /// Returns the next transaction and assumes that it will be applied.
+  /// Builds the transaction that applies the policies, and updates `contents` as if it had already been committed.
   private mutating func makeTransaction(
     for policies: [IPAddress: HandoverPolicy], now: ContinuousClock.Instant
   ) -> NetfilterTransaction {
@@ -171,12 +172,14 @@ struct HandoverTable: Sendable {
     let (matches, destination) = (
       unknownConnectionMatches, NetfilterExpression.load(.destination(family))
     )
-    // nftables cannot add to a value, and `dup` subtracts one from the TTL.
+    // `dup` decrements the TTL, which carries the tag. nftables cannot increment a field, so each tag needs its own
+    // rule to compensate.
     let keepTag = HandoverPolicy.tags.map {
       matchTag($0) + [.setHopLimit($0 + 1, family), .verdict(.return)]
     }
     let prerouting = matches.map { $0 + [destination, .dispatch(map: Self.policyMap)] }
-    // The router would send these packets back, and their TTL has been raised.
+    // Drop these packets instead of routing them. The router would send them back, and their raised TTL would prolong
+    // the loop.
     let forward = matches.map {
       $0 + [destination, .lookup(set: Self.addressSet), .verdict(.drop)]
     }

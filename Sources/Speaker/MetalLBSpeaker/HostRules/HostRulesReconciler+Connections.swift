@@ -22,14 +22,15 @@ extension HostRulesReconciler {
     }
   }
 
-  /// The interval between scans while the node holds an address that it does not announce.
+  /// The interval between conntrack scans while the node is draining connections to an address that it no longer
+  /// announces.
   static let drainingScanInterval = Duration.seconds(2)
   private static let scanInterval = Duration.seconds(15)
   /// The minimum pause between scans, as a multiple of the last scan's duration. It limits CPU usage on a busy node.
   private static let scanPauseFactor = 20
 
   func reconcileConnections() async -> ReconcileResult {
-    // The Services have to be loaded, or the node would appear to hold none of their addresses.
+    // Wait until the Services are loaded. Otherwise, the scan would find no connections to Service addresses.
     guard
       let view = state.withLock({ $0.proxySupport == .supported ? $0.handover.rules.view : nil })
     else { return .done }
@@ -45,7 +46,7 @@ extension HostRulesReconciler {
         state.handover.links = links
         state.handover.bridges = interfaces.bridgeMACAddresses
       }
-      // The rules do not have to wait for the scan.
+      // Update the handover tables now, because they need only the links and not the slow conntrack scan.
       queue.add(.handoverTables)
       counts = try await countConnections()
     } catch {

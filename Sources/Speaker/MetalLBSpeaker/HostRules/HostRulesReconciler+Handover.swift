@@ -23,14 +23,13 @@ extension HostRulesReconciler {
     var bridges: [Int32: MACAddress] = [:]
     /// This node's addresses on the subnets on which it forwards packets, or nil until they have been read.
     var links: [HandoverLink]?
-    /// Why this node forwards no packets, or nil if its rules are active.
+    /// The reason handover forwarding is disabled on this node, or nil if it is active.
     var limitation: HandoverLimitation? = .starting
     var failure: HostRulesFailure?
     var rules = HandoverRules()
   }
 
-  /// The state that only the worker of ``Key/handoverTables`` modifies. The worker uses a copy, without holding the
-  /// lock.
+  /// State owned by the ``Key/handoverTables`` worker, which modifies a copy without holding the lock.
   struct HandoverRules {
     /// The Services that this installation may announce from any node.
     var services: [NamespacedName: EligibleService] = [:]
@@ -56,10 +55,10 @@ extension HostRulesReconciler {
   private static let checkInterval = Duration.milliseconds(500)
   /// The delay that coalesces Service changes.
   private static let debounceInterval = Duration.milliseconds(50)
-  /// How long the first announcement waits for the rules.
+  /// The longest time that the first announcement is delayed while the handover rules are being installed.
   private static let startupTimeout = Duration.seconds(1)
 
-  /// Returns once the rules for the other nodes' connections are installed, or after a second.
+  /// Waits up to a second for the rules that forward other nodes' connections to be installed.
   func waitForHandoverRules() async throws {
     guard options.hasConnectionHandover else { return }
     queue.add(.handoverTables)
@@ -95,7 +94,8 @@ extension HostRulesReconciler {
     return .requeue(after: Self.checkInterval)
   }
 
-  /// Updates the tables and this node's gossip metadata. Returns why no packets are forwarded, or nil if they are.
+  /// Updates the tables and this node's gossip metadata. Returns the reason forwarding is disabled, or nil if it is
+  /// active.
   private func update(_ rules: inout HandoverRules, view: SpeakerView) async -> HandoverLimitation?
   {
     let (proxy, hasReadConnections, links, failure) = state.withLock {
@@ -110,7 +110,8 @@ extension HostRulesReconciler {
     }
     guard proxy == .supported, let links else { return .starting }
     if let limitation {
-      // The status stays published, so that handover starts on all nodes when the last other speaker has been replaced.
+      // Keep this node's handover status published, so that handover starts on all nodes as soon as the last upstream
+      // speaker has been replaced.
       await removeHandoverTables(&rules)
       return limitation
     }
@@ -155,7 +156,7 @@ extension HostRulesReconciler {
     return view.cluster.members.union(startup.startingNodes).subtracting([view.node])
   }
 
-  /// Applies the gossip state. Returns the limitation that affects the whole cluster, if there is one.
+  /// Updates the peers from gossip. Returns the reason handover is unavailable cluster-wide, or nil if it is available.
   private func updatePeers(_ peers: inout HandoverPeers) -> HandoverLimitation? {
     guard case .members(let members, let absentees, _, _) = gossip.membership else {
       return .noGossip
@@ -169,7 +170,7 @@ extension HostRulesReconciler {
     return metadata.count == others.count ? nil : .upstreamSpeakers
   }
 
-  /// Applies changes to the Services and the view.
+  /// Updates `rules` with the changed Services and the current view.
   private func updateServices(_ rules: inout HandoverRules, view: SpeakerView) {
     var keys = state.withLock { exchange(&$0.handover.changedServices, with: []) }
     if view.configuration != rules.view?.configuration {
@@ -195,7 +196,7 @@ extension HostRulesReconciler {
     let services = rules.services
     rules.view = view
     rules.planner = nil
-    // The address of a node never moves, and it also receives traffic that is not for a Service.
+    // Exclude node addresses, because they never move and also receive non-Service traffic.
     rules.addresses = Set(services.values.flatMap(\.addresses))
       .filter { view.cluster.nodeAddresses[$0] == nil }
     rules.coversLayer2 = view.cluster.handoverCoversLayer2(services.values)
@@ -272,8 +273,8 @@ extension HostRulesReconciler {
       }
       return planner.coverage(of: service, cluster: view.cluster)
     }
-    // Before the first pass, the Services are unknown. A query about a Service does not wait for a scan, which can take
-    // seconds.
+    // Skip counting connections during startup, when the Services are not loaded yet, and for queries about one
+    // Service, because a conntrack scan can take seconds.
     let connections =
       limitation == .starting || service != nil ? nil : try? await countConnections()
     return SpeakerResponse.Handover(

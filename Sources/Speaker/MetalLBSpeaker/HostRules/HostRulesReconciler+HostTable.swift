@@ -22,8 +22,8 @@ extension HostRulesReconciler {
     var failure: HostRulesFailure?
   }
 
-  /// How long to wait for the advertisers' initial sync, so that an advertiser that hangs does not delay the rules for
-  /// the others.
+  /// How long to wait for the advertisers' initial sync, so that one stuck advertiser does not block the rules for the
+  /// other protocols.
   private static let initialSyncTimeout = Duration.seconds(20)
 
   func updateHostRules(of key: NamespacedName) {
@@ -123,7 +123,8 @@ extension HostRulesReconciler {
       }
       return (state.hostTable.generation == nil, state.hostTable.table.rejectsClosedPorts)
     }
-    // An element may have expired before it was renewed, in which case the whole table is rewritten.
+    // Retry immediately with a full rewrite: an element may have expired before it was renewed, or the kernel may not
+    // support the reject rules.
     if !isFirstWrite || error.isUnsupported && couldReject { return .requeue(after: .zero) }
     report(HostRulesFailure(error))
     return .requeue(after: Self.retryInterval)
@@ -146,7 +147,7 @@ extension HostRulesReconciler {
 }
 
 extension HostRuleElement {
-  /// Creates the element that would allow a reply to the connection.
+  /// Creates the set element that matches a connection's destination. Returns nil if no element can match it.
   init?(_ connection: UnrepliedConnection) {
     guard let address = IPAddress(bytes: connection.destination) else { return nil }
     if connection.isEchoRequest {

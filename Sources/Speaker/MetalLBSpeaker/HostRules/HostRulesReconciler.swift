@@ -31,7 +31,7 @@ final class HostRulesReconciler: Reconciler {
 
   /// Whether the rules are compatible with the node's service proxy.
   enum ProxySupport: Hashable {
-    /// kube-proxy may still be starting.
+    /// The proxy mode has not been determined, because kube-proxy may still be starting.
     case unknown
     case supported
     case unsupported(HostRulesFailure)
@@ -58,7 +58,7 @@ final class HostRulesReconciler: Reconciler {
   let time: TimeSource
   let logger: Logger
   let state = Mutex(State())
-  /// Nil if connection handover is disabled.
+  /// The connection handover metrics, or nil if the feature is disabled.
   let handoverMetrics: HandoverMetrics?
   /// Opens once the first handover rules have been installed or it is clear that they cannot be.
   let handoverStarted = Latch()
@@ -87,7 +87,8 @@ final class HostRulesReconciler: Reconciler {
     handoverMetrics = options.hasConnectionHandover ? HandoverMetrics(factory: factory) : nil
     if options.hasHostRules { coordinator.onChange { [self] in updateHostRules(of: $0) } }
     guard options.hasConnectionHandover else { return }
-    // The other nodes keep using the previous speaker's status until this one has published its addresses.
+    // Publish an empty status, so that other nodes keep using the previous speaker's status until this speaker has
+    // published its addresses.
     gossip.updateMetadata { $0.handover = HandoverStatus() }
     coordinator.onChange { [self] in scheduleHandoverUpdate(of: $0) }
     gossip.onChange { [queue] in queue.add(.handoverTables) }

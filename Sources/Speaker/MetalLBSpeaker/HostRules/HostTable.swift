@@ -85,7 +85,8 @@ package struct HostTable: Sendable {
   // MARK: Sets
 
   private enum SetKind: String, CaseIterable {
-    /// The exception sets (`ports`, `restricted` and `sources`) are written first and have a longer timeout.
+    /// The cases are in write order. `ports`, `restricted` and `sources` hold exceptions to the reject rules, so they
+    /// are written first and expire last.
     case ports, restricted, sources, echo, addresses
 
     func name(_ family: AddressFamily) -> String { rawValue + (family == .ipv4 ? "4" : "6") }

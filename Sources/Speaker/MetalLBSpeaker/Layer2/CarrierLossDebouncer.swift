@@ -7,7 +7,8 @@ import NetworkAddresses
 /// The kernel would queue such an update and deliver it when the carrier returns, and other nodes would then take over
 /// the addresses of a node that has recovered.
 struct CarrierLossDebouncer {
-  /// The longest delay. It matters only if gossip finds another path, because other nodes otherwise detect the silence.
+  /// The longest time that an update is held back. The limit matters only if gossip still works over another path.
+  /// Otherwise, other nodes detect the failure themselves.
   private static let maximumDelay = Duration.seconds(4)
 
   /// When the interface that carries gossip lost its carrier.

@@ -11,7 +11,7 @@ protocol Layer2Backend: Sendable {
   var interfaces: [InterfaceStatus] { get }
   /// The addresses assigned to this node, as read from the kernel. A change also triggers ``interfaceChanges``.
   var kernelAddresses: KernelAddresses { get }
-  /// Address events caused by received frames or timers. Supports a single consumer.
+  /// Events about addresses, such as claims by other hosts and completed handovers. Supports a single consumer.
   var events: AsyncStream<AddressEvent> { get }
   /// Answers ARP or NDP requests for the address, and sends gratuitous frames on the interfaces where it was not
   /// announced before.
@@ -20,13 +20,13 @@ protocol Layer2Backend: Sendable {
   func withdraw(_ address: IPAddress)
   /// Keeps answering until the next owner announces the address or the timeout expires.
   func handOver(_ address: IPAddress, within duration: Duration)
-  /// Stops answering for the address and periodically reports its owner.
+  /// Stops answering for the address, and periodically probes it to report which host answers.
   func watch(_ address: IPAddress, interfaces: NameSelection)
   /// Repeats the gratuitous frames of an announced address.
   func defend(_ address: IPAddress)
   /// Answers on behalf of a node whose speaker is temporarily down, using that node's MAC addresses.
   func assist(_ address: IPAddress, interfaces: NameSelection, as owner: NodeMACAddresses)
-  /// Stops assisting when the owner announces the address or the timeout expires.
+  /// Stops answering on the owner's behalf when the owner announces the address or the timeout expires.
   func endAssistance(_ address: IPAddress, within duration: Duration)
   /// Sets the other nodes, which may legitimately answer for the same addresses.
   func setPeers(_ peers: Layer2Peers)

@@ -33,7 +33,7 @@ struct Layer2EventRecorder: Sendable {
 
   // MARK: Services
 
-  /// Reports a decision about a Service.
+  /// Reports a change in this node's announcement of a Service, and any lost replies sent on another node's behalf.
   func record(_ change: Layer2Ownership.Change, of key: NamespacedName) {
     if change.hasChanged { recordTransition(change, of: key, services[key]) }
     if change.repliesWereLost {
@@ -97,7 +97,7 @@ struct Layer2EventRecorder: Sendable {
     }
   }
 
-  /// Reports that this node has stopped announcing a Service in favor of a node that is missing from gossip.
+  /// Reports that this node has stopped announcing a Service in favor of a node that is not a gossip member.
   func recordYield(of key: NamespacedName, to leader: String) {
     base.record(
       .warning, .splitBrain,
@@ -147,7 +147,7 @@ struct Layer2EventRecorder: Sendable {
     }
   }
 
-  /// Reports a conflict on the Services that use the address.
+  /// Logs an address conflict and records an event on each Service that uses the address.
   func record(_ event: Layer2Ownership.ConflictEvent, on keys: [NamespacedName]) {
     let (claim, reason, message) =
       switch event {

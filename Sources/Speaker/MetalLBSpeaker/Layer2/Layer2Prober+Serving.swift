@@ -31,7 +31,8 @@ extension Layer2Prober {
     defer { state.withLock { $0.backlog.finish(probe) } }
     guard state.withLock({ $0.servingProbes.isNeeded(probe) }) else { return true }
     var result = await send(probe)
-    // Targets are updated with a delay, and a Service that has just changed is expected to fail.
+    // Discard the result if the Service has changed since the target was recorded, because a probe of a stale target is
+    // expected to fail.
     if !isCurrent(probe.target) { result = .notSent }
     let now = time.now
     let owner = probe.target.owner
@@ -47,7 +48,7 @@ extension Layer2Prober {
     return true
   }
 
-  /// Changes the state, and publishes the failed owners if they have changed.
+  /// Modifies the probe policy and, if the set of failed owners changes, publishes it through gossip.
   private func updateServingProbes<Value: Sendable>(_ change: (inout ServingProbePolicy) -> Value)
     -> Value
   {

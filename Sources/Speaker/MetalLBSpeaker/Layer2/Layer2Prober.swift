@@ -11,9 +11,9 @@ import Timekeeping
 
 /// Runs the slow checks for ``Layer2Reconciler``, so that they never delay an announcement.
 ///
-/// This node probes the Services for which it is next in the election order. ``OwnerProbeSchedule`` schedules the ARP
-/// and NDP probes of their owners. ``ServingProbePolicy`` schedules the TCP probes that detect when an owner whose
-/// speaker is down no longer serves traffic.
+/// This node probes each Service that it would take over if the current owner failed. ``OwnerProbeSchedule`` schedules
+/// the ARP and NDP probes of their owners. ``ServingProbePolicy`` schedules the TCP probes that detect when an owner
+/// whose speaker is down no longer serves traffic.
 final class Layer2Prober: Reconciler {
   typealias Probe = ServingProbePolicy.Probe
 
@@ -97,7 +97,8 @@ final class Layer2Prober: Reconciler {
       ownerTarget = OwnerProbeSchedule.ProbeTarget(
         owner: owner, addresses: service.addresses, interfaces: service.layer2Interfaces)
     }
-    // Without graceful restart, a node never keeps its addresses while its speaker is down.
+    // Serving probes are needed only with graceful restart, because otherwise addresses move as soon as a speaker
+    // stops.
     let isNeeded = cluster.extensions.isSuperset(of: [.gracefulRestart, .servingChecks])
     let target = isNeeded ? owner.flatMap { ServingProbePolicy.Target(snapshot, owner: $0) } : nil
     let now = time.now
@@ -150,8 +151,9 @@ final class Layer2Prober: Reconciler {
     return next.map { .requeue(after: max(.milliseconds(1), $0 - time.now)) } ?? .done
   }
 
-  /// Reports once if this node's kernel answers ARP requests for Service addresses in addition to the announcing node,
-  /// in which case clients reach whichever node replies first. The check does not change any settings.
+  /// Records a one-time warning if this node's kernel answers ARP requests for Service addresses. Its replies compete
+  /// with those of the announcing node, and clients reach whichever node replies first. The check does not change any
+  /// settings.
   private func checkStrictARP() -> ReconcileResult {
     guard let object = informers.node(named: node) else {
       return .requeue(after: Self.kernelPollInterval)

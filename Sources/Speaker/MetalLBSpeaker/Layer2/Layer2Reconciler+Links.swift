@@ -64,7 +64,7 @@ extension Layer2Reconciler {
       switch outcome {
       case .announced(let announcement):
         queue.add(.service(name))
-        // The status lists the interfaces that an advertisement names.
+        // If the advertisement selects interfaces by name, the status lists them and may need an update.
         if announcement.settings.interfaces != .all { statusWriter.schedule(name) }
       case .interfacesMissing: queue.add(.service(name))
       case .withheld, .yielded: break

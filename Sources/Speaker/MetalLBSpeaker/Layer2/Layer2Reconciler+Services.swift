@@ -7,7 +7,7 @@ import Synchronization
 import Timekeeping
 
 extension Layer2Reconciler {
-  /// The delay before owners are chosen, so that one decision covers simultaneous changes.
+  /// The delay before address owners are assigned, so that changes that arrive together are handled in one pass.
   private static let assignmentDelay = Duration.milliseconds(20)
 
   /// Records which addresses are newly assigned, so that they are probed before they are announced.
@@ -26,7 +26,7 @@ extension Layer2Reconciler {
     }
     let name = service.key
     record(change, of: service, in: view.cluster)
-    // The first decision also updates any existing status objects. Most Services have none.
+    // On a Service's first reconcile, also schedule a status write if status objects already exist, which is uncommon.
     if change.previousOutcome?.announcement != change.outcome.announcement
       || change.previousAddresses != change.addresses || change.togglesOwnerRecording
       || change.previousOutcome == nil && !statusCache.objects(about: name).isEmpty
@@ -74,7 +74,7 @@ extension Layer2Reconciler {
     return change
   }
 
-  /// Updates the move history and reports a decision to users.
+  /// Updates the move history and reports the change in logs, events and metrics.
   private func record(
     _ change: Layer2Ownership.Change, of service: ServiceSnapshot, in cluster: ClusterView
   ) {
@@ -96,7 +96,7 @@ extension Layer2Reconciler {
   private func departure(of node: String, from cluster: ClusterView) -> Takeover.Departure? {
     // A node without kube-proxy's rules counts as failed, although its speaker is running.
     if cluster.kubeProxyFailedMembers.contains(node) { return Takeover.Departure() }
-    // A member that is temporarily down may hand its addresses to other nodes. See `onRestart`.
+    // A restarting member counts as departed, because its addresses move if `onRestart` is `Move`.
     return cluster.members.contains(node) && cluster.restartingMembers[node] == nil
       ? nil : gossip.departure(of: node)
   }

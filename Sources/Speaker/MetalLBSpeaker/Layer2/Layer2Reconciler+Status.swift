@@ -64,7 +64,7 @@ extension Layer2Reconciler: NodeStatusSource {
       gapMilliseconds: move.gapMilliseconds)
   }
 
-  /// Returns true if the Service's status records its owners, because those records must outlive the speaker Pods.
+  /// Returns whether the Service's status objects hold ownership records, which must outlive the speaker Pods.
   func outlivesPod(_ service: NamespacedName) -> Bool {
     state.withLock { $0.ownership.owners.recordsOwners(service) }
   }
@@ -77,7 +77,8 @@ extension Layer2Reconciler: NodeStatusSource {
     guard state.withLock({ $0.ownership.owners.isOutdated(record, for: service) }) else {
       return .keep
     }
-    // A live node removes its own object. A node that is merely partitioned needs its record when it returns.
+    // Do not delete a ready node's object. The node removes the object itself or, if it is only partitioned, needs the
+    // record when it returns.
     let node = informers.node(named: record.node)
     return node?.isReady == true ? .checkLater : .delete
   }

@@ -32,7 +32,7 @@ final class Layer2Reconciler: Advertiser {
     case reannounce
     /// Publish an interface update that was delayed because of a carrier loss.
     case publishInterfaces
-    /// Offer graceful restart again after a pause.
+    /// Advertise the graceful restart capability again after ``pauseGracefulRestart()``.
     case resumeGracefulRestart
   }
 
@@ -40,13 +40,15 @@ final class Layer2Reconciler: Advertiser {
     var ownership: Layer2Ownership
     var moveHistory: TakeoverHistory
     var carrierLossDebouncer = CarrierLossDebouncer()
-    /// When each Service was yielded to a node that is missing from gossip, and whether that has been reported.
+    /// The Services that this node stopped announcing because of a split brain, with the start time and whether the
+    /// split brain has been reported.
     var yieldedServices: [NamespacedName: (since: ContinuousClock.Instant, isReported: Bool)] = [:]
     /// The backend's interfaces, cached in the form that every decision needs.
     var interfaces = (statuses: [InterfaceStatus](), local: LocalInterfaces([:]))
   }
 
-  /// How long members get to agree on owners after a member has returned. This node then announces its addresses again.
+  /// The delay between a possible split brain and reannouncing this node's addresses, which gives members time to agree
+  /// on owners.
   private static let reannounceDelay = Duration.seconds(1)
   private static let gracefulRestartPauseDuration = Duration.seconds(600)
 
@@ -155,7 +157,8 @@ final class Layer2Reconciler: Advertiser {
     queue.add(key, after: delay, priority: 1)
   }
 
-  /// Temporarily disables graceful restart in the whole cluster, after the replies of an assisting node were lost.
+  /// Temporarily disables graceful restart in the whole cluster, after replies sent on behalf of a restarting speaker
+  /// were lost.
   ///
   /// Switches that inspect ARP always drop such replies. A briefly overloaded node has the same symptom, however, and
   /// must not disable graceful restart permanently.
