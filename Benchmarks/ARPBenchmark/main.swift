@@ -20,7 +20,7 @@ if let missing = TestNamespace.missingPrivilege {
   exit(1)
 }
 
-/// Sends ARP requests for each address in turn from one interface in the thread's namespace.
+/// Sends ARP requests for each address in turn. It uses one interface in the current thread's network namespace.
 final class ARPRequester {
   private let socket: PacketSocket
   private let poller: Poller
@@ -150,7 +150,7 @@ enum ResponderKind: CaseIterable {
   }
 }
 
-/// Measures one row of the table.
+/// Measures one responder with `count` addresses, and prints the result as a table row.
 func measure(_ responder: ResponderKind, addresses count: Int, for time: Duration) async throws {
   let addresses = (0..<UInt32(count)).map { IPv4Address(rawValue: 0x0a63_0000 + $0) }
   try await TestNamespace.with(2) { namespaces in

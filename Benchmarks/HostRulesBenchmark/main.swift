@@ -6,9 +6,8 @@ import MetalLBSpeaker
 import NamespaceTesting
 import NetworkAddresses
 
-// Measures the cost of the nftables table of announced addresses on a node: the time per change, and the time per
-// forwarded packet. The arguments are the number of addresses (default 10000) and the number of paired runs (default
-// 10).
+// Measures the overhead of a node's nftables host rules: the time per change, and the time per forwarded packet. The
+// arguments are the number of addresses (default 10000) and the number of paired runs (default 10).
 
 let count = CommandLine.arguments.dropFirst().first.flatMap { Int($0) } ?? 10_000
 let runs = CommandLine.arguments.dropFirst(2).first.flatMap { Int($0) } ?? 10

@@ -86,7 +86,8 @@ final class FilledAllocator: Sendable {
     }
   }
 
-  /// Measures the time in nanoseconds to assign the only free address to a Service that has just released its address.
+  /// Releases and reallocates the address of a random Service `count` times, and returns each allocation time in
+  /// nanoseconds.
   func timesToRefill(_ count: Int) -> [Int] {
     let services = (0..<count).map { _ in Self.request(.random(in: 0..<self.services), pool: 0) }
     return allocator.withLock { allocator in

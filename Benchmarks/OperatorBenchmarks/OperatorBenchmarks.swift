@@ -50,7 +50,7 @@ extension BenchmarkMetric {
   static var writes: Self {
     .custom("Writes per reconcile", polarity: .prefersSmaller, useScalingFactor: false)
   }
-  /// The time from the response to the deletion until the new object is observed.
+  /// The time from the completion of the DELETE request until the recreated object is observed.
   static var repair: Self {
     .custom("Time to recreate (μs)", polarity: .prefersSmaller, useScalingFactor: false)
   }

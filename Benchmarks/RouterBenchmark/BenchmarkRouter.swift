@@ -3,7 +3,7 @@ import NamespaceTesting
 import NetworkAddresses
 import NetworkLab
 
-/// A release of router software, either installed or unpacked in a directory.
+/// A version of a BGP daemon (FRR, BIRD or GoBGP) that is either installed on the host or unpacked in a directory.
 struct BenchmarkRouter: Sendable {
   enum Daemon: String, CaseIterable {
     case frr, bird, gobgp
@@ -68,7 +68,7 @@ struct BenchmarkRouter: Sendable {
           "\(directory)/\(daemon == "bgpd" ? "conf" : "empty")",
         ] + more
       }
-      // FRR 10.7 no longer has this socket, and fails to start with the option.
+      // FRR 10.7 has removed the BFD control socket, and fails to start if `--bfdctl` is passed.
       let help = try await TestProcess.run("chroot", root, "/usr/lib/frr/bfdd", "--help")
       let control = help.contains("--bfdctl") ? ["--bfdctl", "\(directory)/bfdd.sock"] : []
       let (bfdd, bgpd) = (command("bfdd") + control, command("bgpd"))

@@ -18,8 +18,8 @@ final class Timeline: Sendable {
   /// How long a state has to last to count as settled.
   private static let stablePeriod = Duration.seconds(20)
 
-  /// Monitors a command's output while `body` runs. Lines that mention the Service describe its route, and `Deleted` or
-  /// `DELROUTE` means that the route was removed.
+  /// Monitors a command's output while `body` runs. Lines that contain the Service address describe its route, and
+  /// `Deleted` or `DELROUTE` means that the route was removed.
   func monitor<Result: Sendable>(
     _ command: [String], while body: @Sendable @escaping () async throws -> Result
   ) async throws -> Result {

@@ -43,7 +43,8 @@ struct Topology: Sendable {
     try await TestNamespace.with { namespaces in
       try await attach(namespaces[0], address: Self.node, port: "node")
       let result = try await body(namespaces[0])
-      // The namespace may outlive its name, and its kernel would then go on to close the connections gracefully.
+      // Delete the link, because the namespace may outlive its deletion and would then close the connections
+      // gracefully.
       _ = try? await network.ip("link", "delete", "node")
       return result
     }

@@ -16,7 +16,7 @@ enum Incident: String, CaseIterable {
   case drain = "leaves"
 }
 
-/// The protection mechanisms that both ends have negotiated.
+/// The resilience features (graceful restart and BFD) that are enabled on a BGP session.
 struct Protection: Hashable {
   var usesGracefulRestart: Bool
   var usesBFD: Bool
@@ -99,7 +99,7 @@ struct Trial {
         try await runSpeaker(on: node, shutdown: .drain) {
           try await timeline.waitUntilStable(isRouted: true)
         }
-        // Up to this point other nodes were taking over, and the node still served traffic that had not moved yet.
+        // Start measuring only now, because the node kept serving traffic during the drain.
         begin = .now
         transitions.append(begin)
         try await timeline.waitUntilStable(isRouted: false)

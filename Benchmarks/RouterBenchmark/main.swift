@@ -16,7 +16,7 @@ if let missing = TestNamespace.missingPrivilege {
   exit(1)
 }
 
-/// Returns one cell of the table, or the reason why it is empty.
+/// Runs one trial and returns the text of its table cell: the outage in seconds, or `failed`.
 func measure(_ incident: Incident, _ protection: Protection, _ router: BenchmarkRouter) async
   -> String
 {

@@ -39,7 +39,7 @@ struct BacklogMeasurement: Sendable {
       var service = service
       (service.spec, service.metadata.creationTimestamp) = (.init(type: service.spec?.type), nil)
       service.metadata.annotations["metallb.io/ip-allocated-from-pool"] = address.map { _ in "all" }
-      // Otherwise, the next round would measure a restore instead of new allocations.
+      // Clear the previous addresses, or the next round would restore them instead of allocating new ones.
       service.metadata.annotations["metallb.io/last-addresses"] = nil
       service.status = Service.Status(loadBalancer: .init(ingress: address.map { [.init(ip: $0)] }))
       _ = try await cluster.client.updateStatus(service)

@@ -8,7 +8,7 @@ import MetalLBAPI
 /// A dedicated API server with MetalLB's CRDs, one pool, and Services.
 struct BenchmarkCluster: Sendable {
   static let namespace = "metallb-system"
-  /// The namespace in which Services wait for the controller.
+  /// The namespace of the benchmark's Services.
   static let serviceNamespace = "waiting"
   /// The name of the speaker's Node, which has the address of `eth0`.
   static let node = "node-1"
@@ -27,7 +27,7 @@ struct BenchmarkCluster: Sendable {
     "\(executable.directory)/kubeconfig"
   }
 
-  /// Starts and populates a server, and then calls `body`.
+  /// Starts and populates an API server, and then calls `body`.
   static func with<Result: Sendable>(
     _ executable: Executable, _ body: (Self) async throws -> Result
   ) async throws -> Result {
@@ -61,7 +61,7 @@ struct BenchmarkCluster: Sendable {
     let pool = IPAddressPool(
       metadata: ObjectMeta(name: "all", namespace: Self.namespace),
       spec: IPAddressPool.Spec(addresses: ["10.0.0.0/8"]))
-    // The kind is served shortly after its definition is stored.
+    // Retry, because the API server starts serving a kind only shortly after its CRD is stored.
     while true {
       do {
         _ = try await client.create(pool)
@@ -110,7 +110,7 @@ struct BenchmarkCluster: Sendable {
       Service.Port(name: "https", protocol: "TCP", port: 443, targetPort: 8443),
     ]
     spec.selector = ["app.kubernetes.io/name": name]
-    // There are more Services than available node ports.
+    // Do not allocate node ports, because there are more Services than ports.
     spec.allocateLoadBalancerNodePorts = false
     return Service(
       metadata: ObjectMeta(

@@ -2,7 +2,7 @@ import Glibc
 
 /// Prints a Markdown table that compares our results with those of other implementations. Lower is better in every row.
 struct Comparison<Measurements> {
-  /// The runs of each implementation, ours first.
+  /// The measurements from each implementation's runs, with this project first.
   private let runs: [[Measurements]]
 
   /// Measures the implementations alternately, `rounds` times, and prints the table header.

@@ -24,7 +24,7 @@ struct RouteAdvertisementMeasurement: Sendable {
   var timeToTwoRouters: Duration
   var resourceUsage: ResourceUsage
 
-  /// The addresses of the speaker and the routers. The last router is used to detect when the speaker has all routes.
+  /// The addresses of the speaker and the routers. The last router only detects when the speaker has loaded all routes.
   private static let speakerAddress = IPv4Address(rawValue: 0xc000_0201)
   private static let routers = (11...14).map { IPv4Address(rawValue: 0xc000_0200 + $0) }
   /// The peer that sends the routes to GoBGP, which cannot read them from a file.
@@ -109,7 +109,7 @@ struct RouteAdvertisementMeasurement: Sendable {
     """
   }
 
-  /// Runs BIRD with the same number of routes. BIRD waits for its neighbors to connect.
+  /// Runs BIRD with `count` static routes while `body` runs. BIRD waits for its neighbors to connect.
   private static func withBIRD<Result: Sendable>(
     _ name: String, at address: IPv4Address, port: Int, _ count: Int, neighbors: [IPv4Address],
     _ executable: Executable, _ body: (Int32) async throws -> Result
@@ -140,7 +140,8 @@ struct RouteAdvertisementMeasurement: Sendable {
     IPv4Address(rawValue: 0x0a00_0000 + UInt32(index))
   }
 
-  /// Runs our speaker with the same routes until SIGTERM. Like the others, it runs as a separate process.
+  /// Runs this project's BGP daemon with `count` routes until SIGTERM. Like BIRD and GoBGP, it runs as a separate
+  /// process.
   static func announce(_ count: Int) async throws {
     let logger = Logger(label: "announce") { StreamLogHandler.standardError(label: $0) }
     let speaker = BGPDaemon(metrics: NOOPMetricsHandler.instance, logger: logger)

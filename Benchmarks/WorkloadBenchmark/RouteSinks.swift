@@ -78,7 +78,7 @@ final class RouteSinks: Sendable {
 
   // MARK: Routes
 
-  /// Blocks until every router has `routeCount` prefixes. Returns the arrival time of the last prefix, or nil after
+  /// Blocks until every router has `count` prefixes. Returns the arrival time of the last prefix, or nil after
   /// ``timeout``.
   ///
   /// - Parameter sendsKeepalives: Whether to send a KEEPALIVE after every idle millisecond. An idle BIRD sends its last

@@ -17,7 +17,7 @@ struct RoutingMeasurement: Sendable {
     case native, frr
   }
 
-  /// The times measured from the request that removes or adds a Service's endpoint.
+  /// The timings of one endpoint change, measured from the request that removes or adds a Service's endpoint.
   struct Change: Sendable {
     /// The time until the API server responded.
     var responseTime: Duration
@@ -32,9 +32,9 @@ struct RoutingMeasurement: Sendable {
   /// The time from the start of the speaker until the last router has the last route, or nil on timeout.
   var startupTime: Duration?
   var resourceUsage: ResourceUsage
-  /// Changes in quick succession, right after the start.
+  /// The timings of endpoint changes that are made in quick succession, right after startup.
   var rapidChanges: [Change]
-  /// Later changes, each made after a pause.
+  /// The timings of later endpoint changes, each made after a 300 ms pause.
   var isolatedChanges: [Change]
 
   init(

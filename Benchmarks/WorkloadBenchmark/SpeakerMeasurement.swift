@@ -9,14 +9,14 @@ struct SpeakerMeasurement: Sendable {
   /// The memory usage at the end of the phase, and the CPU time during it.
   var resourceUsage: ResourceUsage
 
-  /// Measures the time from the start of the process to the first frame that announces the last address.
+  /// Measures the time from the start of the process until every address has been announced once.
   static func measureStartup(
     _ count: Int, _ implementation: Implementation, _ cluster: BenchmarkCluster
   ) async throws -> Self {
     try await afterStart(count, implementation, cluster) { measurements, _ in measurements }
   }
 
-  /// Measures the time from the first frame that announces the last address to the last status object.
+  /// Measures the time from the announcement of the last address until the last status object is written.
   static func measureStatusWrites(
     _ count: Int, _ implementation: Implementation, _ cluster: BenchmarkCluster
   ) async throws -> Self {

@@ -1,7 +1,8 @@
 import KubernetesAPI
 import KubernetesClient
 
-/// Uses a watch to count the objects of a kind that are written from now on. Polling would slow down the server.
+/// Counts the objects of a kind that are written after the watcher is created. It uses a watch, because polling would
+/// slow down the server.
 struct WriteWatcher {
   private let watch: (_ version: String?) async throws -> WatchStream.Iterator
   private var events: WatchStream.Iterator

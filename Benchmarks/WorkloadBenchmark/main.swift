@@ -111,7 +111,7 @@ func counts(or usual: Int...) -> [Int] {
   return given.isEmpty ? usual : given
 }
 
-/// Measures each count on a separate cluster.
+/// Calls `measure` for each count, with a fresh cluster each time.
 func onClusters(_ counts: [Int], _ measure: (Int, BenchmarkCluster) async throws -> Void)
   async throws
 {

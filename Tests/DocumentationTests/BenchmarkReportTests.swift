@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-/// Runs `hack/bench-runReportScript` on a copy of the benchmarks page.
+/// Runs `hack/bench-report` on a copy of the benchmarks page.
 @Suite final class BenchmarkReportTests {
   private static let repository = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "../..").standardizedFileURL
@@ -88,7 +88,7 @@ import Testing
     #expect(try generatedText(at: Self.page) == originalPage)
   }
 
-  @Test func `Results that lack a row for a chart are an error`() throws {
+  @Test func `Results are rejected if they lack a row that a chart needs`() throws {
     let output = "| Title | This project |\n| --- | --- |\n| Row | 1 s |\n"
     #expect(try runReportScript(["--command", "hack/bench peers"], output: output) != 0)
   }

@@ -35,7 +35,8 @@ import Testing
     let text = try String(contentsOf: Self.directory.appending(path: file), encoding: .utf8)
     let documents = try JSONValue.documents(yaml: text)
     #expect(!documents.isEmpty)
-    // Conversion would need the webhook server. The versions differ only in fields that no sample uses.
+    // Disable CRD conversion for the v1beta1 sample, because it would need the webhook server. The API versions differ
+    // only in fields that no sample uses.
     let needsConversion = file == "legacy/bgppeer-v1beta1.yaml"
     if needsConversion, !TestCluster.supportsExclusiveAccess {
       try Test.cancel("the cluster is shared with other tests")

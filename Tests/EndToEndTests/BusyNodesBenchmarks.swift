@@ -10,10 +10,10 @@ extension SharedLabTests {
       ProcessInfo.processInfo.environment["METALLB_TEST_BUSY_MINUTES"].flatMap { Int($0) }
       .map { Duration.seconds(60 * $0) } ?? .seconds(10)
 
-    /// The maximum run time of one client. It is limited because commands time out after four minutes.
+    /// The maximum duration of one round of client load. Shell commands time out after four minutes.
     private static let maximumRoundDuration = Duration.seconds(120)
 
-    /// The log messages in which a speaker declares another speaker dead, or changes what it announces.
+    /// Substrings of the messages that a speaker logs when it declares a peer dead or changes its announcements.
     private static let disruptionMessages = [
       "member is dead", "considered dead", "did not return", "speaker is down", "inspect ARP",
       "service withdrawn",

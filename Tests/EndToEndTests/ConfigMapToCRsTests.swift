@@ -29,7 +29,7 @@ struct ConfigMapToCRsTests {
     var files: [String: String]
   }
 
-  /// Runs the tool with these files in its directory.
+  /// Runs `configmaptocrs` with `files` in /var/input.
   private func run(_ files: [String: String], _ arguments: [String]) async throws -> Outcome {
     let directory = FileManager.default.temporaryDirectory.appending(
       path: "configmaptocrs-\(UUID().uuidString)")

@@ -12,7 +12,8 @@ extension SharedLabTests {
 
     @Test(.timeLimit(.minutes(60)))
     func `Traffic loss during routine disruptions stays within the targets`() async throws {
-      // Each change of implementation reinstalls MetalLB, so a run without upstream uses a single installation.
+      // Switching implementations reinstalls MetalLB. If upstream is not measured, all scenarios share one
+      // installation.
       let groups =
         Implementation.available.count == 1 ? [Self.scenarios] : Self.scenarios.map { [$0] }
       for group in groups {

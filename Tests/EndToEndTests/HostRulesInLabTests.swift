@@ -44,7 +44,7 @@ extension SharedLabTests {
           """)
         try await shell.expectRefused(port: 81, second)
 
-        // Repeat the checks from behind a router, with kube-proxy in each mode. Streams must stay open through all rule
+        // Repeat the checks from behind a router, in each kube-proxy mode. TCP streams must stay open through all rule
         // changes.
         let routed = try await shell.announceToRouter()
         let counts = try await shell.underLoad("${ADDRESSES%%-*}", streams: 1000, isSlow: true) {

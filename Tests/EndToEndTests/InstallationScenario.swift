@@ -1,7 +1,7 @@
 import OperatorRendering
 
-/// Accounts for every `sh` block of the README and of `docs/installation/`: `ReleaseTests` runs the
-/// blocks in ``stages``, and ``skippedSections`` gives a reason for each of the others.
+/// Classifies every `sh` block in the README and `docs/installation/` as run or skipped. `ReleaseTests` runs the blocks
+/// in ``stages``, and ``skippedSections`` lists the rest with a reason.
 enum InstallationScenario {
   /// The `sh` blocks under one heading of a page.
   struct Section: Hashable {
@@ -20,7 +20,7 @@ enum InstallationScenario {
       self.check = check
     }
 
-    /// The section's blocks, followed by the check.
+    /// Returns the section's `sh` blocks, followed by the check script.
     ///
     /// The test builds its own release, so this omits the `hack/image` block, which would compile a release build, and
     /// the example values of `REGISTRY` and `RELEASE`.
@@ -46,7 +46,7 @@ enum InstallationScenario {
   private static let uninstall = "\(directory)/uninstall.md"
   private static let upgrade = "\(directory)/upgrade.md"
 
-  /// Waits until the sample Service responds to the lab's client.
+  /// A script that waits until the sample Service responds to the lab's client.
   private static let serviceResponseCheck = """
     kubectl wait --for=condition=Available deployment/web --timeout=3m
     until nsenter --net="$CLIENT" curl --silent --fail --noproxy '*' --max-time 1 "http://${ADDRESSES%%-*}/"; do :; done
@@ -97,7 +97,7 @@ enum InstallationScenario {
           \(serviceResponseCheck)
           """)
     ],
-    // The release that is replaced here comes from this project's chart, so it leaves few objects behind.
+    // The Helm release being replaced comes from this project's chart, not upstream's, so it leaves few objects behind.
     [Step(migration, "Replace the release", check: serviceResponseCheck)],
     [Step(migration, "Verify the migration")],
   ]

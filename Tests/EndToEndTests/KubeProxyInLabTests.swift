@@ -6,7 +6,7 @@ import Testing
 extension SharedLabTests {
   @Suite struct KubeProxyTests {
     @Test(.timeLimit(.minutes(8)))
-    func `An address leaves a node whose nftables rules are flushed until they are restored`()
+    func `An address moves off a node after an nftables flush and returns after the repair`()
       async throws
     {
       try await Shell.withInstallation { shell in

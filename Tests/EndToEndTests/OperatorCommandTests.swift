@@ -11,8 +11,8 @@ import Testing
 @Suite(.timeLimit(.minutes(3))) struct OperatorCommandTests {
   private static let leaseName = "metallb.io.metallboperator"
 
-  /// Runs an operator that logs to a stream. It waits for certificates that never appear, so that several operators can
-  /// run on one host.
+  /// Runs an operator process while `body` runs. Its webhook server waits for certificates that never appear, so that
+  /// several operators can run on one host.
   private func withOperator(
     _ name: String, _ cluster: TestCluster, kubeconfig: String, logLevel: String = "info",
     _ body: @escaping @Sendable (RunningProcess) async throws -> Void

@@ -52,7 +52,7 @@ extension SharedLabTests {
           while try await owners(of: spread + single).contains(drained) {}
           let successor = try await owners(of: single)
           try await shell("kubectl uncordon \(drained)")
-          // The returning node gets only its share of the addresses that must be spread across nodes.
+          // The uncordoned node gets back one of the three spread addresses, but not the single-address Service.
           while try await Set(owners(of: spread)).count < 3 {}
           #expect(try await owners(of: single) == successor)
         }.split(separator: "\n")

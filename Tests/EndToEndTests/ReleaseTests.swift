@@ -34,7 +34,7 @@ extension Trait where Self == ConditionTrait {
     try await run("Tests/EndToEndTests/release-faults.sh $1 \(ProductVersion.current)")
   }
 
-  @Test func `The workflows are valid, and only call scripts`() async throws {
+  @Test func `The GitHub workflows are valid and only call scripts`() async throws {
     try await run(
       """
       actionlint .github/workflows/*.yml
@@ -77,7 +77,7 @@ extension SharedLabTests {
 }
 
 extension Shell {
-  /// A script that copies the working tree to `$HOME/cloneScript` and commits it there. The copy shares this checkout's build
+  /// A script that copies the working tree to `$HOME/clone` and commits it there. The copy shares this checkout's build
   /// directory.
   static let cloneScript = """
     git clone --quiet --shared . $HOME/clone
@@ -131,7 +131,7 @@ extension Shell {
       ' "$nodes" >$HOME/registry.log 2>&1 </dev/null
       until curl --silent --fail --noproxy '*' http://127.0.0.1:5077/v2/; do sleep 0.1; done
       """)
-    // The second release would be rejected if any digest differed.
+    // Releasing twice checks reproducibility, because the second release is rejected if any digest differs.
     for (attempt, key) in [(1, ""), (2, "--key $HOME/cosign.key")] {
       try await self(
         """

@@ -32,7 +32,7 @@ import Testing
     #expect(images.count == 2)
     #expect(Set(images) == ["localhost/metallb:v\(version)"])
     #expect(!manifest.output.contains("imagePullPolicy"))
-    // The archive uses the same image name as the manifests.
+    // The image archive that `hack/image` builds uses the same image name as the manifests.
     let script = try String(
       contentsOf: MetalLBBinary.checkout.appending(path: "hack/image"), encoding: .utf8)
     #expect(script.contains("name=$(\"$binary\" render install | sed"))
@@ -90,7 +90,7 @@ import Testing
     #expect(rejected.error.contains("frrk8s"))
   }
 
-  /// Each case passes a command a file of the wrong kind, which the command must not treat as empty.
+  /// Each case passes the wrong kind of file to a subcommand, which must reject it instead of treating it as empty.
   @Test(arguments: [
     (
       ["install", "--values"], "{apiVersion: v1, kind: Pod, metadata: {name: a}}", "Helm values"
@@ -117,7 +117,7 @@ import Testing
     #expect(rejected.error.contains(reason), "\(rejected.error)")
   }
 
-  @Test func `Workloads are rendered from the given object`() async throws {
+  @Test func `Workloads are rendered from a MetalLB resource`() async throws {
     let outcome = try await MetalLBBinary.run([
       "render", "workloads", "-f", sample("metallb-advanced.yaml"), "--platform", "openshift",
       "--speaker-image", "example.org/speaker:2",

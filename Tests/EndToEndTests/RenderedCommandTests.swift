@@ -4,7 +4,7 @@ import OperatorRendering
 import Subprocess
 import Testing
 
-/// Tests that the binary accepts every command line that the operator and the installation render for it.
+/// Tests that the binary accepts every container command line in the rendered workloads and installation manifests.
 @Suite(.timeLimit(.minutes(3))) struct RenderedCommandTests {
   /// How one of our containers is started: the binary's name, its arguments, and its literal environment variables.
   struct CommandLine: Hashable, Sendable, CustomTestStringConvertible {
@@ -27,7 +27,7 @@ import Testing
     return options
   }()
 
-  /// All distinct command lines.
+  /// All distinct command lines in the rendered workloads and installation manifests.
   static let allCommandLines: [CommandLine] = {
     guard let ourImage,
       let lines = try? workloadCommandLines(image: ourImage)

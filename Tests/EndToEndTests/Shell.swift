@@ -72,7 +72,9 @@ struct Shell: Sendable {
     throw RunningProcess.ExitedError(expectedText: "the name of the lab")
   }
 
-  /// - Throws: ``Failure`` for a command that fails or takes longer than four minutes.
+  /// Runs a Bash command line.
+  ///
+  /// - Throws: ``Failure`` if the command fails or takes longer than four minutes.
   func callAsFunction(_ line: String) async throws {
     let words =
       ["--chdir", MetalLBBinary.checkout.path] + variables.map { "\($0.key)=\($0.value)" }
@@ -125,7 +127,7 @@ extension Shell {
   /// The manifest that the previous test may have applied, and whether its operator still runs unchanged.
   private static let previousInstallation = Mutex<(manifest: String, isReusable: Bool)?>(nil)
 
-  /// Runs `body` in the shared cluster with a new controller and new speakers, and without pools or Services.
+  /// Runs `body` in the shared cluster with a freshly deployed controller and speakers, and with no pools or Services.
   ///
   /// Installing and removing the operator takes longer than most tests, so consecutive tests with the default manifest share it.
   ///
@@ -205,7 +207,7 @@ extension Shell {
       """)
   }
 
-  /// Runs the rest of the README's quick start, until the Service responds.
+  /// Runs the post-installation steps of the README's quick start, and waits until the Service responds.
   func runQuickStart() async throws {
     try await self(
       "sed \"s/192.0.2.240-192.0.2.250/$ADDRESSES/\" samples/ipaddresspool.yaml | kubectl apply -f -"
@@ -224,8 +226,8 @@ extension Shell {
       """)
   }
 
-  /// Also announces the Pods of ``runQuickStart()`` to the router, through a Service named `routed` and without BFD.
-  /// Returns its address once the router has all three nodes as next hops.
+  /// Exposes the quick start's Pods through a second Service, `routed`, which is advertised over BGP without BFD.
+  /// Returns the Service's address once the router has all three nodes as next hops.
   func announceToRouter() async throws -> String {
     try await output(
       """
@@ -241,8 +243,8 @@ extension Shell {
       """)
   }
 
-  /// Keeps streams to an address open while `body` runs, and opens 20 connections per second. Returns the final counts
-  /// from `load.py`.
+  /// Generates load on an address while `body` runs: long-lived TCP streams, and 20 new connections per second. Returns
+  /// the final counts from `load.py`.
   ///
   /// - Parameter isSlow: Whether streams send a line every 2 s instead of four per second. More than 200 fast streams
   ///   overload the test server.

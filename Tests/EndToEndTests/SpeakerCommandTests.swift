@@ -119,7 +119,7 @@ import Testing
     #expect(try await MetalLBBinary.run(["convert", "--unknown=1"]).exitCode == 64)
   }
 
-  // MARK: The process
+  // MARK: The running process
 
   /// Runs a speaker that handles no Services.
   private func withSpeaker(
@@ -168,7 +168,7 @@ import Testing
   }
 
   @Test(.enabled(if: isRoot, "needs root to open packet sockets"))
-  func `The probes listen only on the loopback address`() async throws {
+  func `The health probe server listens only on loopback`() async throws {
     let port = try ReservedPort.next()
     let end = try await withSpeaker(["--health-probe-port=\(port)"]) { process in
       try await process.waitForLine("configuration applied")

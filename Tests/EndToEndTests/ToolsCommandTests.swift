@@ -13,7 +13,7 @@ import Testing
 struct ToolsCommandTests {
   /// Runs `body` with a cluster and its kubeconfig. The cluster has a pool and a Service, but no advertisement.
   private func withCluster(_ body: (TestCluster, String) async throws -> Void) async throws {
-    // The commands report on the whole cluster.
+    // Use an exclusive cluster, because the commands report on all namespaces.
     try await withTestCluster(isExclusive: true) { cluster in
       for (_, text) in CustomResourceDefinitions.yaml { try await cluster.installCRDs(yaml: text) }
       _ = try await cluster.client.create(

@@ -53,7 +53,7 @@ package struct SpeakerOptions: Sendable, Hashable {
   /// excluded.
   package var excludedInterfacesPath = "/etc/metallb/excludel2.yaml"
 
-  /// ``loadBalancerClass`` as it appears in a Service, where nil means no class.
+  /// The `spec.loadBalancerClass` of the Services to handle, or nil to handle Services without a class.
   var handledClass: String? { loadBalancerClass.isEmpty ? nil : loadBalancerClass }
 
   package init(namespace: String, nodeName: String) {

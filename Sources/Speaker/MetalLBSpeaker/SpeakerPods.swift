@@ -52,7 +52,7 @@ final class SpeakerPods: ServiceLifecycle.Service {
     return state.withLock { $0.isForbidden ? nil : $0.polledPods ?? informer.store.values }
   }
 
-  /// Whether ``all`` is complete.
+  /// Whether the initial list of Pods has been loaded into ``all``.
   var hasSynced: Bool { synced.isOpen }
 
   /// Registers a handler that is called after each watch event and each poll.
@@ -61,7 +61,7 @@ final class SpeakerPods: ServiceLifecycle.Service {
     pollEvents.subscribe { handler() }
   }
 
-  /// Waits until ``all`` is complete. Throws `CancellationError` if the task is canceled.
+  /// Waits until the initial list of Pods has been loaded. Throws `CancellationError` if the task is canceled.
   func waitForSync() async throws { try await synced.wait() }
 
   /// Watches or polls the Pods until graceful shutdown or cancellation.

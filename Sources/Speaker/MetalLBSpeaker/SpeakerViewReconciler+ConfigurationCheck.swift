@@ -24,11 +24,11 @@ extension SpeakerViewReconciler {
     store.scheduleConfigurationCheck()
   }
 
-  /// Reports the parts of the configuration that this node cannot satisfy in the speaker's `ConfigurationState`.
+  /// Updates the speaker's `ConfigurationState` with the parts of the configuration that this node cannot satisfy.
   ///
   /// It also emits an event if the node has none of an advertisement's interfaces, if another process uses the port
   /// that a peer needs, or if a peer's password Secret is empty. A single missing interface is not an error, because
-  /// nodes differ. The controller reports other likely mistakes once for all nodes.
+  /// nodes differ. The controller reports other likely mistakes once for the whole cluster.
   func checkConfiguration() {
     guard configurationCheck.isEnabled, var assessment = configuration.current else { return }
     let advertisers = coordinator.advertisers

@@ -11,7 +11,7 @@ extension SpeakerViewReconciler {
     fileprivate var electionCache = ElectionCache()
     fileprivate var states: [NamespacedName: ServiceAnnouncementState] = [:]
     fileprivate var countsByState: [ServiceAnnouncementState: Int] = [:]
-    /// The Services that no node announces, with the time at which each is reported next.
+    /// The Services that no node announces, each with the reason and the time when its next report is due.
     fileprivate var unannouncedServices:
       [NamespacedName: (reason: UnannouncedReason, due: ContinuousClock.Instant)] = [:]
   }
@@ -19,7 +19,7 @@ extension SpeakerViewReconciler {
   /// How long a Service must stay unannounced before it is reported, because related objects are rarely created at the
   /// same time.
   private static let reportDelay = Duration.seconds(5)
-  /// The interval at which the report is repeated, because events expire after an hour.
+  /// How often an unannounced Service is reported again. Kubernetes events expire after an hour.
   private static let reportInterval = Duration.seconds(2700)
 
   /// Does the low-priority work for a Service shortly after a change. It counts the cluster's Services by state,
@@ -42,7 +42,7 @@ extension SpeakerViewReconciler {
     for advertiser in coordinator.advertisers {
       advertiser.performDeferredChecks(for: snapshot, in: view)
     }
-    // The first member in alphabetical order reports for the whole cluster.
+    // To avoid duplicate events, only the alphabetically first member reports unannounced Services.
     if let reason, view.cluster.members.min() == view.node, !coordinator.isAnnounced(service) {
       reportWhenDue(reason, of: service)
     } else {
@@ -50,7 +50,7 @@ extension SpeakerViewReconciler {
     }
   }
 
-  /// Reports why no node announces a Service if the report is due, and schedules the next check.
+  /// If a report is due, reports why no node announces the Service. Then schedules the next check.
   private func reportWhenDue(_ reason: UnannouncedReason, of key: NamespacedName) {
     let now = time.now
     let scheduled = deferredCheckState.unannouncedServices[key].flatMap {

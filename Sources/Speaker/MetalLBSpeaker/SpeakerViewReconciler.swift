@@ -21,7 +21,7 @@ actor SpeakerViewReconciler: Reconciler {
   enum Key: Hashable, Sendable {
     /// Rebuilds the configuration.
     case configuration
-    /// Rebuilds the nodes and members.
+    /// Rebuilds the view of the nodes and of the speaker membership.
     case cluster
     /// Reports the parts of the configuration that this node cannot satisfy.
     case configurationCheck
@@ -73,11 +73,11 @@ actor SpeakerViewReconciler: Reconciler {
 
   nonisolated var watches: [Watch<Key>] {
     [
-      // The kubelet updates its Node all the time, so most changes do not matter.
+      // The kubelet updates its Node frequently, so ignore changes that do not affect the view.
       Watch(informers.nodes) {
         $0.old.map(NodeState.init) != $0.new.map(NodeState.init) ? .cluster : nil
       },
-      // Labels decide whether two objects select the same node.
+      // Validation uses node labels to determine whether two configuration objects select the same node.
       Watch(informers.nodes) {
         $0.old?.metadata.labels != $0.new?.metadata.labels ? .configuration : nil
       },
@@ -126,7 +126,7 @@ actor SpeakerViewReconciler: Reconciler {
     let assessment = update.assessment
     metrics.recordConfiguration(isStale: !assessment.isValid)
     store.scheduleConfigurationCheck()
-    // The controller reports these problems in events, once for all nodes.
+    // Most problems are only logged here, because the controller emits their events once for the whole cluster.
     for problem in update.newProblems {
       // Keep this exact message, because MetalLB's documentation quotes it.
       logger.error(
@@ -178,9 +178,10 @@ actor SpeakerViewReconciler: Reconciler {
       || oldAddresses != addressesByNode
   }
 
-  /// Combines the Nodes with the members. Returns nil while this speaker is joining the gossip cluster.
+  /// Builds the cluster view from the Nodes and the speaker membership. Returns nil while this speaker is joining the
+  /// gossip cluster.
   ///
-  /// - Parameter speakerPods: All speaker Pods, or nil to assume that every Node has one.
+  /// - Parameter speakers: All speaker Pods, or nil to assume that every Node has one.
   private func makeClusterView(
     nodes: [Node], speakers: [Pod]?, now: ContinuousClock.Instant
   ) -> ClusterView? {
@@ -194,7 +195,8 @@ actor SpeakerViewReconciler: Reconciler {
       for name in ready where unreachablePeers.contains(name) && metadata[name] == nil {
         metadata[name] = []
       }
-      // A kernel that responds does not prove that the speaker runs or that the node still reaches the API server.
+      // Drop partitioned nodes that are not ready. A response from a node's kernel does not prove that its speaker is
+      // running or can reach the API server.
       for name in partitioned.subtracting(ready) { metadata[name] = nil }
       // If the speaker Pods are not tracked, it is unknown which speakers are running.
       let running = speakers == nil ? [] : ready
@@ -228,7 +230,8 @@ actor SpeakerViewReconciler: Reconciler {
     let kernel = store.kernelAddresses
     configuredAddresses = kernel?.configuredAddresses
     nodesWithoutSpeaker = []
-    // If this kernel replies for every Service, the kernels of other nodes probably do, too.
+    // If this node's kernel answers for every Service address, other nodes' kernels probably do too, so their replies
+    // would not indicate a conflict.
     if let speakers, kernel?.repliesForServices != true {
       nodesWithoutSpeaker = Set(addressesByNode.keys.filter { !peerMetadata.contains($0) })
         .subtracting(cluster?.members ?? [])

@@ -6,7 +6,7 @@ import MetalLBAPI
 import Synchronization
 import Timekeeping
 
-/// Holds the current ``SpeakerView``, and collects those of its inputs that do not come from informers or gossip.
+/// Holds the current ``SpeakerView``, and collects the view inputs that come from neither informers nor gossip.
 ///
 /// ``SpeakerViewReconciler`` computes the view. All other components use only this store, so they never wait for that
 /// computation.
@@ -71,7 +71,8 @@ final class SpeakerViewStore: Sendable {
     if isNewlyConfirmed { queue.add(.cluster) }
   }
 
-  /// Reads or updates the speakers that are running but missing from gossip. `body` must not use this store.
+  /// Calls `body` with the tracker for speakers that are running but missing from gossip. `body` must not use this
+  /// store.
   func withMissingSpeakers<Value: Sendable>(_ body: (inout MissingSpeakerTracker) -> Value) -> Value
   {
     state.withLock { body(&$0.missingSpeakers) }

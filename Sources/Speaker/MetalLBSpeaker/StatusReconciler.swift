@@ -19,7 +19,7 @@ struct StatusReconciler: Reconciler {
     func hash(into hasher: inout Hasher) { work.hash(into: &hasher) }
   }
 
-  /// The number of concurrent writes in each lane of a writer.
+  /// The number of concurrent API writes in each of a ``NodeStatusWriter``'s two lanes.
   static let workersPerLane = 4
 
   let queue: WorkQueue<Key>

@@ -63,7 +63,7 @@ struct TCPProbe: Sendable, Hashable {
     }
   }
 
-  /// Returns true once the event or an error has occurred on the socket, and false after the timeout.
+  /// Polls the socket for `event`. Returns true if the event or an error occurs, and false on timeout.
   private static func wait(for event: CInt, on descriptor: CInt, _ timeout: Duration) async throws
     -> Bool
   {

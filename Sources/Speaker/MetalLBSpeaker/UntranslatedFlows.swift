@@ -2,8 +2,8 @@ import FoundationEssentials
 import MetalLBAPI
 import NetworkAddresses
 
-/// Finds UDP flows to Service addresses that this node's kernel does not translate, by reading the conntrack table in
-/// `/proc/net/nf_conntrack` if that file exists.
+/// Finds UDP flows to Service addresses that bypass DNAT on this node. It reads the conntrack table in
+/// `/proc/net/nf_conntrack`, if that file exists.
 ///
 /// ```
 /// ipv4 2 udp 17 25 src=192.0.2.7 dst=192.0.2.200 sport=5000 dport=514 [UNREPLIED] src=192.0.2.200 dst=192.0.2.7 sport=514 …

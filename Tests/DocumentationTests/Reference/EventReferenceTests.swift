@@ -9,8 +9,9 @@ import Testing
 @testable import MetalLBOperator
 
 @Suite struct EventReferenceTests {
-  /// The page is generated from enums, so a reason or a condition that bypasses them would be missing.
-  @Test func `Events and conditions are created only from described types`() throws {
+  /// The reference page is generated from enums, so it would omit any reason or condition that is created from a string
+  /// literal.
+  @Test func `Events and conditions are created only from documented enums`() throws {
     for file in try SourceFile.all(containing: "ecorder.record(") {
       #expect(file.captures(/record\(\s*[^,()]+,\s*reason:\s*"([^"]*)"/) == [], "\(file.name)")
     }

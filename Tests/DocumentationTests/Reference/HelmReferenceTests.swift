@@ -27,7 +27,7 @@ import Testing
       [Operator environment variables](operator-environment.md).
       """)
 
-    // The chart's README ends with two tables about the upstream chart.
+    // The chart's README ends with two tables: the supported and the ignored values of the upstream chart.
     let readme = try HelmChart.readme(settings: settings)
     let tables = readme.split(separator: "\n\n").filter { $0.hasPrefix("|") }.suffix(2).map {
       table in

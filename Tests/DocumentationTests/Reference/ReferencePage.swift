@@ -48,7 +48,7 @@ struct ReferencePage {
       | [a-z][\w-]+\.[a-zA-Z][\w./-]* | [a-z]+:.+ | my[A-Z]+ | .*[<>*_$|\[\]{}].* | [/~].+
       | \d+\.\d+\.\d.+ | \d+:\d+ | \d+(s|m|Mi) | true | false
       /#
-    // Every other part is between backticks, so it is already in code font.
+    // Parts at odd indices are between backticks, so they are already in code font.
     let parts = text.split(separator: "`", omittingEmptySubsequences: false)
     return parts.enumerated().map { index, part in
       guard index.isMultiple(of: 2) else { return String(part) }

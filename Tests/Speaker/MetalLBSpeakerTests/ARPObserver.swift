@@ -44,7 +44,7 @@ final class ARPObserver: Sendable {
     signal = try ThreadSignal()
   }
 
-  /// Sends requests from an interface in a namespace while `body` runs.
+  /// Sends ARP requests for `address` from an interface in a namespace while `body` runs.
   static func with(
     _ namespace: TestNamespace, _ interface: String, requesting address: IPv4Address,
     _ body: (ARPObserver) async throws -> Void

@@ -7,7 +7,7 @@ import Testing
 
 @testable import MetalLBSpeaker
 
-/// Tests two concurrent advertisers: layer 2 and a fake that records its calls.
+/// Tests two concurrent advertisers: the layer 2 advertiser and a fake that records its calls.
 @Suite(.timeLimit(.minutes(2))) struct AdvertiserTests {
   private func withAdvertiser(
     _ advertiser: RecordingAdvertiser, _ fixture: SpeakerFixture,
@@ -85,7 +85,7 @@ import Testing
     }
   }
 
-  @Test func `All advertisers hand over before any of them closes`() async throws {
+  @Test func `All advertisers hand over before any of them stops`() async throws {
     let advertiser = RecordingAdvertiser()
     try await SpeakerFixture.with { fixture in
       let announcer = FakeLayer2Daemon(completesImmediately: false)

@@ -28,7 +28,7 @@ struct AppliedRoutesTests {
     #expect(applied.routes == (try routes("old")))
   }
 
-  /// A rejection after the deadline must be caused by another object.
+  /// A rejection that arrives after the rejection window is attributed to another object, not to these routes.
   @Test func `A late rejection changes nothing`() throws {
     var applied = AppliedRoutes()
     applied.apply(try routes("old"), now: start, rejectionWindow: .seconds(6))

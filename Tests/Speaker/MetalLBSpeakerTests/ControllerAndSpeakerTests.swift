@@ -103,7 +103,7 @@ import Testing
             #expect(event.message?.contains("lb.example.com") == true)
             #expect(event.message?.contains("192.0.2.7") == true)
           }
-          // Changing the announcement must not report the ignored entries again.
+          // A change to the announcement must not cause the ignored status entries to be reported again.
           if poolSource == .current {
             var advertisement = try await fixture.client.get(
               L2Advertisement.self, "gold", namespace: fixture.namespace)

@@ -52,7 +52,7 @@ import Testing
     }
   }
 
-  @Test func `Reads the remote ends of connections from the kernel's tables`() throws {
+  @Test func `Parses remote addresses and ports from the kernel's TCP tables`() throws {
     #expect(KernelConnections(Self.tableWithoutSession).remotePorts.isEmpty)
     let ipv4 = try #require(IPAddress("192.0.2.1"))
     #expect(KernelConnections(Self.tableWithSession).remotePorts == [ipv4: [179]])

@@ -16,7 +16,8 @@ final class FakeLayer2Daemon: Layer2Backend {
     var options: [IPAddress: AnnouncementOptions] = [:]
     var handovers: [IPAddress: Int] = [:]
     var watchedAddresses: Set<IPAddress> = []
-    /// The addresses that this node answers for on behalf of absent nodes, with each owner's MAC addresses.
+    /// The addresses that this node answers for while their owner's speaker is down, mapped to the owner's MAC
+    /// addresses.
     var assistedAddresses: [IPAddress: NodeMACAddresses] = [:]
     var defenses: [IPAddress: Int] = [:]
     var peers = Layer2Peers()

@@ -95,12 +95,12 @@ final class HandoverNetwork {
     try await client.waitForCarrier("br0")
   }
 
-  /// Makes the client send the Service's packets to a node.
+  /// Points the client's route for the Service address at a node.
   func route(to node: Int) async throws {
     try await client.ip("route", "replace", "\(service)", "via", address(of: node))
   }
 
-  /// Returns the value of one of the counters `visits`, `related` and `routed` on each node.
+  /// Returns each node's packet count for an nftables counter: `visits`, `related` or `routed`.
   func counts(of counter: String) async throws -> [Int] {
     var counts: [Int] = []
     for node in nodes {
@@ -128,7 +128,7 @@ final class HandoverNetwork {
     }
   }
 
-  /// Installs the rules for a handover chain of `members` on the `targets` nodes, and returns each node's report.
+  /// Installs the handover rules for a chain of `members` on each node in `targets`, and returns the update results.
   @discardableResult
   func install(
     _ members: [Int], silent: [Int] = [], on targets: [Int] = [1, 2, 3],

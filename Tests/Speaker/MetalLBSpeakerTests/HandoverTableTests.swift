@@ -13,8 +13,8 @@ import Testing
   .enabled(if: TestNamespace.missingPrivilege == nil, "\(TestNamespace.missingPrivilege ?? "")"))
 struct HandoverTableTests {
   /// A script that sends crafted packets. `CLIENT SERVICE ack TTL…` sends a stray ACK with each TTL and waits for its
-  /// reset. `CLIENT SERVICE closed` sends one to a port that is not translated. `CLIENT SERVICE icmp PORT` reports that
-  /// a packet to the client's port was too big.
+  /// reset. `CLIENT SERVICE closed` sends a stray ACK to a port without a DNAT rule. `CLIENT SERVICE icmp PORT` reports
+  /// that a packet to the client's port was too big.
   private static let injectionScript = """
     import socket, struct, sys
     client, service, kind, *numbers = sys.argv[1:]
@@ -161,7 +161,8 @@ struct HandoverTableTests {
       let visits = try await network.counts(of: "visits")
       try network.send(on: connection)
       while try await network.counts(of: "visits")[1] == visits[1] { try Task.checkCancellation() }
-      // As a gossip message would, this datagram makes node 1 resolve node 2, which thereby learns the new MAC address.
+      // This datagram stands in for a gossip message. Node 1 has to resolve node 2's address, so node 2 learns node 1's
+      // new MAC address.
       try await network[1].run("bash", "-c", "echo >/dev/udp/\(network.address(of: 2))/7946")
       #expect(try await network.isDelivered(on: connection))
     }

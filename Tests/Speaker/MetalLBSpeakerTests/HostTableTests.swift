@@ -32,7 +32,7 @@ struct HostTableTests {
   private func write(_ service: HostedService, to node: TestNamespace) async throws {
     var rules = HostRules()
     let now = ContinuousClock.now
-    // Backdate the Service so that an idle one counts as having been idle for a long time.
+    // Backdate the update, so that a Service without endpoints appears to have had none for a long time.
     rules.update(service, of: key, now: now - .seconds(10))
     let change = rules.nextChange(now: now)
     try await NetworkThread.run(name: "table", in: node.networkNamespace) {

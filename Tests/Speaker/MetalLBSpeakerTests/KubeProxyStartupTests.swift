@@ -53,7 +53,7 @@ import Timekeeping
     return elapsed
   }
 
-  @Test func `After a boot, a speaker joins once kube-proxy has its rules`() async throws {
+  @Test func `After node boot, a speaker waits for kube-proxy's rules`() async throws {
     #expect(
       try await waitingTime(uptime: .seconds(20), proxyAfter: .seconds(5))
         == .seconds(5) + KubeProxyStartup.rulesDelay)
@@ -67,7 +67,7 @@ import Timekeeping
     #expect(try await waitingTime(uptime: .seconds(20), proxyAfter: nil, others: others) == .zero)
   }
 
-  @Test func `The wait times out and applies only after a boot`() async throws {
+  @Test func `The wait times out and applies only right after node boot`() async throws {
     #expect(
       try await waitingTime(uptime: .seconds(20), proxyAfter: nil) == KubeProxyStartup.timeout)
     #expect(try await waitingTime(uptime: .seconds(300), proxyAfter: nil) == .zero)

@@ -87,7 +87,7 @@ struct MemberlistTuningTests {
     #expect(try unreachableTimeout(options()) == .zero)
   }
 
-  @Test func `The error names a file that is not a JSON object`() throws {
+  @Test func `The error names the file if its content is not a JSON object`() throws {
     let path = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString).path
     try Data("[]".utf8).write(to: URL(filePath: path))
     defer { try? FileManager.default.removeItem(atPath: path) }
@@ -127,7 +127,7 @@ struct GossipKeysTests {
     let source = GossipKeys.Source.directory(directory.path)
     #expect(GossipKeys.read(source) == nil)
     try write("secretkey.1", "one")
-    // Without an encryption key, the keys count as missing.
+    // Numbered keys are ignored without the primary `secretkey`.
     #expect(GossipKeys.read(source) == nil)
     try write("secretkey", "zero\n")
     try write("secretkey.10", "ten")

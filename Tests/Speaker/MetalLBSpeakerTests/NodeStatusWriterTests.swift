@@ -17,7 +17,7 @@ import Timekeeping
 @Suite(.timeLimit(.minutes(3))) struct NodeStatusWriterTests {
   private typealias Writer = NodeStatusWriter<ServiceL2Status>
 
-  /// Records the subjects in the order in which they are reconciled, and fails to create the object for one of them.
+  /// A status source that records the reconcile order of its subjects, and can make the write for one subject fail.
   private final class RecordingSource<Object: NodeStatusObject>: NodeStatusSource {
     struct Failure: Error {}
 
@@ -38,7 +38,7 @@ import Timekeeping
   }
 
   private let clock = ManualClock()
-  /// Enough subjects to form a backlog.
+  /// Enough Services to exceed the backlog threshold.
   private let backlogServices = (0...AnnouncementBurst.backlogThreshold).map {
     NamespacedName(namespace: "default", name: "other-\($0)")
   }

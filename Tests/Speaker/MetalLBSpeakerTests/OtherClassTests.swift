@@ -48,7 +48,7 @@ import Testing
     try await SpeakerFixture.with(nodes: 1) { fixture in
       let other = try #require(IPAddress("203.0.113.77"))
       try await announceForOtherClass(fixture)
-      // Without endpoints, our Service keeps the address but does not announce it.
+      // Without endpoints, the MetalLB Service keeps its address but is not announced.
       try await fixture.client.delete(EndpointSlice.self, "web-1", namespace: fixture.namespace)
       try await fixture.createService("copy", loadBalancerClass: Self.otherClass)
       try await fixture.createService("gateway", at: other, loadBalancerClass: Self.otherClass)

@@ -39,7 +39,7 @@ final class RecordingAdvertiser: Sendable {
   }
 
   var allCalls: [Call] { calls.withLock { $0 } }
-  /// All calls except view updates, which may occur at any time because of other tests' nodes.
+  /// All calls except view updates, which concurrent tests can trigger at any time by changing their Nodes.
   var callsExcludingViewUpdates: [Call] {
     allCalls.filter {
       if case .applied = $0 { false } else { true }

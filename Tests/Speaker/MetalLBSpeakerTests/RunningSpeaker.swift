@@ -65,7 +65,7 @@ extension SpeakerFixture {
     )
   }
 
-  /// Runs a Node's speaker with the given announcer while `body` runs, and then stops it gracefully.
+  /// Runs a Node's speaker with the given layer 2 backend while `body` runs, and then stops it gracefully.
   ///
   /// - Parameters:
   ///   - bgp: The backend for native BGP. To use FRR, change `bgpType` in the options instead.

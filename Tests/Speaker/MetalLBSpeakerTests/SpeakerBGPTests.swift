@@ -83,7 +83,7 @@ import Testing
     routers.setSession("router", failure: .rejected)
     try await withRouters(routers: routers) { fixture, _, _ in
       try await routers.eventually { $0.hasAllRoutes && !$0.peers.isEmpty && !$0.routes.isEmpty }
-      // Events are written in order, so this event would follow a premature nodeAssigned event.
+      // Events are written in order, so a premature `nodeAssigned` event would arrive before this `noNextHop` event.
       routers.simulateMissingNextHop(for: .ipv6, peer: "router")
       _ = try await fixture.waitForEvent("noNextHop")
       let events = try await fixture.client.list(Event.self, namespace: fixture.namespace)
@@ -291,7 +291,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func `Sessions end permanently if the DaemonSet is gone`(isGone: Bool) async throws {
+  func `Shutdown withdraws routes if the DaemonSet is gone`(isGone: Bool) async throws {
     let routers = FakeBGPBackend()
     try await SpeakerFixture.with(nodes: 1, advertisement: nil) { fixture in
       let node = fixture.nodes[0]
@@ -306,7 +306,7 @@ import Testing
     }
   }
 
-  // MARK: A planned reboot
+  // MARK: Planned reboots
 
   @Test(arguments: [1, 2])
   func `A cordoned node drains its routes if another node announces the Service`(

@@ -126,7 +126,7 @@ import Testing
     }
   }
 
-  /// Any host can send frames that impersonate a node.
+  /// The claim is not trusted, because any host can send frames that impersonate a node.
   @Test func `Reports a claim from a node presumed dead but keeps the address`() async throws {
     try await SpeakerFixture.with { fixture in
       // According to the API server, the first node is dead.
@@ -155,7 +155,7 @@ import Testing
     }
   }
 
-  /// Otherwise, the probe would ignore a virtual IP on a control plane node that runs no speaker.
+  /// Duplicate address detection must find a virtual IP on a control plane node that runs no speaker.
   @Test func `A node without a speaker is treated like any other host`() async throws {
     try await SpeakerFixture.with(nodes: 3) { fixture in
       let addresses = try ["198.51.100.1", "198.51.100.2"].map { try #require(IPAddress($0)) }
@@ -218,7 +218,7 @@ import Testing
 }
 
 extension SpeakerFixture {
-  /// Changes the extensions of the advertisement.
+  /// Updates `spec.extensions` of the fixture's L2Advertisement, retrying on conflicts.
   func editAdvertisement(_ change: (inout L2Advertisement.Extensions) -> Void) async throws {
     while true {
       var object = try await client.get(L2Advertisement.self, "gold", namespace: namespace)

@@ -157,8 +157,8 @@ import Testing
   func `A rejected configuration is counted and logged with the documented message`()
     async throws
   {
-    // Use a dedicated cluster, because every Node from another test would cause the configuration to be validated and
-    // counted again.
+    // Use a dedicated cluster, because Nodes created by other tests would trigger revalidation and increase the error
+    // count.
     try await SpeakerFixture.with(nodes: 1, isExclusive: true) { fixture in
       try await fixture.withSpeaker(on: fixture.nodes[0], logger: log.logger) { speaker in
         try await speaker.waitUntilAnnouncing([fixture.address])

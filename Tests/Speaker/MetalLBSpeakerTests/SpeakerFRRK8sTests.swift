@@ -162,7 +162,7 @@ import Testing
     }
   }
 
-  @Test func `An frr-k8s error is reported in the state and in an event`() async throws {
+  @Test func `An frr-k8s error appears in ConfigurationState and an event`() async throws {
     try await withFixture { fixture in
       try await setNodeState(in: fixture) {
         $0.lastConversionResult = "failed: different asns (1 != 2)"
@@ -172,7 +172,7 @@ import Testing
           $0.status?.result == "Invalid"
         }
         #expect(state.status?.errorSummary?.contains("different asns (1 != 2)") == true)
-        // The first route may have been written before the speaker saw the error.
+        // Change the address, because the first route may have been written before the speaker saw the error.
         let service = try await fixture.client.get(
           Service.self, "web", namespace: fixture.namespace)
         try await fixture.setAddresses([try #require(IPAddress("203.0.113.200"))], of: service)

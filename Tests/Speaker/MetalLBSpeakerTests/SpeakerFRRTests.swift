@@ -142,7 +142,7 @@ struct SpeakerFRRTests {
           try await router.waitForOutput(showRouteCommand(for: fixture.address)) {
             $0.contains("64512")
           }
-          // This shows that the second speaker has applied its own configuration.
+          // A new status object proves that this speaker process has applied its configuration.
           _ = try await fixture.waitForObject(ServiceBGPStatus.self) { $0.status != nil }
         }
         let statuses = try await fixture.client.list(

@@ -115,7 +115,7 @@ import Testing
         ) { first in
           await first.checks.wait(for: .configuration)
           announcer.setInterfaces(["eth0"])
-          // No other event would trigger a reconciliation.
+          // The interface change alone must trigger a reconcile.
           try await first.waitUntilAnnouncing([fixture.address])
           try await second.waitUntilAnnouncing([])
         }

@@ -114,7 +114,7 @@ import Testing
       try await withSpeaker(0, of: fixture) { first in
         try await first.waitUntilAnnouncing([fixture.address, further])
         try await withSpeaker(1, of: fixture) { second in
-          // One of the two addresses moves as soon as a node without one is available.
+          // One of the two addresses moves as soon as a second node is available.
           try await second.announcer.eventually { $0.announcedAddresses.count == 1 }
           try await first.announcer.eventually { $0.announcedAddresses.count == 1 }
           let written = try await fixture.waitForStatuses("both are written down") {

@@ -109,7 +109,7 @@ import Testing
     }
   }
 
-  @Test func `The thirty-first query within a minute is rejected`() async throws {
+  @Test func `Queries are rate-limited to 30 per minute`() async throws {
     try await SpeakerFixture.with(nodes: 1) { fixture in
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
         try await speaker.waitUntilAnnouncing([fixture.address])

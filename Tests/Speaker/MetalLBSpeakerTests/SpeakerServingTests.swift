@@ -34,7 +34,7 @@ import Testing
       change: { $0.gossip = options }, body)
   }
 
-  @Test func `A speaker takes over when an absent owner's node stops serving the Service`()
+  @Test func `A peer takes over when a stopped speaker's node no longer serves the Service`()
     async throws
   {
     try await SpeakerFixture.with { fixture in
@@ -72,7 +72,7 @@ import Testing
       try await hosts.assignPodIPs(in: fixture)
       let api = try await fixture.client.get(Service.self, "kubernetes", namespace: "default")
       let clusterIP = try #require(api.spec?.clusterIP.flatMap { IPAddress($0) })
-      // An API server on the loopback address publishes no endpoint.
+      // Create an endpoint for the `kubernetes` Service, because an API server on the loopback address publishes none.
       _ = try await fixture.client.create(
         EndpointSlice(
           metadata: ObjectMeta(
@@ -80,7 +80,7 @@ import Testing
             labels: [EndpointSlice.serviceNameLabel: "kubernetes"]),
           addressType: "IPv4", endpoints: [.init(addresses: ["198.18.0.1"])],
           ports: [.init(port: 6443)]))
-      // The rules disappear after the first check.
+      // Simulate kube-proxy's rules disappearing after the first probe.
       let hasRules = Mutex(true)
       let runProbe: TCPProbe.Runner = { probe in
         guard probe.address == clusterIP else { return .success }

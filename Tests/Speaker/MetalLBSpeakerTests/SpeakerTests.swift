@@ -266,7 +266,7 @@ import Testing
     }
   }
 
-  @Test func `A bridge member port is not used, which is reported in an event and the state`()
+  @Test func `A bridge port is skipped and reported in an event and the ConfigurationState`()
     async throws
   {
     var spec = L2Advertisement.Spec()
@@ -365,8 +365,8 @@ import Testing
         try await speaker.waitUntilAnnouncing([fixture.address])
         let before = try await fixture.waitForStatuses("written") { $0.first?.status != nil }
         _ = try await fixture.waitForEvent("nodeAssigned")
-        // A new configuration reconciles every Service. Once the Service in the second pool is announced, that has
-        // happened.
+        // A configuration change reconciles every Service. Add a second pool with a Service, whose announcement shows
+        // that the reconcile has run.
         let address = try #require(IPAddress("198.51.100.7"))
         _ = try await fixture.client.create(
           IPAddressPool(

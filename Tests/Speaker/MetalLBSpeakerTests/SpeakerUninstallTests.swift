@@ -32,7 +32,7 @@ import Testing
       try await fixture.withSpeaker(on: fixture.nodes[0], logger: log.logger) { speaker in
         try await speaker.waitUntilAnnouncing([address])
         try await fixture.client.delete(rendered)
-        // The changed result shows that the speaker has seen the deletion.
+        // The `Invalid` result shows that the speaker has seen the deletion.
         _ = try await fixture.waitForState(of: speaker.node) { $0?.status?.result == "Invalid" }
         #expect(speaker.announcer.current.announcedAddresses == [address: .all])
         #expect(speaker.announcer.current.withdrawals.isEmpty)

@@ -16,7 +16,7 @@ import Testing
   }
 
   @Test func `A probe distinguishes a hung server from a running and a stopped one`() async throws {
-    // Until the server reads, only the kernel handles its connections.
+    // With `autoRead` off, the server appears hung: the kernel completes handshakes, but nothing responds.
     let server = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
       .serverChannelOption(.autoRead, value: false)
       .childChannelInitializer { $0.pipeline.addHandler(Echo()) }

@@ -175,7 +175,7 @@ import Testing
     for node in 0..<nodes {
       try simulation.boot(node)
       simulation.run(for: .milliseconds(900))
-      // A speaker replies for its own addresses while it waits.
+      // A restarted speaker answers for its own addresses while it waits for the other speakers to start.
       for (address, owners) in before where owners == [node] {
         #expect(simulation.owners(of: address) == owners)
       }
@@ -213,7 +213,7 @@ import Testing
     try RestartScenario.run(seed: 109_100)
   }
 
-  /// If gossip missed one member, that member would keep replying for the node's addresses for several seconds.
+  /// A member that missed the node's return would keep answering for that node's addresses for several seconds.
   @Test(arguments: 0..<3 as Range<UInt64>)
   func `All members immediately accept a speaker that they had declared dead`(seed: UInt64) throws {
     var simulation = try cluster(5, seed: seed)
@@ -223,7 +223,7 @@ import Testing
     try simulation.boot(node)
     simulation.run(for: .milliseconds(20))
     #expect(simulation.nodesThatCountAsMember(node) == Array(0..<5))
-    // A previous owner replies until it sees an announcement, and the second announcement is sent after 1.1 seconds.
+    // A previous owner answers until it sees a gratuitous ARP from the new owner, which repeats it after 1.1 seconds.
     simulation.run(for: .milliseconds(1200))
     #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
   }

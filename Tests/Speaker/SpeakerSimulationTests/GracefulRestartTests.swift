@@ -104,7 +104,7 @@ import Testing
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>)
-  func `Another node answers for a restarting speaker if its helper fails`(seed: UInt64) throws {
+  func `A third node answers for a restarting speaker if its helper fails`(seed: UInt64) throws {
     var simulation = try cluster(4, seed: seed)
     simulation.terminate(0, after: .milliseconds(300))
     simulation.run(for: .seconds(3))

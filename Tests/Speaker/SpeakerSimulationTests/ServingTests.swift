@@ -3,8 +3,8 @@ import NetworkAddresses
 import SpeakerSimulation
 import Testing
 
-/// Tests nodes whose kernel responds although they do not serve traffic, and similar situations that must not cause a
-/// failover.
+/// Tests failover from nodes that stop serving traffic while their kernel still responds. Also tests similar situations
+/// that must not cause a failover.
 @Suite struct ServingTests {
   private struct Cluster {
     var simulation: SpeakerSimulation
@@ -31,7 +31,7 @@ import Testing
       simulation.run(until: \.hasExpectedOwners, within: .seconds(20))
     }
 
-    /// Runs `body` and returns the resulting moves of addresses to different nodes.
+    /// Runs `body` and returns the resulting changes of address ownership.
     mutating func moves(
       during body: (inout SpeakerSimulation, _ owner: Int) throws -> Void
     ) rethrows -> [SpeakerSimulation.Move] {

@@ -25,7 +25,7 @@ import Testing
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>)
-  func `The addresses of a crashed node have owners within two seconds`(seed: UInt64) throws {
+  func `The addresses of a crashed node fail over within two seconds`(seed: UInt64) throws {
     var simulation = try cluster(3, seed: seed)
     simulation.cutPower(0)
     runToConvergence(&simulation, within: .seconds(2))
@@ -97,7 +97,8 @@ import Testing
     var simulation = try cluster(4, peerIdentification: peerIdentification, seed: seed)
     simulation.network.partition([0, 1], from: [2, 3])
     simulation.run(for: .seconds(8))
-    // Each side would announce all addresses, but sees the other side on the link.
+    // Gossip alone would make each partition announce all addresses, but each sees the other's announcements on the
+    // link.
     for _ in 0..<20 {
       simulation.run(for: .seconds(1))
       for service in simulation.services.values {
@@ -165,7 +166,7 @@ import Testing
     simulation.run(for: .seconds(2))
     for node in 0..<3 {
       simulation.setInterface(of: node, isPresent: true)
-      // By then, the first nodes have announced addresses whose leader is a later node.
+      // During this delay, the earlier nodes announce addresses that will later move to the remaining nodes.
       simulation.run(for: .milliseconds(node == 0 ? 350 : 50))
     }
     runToConvergence(&simulation, within: .seconds(5))

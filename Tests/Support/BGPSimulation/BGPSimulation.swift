@@ -65,12 +65,12 @@ package struct BGPSimulation {
   private var tcpConnections: [Int: TCPConnection] = [:]
   private var eventQueue = Heap<Event>()
   private var lastSequenceNumber = 0
-  /// Called after each tick with the current state.
+  /// Called with the simulation after each 100 ms tick.
   private let onTick: (inout BGPSimulation) throws -> Void
   private var failure: (any Error)?
 
   package static let restartTime = Duration.seconds(15)
-  /// Whether the router may connect to nodes that start from now on.
+  /// Whether speakers accept incoming connections from the router. A change applies only to speakers that start later.
   package var acceptsConnections = false
 
   package init(

@@ -1,7 +1,7 @@
 import BGP
 import SeededRandomness
 
-/// A randomized scenario with several speakers and a router, which injects faults and repairs them all at the end.
+/// A randomized scenario that injects faults into several speakers and a router, and repairs all faults at the end.
 ///
 /// | Property | When |
 /// |---|---|
@@ -30,7 +30,8 @@ package struct PeeringScenario {
     case restart, kill, powerCut, linkDown, drain, goodbye, routerRestart, routes
   }
 
-  /// Records when conditions began, to determine how long the router may keep outdated routes.
+  /// Records when routes became invalid and when the last fault occurred, to bound how long the router may be out of
+  /// date.
   private final class FaultHistory {
     /// The time at which a node became unreachable or stopped announcing a Service, keyed by node and Service.
     var absentSince: [Int: [Int: ContinuousClock.Instant]] = [:]
@@ -38,7 +39,8 @@ package struct PeeringScenario {
 
     init(now: ContinuousClock.Instant) { lastFault = now }
 
-    /// Records the current state. Also call it before each fault, because a node may have come up since the last tick.
+    /// Records which routes should currently be absent. Call this on every tick and before each fault, because a node
+    /// may have come up since the last tick.
     func record(_ simulation: BGPSimulation, nodes count: Int) {
       for node in 0..<count {
         for service in services {

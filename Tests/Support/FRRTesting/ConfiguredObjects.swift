@@ -21,6 +21,8 @@ package func profile(
   return BFDProfile(metadata: ObjectMeta(name: name, namespace: "metallb-system"), spec: spec)
 }
 
+/// Returns a route announcement.
+///
 /// - Parameters:
 ///   - prefix: An address or a prefix.
 ///   - peers: The names of the peers that receive the route. If empty, all peers receive it.

@@ -15,7 +15,7 @@ actor ControlPlanePool {
   private static let maximumExclusiveServers = 2
 
   private var sharedStartup: Task<ControlPlane, any Error>?
-  /// The CRD installations on the shared server, keyed by the text of the definitions.
+  /// The tasks that install CRDs on the shared server, keyed by the CRDs' YAML text.
   private var crdInstallations: [String: Task<Void, any Error>] = [:]
   private var exclusiveServerCount = 0
   private var idleServers: [ExclusiveServer] = []

@@ -13,7 +13,7 @@ struct StorageBaseline: Sendable {
     var revision: String
   }
 
-  /// The key prefixes that servers continuously update with their own state.
+  /// The etcd key prefixes that are not restored, because the control plane updates them continuously.
   private static let ignoredPrefixes = [
     "/registry/masterleases/", "/registry/leases/", "/registry/events/",
   ]

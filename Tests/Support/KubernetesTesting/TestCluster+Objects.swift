@@ -79,8 +79,8 @@ extension TestCluster {
         """)
   }
 
-  /// Lists the objects of a kind in the test's namespace after every change, until `result` returns a value. Only the
-  /// suite's time limit bounds the wait.
+  /// Passes all objects of a kind in the test's namespace to `result` after every change, and returns its first non-nil
+  /// value. Only the suite's time limit bounds the wait.
   package func firstResult<R: KubernetesResource, Value>(
     listing type: R.Type, _ result: ([R]) -> Value?
   ) async throws -> Value {

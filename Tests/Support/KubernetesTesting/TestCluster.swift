@@ -22,7 +22,7 @@ package struct TestCluster: Sendable {
   package let kubeconfig: String
   /// A fresh namespace, which is deleted when the test ends.
   package let namespace: String
-  /// The route to the API server through which faults can be injected.
+  /// The fault-injecting proxy route to the API server, or nil if the test connects directly.
   let route: FaultProxy.Route?
   /// Whether other tests use the API server, too.
   let isShared: Bool
@@ -87,7 +87,8 @@ extension TestCluster {
     // MetalLB's own namespace has the same Pod Security level.
     let labels = ["pod-security.kubernetes.io/enforce": "privileged"]
     _ = try await client.create(Namespace(metadata: ObjectMeta(name: name, labels: labels)))
-    // Pods are rejected without this account, and the controller that creates it may be slower than the test.
+    // Create the default ServiceAccount now, because Pods are rejected without it and its controller may lag behind the
+    // test.
     _ = try? await client.create(
       ServiceAccount(metadata: ObjectMeta(name: "default", namespace: name)))
     let direct = TestCluster(
@@ -110,7 +111,8 @@ extension TestCluster {
       try await client.deleteCollection(
         Pod.self, namespace: namespace, gracePeriodSeconds: 0)
     }
-    // A namespace is emptied asynchronously, and the next test's controller would skip the addresses of these Services.
+    // Delete Services explicitly. Namespace deletion is asynchronous, so the next test's controller would otherwise
+    // consider their addresses in use.
     try await client.deleteCollection(Service.self, namespace: namespace)
     try await client.delete(Namespace.self, namespace)
   }

@@ -16,7 +16,7 @@
   }
 
   extension Trait where Self == FaultInjectionTrait {
-    /// See ``TestCluster/inject(_:_:verbs:namespaces:users:_:)``.
+    /// Enables a test to call ``TestCluster/inject(_:_:verbs:namespaces:users:_:)``.
     package static var faultInjection: Self { FaultInjectionTrait() }
   }
 

@@ -10,7 +10,7 @@ import SeededRandomness
 /// | an address has one owner if its Service has an endpoint, and none otherwise | within ``convergenceTimeout`` of the last fault |
 /// | the client sends to the owner | one client interval later |
 /// | no address moves and no gratuitous frame is sent | from then on |
-/// | no node is mistaken for a conflicting host, which could cost an address | as long as frames are delivered |
+/// | no node is mistaken for a conflicting host, which could force a new address | as long as frames are delivered |
 package struct FaultScenario {
   /// A violated property, with the information needed to reproduce it.
   package struct Violation: Error, Sendable, CustomStringConvertible {
@@ -30,11 +30,11 @@ package struct FaultScenario {
     package var moves: Int
   }
 
-  /// The time limit for every address to have its owner again after the last fault. A member that was declared dead is
-  /// found by the next attempt to reach lost peers, which runs every ten seconds.
+  /// The time limit for every address to have its owner again after the last fault. A member that was declared dead
+  /// rejoins on the next reconnection attempt, and those run every ten seconds.
   package static let convergenceTimeout = Duration.seconds(20)
-  /// The time limit with memberlist's default timing, which retries lost peers every ten seconds and has a longer
-  /// suspicion timeout.
+  /// The convergence time limit with memberlist's default timing, which retries lost peers every ten seconds and has a
+  /// longer suspicion timeout.
   private static let defaultTimingConvergenceTimeout = Duration.seconds(40)
   private static let quietPeriod = Duration.seconds(15)
 
@@ -193,7 +193,7 @@ package struct FaultScenario {
   }
 
   private mutating func verifyStability() throws {
-    // Wait for the last bursts and watch timers to finish.
+    // Wait for the last gratuitous ARP bursts and the responders' timers to finish.
     simulation.run(for: .seconds(8))
     for (name, service) in simulation.services where service.hasEndpoint {
       let known = simulation.nodeCachedByClient(for: service.address)

@@ -1,7 +1,7 @@
 import KubernetesAPI
 import NetworkAddresses
 
-/// A randomized scenario for a cluster whose speakers record owners.
+/// A randomized scenario for a cluster with `ownership: Balanced`, in which speakers record the owner of each address.
 ///
 /// | Property | When it is checked |
 /// |---|---|

@@ -4,7 +4,7 @@ import KubernetesAPI
 import NetworkAddresses
 import SeededRandomness
 
-/// Simulates speakers that record address owners, on a virtual clock.
+/// Simulates speakers with `ownership: Balanced` on a virtual clock.
 ///
 /// Changes to members, tenures, Services and records reach each speaker after a random delay. Links are not modeled
 /// here; see ``SpeakerSimulation``.
@@ -48,7 +48,7 @@ struct OwnershipSimulation {
   var generator: SeededGenerator
   private(set) var nodes: [SimulatedNode]
   private(set) var services: [NamespacedName: [IPAddress]] = [:]
-  /// The records on the API server, keyed by Service and node.
+  /// The ownership records on the API server, keyed by Service and node.
   private(set) var records: [NamespacedName: [Int: [IPAddress: Int64]]] = [:]
   private(set) var drainedNodes: Set<Int> = []
   /// The time at which each dead node stopped.

@@ -2,7 +2,7 @@ import Membership
 import NetworkAddresses
 import SeededRandomness
 
-/// A randomized scenario in which speakers restart and crash and nodes lose power, often at the same time. One node
+/// A randomized scenario of speaker restarts, speaker crashes and node power failures, which often overlap. One node
 /// stays up.
 ///
 /// | Property of graceful restart | Limit |
@@ -22,7 +22,7 @@ package struct RestartScenario {
     var fault: Fault?
   }
 
-  /// The longest time for which a condition has held for any address.
+  /// Tracks the longest continuous period during which a condition held for any single address.
   private struct LongestDuration {
     private var current: [IPAddress: Duration] = [:]
     private(set) var longest = Duration.zero
@@ -34,10 +34,11 @@ package struct RestartScenario {
   }
 
   private static let tick = Duration.milliseconds(20)
-  /// A speaker that has just started relies on gossip for failure detection, and gossip probes in a different order in
-  /// each run.
+  /// The extra outage allowed compared with a run without graceful restart. A newly started speaker relies on gossip
+  /// for failure detection, and the probe order differs between runs.
   private static let tolerance = MemberlistParameters.lan.probeInterval
-  /// The former owner answers until it sees the next owner, for at most 3 seconds.
+  /// How long two nodes may answer for one address. The former owner answers until it sees the next owner, for at most
+  /// 3 seconds.
   private static let takeoverLimit = Duration.milliseconds(3200)
   /// The time limit for every address to have exactly one owner after the last speaker has started.
   private static let recoveryTimeout = Duration.seconds(25)

@@ -28,7 +28,8 @@ struct SimulatedSpeaker {
     case wake
     case reconcile([NamespacedName])
     case joinTimedOut
-    /// A speaker that is missing from gossip is now proven alive, or is no longer awaited.
+    /// A deadline has passed: a speaker that is missing from gossip now counts as alive, or the startup grace period
+    /// has ended.
     case membershipDeadline
     /// The startup period of a restarted speaker has ended.
     case tenureSettled
@@ -63,9 +64,9 @@ struct SimulatedSpeaker {
   var pendingPeers: Set<MemberAddress> = []
   var responder = Layer2Responder()
   var metadataCache = PeerMetadataCache()
-  /// The simulated API server detects a dead node after five seconds.
+  /// Tracks speakers that are missing from gossip. The simulated API server detects a dead node after five seconds.
   var missingSpeakers = MissingSpeakerTracker(nodeFailureDetectionTime: .seconds(6))
-  /// Nil until the first join attempt has finished.
+  /// The startup grace period, or nil until the first join attempt has finished.
   var startup: StartupGracePeriod?
   var tenure = SpeakerMetadata.Tenure.settled
   var ownership: Layer2Ownership
@@ -98,7 +99,7 @@ struct SimulatedSpeaker {
   }
 }
 
-/// One end of a stream.
+/// One end of a gossip TCP stream.
 struct StreamEnd: Hashable {
   var node: Int
   var processGeneration: Int

@@ -1,7 +1,7 @@
 import Membership
 import SeededRandomness
 
-/// Carries datagrams and streams between members, and performs the actions of each member's state machine.
+/// Delivers gossip datagrams and TCP streams between members, and performs the actions of each member's state machine.
 extension SpeakerSimulation {
   mutating func updateMembership(
     _ index: Int,

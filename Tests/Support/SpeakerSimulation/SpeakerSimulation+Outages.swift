@@ -49,9 +49,9 @@ extension SpeakerSimulation {
     enqueue(.readiness(node), after: .zero)
   }
 
-  // MARK: Probes on the announced link
+  // MARK: Probes on the Service link
 
-  /// Returns a node's address on the announced link. It is at the end of the pool, where no Service address is.
+  /// Returns a node's address on the link where Services are announced. It is taken from the unused end of the pool.
   private static func linkAddress(_ index: Int) -> IPAddress {
     .v4(IPv4Address(rawValue: 0x0a63_ff01 + UInt32(index)))
   }
@@ -75,8 +75,8 @@ extension SpeakerSimulation {
     speakers[index].membership?.setLinkAddresses(addresses)
   }
 
-  /// Returns whether `address` is a node's address on the announced link and that node's kernel responds to a probe
-  /// from node `index`.
+  /// Returns whether `address` is a node's address on the link where Services are announced, and that node's kernel
+  /// responds to a probe from node `index`.
   func respondsOnLink(_ address: MemberAddress, to index: Int) -> Bool {
     guard hasLinkAddresses,
       let target = speakers.indices.first(where: { Self.linkAddress($0).bytes == address.bytes })
@@ -85,7 +85,7 @@ extension SpeakerSimulation {
       && [index, target].allSatisfy { network.canSend($0) && network.canReceive($0) }
   }
 
-  /// Returns the members that gossip cannot reach but whose kernels respond on the announced link.
+  /// Returns the members that gossip cannot reach but whose kernels respond on the link where Services are announced.
   func partitionedMembers(from index: Int) -> Set<String> {
     Set((speakers[index].membership?.nodeHealth ?? [:]).filter { $0.value == .partitioned }.keys)
   }

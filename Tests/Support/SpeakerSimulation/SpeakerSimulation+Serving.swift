@@ -96,7 +96,7 @@ extension SpeakerSimulation {
     for probe in due { send(probe, from: index, after: .zero) }
   }
 
-  /// Publishes a speaker's status through gossip if it has changed.
+  /// Publishes a speaker's serving status through gossip if it has changed.
   mutating func publishServingStatus(_ index: Int) {
     guard workloads != nil else { return }
     var status = ServingStatus()

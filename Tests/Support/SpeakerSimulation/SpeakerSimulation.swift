@@ -22,7 +22,7 @@ package struct SpeakerSimulation {
   /// The number of claims that were attributed to a host outside the cluster. No such host exists unless a test forges
   /// frames.
   package internal(set) var conflictCount = 0
-  /// The number of addresses that were abandoned because of such claims.
+  /// The number of addresses that were abandoned because another host appeared to claim them.
   package private(set) var lostAddressCount = 0
   /// Increases whenever the addresses that a node answers for may have changed.
   var revision = 0
@@ -33,7 +33,8 @@ package struct SpeakerSimulation {
   let peerIdentification: PeerIdentification
   /// Whether speakers probe the kernels of silent nodes and answer on behalf of restarting speakers.
   let usesGracefulRestart: Bool
-  /// Whether nodes have addresses on the announced link, at which their kernels are probed. Set it before they boot.
+  /// Whether nodes have addresses on the link where Services are announced, so that peers can probe their kernels
+  /// there. Set this before the nodes boot.
   package var hasLinkAddresses = false
   private var eventQueue = EventQueue<ScheduledEvent>()
   var lastTimerGeneration = 0
@@ -50,11 +51,12 @@ package struct SpeakerSimulation {
 
   /// How nodes identify each other's frames.
   package enum PeerIdentification: Sendable, Hashable, CaseIterable {
-    /// By their Node addresses, which they also use on this link.
+    /// By their Node addresses, which are configured on the link where Services are announced.
     case nodeAddresses
-    /// By gossip metadata only. This is a secondary link on which their kernels answer no requests.
+    /// By gossip metadata only. Services are announced on a secondary link, where the nodes' kernels do not answer ARP
+    /// requests.
     case gossip
-    /// By probing their kernels. This is a secondary link, and they publish no MAC addresses.
+    /// By probing their kernels. Services are announced on a secondary link, and the nodes publish no MAC addresses.
     case probes
   }
 
@@ -77,7 +79,7 @@ package struct SpeakerSimulation {
   private static let clientInterval = Duration.milliseconds(500)
 
   /// - Parameters:
-  ///   - mixesFamilies: Whether every other node gossips over IPv6.
+  ///   - mixesFamilies: Whether odd-numbered nodes gossip over IPv6.
   ///   - usesGracefulRestart: Whether speakers probe the kernels of silent nodes and answer on behalf of restarting speakers.
   package init(
     nodes count: Int, services serviceCount: Int, parameters: MemberlistParameters = .fast,
