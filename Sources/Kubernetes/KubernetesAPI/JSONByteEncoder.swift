@@ -16,12 +16,16 @@ extension JSONValue: Encodable {
   }
 }
 
-/// Encodes `Encodable` values directly as JSON text. Each value may use only one container, as synthesized conformances
-/// do.
+/// Writes typed values directly as JSON text.
+///
+/// A nested container is closed as soon as its parent is written to again, so containers must be filled in order, as
+/// synthesized conformances do.
 final class JSONByteEncoder: Encoder {
   fileprivate var bytes: [UInt8] = []
-  /// The bracket that closes the current value's container, or `nil` if no container has been opened.
-  private var closingBracket: UInt8?
+  /// The brackets that close the open containers, outermost first.
+  private var closingBrackets: [UInt8] = []
+  /// The number of containers that enclose the value being encoded.
+  private var valueDepth = 0
 
   var codingPath: [any CodingKey] { [] }
   var userInfo: [CodingUserInfoKey: Any] { [:] }
@@ -34,24 +38,40 @@ final class JSONByteEncoder: Encoder {
   }
 
   func container<Key: CodingKey>(keyedBy type: Key.Type) -> KeyedEncodingContainer<Key> {
-    openContainer("{", "}")
-    return KeyedEncodingContainer(JSONKeyedEncodingContainer(output: self))
+    if closingBrackets.count == valueDepth { openContainer("{", "}") }
+    return KeyedEncodingContainer(JSONKeyedEncodingContainer(output: self, depth: valueDepth + 1))
   }
 
   func unkeyedContainer() -> any UnkeyedEncodingContainer {
-    openContainer("[", "]")
-    return JSONUnkeyedEncodingContainer(output: self)
+    if closingBrackets.count == valueDepth { openContainer("[", "]") }
+    return JSONUnkeyedEncodingContainer(output: self, depth: valueDepth + 1)
   }
 
   func singleValueContainer() -> any SingleValueEncodingContainer { self }
 
-  private func openContainer(_ opening: Unicode.Scalar, _ closing: Unicode.Scalar) {
-    if self.closingBracket == nil { bytes.append(UInt8(ascii: opening)) }
-    self.closingBracket = UInt8(ascii: closing)
+  fileprivate func openNestedObject<Key: CodingKey>() -> KeyedEncodingContainer<Key> {
+    openContainer("{", "}")
+    return KeyedEncodingContainer(
+      JSONKeyedEncodingContainer(output: self, depth: closingBrackets.count))
   }
 
-  /// Starts an array element or, if `name` is given, an object member.
-  fileprivate func beginElement(_ name: String? = nil) -> JSONByteEncoder {
+  fileprivate func openNestedArray() -> any UnkeyedEncodingContainer {
+    openContainer("[", "]")
+    return JSONUnkeyedEncodingContainer(output: self, depth: closingBrackets.count)
+  }
+
+  private func openContainer(_ opening: Unicode.Scalar, _ closing: Unicode.Scalar) {
+    bytes.append(UInt8(ascii: opening))
+    closingBrackets.append(UInt8(ascii: closing))
+  }
+
+  private func closeContainers(below depth: Int) {
+    while closingBrackets.count > depth { bytes.append(closingBrackets.removeLast()) }
+  }
+
+  /// Starts an array element or, if `name` is given, an object member, in the container at `depth`.
+  fileprivate func beginElement(_ name: String? = nil, depth: Int) -> JSONByteEncoder {
+    closeContainers(below: depth)
     let last = bytes.last
     if last != UInt8(ascii: "{"), last != UInt8(ascii: "[") { bytes.append(UInt8(ascii: ",")) }
     if let name {
@@ -70,20 +90,20 @@ extension JSONByteEncoder: SingleValueEncodingContainer {
   func encode(_ value: Float) { encode(Double(value)) }
 
   func encode<Value: Encodable>(_ value: Value) throws {
-    let (outer, start) = (closingBracket, bytes.count)
-    closingBracket = nil
-    defer { closingBracket = outer }
+    let (outerDepth, start) = (valueDepth, bytes.count)
+    valueDepth = closingBrackets.count
+    defer { valueDepth = outerDepth }
     if Value.self == [String: String].self, let strings = value as? [String: String] {
       // Sort the keys so that the output is deterministic.
       openContainer("{", "}")
       for (name, text) in strings.sorted(by: { $0.key < $1.key }) {
-        beginElement(name).encode(text)
+        beginElement(name, depth: valueDepth + 1).encode(text)
       }
     } else {
       try value.encode(to: self)
     }
     if bytes.count == start { openContainer("{", "}") }
-    if let closingBracket { bytes.append(closingBracket) }
+    closeContainers(below: valueDepth)
   }
 
   /// Encodes an integer. This one method satisfies the protocol's requirements for all integer types.
@@ -99,44 +119,56 @@ extension JSONByteEncoder: SingleValueEncodingContainer {
 
 private struct JSONKeyedEncodingContainer<Key: CodingKey>: KeyedEncodingContainerProtocol {
   let output: JSONByteEncoder
+  /// The number of open containers, up to and including this one.
+  let depth: Int
   var codingPath: [any CodingKey] { [] }
 
-  func encodeNil(forKey key: Key) { output.beginElement(key.stringValue).encodeNil() }
+  func encodeNil(forKey key: Key) { output.beginElement(key.stringValue, depth: depth).encodeNil() }
   func encode(_ value: String, forKey key: Key) {
-    output.beginElement(key.stringValue).encode(value)
+    output.beginElement(key.stringValue, depth: depth).encode(value)
   }
   func encode(_ value: some Encodable, forKey key: Key) throws {
-    try output.beginElement(key.stringValue).encode(value)
+    try output.beginElement(key.stringValue, depth: depth).encode(value)
   }
 
   func nestedContainer<Nested: CodingKey>(
     keyedBy type: Nested.Type, forKey key: Key
-  ) -> KeyedEncodingContainer<Nested> { nestingIsUnsupported() }
-  func nestedUnkeyedContainer(forKey key: Key) -> any UnkeyedEncodingContainer {
-    nestingIsUnsupported()
+  ) -> KeyedEncodingContainer<Nested> {
+    output.beginElement(key.stringValue, depth: depth).openNestedObject()
   }
-  func superEncoder() -> any Encoder { nestingIsUnsupported() }
-  func superEncoder(forKey key: Key) -> any Encoder { nestingIsUnsupported() }
+  func nestedUnkeyedContainer(forKey key: Key) -> any UnkeyedEncodingContainer {
+    output.beginElement(key.stringValue, depth: depth).openNestedArray()
+  }
+  func superEncoder() -> any Encoder { superEncoderIsUnsupported() }
+  func superEncoder(forKey key: Key) -> any Encoder { superEncoderIsUnsupported() }
 }
 
 private struct JSONUnkeyedEncodingContainer: UnkeyedEncodingContainer {
   let output: JSONByteEncoder
+  /// The number of open containers, up to and including this one.
+  let depth: Int
   var count = 0
   var codingPath: [any CodingKey] { [] }
 
   mutating func encodeNil() throws { try encode(JSONValue.null) }
   mutating func encode(_ value: some Encodable) throws {
     count += 1
-    try output.beginElement().encode(value)
+    try output.beginElement(depth: depth).encode(value)
   }
 
-  func nestedContainer<Nested: CodingKey>(
+  mutating func nestedContainer<Nested: CodingKey>(
     keyedBy type: Nested.Type
-  ) -> KeyedEncodingContainer<Nested> { nestingIsUnsupported() }
-  func nestedUnkeyedContainer() -> any UnkeyedEncodingContainer { nestingIsUnsupported() }
-  func superEncoder() -> any Encoder { nestingIsUnsupported() }
+  ) -> KeyedEncodingContainer<Nested> {
+    count += 1
+    return output.beginElement(depth: depth).openNestedObject()
+  }
+  mutating func nestedUnkeyedContainer() -> any UnkeyedEncodingContainer {
+    count += 1
+    return output.beginElement(depth: depth).openNestedArray()
+  }
+  func superEncoder() -> any Encoder { superEncoderIsUnsupported() }
 }
 
-private func nestingIsUnsupported() -> Never {
-  preconditionFailure("manually nested containers and encoders are not supported")
+private func superEncoderIsUnsupported() -> Never {
+  preconditionFailure("encoding class hierarchies is not supported")
 }

@@ -2,6 +2,15 @@ import MetalLBAPI
 import Testing
 
 @Suite struct SpeakerResponseTests {
+  @Test(arguments: [
+    SpeakerResponse.Coverage.covered(chain: ["a", "b"]), .notCovered(reason: .ipvs),
+  ])
+  func `Handover coverage is preserved in the annotation`(coverage: SpeakerResponse.Coverage) {
+    var response = SpeakerResponse(id: "1")
+    response.handover = .init(coverage: coverage)
+    #expect(SpeakerResponse(annotation: response.annotationValue)?.handover?.coverage == coverage)
+  }
+
   @Test func `An oversized response keeps the first routes of each session`() throws {
     var sessions = ["a", "b"].map { SpeakerResponse.Session(peer: $0, state: .established) }
     for index in sessions.indices {

@@ -3,6 +3,34 @@ import KubernetesAPI
 import Testing
 
 @Suite struct JSONCodingTests {
+  @Test func `Enums with associated values are encoded as nested objects`() throws {
+    enum Shape: Codable, Equatable {
+      case point
+      case group(members: [Shape], name: String)
+    }
+    let shapes: [Shape] = [.group(members: [.point, .point], name: "a"), .point]
+    let json = try JSONValue(encoding: shapes)
+    let point: JSONValue = ["point": [:]]
+    #expect(json == [["group": ["members": [point, point], "name": "a"]], point])
+    #expect(try json.decode([Shape].self) == shapes)
+  }
+
+  @Test func `A nested container is closed when its parent is written to again`() throws {
+    struct Matrix: Encodable {
+      enum Key: CodingKey { case rows, size }
+
+      func encode(to encoder: any Encoder) throws {
+        var object = encoder.container(keyedBy: Key.self)
+        var rows = object.nestedUnkeyedContainer(forKey: .rows)
+        var row = rows.nestedUnkeyedContainer()
+        try row.encode(1)
+        _ = rows.nestedContainer(keyedBy: Key.self)
+        try object.encode(2, forKey: .size)
+      }
+    }
+    #expect(try JSONValue(encoding: Matrix()) == ["rows": [[1], [:]], "size": 2])
+  }
+
   @Test func `A Service keeps declared fields and drops unknown ones`() throws {
     let json: JSONValue = [
       "apiVersion": "v1", "kind": "Service",
