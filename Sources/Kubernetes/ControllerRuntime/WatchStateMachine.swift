@@ -246,7 +246,6 @@ struct WatchStateMachine<R: KubernetesResource> {
   ) -> [Action] {
     var watching = watching
     watching.hasReceivedEvent = true
-    failureCount = 0
     let action: Action?
     switch watchEvent {
     case .upsert(let object, let version):
@@ -265,6 +264,7 @@ struct WatchStateMachine<R: KubernetesResource> {
       return handleFailure(
         KubernetesError(status, request: "watch"), version: watching.version, &generator)
     }
+    failureCount = 0
     state = .watching(watching)
     return action.map { [$0] } ?? []
   }

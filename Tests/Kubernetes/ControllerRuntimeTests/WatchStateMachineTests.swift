@@ -279,6 +279,15 @@ private struct WatchDriver {
       ])
   }
 
+  @Test func `repeated ERROR events increase the backoff`() {
+    var script = WatchDriver.watching()
+    for seconds in [1, 2, 4] {
+      #expect(script.step(.received(.error(APIStatus(code: 500)))).last == .wait(.seconds(seconds)))
+      _ = script.step(.waitFinished)
+      _ = script.step(.watchOpened)
+    }
+  }
+
   @Test func `a long-running watch that the server closes is reopened immediately`() {
     var script = WatchDriver.watching()
     #expect(watchedVersion(script.step(.watchEnded, after: .seconds(300))) == "10")
