@@ -164,9 +164,12 @@ extension Shell {
     return nodes
   }
 
-  /// Returns the MAC address that an address resolves to on the link.
+  /// Waits until a node replies to ARP requests for an address, and returns the MAC address in the reply.
+  ///
+  /// A successful request does not imply that a node replies yet, because the client may have a stale ARP cache entry.
   fileprivate func macAddress(of address: String) async throws -> String {
     try await output(
-      "nsenter --net=$CLIENT arping -c 1 -w 3 -I eth0 \(address) | grep -o '\\[.*\\]'")
+      "until nsenter --net=$CLIENT arping -c 1 -w 3 -I eth0 \(address) | grep -o '\\[.*\\]'; do sleep 0.1; done"
+    )
   }
 }

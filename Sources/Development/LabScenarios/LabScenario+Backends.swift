@@ -39,15 +39,19 @@ extension LabScenario {
         try await setBackend(backend)
         _ = try await waitForNextHops(
           of: address, router, nodes: session.topology.nodes.map(\.name))
+        // With graceful restart, the router keeps a node's route before the node has reconnected.
+        try await poll(for: "a new BGP session from each node", every: .milliseconds(100)) {
+          let count = CapturedSessions(in: capture.frames, with: router.configuration.address)
+            .sessionCounts.count
+          return count == session.topology.nodes.count ? nil : "\(count) nodes have connected"
+        }
         let elapsed = ContinuousClock.now - begin
         try await load.waitForResponse()
         let (attempts, losses) = load.takeCounts()
         let sessions = CapturedSessions(in: capture.frames, with: router.configuration.address)
-        guard sessions.overlappingNodes.isEmpty,
-          sessions.sessionCounts.count == session.topology.nodes.count
-        else {
+        guard sessions.overlappingNodes.isEmpty else {
           throw ScenarioError.failed(
-            "expected one BGP session at a time from each node, but \(sessions.sessionCounts.count) nodes connected; nodes with overlapping sessions: "
+            "expected one BGP session at a time from each node, but these nodes had overlapping sessions: "
               + sessions.overlappingNodes.sorted().map(\.description).joined(separator: ", "))
         }
         return RouterResults.BackendSwitch(

@@ -281,8 +281,7 @@ import WebhookTesting
     }
   }
 
-  @Test func `A BFD profile can be deleted after the webhook loses its permissions`() async throws
-  {
+  @Test func `A BFD profile can be deleted after the webhook loses its permissions`() async throws {
     try await withHarness { harness in
       let handlers = ConfigurationWebhooks(
         client: try await harness.cluster.createAccount("uninstalled", []),

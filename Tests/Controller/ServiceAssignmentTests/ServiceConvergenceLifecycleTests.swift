@@ -172,8 +172,7 @@ struct ServiceConvergenceLifecycleTests {
       (nil, nil, true), (nil, "x", false), ("x", nil, false), ("x", "x", true), ("x", "y", false),
       ("", nil, true), ("", "x", false),
     ] as [(String?, String?, Bool)])
-  func `Only the configured class is handled`(ownClass: String?, class: String?, isHandled: Bool)
-  {
+  func `Only the configured class is handled`(ownClass: String?, class: String?, isHandled: Bool) {
     var convergence = ServiceConvergence(gold, loadBalancerClass: ownClass)
     let decision = convergence.converge(service { $0.spec?.loadBalancerClass = `class` })
     #expect((decision.update != nil) == isHandled)

@@ -218,8 +218,7 @@ import Testing
     #expect(!cluster(own, nil).handoverCoversLayer2([pinned]))
   }
 
-  @Test func `A node with only terminating Pods is drained if another node can take over`() throws
-  {
+  @Test func `A node with only terminating Pods is drained if another node can take over`() throws {
     let (own, other) = (status("10.0.0.1"), status("10.0.0.2"))
     func remaining(
       _ cluster: ClusterView, selectedNode: String? = nil, ready: [String] = ["node2"],
