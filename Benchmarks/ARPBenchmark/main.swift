@@ -28,7 +28,7 @@ final class ARPRequester {
   private var requestCount = 0
   private var receivedFrames = ReceivedFrames()
   private var outgoingFrames = OutgoingFrames()
-  private var tokens: [UInt64] = []
+  private var readyTokens: [UInt64] = []
 
   init(interface index: Int32, addresses: [IPv4Address]) throws {
     socket = try PacketSocket(interface: index, filter: .allFrames(etherType: EthernetHeader.arp))
@@ -56,8 +56,8 @@ final class ARPRequester {
 
   /// Waits for replies and returns how many arrived, or 0 if none arrives within a second.
   func receiveReplies() throws -> Int {
-    try poller.wait(timeout: .seconds(1), into: &tokens)
-    guard !tokens.isEmpty else { return 0 }
+    try poller.wait(timeout: .seconds(1), into: &readyTokens)
+    guard !readyTokens.isEmpty else { return 0 }
     try socket.receive(into: &receivedFrames)
     var count = 0
     for index in 0..<receivedFrames.count where receivedFrames.frame(at: index).byteCount >= 42 {
@@ -177,7 +177,7 @@ func measure(_ responder: ResponderKind, addresses count: Int, for time: Duratio
     } else {
       var configuration = Layer2Daemon.Configuration()
       configuration.namespace = namespaces[0].networkNamespace
-      configuration.timing.rounds = 0
+      configuration.gratuitousTiming.rounds = 0
       let announcer = try Layer2Daemon(
         configuration: configuration,
         logger: Logger(label: "arp-benchmark") { _ in SwiftLogNoOpLogHandler() },

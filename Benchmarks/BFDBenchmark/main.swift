@@ -19,9 +19,9 @@ let sessionCount = 64
 let interval = Duration.milliseconds(50)
 
 struct Measurements {
-  var packets = 0
+  var packetCount = 0
   var maximumDelay = Duration.zero
-  var downEvents = 0
+  var downEventCount = 0
   var maximumDetectionTime = Duration.zero
 }
 
@@ -39,7 +39,7 @@ func settings(peer: IPAddress, local: IPAddress) -> SessionSettings {
 func makeSpeaker(in namespace: TestNamespace, isRealTime: Bool) throws -> BFDDaemon {
   var configuration = BFDDaemon.Configuration()
   configuration.namespace = namespace.networkNamespace
-  configuration.isRealTime = isRealTime
+  configuration.usesRealTimeScheduling = isRealTime
   return try BFDDaemon(
     configuration: configuration,
     logger: Logger(label: "bfd-benchmark") { _ in SwiftLogNoOpLogHandler() },
@@ -77,12 +77,12 @@ func analyzeCapture(at capture: String, into measurements: inout Measurements) t
     if let previous = last.updateValue(time, forKey: session) {
       measurements.maximumDelay = max(measurements.maximumDelay, time - previous - interval)
     }
-    measurements.packets += 1
+    measurements.packetCount += 1
     offset += 16 + length
   }
 }
 
-func measure(for time: Duration, busy: Int, isRealTime: Bool) async throws -> Measurements {
+func measure(for time: Duration, busyLoops: Int, isRealTime: Bool) async throws -> Measurements {
   try await TestNamespace.with(2) { namespaces in
     let (near, far) = (namespaces[0], namespaces[1])
     try await TestNamespace.connect(
@@ -104,12 +104,12 @@ func measure(for time: Duration, busy: Int, isRealTime: Bool) async throws -> Me
       }
       // Wait until the sessions have switched from the slow initial rate to the configured interval.
       try await Task.sleep(for: .seconds(2))
-      try await withBusyLoops(busy) {
+      try await withBusyLoops(busyLoops) {
         _ = try await far.run(
           "timeout", "--preserve-status", "\(time / .seconds(1))",
           "tcpdump", "-Z", "root", "-i", "b0", "-n", "-B", "8192", "-s", "64", "-w", capture,
           "udp dst port 3784 and src host \(node)")
-        measurements.downEvents = speaker.statuses.reduce(0) { $0 + $1.counters.downEvents }
+        measurements.downEventCount = speaker.statuses.reduce(0) { $0 + $1.counters.downEvents }
         await routers.shutDown(.silent)
         let end = ContinuousClock.now
         try await TestProcess.waitUntil("all sessions are down") {
@@ -139,10 +139,11 @@ let seconds = CommandLine.arguments.dropFirst().first.flatMap { Int($0) } ?? 600
 let cores = ProcessInfo.processInfo.activeProcessorCount
 print("\(sessionCount) sessions, 3 × 50 ms, \(seconds) s each")
 for (busy, isRealTime) in [(0, false), (cores, false), (cores, true)] {
-  let measurements = try await measure(for: .seconds(seconds), busy: busy, isRealTime: isRealTime)
+  let measurements = try await measure(
+    for: .seconds(seconds), busyLoops: busy, isRealTime: isRealTime)
   print(
-    "\(busy) busy loops\(isRealTime ? ", real-time priority" : ""): \(measurements.packets) packets, "
-      + "maximum delay \(milliseconds(measurements.maximumDelay)), \(measurements.downEvents) false positives, "
+    "\(busy) busy loops\(isRealTime ? ", real-time priority" : ""): \(measurements.packetCount) packets, "
+      + "maximum delay \(milliseconds(measurements.maximumDelay)), \(measurements.downEventCount) false positives, "
       + "maximum detection time \(milliseconds(measurements.maximumDetectionTime))")
   fflush(nil)
 }

@@ -7,7 +7,7 @@ import MetalLBAPI
 // Measures three operations on a configuration of COUNT objects: validating it from scratch, revalidating it after one
 // object has changed, and checking a single change as an admission webhook does. Prints the median of several runs.
 
-func median(_ runs: Int = 7, _ body: () -> Void) -> Duration {
+func medianDuration(_ runs: Int = 7, _ body: () -> Void) -> Duration {
   let times = (0..<runs).map { _ in ContinuousClock().measure(body) }
   return times.sorted()[runs / 2]
 }
@@ -18,19 +18,19 @@ for backend in [ConfigurationSources.Backend.native, .frr] {
   var changed = sources
   changed.ipAddressPools[0].spec.addresses.append("192.0.2.0/24")
   var problems: [ConfigurationProblem] = []
-  let scratch = median {
+  let scratch = medianDuration {
     var assembler = ConfigurationAssembler()
     problems = assembler.assemble(sources).problems
   }
   var assembler = ConfigurationAssembler()
   _ = assembler.assemble(sources)
   var isChanged = false
-  let again = median {
+  let again = medianDuration {
     isChanged.toggle()
     _ = assembler.assemble(isChanged ? changed : sources)
   }
   var denial: String?
-  let admission = median {
+  let admission = medianDuration {
     denial =
       ConfigurationAdmission(
         before: sources, after: changed,

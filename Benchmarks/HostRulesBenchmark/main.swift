@@ -21,12 +21,12 @@ func service(_ number: Int) -> HostedService {
     ports: [HostPort(.tcp, 80), HostPort(.udp, 53)])
 }
 
-func name(_ number: Int) -> NamespacedName {
+func serviceName(_ number: Int) -> NamespacedName {
   NamespacedName(namespace: "shop", name: "web-\(number)")
 }
 
 /// Sends datagrams to a host behind the node. On a veth link, the node forwards each datagram before the call returns.
-func send(from client: TestNamespace) async throws -> Duration {
+func measureForwarding(from client: TestNamespace) async throws -> Duration {
   try await NetworkThread.run(name: "client", in: client.networkNamespace) {
     let socket = socket(AF_INET, Int32(SOCK_DGRAM.rawValue), 0)
     defer { close(socket) }
@@ -47,7 +47,9 @@ func send(from client: TestNamespace) async throws -> Duration {
   }
 }
 
-func commit(_ transaction: NetfilterTransaction, in node: TestNamespace) async throws -> Duration {
+func measureCommit(_ transaction: NetfilterTransaction, in node: TestNamespace) async throws
+  -> Duration
+{
   try await NetworkThread.run(name: "node", in: node.networkNamespace) {
     let socket = try NetfilterSocket()
     return try ContinuousClock().measure { try socket.commit(transaction) }
@@ -80,29 +82,29 @@ try await TestNamespace.with(3) { namespaces in
 
   var (rules, table) = (HostRules(), HostTable())
   let now = ContinuousClock.now
-  for number in 0..<count { rules.update(service(number), of: name(number), now: now) }
+  for number in 0..<count { rules.update(service(number), of: serviceName(number), now: now) }
   let whole = table.transaction(rules.nextChange(now: now))
   print(
-    "write the full table with \(count) addresses: \(try await commit(whole, in: node).inMilliseconds)"
+    "write the full table with \(count) addresses: \(try await measureCommit(whole, in: node).inMilliseconds)"
   )
 
   var changes: [Duration] = []
   for number in count..<count + 100 {
     let begin = ContinuousClock.now
-    rules.update(service(number), of: name(number), now: now)
+    rules.update(service(number), of: serviceName(number), now: now)
     let transaction = table.transaction(rules.nextChange(now: now))
     let planned = ContinuousClock.now - begin
-    changes.append(planned + (try await commit(transaction, in: node)))
+    changes.append(planned + (try await measureCommit(transaction, in: node)))
   }
   changes.sort()
   print("add one address: p50 \(changes[50].inMilliseconds), p99 \(changes[98].inMilliseconds)")
 
   var differences: [Double] = []
   for _ in 0..<runs {
-    _ = try await commit(HostTable.removalTransaction, in: node)
-    let without = try await send(from: client)
-    _ = try await commit(whole, in: node)
-    let with = try await send(from: client)
+    _ = try await measureCommit(HostTable.removalTransaction, in: node)
+    let without = try await measureForwarding(from: client)
+    _ = try await measureCommit(whole, in: node)
+    let with = try await measureForwarding(from: client)
     differences.append((with / without - 1) * 100)
     print(
       "\(packets) packets: \(without.inMilliseconds) without host rules, \(with.inMilliseconds) with host rules"

@@ -34,7 +34,7 @@ struct BenchmarkRouter: Sendable {
     return "\(title) \(number ?? "")"
   }
 
-  /// Runs the router in a namespace as a neighbor of ``Topology/node`` while `body` runs.
+  /// Runs the router in a namespace as a neighbor of ``Topology/nodeAddress`` while `body` runs.
   func run<Result: Sendable>(
     in namespace: TestNamespace, usesBFD: Bool,
     _ body: @Sendable @escaping () async throws -> Result
@@ -93,7 +93,7 @@ struct BenchmarkRouter: Sendable {
           router-id = "\(Topology.router)"
         [[neighbors]]
           [neighbors.config]
-            neighbor-address = "\(Topology.node)"
+            neighbor-address = "\(Topology.nodeAddress)"
             peer-as = 64512
           [neighbors.graceful-restart.config]
             enabled = true
@@ -103,13 +103,13 @@ struct BenchmarkRouter: Sendable {
     }
     return RouterConfiguration(
       address: Topology.router, asn: 64513,
-      neighbors: [.init(address: .v4(Topology.node), asn: 64512)], usesBFD: usesBFD
+      neighbors: [.init(address: .v4(Topology.nodeAddress), asn: 64512)], usesBFD: usesBFD
     ).text(for: software)
   }
 
   /// Monitors the Service's route in the kernel or, if the router installs no kernel routes, in the router's own table.
   func monitor<Result: Sendable>(
-    _ timeline: Timeline, in namespace: TestNamespace,
+    _ timeline: RouteTimeline, in namespace: TestNamespace,
     while body: @Sendable @escaping () async throws -> Result
   ) async throws -> Result {
     guard daemon == .gobgp else {

@@ -17,7 +17,7 @@ enum Incident: String, CaseIterable {
 }
 
 /// The resilience features (graceful restart and BFD) that are enabled on a BGP session.
-struct Protection: Hashable {
+struct ResilienceFeatures: Hashable {
   var usesGracefulRestart: Bool
   var usesBFD: Bool
 
@@ -31,14 +31,14 @@ struct Protection: Hashable {
   }
 
   static let all = [false, true].flatMap { usesBFD in
-    [false, true].map { Protection(usesGracefulRestart: $0, usesBFD: usesBFD) }
+    [false, true].map { ResilienceFeatures(usesGracefulRestart: $0, usesBFD: usesBFD) }
   }
 }
 
 /// One run of an incident, which starts with a healthy session and ends when the routes have settled again.
 struct Trial {
   let incident: Incident
-  let protection: Protection
+  let resilienceFeatures: ResilienceFeatures
   let router: BenchmarkRouter
 
   private static let holdTime = Duration.seconds(90)
@@ -46,17 +46,19 @@ struct Trial {
   /// Returns how long the router's route was incorrect.
   func run() async throws -> Duration {
     try await Topology.with { topology in
-      let timeline = Timeline()
-      return try await router.run(in: topology.router, usesBFD: protection.usesBFD) {
+      let timeline = RouteTimeline()
+      return try await router.run(in: topology.router, usesBFD: resilienceFeatures.usesBFD) {
         try await router.monitor(timeline, in: topology.router) {
-          try await trigger(in: topology, timeline)
+          try await triggerIncident(in: topology, timeline)
         }
       }
     }
   }
 
   /// Triggers the incident and waits until it is over.
-  private func trigger(in topology: Topology, _ timeline: Timeline) async throws -> Duration {
+  private func triggerIncident(in topology: Topology, _ timeline: RouteTimeline) async throws
+    -> Duration
+  {
     let startTime = ContinuousClock.now
     var transitions = [startTime]
     var begin = startTime
@@ -120,16 +122,16 @@ struct Trial {
     configuration.namespace = node.networkNamespace
     let bgp = BGPDaemon(
       configuration, metrics: NOOPMetricsHandler.instance, logger: logger)
-    bgp.setPeers([peer])
+    bgp.setPeers([peerSettings])
     bgp.setRoutes(
-      [RouteAnnouncement(prefix: CIDRBlock(.v4(Topology.service)))],
+      [RouteAnnouncement(prefix: CIDRBlock(.v4(Topology.serviceAddress)))],
       of: RouteSource(namespace: "default", name: "web"))
     bgp.completeInitialRoutes()
     var bfdConfiguration = BFDDaemon.Configuration()
     bfdConfiguration.namespace = node.networkNamespace
     let bfd = try BFDDaemon(
       configuration: bfdConfiguration, logger: logger, metricsFactory: NOOPMetricsHandler.instance)
-    if protection.usesBFD {
+    if resilienceFeatures.usesBFD {
       bfd.setSessions([SessionSettings(SessionKey(peer: .v4(Topology.router)))])
     }
     return try await withThrowingTaskGroup(of: Void.self) { group in
@@ -154,12 +156,12 @@ struct Trial {
     }
   }
 
-  private var peer: PeerSettings {
+  private var peerSettings: PeerSettings {
     var settings = PeerSettings(
       name: "router", endpoint: .address(.v4(Topology.router)), localAS: 64512,
-      remoteAS: .number(64513), identifier: Topology.node, families: [.ipv4])
+      remoteAS: .number(64513), identifier: Topology.nodeAddress, families: [.ipv4])
     settings.holdTime = Self.holdTime
-    if !protection.usesGracefulRestart { settings.restartTime = nil }
+    if !resilienceFeatures.usesGracefulRestart { settings.restartTime = nil }
     return settings
   }
 }

@@ -17,11 +17,13 @@ if let missing = TestNamespace.missingPrivilege {
 }
 
 /// Runs one trial and returns the text of its table cell: the outage in seconds, or `failed`.
-func measure(_ incident: Incident, _ protection: Protection, _ router: BenchmarkRouter) async
+func measure(_ incident: Incident, _ protection: ResilienceFeatures, _ router: BenchmarkRouter)
+  async
   -> String
 {
   do {
-    let time = try await Trial(incident: incident, protection: protection, router: router).run()
+    let time = try await Trial(incident: incident, resilienceFeatures: protection, router: router)
+      .run()
     let tenths = Int(time / .milliseconds(100))
     return "\(tenths / 10).\(tenths % 10) s"
   } catch {
@@ -33,8 +35,8 @@ func measure(_ incident: Incident, _ protection: Protection, _ router: Benchmark
 
 let arguments = CommandLine.arguments.dropFirst()
 let routers = arguments.isEmpty ? ["frr", "bird", "gobgp"] : Array(arguments)
-print("| Router | Node event | \(Protection.all.map(\.title).joined(separator: " | ")) |")
-print("|---|---|\(Protection.all.map { _ in "---|" }.joined())")
+print("| Router | Node event | \(ResilienceFeatures.all.map(\.title).joined(separator: " | ")) |")
+print("|---|---|\(ResilienceFeatures.all.map { _ in "---|" }.joined())")
 for name in routers {
   guard let router = BenchmarkRouter(name) else {
     print(
@@ -43,10 +45,10 @@ for name in routers {
   }
   let version = try await router.version()
   // The trials spend most of their time waiting, so run them all concurrently.
-  var cells: [Incident: [Protection: String]] = [:]
+  var cells: [Incident: [ResilienceFeatures: String]] = [:]
   await withTaskGroup { group in
     for incident in Incident.allCases {
-      for protection in Protection.all {
+      for protection in ResilienceFeatures.all {
         group.addTask { (incident, protection, await measure(incident, protection, router)) }
       }
     }
@@ -55,7 +57,7 @@ for name in routers {
     }
   }
   for incident in Incident.allCases {
-    let row = Protection.all.map { cells[incident]?[$0] ?? "" }.joined(separator: " | ")
+    let row = ResilienceFeatures.all.map { cells[incident]?[$0] ?? "" }.joined(separator: " | ")
     print("| \(version) | \(incident.rawValue) | \(row) |")
   }
   fflush(nil)

@@ -6,7 +6,7 @@ struct BacklogMeasurement: Sendable {
   /// The time from the start of the process to the last write.
   var time: Duration
   /// The corresponding time for a bare loop that lists the Services and writes each status, with
-  /// ``BenchmarkCluster/writers`` concurrent requests.
+  /// ``BenchmarkCluster/requestConcurrency`` concurrent requests.
   var baselineTime: Duration
   /// The resource usage at the time of the last write.
   var resourceUsage: ResourceUsage
@@ -15,27 +15,27 @@ struct BacklogMeasurement: Sendable {
   init(_ count: Int, _ implementation: Implementation, _ cluster: BenchmarkCluster) async throws {
     var start = ContinuousClock.now
     var written = try await cluster.serviceWriteWatcher
-    async let loop: Void = Self.write(address: "10.11.12.13", cluster)
+    async let loop: Void = Self.writeAllStatuses(address: "10.11.12.13", cluster)
     baselineTime = try await written.waitForWrites(count) - start
     try await loop
-    try await Self.write(address: nil, cluster)
+    try await Self.writeAllStatuses(address: nil, cluster)
 
     written = try await cluster.serviceWriteWatcher
     start = .now
-    (time, resourceUsage) = try await cluster.withController(implementation) { resourceUsage in
-      (try await written.waitForWrites(count) - start, try ResourceUsage(process: resourceUsage))
+    (time, resourceUsage) = try await cluster.withController(implementation) { processID in
+      (try await written.waitForWrites(count) - start, try ResourceUsage(process: processID))
     }
     let served = Set(try await cluster.services.flatMap(\.ingressIPs)).count
     guard served == count else {
       throw BenchmarkError(
         description: "expected \(count) distinct Service addresses, found \(served)")
     }
-    try await Self.write(address: nil, cluster)
+    try await Self.writeAllStatuses(address: nil, cluster)
   }
 
   /// Writes the status of all Services as a controller does.
-  private static func write(address: String?, _ cluster: BenchmarkCluster) async throws {
-    try await cluster.forEach(cluster.services) { service in
+  private static func writeAllStatuses(address: String?, _ cluster: BenchmarkCluster) async throws {
+    try await cluster.concurrentForEach(cluster.services) { service in
       var service = service
       (service.spec, service.metadata.creationTimestamp) = (.init(type: service.spec?.type), nil)
       service.metadata.annotations["metallb.io/ip-allocated-from-pool"] = address.map { _ in "all" }

@@ -11,13 +11,13 @@ struct BenchmarkCluster: Sendable {
   /// The namespace of the benchmark's Services.
   static let serviceNamespace = "waiting"
   /// The name of the speaker's Node, which has the address of `eth0`.
-  static let node = "node-1"
+  static let speakerNodeName = "node-1"
   /// Text that makes each Service larger, as the annotations of other tools do.
-  private static let padding = String(
+  private static let annotationPadding = String(
     repeating: "x",
     count: 1024 * (processEnvironment()["METALLB_ANNOTATION_KB"].flatMap { Int($0) } ?? 0))
   /// The number of concurrent requests, which equals the controller's number of writers.
-  static let writers = 16
+  static let requestConcurrency = 16
 
   var executable: Executable
   var client: APIClient
@@ -74,7 +74,7 @@ struct BenchmarkCluster: Sendable {
 
   /// Creates realistic LoadBalancer Services with labels, an annotation, a selector and two ports.
   func createServices(_ count: Int) async throws {
-    try await forEach(0..<count) { index in
+    try await concurrentForEach(0..<count) { index in
       _ = try await client.create(Self.service("web-\(index)"))
     }
   }
@@ -91,7 +91,7 @@ struct BenchmarkCluster: Sendable {
 
   /// Deletes objects individually, because a request that deletes thousands of them times out after a minute.
   func deleteAll<R: KubernetesResource>(_ kind: R.Type, in namespace: String) async throws {
-    try await forEach(client.list(kind, namespace: namespace).items) { object in
+    try await concurrentForEach(client.list(kind, namespace: namespace).items) { object in
       do { try await client.delete(object) } catch let error as KubernetesError
         where error.isNotFound
       {}
@@ -116,7 +116,7 @@ struct BenchmarkCluster: Sendable {
       metadata: ObjectMeta(
         name: name, namespace: serviceNamespace,
         labels: ["app.kubernetes.io/name": name, "app.kubernetes.io/part-of": "shop"],
-        annotations: ["example.com/contact": "shop@example.com" + padding]),
+        annotations: ["example.com/contact": "shop@example.com" + annotationPadding]),
       spec: spec)
   }
 
@@ -155,11 +155,11 @@ struct BenchmarkCluster: Sendable {
 
   /// Creates a node with a speaker, and Services that each have an address and an endpoint on that node.
   func createAnnouncedServices(_ count: Int) async throws {
-    let (node, address) = (Self.node, "192.0.2.1")
+    let (node, address) = (Self.speakerNodeName, "192.0.2.1")
     try await createNode(node, address: address)
     try await createSpeaker(on: node, address: address)
     try await createServices(count)
-    try await forEach(0..<count) { index in
+    try await concurrentForEach(0..<count) { index in
       let name = "web-\(index)"
       var slice = EndpointSlice(
         metadata: ObjectMeta(
@@ -180,14 +180,14 @@ struct BenchmarkCluster: Sendable {
     _ = try await withController { _ in try await written.waitForWrites(count) }
   }
 
-  /// Calls `body` for every element, with ``writers`` concurrent calls.
-  func forEach<Element: Sendable>(
+  /// Calls `body` for every element, with ``requestConcurrency`` concurrent calls.
+  func concurrentForEach<Element: Sendable>(
     _ elements: some Collection<Element>,
     _ body: @escaping @Sendable (Element) async throws -> Void
   ) async throws {
     var rest = elements.makeIterator()
     try await withThrowingTaskGroup(of: Void.self) { group in
-      for _ in 0..<Self.writers {
+      for _ in 0..<Self.requestConcurrency {
         guard let element = rest.next() else { break }
         group.addTask { try await body(element) }
       }

@@ -22,7 +22,7 @@ extension BenchmarkCluster {
       variables: [], body)
   }
 
-  /// Runs the speaker of ``node`` while `body` runs, and passes its process ID to `body`. The speaker announces on
+  /// Runs the speaker of ``speakerNodeName`` while `body` runs, and passes its process ID to `body`. The speaker announces on
   /// every interface, and starts without status objects from an earlier speaker.
   func withSpeaker<Result: Sendable>(
     _ implementation: Implementation, variables: [String] = [],
@@ -30,7 +30,8 @@ extension BenchmarkCluster {
   ) async throws -> Result {
     let result = try await withComponent(
       "speaker", of: implementation,
-      ["--node-name", Self.node, "--pod-name", "speaker-\(Self.node)"], variables: variables, body)
+      ["--node-name", Self.speakerNodeName, "--pod-name", "speaker-\(Self.speakerNodeName)"],
+      variables: variables, body)
     try await deleteStatusObjects()
     return result
   }

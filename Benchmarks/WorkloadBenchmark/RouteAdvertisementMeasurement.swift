@@ -37,7 +37,7 @@ struct RouteAdvertisementMeasurement: Sendable {
     }
     (timeToOneRouter, timeToTwoRouters, resourceUsage) = try await Self.withSpeaker(
       speaker, count, executable
-    ) { resourceUsage in
+    ) { processID in
       // Keep the sessions open, so that closing one causes no work during the next measurement.
       var sessions: [RouteSinks] = []
       func time(_ routers: ArraySlice<IPv4Address>) async throws -> Duration {
@@ -52,7 +52,7 @@ struct RouteAdvertisementMeasurement: Sendable {
       }
       _ = try await time(Self.routers[3...])
       return try await (
-        time(Self.routers[2...2]), time(Self.routers[..<2]), ResourceUsage(process: resourceUsage)
+        time(Self.routers[2...2]), time(Self.routers[..<2]), ResourceUsage(process: processID)
       )
     }
   }
@@ -74,11 +74,15 @@ struct RouteAdvertisementMeasurement: Sendable {
           as = \(asNumber)
           router-id = "\(speakerAddress)"
         """
-      let neighbors = routers.map { neighbor($0, RouteSinks.asNumber, "passive-mode = true") }
+      let neighbors = routers.map {
+        goBGPNeighborConfiguration(
+          $0, asNumber: RouteSinks.asNumber, transport: "passive-mode = true")
+      }
       let path = "\(executable.directory)/gobgp.toml"
       try
         ([configuration] + neighbors + [
-          neighbor(routeSourceAddress, asNumber, "remote-port = 1790")
+          goBGPNeighborConfiguration(
+            routeSourceAddress, asNumber: asNumber, transport: "remote-port = 1790")
         ])
         .joined(separator: "\n").write(toFile: path, atomically: true, encoding: .utf8)
       return try await withBIRD(
@@ -95,8 +99,8 @@ struct RouteAdvertisementMeasurement: Sendable {
     }
   }
 
-  private static func neighbor(
-    _ address: IPv4Address, _ number: ASNumber, _ transport: String
+  private static func goBGPNeighborConfiguration(
+    _ address: IPv4Address, asNumber number: ASNumber, transport: String
   ) -> String {
     """
     [[neighbors]]
@@ -125,7 +129,7 @@ struct RouteAdvertisementMeasurement: Sendable {
       }
       """
     }
-    let routes = (0..<count).map { "route \(Self.route($0))/32 blackhole;" }
+    let routes = (0..<count).map { "route \(Self.routeAddress($0))/32 blackhole;" }
     let configuration =
       ["router id \(address);", "protocol device {}", "protocol static { ipv4;"] + routes + ["}"]
       + sessions
@@ -136,13 +140,13 @@ struct RouteAdvertisementMeasurement: Sendable {
         ["-f", "-c", path, "-s", "\(executable.directory)/\(name).socket"], log: name, body)
   }
 
-  private static func route(_ index: Int) -> IPv4Address {
+  private static func routeAddress(_ index: Int) -> IPv4Address {
     IPv4Address(rawValue: 0x0a00_0000 + UInt32(index))
   }
 
   /// Runs this project's BGP daemon with `count` routes until SIGTERM. Like BIRD and GoBGP, it runs as a separate
   /// process.
-  static func announce(_ count: Int) async throws {
+  static func runAdvertisingDaemon(routeCount count: Int) async throws {
     let logger = Logger(label: "announce") { StreamLogHandler.standardError(label: $0) }
     let speaker = BGPDaemon(metrics: NOOPMetricsHandler.instance, logger: logger)
     speaker.setPeers(
@@ -161,7 +165,7 @@ struct RouteAdvertisementMeasurement: Sendable {
     for index in 0..<count {
       if index % 1000 == 0 { try await Task.sleep(for: .milliseconds(5)) }
       speaker.setRoutes(
-        [RouteAnnouncement(prefix: CIDRBlock(.v4(route(index))))],
+        [RouteAnnouncement(prefix: CIDRBlock(.v4(routeAddress(index))))],
         of: RouteSource(namespace: "default", name: "web-\(index)"))
     }
     speaker.completeInitialRoutes()

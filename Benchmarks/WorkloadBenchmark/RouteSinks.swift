@@ -16,7 +16,7 @@ final class RouteSinks: Sendable {
     var socket: Int32
     var stream = MessageStream()
     /// One bit for each host route in 10.0.0.0/8. A set would take longer to fill than the fastest speaker takes to send.
-    var routes = [UInt64](repeating: 0, count: 1 << 18)
+    var routeBitmap = [UInt64](repeating: 0, count: 1 << 18)
     var routeCount = 0
     var isEstablished = false
   }
@@ -41,7 +41,7 @@ final class RouteSinks: Sendable {
     var sockets: [(Int32, IPv4Address)] = []
     for address in addresses {
       while true {
-        let socket = try socket(at: address, port: 0)
+        let socket = try makeBoundSocket(at: address, port: 0)
         if try withSocketAddress(speaker, port: 179, { connect(socket, $0, $1) }) == 0 {
           sockets.append((socket, address))
           break
@@ -56,14 +56,14 @@ final class RouteSinks: Sendable {
   /// Listens on port 179 at each address, and blocks until each listener has accepted a connection.
   static func acceptSessions(at addresses: [IPv4Address]) throws -> RouteSinks {
     let listeners = try addresses.map { address in
-      let listener = try socket(at: address, port: 179)
-      try check(listen(listener, 1))
+      let listener = try makeBoundSocket(at: address, port: 179)
+      try checkSystemCall(listen(listener, 1))
       return listener
     }
     return try RouteSinks(
       zip(listeners, addresses).map { listener, address in
         defer { close(listener) }
-        return (try check(accept(listener, nil, nil)), address)
+        return (try checkSystemCall(accept(listener, nil, nil)), address)
       })
   }
 
@@ -151,13 +151,13 @@ final class RouteSinks: Sendable {
 
   // MARK: Sockets
 
-  private static func socket(at address: IPv4Address, port: UInt16) throws -> Int32 {
-    let socket = try check(
+  private static func makeBoundSocket(at address: IPv4Address, port: UInt16) throws -> Int32 {
+    let socket = try checkSystemCall(
       Glibc.socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0))
     var yes: Int32 = 1
     setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &yes, 4)
     setsockopt(socket, Int32(IPPROTO_TCP), TCP_NODELAY, &yes, 4)
-    _ = try withSocketAddress(address, port: port) { try check(bind(socket, $0, $1)) }
+    _ = try withSocketAddress(address, port: port) { try checkSystemCall(bind(socket, $0, $1)) }
     return socket
   }
 
@@ -183,7 +183,7 @@ final class RouteSinks: Sendable {
   }
 
   @discardableResult
-  private static func check(_ result: Int32) throws -> Int32 {
+  private static func checkSystemCall(_ result: Int32) throws -> Int32 {
     guard result >= 0 else {
       throw BenchmarkError(description: "a socket: \(String(cString: strerror(errno)))")
     }
@@ -202,7 +202,7 @@ extension RouteSinks.Session {
   }
 
   fileprivate func hasRoute(to address: UInt32) -> Bool {
-    routes[Int(address & 0xff_ffff) / 64] >> (address % 64) & 1 == 1
+    routeBitmap[Int(address & 0xff_ffff) / 64] >> (address % 64) & 1 == 1
   }
 
   /// Each host route consists of the prefix length, 32, and four address bytes.
@@ -210,7 +210,7 @@ extension RouteSinks.Session {
     for start in stride(from: prefixes.startIndex, to: prefixes.endIndex, by: 5) {
       let address = (1...4).reduce(UInt32(0)) { $0 << 8 | UInt32(prefixes[start + $1]) }
       guard hasRoute(to: address) != isPresent else { continue }
-      routes[Int(address & 0xff_ffff) / 64] ^= 1 << UInt64(address % 64)
+      routeBitmap[Int(address & 0xff_ffff) / 64] ^= 1 << UInt64(address % 64)
       routeCount += isPresent ? 1 : -1
     }
   }

@@ -18,7 +18,7 @@ struct RoutingMeasurement: Sendable {
   }
 
   /// The timings of one endpoint change, measured from the request that removes or adds a Service's endpoint.
-  struct Change: Sendable {
+  struct ChangeTiming: Sendable {
     /// The time until the API server responded.
     var responseTime: Duration
     /// The time until the last router received the update.
@@ -33,9 +33,9 @@ struct RoutingMeasurement: Sendable {
   var startupTime: Duration?
   var resourceUsage: ResourceUsage
   /// The timings of endpoint changes that are made in quick succession, right after startup.
-  var rapidChanges: [Change]
+  var rapidChanges: [ChangeTiming]
   /// The timings of later endpoint changes, each made after a 300 ms pause.
-  var isolatedChanges: [Change]
+  var isolatedChanges: [ChangeTiming]
 
   init(
     _ count: Int, _ backend: Backend, _ implementation: Implementation, _ cluster: BenchmarkCluster
@@ -46,15 +46,17 @@ struct RoutingMeasurement: Sendable {
       try await Self.withBackend(backend, cluster) { variables in
         let start = ContinuousClock.now
         return try await cluster.withSpeaker(implementation, variables: variables) {
-          resourceUsage in
+          processID in
           let (sinks, end) = try await NetworkThread.run(
             name: "routers", in: network.networkNamespace
           ) {
             let sinks = try RouteSinks.acceptSessions(at: Self.routers)
             return (sinks, try sinks.waitForRoutes(count))
           }
-          let measurements = try ResourceUsage(process: resourceUsage)
-          guard let end else { return (Duration?.none, measurements, [Change](), [Change]()) }
+          let measurements = try ResourceUsage(process: processID)
+          guard let end else {
+            return (Duration?.none, measurements, [ChangeTiming](), [ChangeTiming]())
+          }
           return try await (
             end - start, measurements,
             Self.measureChanges(services, after: .milliseconds(20), cluster, sinks),
@@ -126,9 +128,9 @@ struct RoutingMeasurement: Sendable {
   private static func measureChanges(
     _ services: ArraySlice<Service>, after pause: Duration, _ cluster: BenchmarkCluster,
     _ sinks: RouteSinks
-  ) async throws -> [Change] {
+  ) async throws -> [ChangeTiming] {
     let namespace = BenchmarkCluster.serviceNamespace
-    var changes: [Change] = []
+    var changes: [ChangeTiming] = []
     for service in services {
       guard let text = service.status?.loadBalancer?.ingress?.first?.ip,
         case .v4(let address)? = IPAddress(text)
@@ -144,7 +146,8 @@ struct RoutingMeasurement: Sendable {
           try sinks.waitForRoute(address, isPresent: isPresent)
         }
         slice = try await cluster.client.update(slice)
-        changes.append(Change(responseTime: .now - start, propagationTime: try await end - start))
+        changes.append(
+          ChangeTiming(responseTime: .now - start, propagationTime: try await end - start))
       }
     }
     return changes

@@ -13,7 +13,7 @@ struct SpeakerMeasurement: Sendable {
   static func measureStartup(
     _ count: Int, _ implementation: Implementation, _ cluster: BenchmarkCluster
   ) async throws -> Self {
-    try await afterStart(count, implementation, cluster) { measurements, _ in measurements }
+    try await withStartedSpeaker(count, implementation, cluster) { measurements, _ in measurements }
   }
 
   /// Measures the time from the announcement of the last address until the last status object is written.
@@ -22,7 +22,7 @@ struct SpeakerMeasurement: Sendable {
   ) async throws -> Self {
     var written = try await WriteWatcher(
       ServiceL2Status.resource, in: BenchmarkCluster.namespace, client: cluster.client)
-    return try await afterStart(count, implementation, cluster) { before, process in
+    return try await withStartedSpeaker(count, implementation, cluster) { before, process in
       let start = ContinuousClock.now
       var measurements = Self(
         time: try await written.waitForWrites(count) - start,
@@ -32,7 +32,7 @@ struct SpeakerMeasurement: Sendable {
     }
   }
 
-  private static func afterStart(
+  private static func withStartedSpeaker(
     _ count: Int, _ implementation: Implementation, _ cluster: BenchmarkCluster,
     _ body: (Self, _ process: Int32) async throws -> Self
   ) async throws -> Self {

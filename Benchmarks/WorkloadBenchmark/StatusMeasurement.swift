@@ -27,17 +27,17 @@ struct StatusMeasurement: Sendable {
   /// Creates nodes with one speaker each, and Services that are each announced by one of the nodes.
   private static func prepare(_ count: Int, _ cluster: BenchmarkCluster) async throws {
     let client = cluster.client
-    try await cluster.forEach(0..<nodeCount) { index in
+    try await cluster.concurrentForEach(0..<nodeCount) { index in
       let address = "192.0.2.\(index + 1)"
-      try await cluster.createNode(node(index), address: address)
-      try await cluster.createSpeaker(on: node(index), address: address)
+      try await cluster.createNode(nodeName(index), address: address)
+      try await cluster.createSpeaker(on: nodeName(index), address: address)
     }
     try await createComponents(client)
     try await cluster.createAdvertisement()
     try await cluster.createServices(count)
     try await cluster.assignAddresses(count)
-    try await cluster.forEach(0..<count) { index in
-      let (name, node) = ("web-\(index)", node(index % nodeCount))
+    try await cluster.concurrentForEach(0..<count) { index in
+      let (name, node) = ("web-\(index)", nodeName(index % nodeCount))
       var status = try await client.create(
         ServiceL2Status(
           metadata: ObjectMeta(
@@ -86,5 +86,5 @@ struct StatusMeasurement: Sendable {
     _ = try await client.updateStatus(daemonSet)
   }
 
-  private static func node(_ index: Int) -> String { "node-\(index)" }
+  private static func nodeName(_ index: Int) -> String { "node-\(index)" }
 }

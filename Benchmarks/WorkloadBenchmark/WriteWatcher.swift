@@ -4,42 +4,46 @@ import KubernetesClient
 /// Counts the objects of a kind that are written after the watcher is created. It uses a watch, because polling would
 /// slow down the server.
 struct WriteWatcher {
-  private let watch: (_ version: String?) async throws -> WatchStream.Iterator
+  private let startWatch: (_ version: String?) async throws -> WatchStream.Iterator
   private var events: WatchStream.Iterator
   /// The resource version of the last event.
-  private var version: String?
-  private var names: Set<String> = []
+  private var resourceVersion: String?
+  private var writtenObjectNames: Set<String> = []
 
   init(_ kind: ResourceKind, in namespace: String, client: APIClient) async throws {
     var list = APIRequest(.get, kind.path(namespace: namespace))
     list.addQuery("limit", "1")
-    version = try await client.send(list)[path: ["metadata", "resourceVersion"]]?.stringValue
-    watch = { version in
-      try await client.watch(kind, namespace: namespace, options: .init(resourceVersion: version))
-        .makeAsyncIterator()
+    resourceVersion = try await client.send(list)[path: ["metadata", "resourceVersion"]]?
+      .stringValue
+    startWatch = { resourceVersion in
+      try await client.watch(
+        kind, namespace: namespace, options: .init(resourceVersion: resourceVersion)
+      )
+      .makeAsyncIterator()
     }
-    events = try await watch(version)
+    events = try await startWatch(resourceVersion)
   }
 
   /// Returns the moment at which `count` objects have been created or changed. Throws if that takes more than 15 minutes.
   @discardableResult
   mutating func waitForWrites(_ count: Int) async throws -> ContinuousClock.Instant {
     let deadline = ContinuousClock.now + .seconds(900)
-    while names.count < count {
+    while writtenObjectNames.count < count {
       // An idle watch receives a bookmark every minute.
       guard .now < deadline else {
-        throw BenchmarkError(description: "timed out after \(names.count) of \(count) writes")
+        throw BenchmarkError(
+          description: "timed out after \(writtenObjectNames.count) of \(count) writes")
       }
       switch try await events.next() {
       case .added(let object), .modified(let object):
         let identity = object.identity
-        names.insert(identity.key.name)
-        version = identity.version
+        writtenObjectNames.insert(identity.key.name)
+        resourceVersion = identity.version
       case .deleted, .bookmark: break
       case .error(let status):
         throw BenchmarkError(description: "the watch failed: \(status.message ?? "")")
       // The server closes the watch of a client that falls behind.
-      case nil: events = try await watch(version)
+      case nil: events = try await startWatch(resourceVersion)
       }
     }
     return .now

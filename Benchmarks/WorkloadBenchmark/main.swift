@@ -112,7 +112,9 @@ func counts(or usual: Int...) -> [Int] {
 }
 
 /// Calls `measure` for each count, with a fresh cluster each time.
-func onClusters(_ counts: [Int], _ measure: (Int, BenchmarkCluster) async throws -> Void)
+func measureOnFreshClusters(
+  _ counts: [Int], _ measure: (Int, BenchmarkCluster) async throws -> Void
+)
   async throws
 {
   for count in counts {
@@ -121,20 +123,23 @@ func onClusters(_ counts: [Int], _ measure: (Int, BenchmarkCluster) async throws
 }
 
 if arguments.first == "announce" {
-  try await RouteAdvertisementMeasurement.announce(counts(or: 0)[0])
+  try await RouteAdvertisementMeasurement.runAdvertisingDaemon(routeCount: counts(or: 0)[0])
   exit(0)
 }
 try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
 do {
   switch arguments.first {
-  case "backlog": try await onClusters(counts(or: 5000, 20_000), measureBacklog)
-  case "speaker": try await onClusters(counts(or: 1, 1000, 5000, 10_000), measureSpeaker)
-  case "status": try await onClusters(counts(or: 10_000), measureStatus)
+  case "backlog": try await measureOnFreshClusters(counts(or: 5000, 20_000), measureBacklog)
+  case "speaker":
+    try await measureOnFreshClusters(counts(or: 1, 1000, 5000, 10_000), measureSpeaker)
+  case "status": try await measureOnFreshClusters(counts(or: 10_000), measureStatus)
   case "bgp": for count in counts(or: 100_000) { try await measureRoutes(count) }
   case "bgp-services":
-    try await onClusters(counts(or: 10_000)) { try await measureRouting(.native, $0, $1) }
+    try await measureOnFreshClusters(counts(or: 10_000)) {
+      try await measureRouting(.native, $0, $1)
+    }
   case "frr-services":
-    try await onClusters(counts(or: 1000)) { try await measureRouting(.frr, $0, $1) }
+    try await measureOnFreshClusters(counts(or: 1000)) { try await measureRouting(.frr, $0, $1) }
   default: throw BenchmarkError(description: "unknown benchmark: see hack/bench help")
   }
   try FileManager.default.removeItem(atPath: directory)

@@ -5,37 +5,38 @@ import Testing
 @Suite final class BenchmarkReportTests {
   private static let repository = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "../..").standardizedFileURL
-  private static let page = "development/benchmarks.md"
+  private static let pagePath = "development/benchmarks.md"
 
-  private let docs = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
+  private let temporaryDocsDirectory = FileManager.default.temporaryDirectory.appending(
+    path: UUID().uuidString)
   private let originalPage: String
 
   init() throws {
-    originalPage = try Self.committedText(at: Self.page)
+    originalPage = try Self.committedText(at: Self.pagePath)
     for directory in ["development", "images"] {
       try FileManager.default.createDirectory(
-        at: docs.appending(path: directory), withIntermediateDirectories: true)
+        at: temporaryDocsDirectory.appending(path: directory), withIntermediateDirectories: true)
     }
-    try Data(originalPage.utf8).write(to: docs.appending(path: Self.page))
+    try Data(originalPage.utf8).write(to: temporaryDocsDirectory.appending(path: Self.pagePath))
   }
 
-  deinit { try? FileManager.default.removeItem(at: docs) }
+  deinit { try? FileManager.default.removeItem(at: temporaryDocsDirectory) }
 
   private static func committedText(at path: String) throws -> String {
     try String(contentsOf: repository.appending(path: "docs/\(path)"), encoding: .utf8)
   }
 
   private func generatedText(at path: String) throws -> String {
-    try String(contentsOf: docs.appending(path: path), encoding: .utf8)
+    try String(contentsOf: temporaryDocsDirectory.appending(path: path), encoding: .utf8)
   }
 
   /// Runs the script with the output of a benchmark on standard input, and returns its exit status.
   private func runReportScript(_ arguments: [String] = [], output: String = "") throws -> Int32 {
-    let input = docs.appending(path: "output.txt")
+    let input = temporaryDocsDirectory.appending(path: "output.txt")
     try Data(output.utf8).write(to: input)
     let process = Process()
     process.executableURL = Self.repository.appending(path: "hack/bench-report")
-    process.arguments = ["--docs", docs.path] + arguments
+    process.arguments = ["--docs", temporaryDocsDirectory.path] + arguments
     process.standardInput = try FileHandle(forReadingFrom: input)
     process.standardError = FileHandle.nullDevice
     try process.run()
@@ -51,7 +52,7 @@ import Testing
       #expect(
         try generatedText(at: chart) == Self.committedText(at: chart), "Run hack/bench --write.")
     }
-    #expect(try generatedText(at: Self.page) == originalPage)
+    #expect(try generatedText(at: Self.pagePath) == originalPage)
   }
 
   @Test func `New results replace their section and change the charts`() throws {
@@ -66,7 +67,7 @@ import Testing
     let arguments = ["--command", "hack/bench peers", "--environment", "A test machine."]
     #expect(try runReportScript(arguments, output: output) == 0)
 
-    let page = try generatedText(at: Self.page)
+    let page = try generatedText(at: Self.pagePath)
     #expect(page.hasPrefix("\(parts[0])\(heading)\n\nA test machine.\n\n|"))
     #expect(page.components(separatedBy: heading).count == 2)
     #expect(page.contains(row))
@@ -79,13 +80,13 @@ import Testing
     #expect(
       try runReportScript(["--command", "hack/bench example"], output: "\nfirst\nsecond\n") == 0)
     #expect(
-      try generatedText(at: Self.page)
+      try generatedText(at: Self.pagePath)
         == originalPage + "\n## `hack/bench example`\n\n```text\nfirst\nsecond\n```\n")
   }
 
   @Test func `Empty output is an error and leaves the page unchanged`() throws {
     #expect(try runReportScript(["--command", "hack/bench peers"], output: "\n") != 0)
-    #expect(try generatedText(at: Self.page) == originalPage)
+    #expect(try generatedText(at: Self.pagePath) == originalPage)
   }
 
   @Test func `Results are rejected if they lack a row that a chart needs`() throws {

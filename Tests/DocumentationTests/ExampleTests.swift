@@ -7,16 +7,16 @@ import Testing
 /// Checks the YAML examples in `README.md`, `docs/` and `samples/`.
 @Suite struct ExampleTests {
   /// A page that contains one example of each mistake that validation must detect.
-  private static let invalidPage = [
+  private static let invalidExamples = [
     "apiVersion: metallb.io/v1beta1\nkind: [",
-    object("IPAddressPools", spec: "{addresses: [192.0.2.0/28]}"),
-    object("IPAddressPool", spec: "{addresses: [192.0.2.0/28], autoassign: false}"),
-    object("IPAddressPool", spec: "{addresses: [192.0.2.0/33]}"),
-    object("MetalLB", spec: "{bgpBackend: quagga}"),
-    object("IPAddressPool", spec: "{addresses: [127.0.0.0/28]}"),
+    manifest(kind: "IPAddressPools", spec: "{addresses: [192.0.2.0/28]}"),
+    manifest(kind: "IPAddressPool", spec: "{addresses: [192.0.2.0/28], autoassign: false}"),
+    manifest(kind: "IPAddressPool", spec: "{addresses: [192.0.2.0/33]}"),
+    manifest(kind: "MetalLB", spec: "{bgpBackend: quagga}"),
+    manifest(kind: "IPAddressPool", spec: "{addresses: [127.0.0.0/28]}"),
   ].enumerated().map { Example(location: "\($0.offset)", text: $0.element) }
 
-  private static func object(_ kind: String, spec: String) -> String {
+  private static func manifest(kind: String, spec: String) -> String {
     """
     apiVersion: metallb.io/v1beta1
     kind: \(kind)
@@ -37,8 +37,8 @@ import Testing
     let namespaces = objects.compactMap { $0[path: ["metadata", "namespace"]]?.stringValue }
 
     try await ExampleValidator.run(namespaces: Set(namespaces)) { validator in
-      let detected = try await validator.validate(Self.invalidPage)
-      #expect(detected.map(\.location) == Self.invalidPage.map(\.location), "\(detected)")
+      let detected = try await validator.validate(Self.invalidExamples)
+      #expect(detected.map(\.location) == Self.invalidExamples.map(\.location), "\(detected)")
       #expect(detected.map(\.severity) == [.error, .error, .error, .error, .error, .warning])
 
       for page in pages {

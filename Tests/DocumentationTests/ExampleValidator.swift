@@ -60,7 +60,7 @@ struct ExampleValidator: Sendable {
   ]
 
   private let client: APIClient
-  private let recorder: WarningRecorder
+  private let warningRecorder: WarningRecorder
 
   /// Starts an API server and the webhooks, and runs `body`.
   ///
@@ -96,7 +96,7 @@ struct ExampleValidator: Sendable {
           .controller, recorder.wrap(controllerHandlers), in: cluster, namespaces: namespaces,
           converts: true
         ) {
-          try await body(ExampleValidator(client: client, recorder: recorder))
+          try await body(ExampleValidator(client: client, warningRecorder: recorder))
         }
       }
     }
@@ -115,12 +115,12 @@ struct ExampleValidator: Sendable {
       } catch {
         findings.append(Finding(location: example.location, severity: .error, message: "\(error)"))
       }
-      findings += recorder.drain().map {
+      findings += warningRecorder.drain().map {
         Finding(location: example.location, severity: .warning, message: $0)
       }
     }
     try await delete(applied)
-    _ = recorder.drain()
+    _ = warningRecorder.drain()
     return findings
   }
 

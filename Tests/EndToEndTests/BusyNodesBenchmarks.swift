@@ -6,7 +6,7 @@ import Testing
 extension SharedLabTests {
   @Suite(.enabled(if: Benchmark.isRunning)) struct BusyNodesBenchmarks {
     /// How long the load runs. `hack/bench busy` sets it in minutes.
-    private static let duration =
+    private static let loadDuration =
       ProcessInfo.processInfo.environment["METALLB_TEST_BUSY_MINUTES"].flatMap { Int($0) }
       .map { Duration.seconds(60 * $0) } ?? .seconds(10)
 
@@ -20,7 +20,7 @@ extension SharedLabTests {
       "service announced",
     ]
 
-    @Test(.timeLimit(.minutes(8 + Int(duration.components.seconds) / 50)))
+    @Test(.timeLimit(.minutes(8 + Int(loadDuration.components.seconds) / 50)))
     func `With four busy loops on each node, no address moves and no node is declared dead`()
       async throws
     {
@@ -36,10 +36,10 @@ extension SharedLabTests {
           kubectl scale deployment busy --replicas 3 >&2
           kubectl rollout status deployment busy --timeout=2m >&2
           """)
-        let end = ContinuousClock.now + Self.duration
+        let end = ContinuousClock.now + Self.loadDuration
         var (fetches, failed, broken): (Int64, Int64, Int64) = (0, 0, 0)
         while case let rest = end - .now, rest > .zero {
-          let counts = try await shell.underLoad("${ADDRESSES%%-*}", isSlow: true) {
+          let counts = try await shell.withLoad(on: "${ADDRESSES%%-*}", usesSlowStreams: true) {
             try await shell("sleep \(min(rest, Self.maximumRoundDuration).components.seconds + 1)")
           }
           fetches += counts["fetches"]?.integerValue ?? 0
@@ -54,7 +54,7 @@ extension SharedLabTests {
         }
         // `hack/bench busy` reports this line.
         print(
-          "result: busy nodes for \(Self.duration): \(changes.count) deaths or moves,",
+          "result: busy nodes for \(Self.loadDuration): \(changes.count) deaths or moves,",
           "\(broken) streams broken, \(failed) of \(fetches) new connections failed")
         #expect(changes == [])
         #expect(broken == 0)

@@ -5,9 +5,9 @@ import Testing
 @Suite(.timeLimit(.minutes(3))) struct CommandErrorTests {
   struct ErrorCase: Sendable, CustomTestStringConvertible {
     var name: String
-    /// The arguments, in which `FILE` is replaced with the path of a file that contains `text`.
+    /// The arguments, in which `FILE` is replaced with the path of a file that contains `fileContents`.
     var arguments: [String]
-    var text = ""
+    var fileContents = ""
     /// The values that the error message must contain.
     var expectedTexts: [String]
     var testDescription: String { name }
@@ -38,42 +38,43 @@ import Testing
       expectedTexts: ["/nonexistent", "no such file"]),
     ErrorCase(
       name: "render with a wrong field type", arguments: ["render", "workloads", "-f", "FILE"],
-      text: """
+      fileContents: """
         {apiVersion: metallb.io/v1beta1, kind: MetalLB, metadata: {name: metallb}, spec: {logLevel: 5}}
         """, expectedTexts: ["spec.logLevel"]),
     ErrorCase(
       name: "plan with a wrong field type", arguments: ["plan", "-f", "FILE"],
-      text: """
+      fileContents: """
         {apiVersion: metallb.io/v1beta1, kind: IPAddressPool, metadata: {name: gold}, spec: {addresses: 10.0.0.0/24}}
         """, expectedTexts: ["gold", "spec.addresses"]),
     ErrorCase(
       name: "convert with invalid YAML", arguments: ["convert", "-f", "FILE"],
-      text: "kind: ConfigMap\n\tdata: {", expectedTexts: ["line 2"]),
+      fileContents: "kind: ConfigMap\n\tdata: {", expectedTexts: ["line 2"]),
     ErrorCase(
       name: "an unreachable cluster",
       arguments: ["plan", "--delete", "ipaddresspool/gold", "--kubeconfig", "FILE"],
-      text: kubeconfig, expectedTexts: ["127.0.0.1", "refused"]),
+      fileContents: kubeconfig, expectedTexts: ["127.0.0.1", "refused"]),
     ErrorCase(
       name: "an invalid kubeconfig",
       arguments: ["plan", "--delete", "ipaddresspool/gold", "--kubeconfig", "FILE"],
-      text: "{kind: Config, clusters: 5}", expectedTexts: ["clusters"]),
+      fileContents: "{kind: Config, clusters: 5}", expectedTexts: ["clusters"]),
     ErrorCase(
       name: "a controller without its kubeconfig",
       arguments: ["controller", "--kubeconfig", "/nonexistent"],
       expectedTexts: ["/nonexistent", "no such file"]),
   ]
 
-  @Test(arguments: errorCases) func `The error message is readable`(mistake: ErrorCase) async throws
+  @Test(arguments: errorCases) func `The error message is readable`(errorCase: ErrorCase)
+    async throws
   {
     let file = FileManager.default.temporaryDirectory.appending(
       path: "metallb-error-\(UUID().uuidString).yaml")
-    try mistake.text.write(to: file, atomically: true, encoding: .utf8)
+    try errorCase.fileContents.write(to: file, atomically: true, encoding: .utf8)
     defer { try? FileManager.default.removeItem(at: file) }
     let outcome = try await MetalLBBinary.run(
-      mistake.arguments.map { $0 == "FILE" ? file.path : $0 })
+      errorCase.arguments.map { $0 == "FILE" ? file.path : $0 })
     #expect(!outcome.isSuccess)
-    let message = outcome.error + outcome.output
-    for expected in mistake.expectedTexts {
+    let message = outcome.errorOutput + outcome.output
+    for expected in errorCase.expectedTexts {
       #expect(message.lowercased().contains(expected.lowercased()), "\(message)")
     }
     // Matches raw Swift values such as `DecodingError.typeMismatch`, `KubernetesError(…)`, `NSCocoaErrorDomain`,

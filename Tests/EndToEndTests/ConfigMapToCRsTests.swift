@@ -64,7 +64,7 @@ struct ConfigMapToCRsTests {
     - {name: gold, protocol: layer2, addresses: [10.0.0.0/24], colour: red}
     """
 
-  private static func manifest(_ data: String) -> String {
+  private static func configMapManifest(containing data: String) -> String {
     """
     apiVersion: v1
     kind: ConfigMap
@@ -79,7 +79,8 @@ struct ConfigMapToCRsTests {
   @Test func `Without flags config.yaml becomes resources.yaml, in the namespace of the ConfigMap`()
     async throws
   {
-    let outcome = try await run(["config.yaml": Self.manifest(Self.legacyConfiguration)], [])
+    let outcome = try await run(
+      ["config.yaml": Self.configMapManifest(containing: Self.legacyConfiguration)], [])
     #expect(outcome.isSuccess, "\(outcome.errors)")
     #expect(outcome.output == "")
     #expect(outcome.errors.contains("colour"))
@@ -111,38 +112,42 @@ struct ConfigMapToCRsTests {
     #expect((outcome.files["resources.yaml"] != nil) == isValid)
   }
 
-  struct Failure: CustomTestStringConvertible {
+  struct FailureCase: CustomTestStringConvertible {
     var testDescription: String
-    var text: String
+    var fileContents: String
     var arguments: [String] = []
     var expectedMessage: String
   }
 
-  static let failures = [
-    Failure(
-      testDescription: "invalid YAML", text: "address-pools: [", arguments: ["-only-data"],
+  static let failureCases = [
+    FailureCase(
+      testDescription: "invalid YAML", fileContents: "address-pools: [", arguments: ["-only-data"],
       expectedMessage: "error: "),
-    Failure(
+    FailureCase(
       testDescription: "invalid addresses",
-      text: manifest(legacyConfiguration.replacing("10.0.0.0/24", with: "ten")),
+      fileContents: configMapManifest(
+        containing: legacyConfiguration.replacing("10.0.0.0/24", with: "ten")),
       expectedMessage: "ten"),
-    Failure(
-      testDescription: "not a ConfigMap", text: "apiVersion: v1\nkind: Pod\nmetadata: {name: x}\n",
+    FailureCase(
+      testDescription: "not a ConfigMap",
+      fileContents: "apiVersion: v1\nkind: Pod\nmetadata: {name: x}\n",
       expectedMessage: "ConfigMap"),
-    Failure(
-      testDescription: "no such file", text: manifest(legacyConfiguration),
+    FailureCase(
+      testDescription: "no such file",
+      fileContents: configMapManifest(containing: legacyConfiguration),
       arguments: ["-source", "none.yaml"],
       expectedMessage: "none.yaml"),
-    Failure(
-      testDescription: "a path outside the directory", text: manifest(legacyConfiguration),
+    FailureCase(
+      testDescription: "a path outside the directory",
+      fileContents: configMapManifest(containing: legacyConfiguration),
       arguments: ["-source", "../../etc/hostname"], expectedMessage: "--source ../../etc/hostname"),
   ]
 
-  @Test(arguments: failures)
+  @Test(arguments: failureCases)
   func `A failure prints an error, exits with an error status, and leaves the output unchanged`(
-    failure: Failure
+    failure: FailureCase
   ) async throws {
-    let files = ["config.yaml": failure.text, "resources.yaml": "kept: true\n"]
+    let files = ["config.yaml": failure.fileContents, "resources.yaml": "kept: true\n"]
     let outcome = try await run(files, failure.arguments)
     #expect(!outcome.isSuccess)
     #expect(outcome.errors.contains(failure.expectedMessage), "\(outcome.errors)")

@@ -18,8 +18,8 @@ import Testing
   func `Every flag is accepted`(flag: String) async throws {
     let outcome = try await MetalLBBinary.run(as: "controller", [flag, Self.missingKubeconfigFlag])
     #expect(!outcome.isSuccess)
-    #expect(outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
-    #expect(!outcome.error.contains("Usage"), "\(outcome)")
+    #expect(outcome.errorOutput.contains("/nonexistent/kubeconfig"), "\(outcome)")
+    #expect(!outcome.errorOutput.contains("Usage"), "\(outcome)")
   }
 
   @Test(arguments: [
@@ -30,7 +30,7 @@ import Testing
   func `An invalid flag value makes the process exit`(flag: String) async throws {
     let outcome = try await MetalLBBinary.run(as: "controller", [flag, Self.missingKubeconfigFlag])
     #expect(!outcome.isSuccess)
-    #expect(!outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
+    #expect(!outcome.errorOutput.contains("/nonexistent/kubeconfig"), "\(outcome)")
   }
 
   @Test(arguments: [
@@ -45,7 +45,7 @@ import Testing
     let outcome = try await MetalLBBinary.run(
       as: "controller", ["--webhook-mode=onlywebhook", Self.missingKubeconfigFlag],
       variables: variables)
-    #expect(outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
+    #expect(outcome.errorOutput.contains("/nonexistent/kubeconfig"), "\(outcome)")
   }
 
   @Test func `Flags are still validated when combined with environment variables`() async throws {
@@ -53,6 +53,6 @@ import Testing
       as: "controller",
       ["--tls-cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", Self.missingKubeconfigFlag],
       variables: ["TLS_MIN_VERSION": "VersionTLS13"])
-    #expect(!outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
+    #expect(!outcome.errorOutput.contains("/nonexistent/kubeconfig"), "\(outcome)")
   }
 }

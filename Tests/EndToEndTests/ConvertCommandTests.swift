@@ -6,7 +6,7 @@ import Testing
 @Suite(.timeLimit(.minutes(2)))
 struct ConvertCommandTests {
   /// Returns the URL of the `metallb` binary, which is in the same directory as the test executable.
-  private func binary() throws -> URL {
+  private func binaryURL() throws -> URL {
     let tests = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
     return URL(filePath: tests).deletingLastPathComponent().appending(path: "metallb")
   }
@@ -40,19 +40,19 @@ struct ConvertCommandTests {
       - {name: My_Pool, protocol: layer2, addresses: [10.0.0.0/24], colour: red}
       """.write(to: input, atomically: true, encoding: .utf8)
       let arguments = ["convert", "-f", input.path, "--only-data", "--namespace", "lb"]
-      let printed = try await run(binary(), arguments)
+      let printed = try await run(binaryURL(), arguments)
       #expect(printed.isSuccess, "\(printed.errors)")
       #expect(printed.output.contains("kind: IPAddressPool"))
       #expect(printed.output.contains("namespace: lb"))
       #expect(printed.errors.contains("colour"))
       #expect(printed.errors.contains("My_Pool") && printed.errors.contains("my-pool"))
-      let written = try await run(binary(), arguments + ["-o", output.path])
+      let written = try await run(binaryURL(), arguments + ["-o", output.path])
       #expect(written.isSuccess)
       #expect(try String(contentsOf: output, encoding: .utf8) == printed.output)
 
       try "address-pools: [{name: a, protocol: layer2, addresses: [10.0.0.0/33]}]".write(
         to: input, atomically: true, encoding: .utf8)
-      let failed = try await run(binary(), arguments + ["-o", output.path])
+      let failed = try await run(binaryURL(), arguments + ["-o", output.path])
       #expect(!failed.isSuccess)
       #expect(failed.errors.contains("10.0.0.0/33"))
       #expect(try String(contentsOf: output, encoding: .utf8) == printed.output)
@@ -60,7 +60,7 @@ struct ConvertCommandTests {
   }
 
   @Test func `The plan command fails if no change is specified`() async throws {
-    let result = try await run(binary(), ["plan"])
+    let result = try await run(binaryURL(), ["plan"])
     #expect(!result.isSuccess)
     #expect(result.errors.split(separator: "\n").first?.contains("--delete") == true)
   }

@@ -78,9 +78,10 @@ import Testing
     let ended = try await MetalLBBinary.run(
       start.arguments + ["--kubeconfig", "/nonexistent"], variables: start.variables)
     #expect(!ended.isSuccess)
-    #expect(!ended.error.contains("Usage:"), "\(ended)")
+    #expect(!ended.errorOutput.contains("Usage:"), "\(ended)")
     #expect(
-      ended.error.contains("/nonexistent") || ended.error.contains("CONTROLLER_IMAGE is not set"),
+      ended.errorOutput.contains("/nonexistent")
+        || ended.errorOutput.contains("CONTROLLER_IMAGE is not set"),
       "\(ended)")
   }
 
@@ -90,7 +91,7 @@ import Testing
     let outcome = try await MetalLBBinary.run(
       as: name, ["--flag-to-come=secret", "--log-level=info", "-v=4", "--kubeconfig=/nonexistent"],
       variables: ["METALLB_NODE_NAME": "node"])
-    let text = outcome.output + outcome.error
+    let text = outcome.output + outcome.errorOutput
     #expect(text.contains("--flag-to-come"), "\(outcome)")
     #expect(!text.contains("secret") && !text.contains("Usage:"), "\(outcome)")
     #expect(
@@ -108,7 +109,7 @@ import Testing
   @Test func `Flags that do not identify a command are rejected`() async throws {
     let outcome = try await MetalLBBinary.run(["--port=9120", "--log-level=info"])
     #expect(!outcome.isSuccess)
-    #expect(outcome.error.contains("Unknown option"), "\(outcome)")
+    #expect(outcome.errorOutput.contains("Unknown option"), "\(outcome)")
   }
 
   @Test func `The image has a link for each executable name`() throws {
@@ -127,7 +128,7 @@ import Testing
     let outcome = try await MetalLBBinary.run(
       as: "manager", ["--enable-leader-election=true", "--webhook-http2=false"])
     #expect(!outcome.isSuccess)
-    #expect(outcome.error.contains("OPERATOR_NAMESPACE is not set"), "\(outcome)")
+    #expect(outcome.errorOutput.contains("OPERATOR_NAMESPACE is not set"), "\(outcome)")
   }
 
   @Test func `Files are copied out of the image and overwrite earlier copies`() async throws {
@@ -150,6 +151,6 @@ import Testing
     }
     let outcome = try await MetalLBBinary.run(as: "cp-tool", ["/nonexistent", copy.path])
     #expect(!outcome.isSuccess)
-    #expect(outcome.error.contains("/nonexistent"))
+    #expect(outcome.errorOutput.contains("/nonexistent"))
   }
 }

@@ -3,9 +3,10 @@ import Testing
 
 /// Tests the binaries that FRR mode copies into the FRR containers.
 @Suite(.timeLimit(.minutes(2))) struct FRRCommandTests {
-  private static let hasVTYShell = FileManager.default.isExecutableFile(atPath: "/usr/bin/vtysh")
+  private static let isVtyshInstalled = FileManager.default.isExecutableFile(
+    atPath: "/usr/bin/vtysh")
 
-  @Test(.enabled(if: hasVTYShell, "needs the Debian package frr"))
+  @Test(.enabled(if: isVtyshInstalled, "needs the Debian package frr"))
   func `The reloader writes its PID file and removes it on exit`() async throws {
     let directory = FileManager.default.temporaryDirectory.appending(
       path: "metallb-reload-\(UUID().uuidString)")
@@ -39,7 +40,7 @@ import Testing
         "--tls-min-version=VersionTLS12", "--kubeconfig", "/nonexistent",
       ])
     #expect(!outcome.isSuccess)
-    #expect(outcome.error.contains("/nonexistent"), "\(outcome.error)")
-    #expect(!outcome.error.contains("Usage:"), "\(outcome.error)")
+    #expect(outcome.errorOutput.contains("/nonexistent"), "\(outcome.errorOutput)")
+    #expect(!outcome.errorOutput.contains("Usage:"), "\(outcome.errorOutput)")
   }
 }

@@ -47,7 +47,9 @@ extension SharedLabTests {
         // Repeat the checks from behind a router, in each kube-proxy mode. TCP streams must stay open through all rule
         // changes.
         let routed = try await shell.announceToRouter()
-        let counts = try await shell.underLoad("${ADDRESSES%%-*}", streams: 1000, isSlow: true) {
+        let counts = try await shell.withLoad(
+          on: "${ADDRESSES%%-*}", streams: 1000, usesSlowStreams: true
+        ) {
           try await shell("Tests/EndToEndTests/host-rules.sh \(routed)")
         }
         #expect(counts["streams"] == 1000)

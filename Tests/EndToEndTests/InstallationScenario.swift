@@ -33,18 +33,18 @@ enum InstallationScenario {
     }
   }
 
-  static let readme = "README.md"
-  static let directory = "docs/installation"
+  static let readmePage = "README.md"
+  static let guideDirectory = "docs/installation"
 
-  private static let airGapped = "\(directory)/air-gapped.md"
-  private static let gitOps = "\(directory)/gitops.md"
-  private static let helm = "\(directory)/helm.md"
-  private static let manifest = "\(directory)/manifest.md"
-  private static let migration = "\(directory)/migration.md"
-  private static let olm = "\(directory)/olm.md"
-  private static let openShift = "\(directory)/openshift.md"
-  private static let uninstall = "\(directory)/uninstall.md"
-  private static let upgrade = "\(directory)/upgrade.md"
+  private static let airGappedPage = "\(guideDirectory)/air-gapped.md"
+  private static let gitOpsPage = "\(guideDirectory)/gitops.md"
+  private static let helmPage = "\(guideDirectory)/helm.md"
+  private static let manifestPage = "\(guideDirectory)/manifest.md"
+  private static let migrationPage = "\(guideDirectory)/migration.md"
+  private static let olmPage = "\(guideDirectory)/olm.md"
+  private static let openShiftPage = "\(guideDirectory)/openshift.md"
+  private static let uninstallPage = "\(guideDirectory)/uninstall.md"
+  private static let upgradePage = "\(guideDirectory)/upgrade.md"
 
   /// A script that waits until the sample Service responds to the lab's client.
   private static let serviceResponseCheck = """
@@ -58,38 +58,39 @@ enum InstallationScenario {
 
   /// The stages run in order. The steps of one stage are independent, and run concurrently.
   static let stages: [[Step]] = [
-    [Step(readme, "Install on a cluster", check: releaseImageCheck)],
+    [Step(readmePage, "Install on a cluster", check: releaseImageCheck)],
     [
-      Step(readme, "Example", check: serviceResponseCheck),
+      Step(readmePage, "Example", check: serviceResponseCheck),
       // These repeat the README's installation, so they change nothing.
-      Step(manifest, "Install the operator"),
-      Step(manifest, "Create the MetalLB resource"),
+      Step(manifestPage, "Install the operator"),
+      Step(manifestPage, "Create the MetalLB resource"),
     ],
     [
-      Step(manifest, "Verify a release"),
-      Step(manifest, "Verify the installation"),
+      Step(manifestPage, "Verify a release"),
+      Step(manifestPage, "Verify the installation"),
       Step(
-        openShift, "Collect data for a support case",
+        openShiftPage, "Collect data for a support case",
         check: "tar -xOf must-gather.local.*/*/metallb.tar --wildcards '*/services.json' | grep web"
       ),
-      Step(airGapped, "Verify the images"),
-      Step(airGapped, "Policies that rewrite images"),
-      Step(gitOps, "Customize with kustomize"),
-      Step(gitOps, "Verify the installation"),
-      Step(upgrade, "Before you begin", check: "grep 'kind: IPAddressPool' metallb-backup.yaml"),
-      Step(upgrade, "Verify the upgrade"),
-      Step(migration, "Preview the result"),
+      Step(airGappedPage, "Verify the images"),
+      Step(airGappedPage, "Policies that rewrite images"),
+      Step(gitOpsPage, "Customize with kustomize"),
+      Step(gitOpsPage, "Verify the installation"),
+      Step(
+        upgradePage, "Before you begin", check: "grep 'kind: IPAddressPool' metallb-backup.yaml"),
+      Step(upgradePage, "Verify the upgrade"),
+      Step(migrationPage, "Preview the result"),
     ],
-    [Step(migration, "Apply the manifest", check: serviceResponseCheck)],
-    [Step(uninstall, "Remove the controller and the speakers")],
-    [Step(uninstall, "Manifest", check: "! kubectl get namespace metallb-system")],
-    [Step(uninstall, "Remove the CRDs of frr-k8s")],
-    [Step(uninstall, "Verify the removal")],
-    [Step(helm, "Create the namespace")],
-    [Step(helm, "From a release")],
+    [Step(migrationPage, "Apply the manifest", check: serviceResponseCheck)],
+    [Step(uninstallPage, "Remove the controller and the speakers")],
+    [Step(uninstallPage, "Manifest", check: "! kubectl get namespace metallb-system")],
+    [Step(uninstallPage, "Remove the CRDs of frr-k8s")],
+    [Step(uninstallPage, "Verify the removal")],
+    [Step(helmPage, "Create the namespace")],
+    [Step(helmPage, "From a release")],
     [
       Step(
-        helm, "Verify the installation",
+        helmPage, "Verify the installation",
         check: """
           kubectl apply -f samples/ipaddresspool.yaml
           helm -n metallb-system list | grep metallb-\(ProductVersion.current)
@@ -98,46 +99,49 @@ enum InstallationScenario {
           """)
     ],
     // The Helm release being replaced comes from this project's chart, not upstream's, so it leaves few objects behind.
-    [Step(migration, "Replace the release", check: serviceResponseCheck)],
-    [Step(migration, "Verify the migration")],
+    [Step(migrationPage, "Replace the release", check: serviceResponseCheck)],
+    [Step(migrationPage, "Verify the migration")],
   ]
 
   /// The sections that no step runs, each with the reason.
   static let skippedSections: [(section: Section, reason: String)] = [
-    (readme, "Try it", "LabDemoTests runs the demo, and hack/test runs this test"),
-    (manifest, "Build the image", "needs a release build; hack/release runs hack/image here"),
-    (manifest, "Load the image onto the nodes", "needs kind or a shell on each node"),
-    (manifest, "Push the image to a registry", "needs skopeo"),
-    (manifest, "Customize the manifest", "RenderCommandTests covers render install"),
-    (manifest, "Publish a release", "prompts for a password; the test's setup runs hack/release"),
-    (helm, "From the checkout", "ChartTests installs this chart"),
-    (helm, "Change the values", "ChartTests upgrades the chart with other values"),
-    (helm, "Switch between the manifest and the chart", "ChartTests adopts the manifest"),
-    (openShift, "Install MetalLB", "needs OpenShift"),
-    (openShift, "Verify the installation", "needs OpenShift"),
-    (openShift, "Other differences from Kubernetes", "needs OpenShift"),
-    (openShift, "MicroShift", "needs MicroShift"),
-    (olm, "Build a catalog", "needs opm and podman"),
-    (olm, "Subscribe to the operator", "needs OLM"),
-    (olm, "Create the MetalLB resource", "needs OLM"),
-    (airGapped, "Prepare the files", "needs a release build, skopeo and quay.io"),
-    (airGapped, "Push the images and install", "needs skopeo"),
-    (airGapped, "Use a pull secret", "needs a registry with credentials"),
-    (gitOps, "Flux", "needs Flux"),
-    (gitOps, "Argo CD", "needs Argo CD"),
-    (gitOps, "Check changes before you merge", "needs a file of changed pools"),
-    (upgrade, "Manifest", "UpgradeTests upgrades from the previous release"),
-    (upgrade, "Remove the objects of version 1.0.0", "needs an installation of that version"),
-    (upgrade, "Helm", "ChartTests upgrades and rolls back the chart"),
-    (uninstall, "Helm", "ChartTests uninstalls the chart"),
-    (uninstall, "OLM", "needs OLM"),
-    (uninstall, "If the namespace is stuck in Terminating", "needs a broken installation"),
-    (migration, "Keep custom settings", "needs upstream's workloads"),
-    (migration, "Create the MetalLB resource", "needs upstream's workloads"),
-    (migration, "Remove unused objects", "needs upstream's manifest"),
-    (migration, "Convert your values", "needs a release of upstream's chart"),
-    (migration, "Apply the converted values", "needs a release of upstream's chart"),
-    (migration, "Convert a legacy ConfigMap", "needs a legacy ConfigMap"),
+    (readmePage, "Try it", "LabDemoTests runs the demo, and hack/test runs this test"),
+    (manifestPage, "Build the image", "needs a release build; hack/release runs hack/image here"),
+    (manifestPage, "Load the image onto the nodes", "needs kind or a shell on each node"),
+    (manifestPage, "Push the image to a registry", "needs skopeo"),
+    (manifestPage, "Customize the manifest", "RenderCommandTests covers render install"),
+    (
+      manifestPage, "Publish a release",
+      "prompts for a password; the test's setup runs hack/release"
+    ),
+    (helmPage, "From the checkout", "ChartTests installs this chart"),
+    (helmPage, "Change the values", "ChartTests upgrades the chart with other values"),
+    (helmPage, "Switch between the manifest and the chart", "ChartTests adopts the manifest"),
+    (openShiftPage, "Install MetalLB", "needs OpenShift"),
+    (openShiftPage, "Verify the installation", "needs OpenShift"),
+    (openShiftPage, "Other differences from Kubernetes", "needs OpenShift"),
+    (openShiftPage, "MicroShift", "needs MicroShift"),
+    (olmPage, "Build a catalog", "needs opm and podman"),
+    (olmPage, "Subscribe to the operator", "needs OLM"),
+    (olmPage, "Create the MetalLB resource", "needs OLM"),
+    (airGappedPage, "Prepare the files", "needs a release build, skopeo and quay.io"),
+    (airGappedPage, "Push the images and install", "needs skopeo"),
+    (airGappedPage, "Use a pull secret", "needs a registry with credentials"),
+    (gitOpsPage, "Flux", "needs Flux"),
+    (gitOpsPage, "Argo CD", "needs Argo CD"),
+    (gitOpsPage, "Check changes before you merge", "needs a file of changed pools"),
+    (upgradePage, "Manifest", "UpgradeTests upgrades from the previous release"),
+    (upgradePage, "Remove the objects of version 1.0.0", "needs an installation of that version"),
+    (upgradePage, "Helm", "ChartTests upgrades and rolls back the chart"),
+    (uninstallPage, "Helm", "ChartTests uninstalls the chart"),
+    (uninstallPage, "OLM", "needs OLM"),
+    (uninstallPage, "If the namespace is stuck in Terminating", "needs a broken installation"),
+    (migrationPage, "Keep custom settings", "needs upstream's workloads"),
+    (migrationPage, "Create the MetalLB resource", "needs upstream's workloads"),
+    (migrationPage, "Remove unused objects", "needs upstream's manifest"),
+    (migrationPage, "Convert your values", "needs a release of upstream's chart"),
+    (migrationPage, "Apply the converted values", "needs a release of upstream's chart"),
+    (migrationPage, "Convert a legacy ConfigMap", "needs a legacy ConfigMap"),
   ].map { (page: String, heading: String, reason: String) in
     (Section(page: page, heading: heading), reason)
   }

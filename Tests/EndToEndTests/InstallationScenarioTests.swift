@@ -8,10 +8,10 @@ import Testing
 
   /// Returns every section of the README and the installation guide that has `sh` blocks.
   private func documentedSections() throws -> [(section: Section, blocks: [String])] {
-    let directory = InstallationScenario.directory
+    let directory = InstallationScenario.guideDirectory
     let names = try FileManager.default.contentsOfDirectory(
       atPath: MetalLBBinary.checkout.appending(path: directory).path)
-    return try ([InstallationScenario.readme] + names.map { "\(directory)/\($0)" }).flatMap {
+    return try ([InstallationScenario.readmePage] + names.map { "\(directory)/\($0)" }).flatMap {
       page in
       try DocumentedCommands(page: page).sections.map {
         (Section(page: page, heading: $0.heading), $0.commands)

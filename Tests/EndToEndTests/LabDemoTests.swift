@@ -9,7 +9,7 @@ struct LabDemoTests {
   @Test(.timeLimit(.minutes(15)))
   func `Install, add a pool, reach a Service, change backend and proxies, uninstall`() async throws
   {
-    let json = try await Self.run([
+    let json = try await Self.runLabCommand([
       "demo", "--router", "frr", "--switch-backends", "--switch-proxy", "--node-grace-period", "16",
     ])
     let steps = try #require(json["steps"]?.arrayValue)
@@ -36,7 +36,9 @@ struct LabDemoTests {
   func `An address moves when its node crashes or pauses, or its speaker terminates`()
     async throws
   {
-    let json = try await Self.run(["failover", "--rounds", "1", "--node-grace-period", "8"])
+    let json = try await Self.runLabCommand([
+      "failover", "--rounds", "1", "--node-grace-period", "8",
+    ])
     for (cause, limit) in [("crash", 4.0), ("termination", 5.0), ("pause", 20.0)] {
       let figures = try #require(json[path: ["summary", cause]])
       #expect(figures["rounds"] == 1)
@@ -48,13 +50,13 @@ struct LabDemoTests {
   }
 
   /// Runs a command of `metallb-lab`, and returns the report that it writes.
-  private static func run(_ arguments: [String]) async throws -> JSONValue {
+  private static func runLabCommand(_ arguments: [String]) async throws -> JSONValue {
     let report = FileManager.default.temporaryDirectory.appending(
       path: "metallb-lab-\(UUID().uuidString).json")
     defer { try? FileManager.default.removeItem(at: report) }
     let lab = try await MetalLBBinary.run(
       executable: "metallb-lab", arguments + ["--json", report.path])
-    #expect(lab.isSuccess, "\(lab.output)\(lab.error)")
+    #expect(lab.isSuccess, "\(lab.output)\(lab.errorOutput)")
     return try JSONValue(parsing: String(contentsOf: report, encoding: .utf8))
   }
 }

@@ -9,7 +9,7 @@ enum MetalLBBinary {
     var exitCode: Int32?
     var isSuccess: Bool { exitCode == 0 }
     var output: String
-    var error: String
+    var errorOutput: String
   }
 
   /// Returns the path of an executable in the same build directory as the tests.
@@ -45,7 +45,7 @@ enum MetalLBBinary {
       output: .string(limit: 4 << 20), error: .string(limit: 1 << 20))
     return Outcome(
       exitCode: result.terminationStatus.exitCode, output: result.standardOutput,
-      error: result.standardError)
+      errorOutput: result.standardError)
   }
 }
 

@@ -110,7 +110,7 @@ import Testing
         try cluster.inject(.latency(.seconds(60)), ["leases.coordination.k8s.io"])
         try process.terminate()
         var levels: [JSONValue?] = []
-        for await line in process.lines {
+        for await line in process.outputLines {
           let entry = try JSONValue(parsing: line)
           guard entry["signal"] != nil else { continue }
           levels.append(entry["level"])
@@ -129,7 +129,7 @@ import Testing
         let end = try await withOperator(
           level, cluster, kubeconfig: kubeconfig, logLevel: level
         ) { process in
-          for await line in process.lines {
+          for await line in process.outputLines {
             let event = try JSONValue(parsing: line)
             levels.withLock { _ = $0.insert(event["level"]?.stringValue ?? "") }
             guard event["platform"] != nil else { continue }

@@ -59,7 +59,7 @@ extension SharedLabTests {
     func `The documented commands verify, install, migrate and remove a release`() async throws {
       try await Shell.withCleanCluster { shell in
         var shell = shell
-        try await shell.release(toolsDirectory: toolsDirectory ?? "")
+        try await shell.publishRelease(toolsDirectory: toolsDirectory ?? "")
         for stage in InstallationScenario.stages {
           try await withThrowingDiscardingTaskGroup { [shell] group in
             for step in stage {
@@ -92,7 +92,7 @@ extension Shell {
   ///
   /// Sets `RELEASE` and `REGISTRY`, and prepares `$HOME/page`, the directory in which the documented commands run. The
   /// sample pool in that directory uses addresses from the lab's network.
-  fileprivate mutating func release(toolsDirectory: String) async throws {
+  fileprivate mutating func publishRelease(toolsDirectory: String) async throws {
     let directory = try MetalLBBinary.path().dropLast("/metallb".count)
     variables["PATH"] =
       "\(variables["HOME"] ?? "")/bin:\(variables["PATH"] ?? ""):\(toolsDirectory)"

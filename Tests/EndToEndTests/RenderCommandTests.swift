@@ -3,16 +3,16 @@ import Testing
 
 /// Runs `metallb render` as users do.
 @Suite(.timeLimit(.minutes(2))) struct RenderCommandTests {
-  private func sample(_ name: String) -> String {
+  private func samplePath(_ name: String) -> String {
     MetalLBBinary.checkout.appending(path: "samples/\(name)").path
   }
 
   @Test func `Helm values are rendered as an installation and its custom resources`() async throws {
     let outcome = try await MetalLBBinary.run([
-      "render", "install", "--values", sample("values/pack-chart.yaml"), "--namespace", "lb",
+      "render", "install", "--values", samplePath("values/pack-chart.yaml"), "--namespace", "lb",
       "--image", "example.org/metallb:1@sha256:\(String(repeating: "a", count: 64))",
     ])
-    #expect(outcome.isSuccess, "\(outcome.error)")
+    #expect(outcome.isSuccess, "\(outcome.errorOutput)")
     let documents = outcome.output.split(separator: "---\n")
     #expect(!outcome.output.contains("\nkind: Namespace\n"))
     #expect(documents.contains { $0.contains("kind: MetalLB\n") && $0.contains("bgpBackend: frr") })
@@ -47,7 +47,7 @@ import Testing
     options: [String], hasNamespace: Bool
   ) async throws {
     let outcome = try await MetalLBBinary.run(["render", "install"] + options)
-    #expect(outcome.isSuccess, "\(outcome.error)")
+    #expect(outcome.isSuccess, "\(outcome.errorOutput)")
     #expect(outcome.output.contains("\nkind: Namespace\n") == hasNamespace)
   }
 
@@ -62,15 +62,15 @@ import Testing
     let command = ["render", "install", "--values", file.path]
     let warned = try await MetalLBBinary.run(command)
     #expect(warned.isSuccess)
-    #expect(warned.error.contains("\(image):v0.15.2"))
-    #expect(warned.error.contains("helm get values --all"))
+    #expect(warned.errorOutput.contains("\(image):v0.15.2"))
+    #expect(warned.errorOutput.contains("helm get values --all"))
     // The operator, the webhook server and the MetalLB resource have the toleration.
     #expect(warned.output.ranges(of: "key: tainted").count == 3)
 
     try Data((values + "frrk8s: {enabled: true}").utf8).write(to: file)
     let silent = try await MetalLBBinary.run(
       command + ["--speaker-image", "example.org/metallb:1"])
-    #expect(silent.isSuccess && !silent.error.contains("warning"), "\(silent.error)")
+    #expect(silent.isSuccess && !silent.errorOutput.contains("warning"), "\(silent.errorOutput)")
   }
 
   @Test func `Ignored values are reported, and contradictory values are rejected`() async throws {
@@ -80,14 +80,14 @@ import Testing
     try Data("speaker: {colour: red, tolerateMaster: false}".utf8).write(to: file)
     let tolerated = try await MetalLBBinary.run(["render", "install", "--values", file.path])
     #expect(tolerated.isSuccess)
-    #expect(tolerated.error.contains("warning: \(file.path): speaker.colour: "))
-    #expect(tolerated.error.contains("warning: \(file.path): speaker.tolerateMaster: "))
+    #expect(tolerated.errorOutput.contains("warning: \(file.path): speaker.colour: "))
+    #expect(tolerated.errorOutput.contains("warning: \(file.path): speaker.tolerateMaster: "))
     try Data("speaker: {frr: {enabled: true}}\nfrrk8s: {enabled: true}".utf8).write(to: file)
     let rejected = try await MetalLBBinary.run(["render", "install", "--values", file.path])
     #expect(!rejected.isSuccess)
     #expect(rejected.output.isEmpty)
-    #expect(rejected.error.contains("error: \(file.path): speaker.frr.enabled: "))
-    #expect(rejected.error.contains("frrk8s"))
+    #expect(rejected.errorOutput.contains("error: \(file.path): speaker.frr.enabled: "))
+    #expect(rejected.errorOutput.contains("frrk8s"))
   }
 
   /// Each case passes the wrong kind of file to a subcommand, which must reject it instead of treating it as empty.
@@ -114,15 +114,15 @@ import Testing
     try Data(text.utf8).write(to: file)
     let rejected = try await MetalLBBinary.run(["render"] + command + [file.path])
     #expect(!rejected.isSuccess && rejected.output.isEmpty, "\(rejected)")
-    #expect(rejected.error.contains(reason), "\(rejected.error)")
+    #expect(rejected.errorOutput.contains(reason), "\(rejected.errorOutput)")
   }
 
   @Test func `Workloads are rendered from a MetalLB resource`() async throws {
     let outcome = try await MetalLBBinary.run([
-      "render", "workloads", "-f", sample("metallb-advanced.yaml"), "--platform", "openshift",
+      "render", "workloads", "-f", samplePath("metallb-advanced.yaml"), "--platform", "openshift",
       "--speaker-image", "example.org/speaker:2",
     ])
-    #expect(outcome.isSuccess, "\(outcome.error)")
+    #expect(outcome.isSuccess, "\(outcome.errorOutput)")
     #expect(outcome.output.contains("kind: SecurityContextConstraints"))
     #expect(outcome.output.contains("--lb-class=example.com/metallb"))
     #expect(outcome.output.contains("image: example.org/speaker:2"))
@@ -153,6 +153,6 @@ import Testing
     let outcome = try await MetalLBBinary.run(arguments)
     #expect(!outcome.isSuccess)
     #expect(outcome.output.isEmpty)
-    #expect(outcome.error.contains(text), "\(outcome.error)")
+    #expect(outcome.errorOutput.contains(text), "\(outcome.errorOutput)")
   }
 }

@@ -54,7 +54,7 @@ import Testing
           let input = RenderingInput(
             metalLB: MetalLB(metadata: ObjectMeta(name: "metallb"), spec: spec),
             environment: environment, platform: platform, backend: backend)
-          lines += try commandLines(Workloads.render(input), image)
+          lines += try commandLines(in: Workloads.render(input), using: image)
         }
       }
     }
@@ -66,14 +66,14 @@ import Testing
       try [Installation.Packaging.manifest, .lifecycleManager].flatMap { packaging in
         var installation = Installation(platform: platform, image: image)
         installation.packaging = packaging
-        return try commandLines(installation.objects(), image)
+        return try commandLines(in: installation.objects(), using: image)
       }
     }
   }
 
   /// Returns the command lines of the containers that use our image.
   private static func commandLines(
-    _ objects: [RenderedObject], _ image: ImageReference
+    in objects: [RenderedObject], using image: ImageReference
   ) throws -> [CommandLine] {
     try objects.flatMap { object -> [CommandLine] in
       guard let value = object.value[path: ["spec", "template", "spec"]] else { return [] }
@@ -115,7 +115,7 @@ import Testing
         "CONTROLLER_IMAGE": "a", "SPEAKER_IMAGE": "a",
       ]) { rendered, _ in rendered })
     #expect(!outcome.isSuccess)
-    #expect(outcome.error.contains("/nonexistent"), "\(outcome.error)")
-    #expect(!outcome.error.contains("Usage:"), "\(outcome.error)")
+    #expect(outcome.errorOutput.contains("/nonexistent"), "\(outcome.errorOutput)")
+    #expect(!outcome.errorOutput.contains("Usage:"), "\(outcome.errorOutput)")
   }
 }

@@ -16,16 +16,18 @@ extension SharedLabTests {
       try await Shell.withInstallation(manifest: implementation.manifest) { shell in
         try await shell.runQuickStart()
         let address = try await shell.announceToRouter()
-        for _ in 0..<Self.rounds { try await restart(implementation, shell, routed: address) }
+        for _ in 0..<Self.rounds {
+          try await measureRestarts(implementation, shell, routedAddress: address)
+        }
       }
     }
 
-    private func restart(
-      _ implementation: Implementation, _ shell: Shell, routed address: String
+    private func measureRestarts(
+      _ implementation: Implementation, _ shell: Shell, routedAddress address: String
     ) async throws {
       var layer2 = JSONValue.null
-      let routed = try await shell.underLoad(address, isSlow: true) {
-        layer2 = try await shell.underLoad("${ADDRESSES%%-*}") {
+      let routed = try await shell.withLoad(on: address, usesSlowStreams: true) {
+        layer2 = try await shell.withLoad(on: "${ADDRESSES%%-*}") {
           try await shell(
             """
             sleep 2

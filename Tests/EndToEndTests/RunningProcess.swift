@@ -3,18 +3,18 @@ import Subprocess
 /// A running instance of the shipped binary that a test controls.
 struct RunningProcess: Sendable {
   /// The lines that the process writes to standard output.
-  let lines: AsyncStream<String>
+  let outputLines: AsyncStream<String>
   let processID: Int32
-  private let signal: @Sendable (Signal) throws -> Void
+  private let sendSignal: @Sendable (Signal) throws -> Void
 
   /// Sends SIGTERM, as the kubelet does.
-  func terminate() throws { try signal(.terminate) }
+  func terminate() throws { try sendSignal(.terminate) }
 
   /// Waits until a line contains the text. Only one caller may wait at a time.
   ///
   /// - Throws: ``ExitedError`` if the process exits without printing the text.
   func waitForLine(_ text: String) async throws {
-    for await line in lines where line.contains(text) { return }
+    for await line in outputLines where line.contains(text) { return }
     throw ExitedError(expectedText: text)
   }
 
@@ -47,7 +47,7 @@ struct RunningProcess: Sendable {
     ) { execution in
       let (lines, continuation) = AsyncStream.makeStream(of: String.self)
       let process = RunningProcess(
-        lines: lines, processID: execution.processIdentifier.value
+        outputLines: lines, processID: execution.processIdentifier.value
       ) { try execution.send(signal: $0) }
       return try await withThrowingTaskGroup(of: ContinuousClock.Instant?.self) { group in
         group.addTask {

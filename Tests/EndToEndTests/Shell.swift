@@ -57,7 +57,7 @@ struct Shell: Sendable {
       "KUBECONFIG": kubeconfig, "KUBECACHEDIR": "\(directory)/cache", "HOME": directory,
       "PATH": "\(toolsDirectory):\(ProcessInfo.processInfo.environment["PATH"] ?? "")",
     ]
-    for await line in lab.lines {
+    for await line in lab.outputLines {
       guard let name = line.firstMatch(of: /mlab-[0-9a-f]+/)?.output else { continue }
       variables["LAB_NAME"] = String(name)
       for (variable, value) in [
@@ -246,13 +246,14 @@ extension Shell {
   /// Generates load on an address while `body` runs: long-lived TCP streams, and 20 new connections per second. Returns
   /// the final counts from `load.py`.
   ///
-  /// - Parameter isSlow: Whether streams send a line every 2 s instead of four per second. More than 200 fast streams
+  /// - Parameter usesSlowStreams: Whether streams send a line every 2 s instead of four per second. More than 200 fast streams
   ///   overload the test server.
-  func underLoad(
-    _ address: String, streams: Int = 200, isSlow: Bool = false, _ body: () async throws -> Void
+  func withLoad(
+    on address: String, streams: Int = 200, usesSlowStreams: Bool = false,
+    _ body: () async throws -> Void
   ) async throws -> JSONValue {
     let report = try await runInBackground(
-      "nsenter --net=$CLIENT Tests/EndToEndTests/load.py \(address) \(streams) '/stream\(isSlow ? "?slow" : "")'"
+      "nsenter --net=$CLIENT Tests/EndToEndTests/load.py \(address) \(streams) '/stream\(usesSlowStreams ? "?slow" : "")'"
     ) {
       try await self(
         """

@@ -59,13 +59,13 @@ import Testing
       as: "speaker", start.arguments + [Self.missingKubeconfigFlag],
       variables: start.variables.merging(Self.nodeVariables) { $1 })
     #expect(outcome.exitCode == 1)
-    #expect(outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
+    #expect(outcome.errorOutput.contains("/nonexistent/kubeconfig"), "\(outcome)")
   }
 
   @Test func `The node name can also be set with a flag`() async throws {
     let outcome = try await MetalLBBinary.run(
       as: "speaker", ["--node-name=node-1", Self.missingKubeconfigFlag])
-    #expect(outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
+    #expect(outcome.errorOutput.contains("/nonexistent/kubeconfig"), "\(outcome)")
   }
 
   private static let rejectedCases: [(start: StartupCase, word: String)] = [
@@ -101,21 +101,23 @@ import Testing
       as: "speaker", start.arguments + [Self.missingKubeconfigFlag],
       variables: start.variables.merging(Self.nodeVariables) { $1 })
     #expect(outcome.exitCode == 1)
-    for part in word.split(separator: " ") { #expect(outcome.error.contains(part), "\(outcome)") }
-    #expect(!outcome.error.contains("/nonexistent/kubeconfig"), "\(outcome)")
+    for part in word.split(separator: " ") {
+      #expect(outcome.errorOutput.contains(part), "\(outcome)")
+    }
+    #expect(!outcome.errorOutput.contains("/nonexistent/kubeconfig"), "\(outcome)")
   }
 
   @Test func `Without a node name the process exits with status 1`() async throws {
     let outcome = try await MetalLBBinary.run(as: "speaker", [Self.missingKubeconfigFlag])
     #expect(outcome.exitCode == 1)
-    #expect(outcome.error.contains("METALLB_NODE_NAME"), "\(outcome)")
+    #expect(outcome.errorOutput.contains("METALLB_NODE_NAME"), "\(outcome)")
   }
 
   @Test(arguments: ["controller", "manager"])
   func `The other components also exit with status 1 on a usage error`(name: String) async throws {
     let outcome = try await MetalLBBinary.run(as: name, ["--log-level=loud"])
     #expect(outcome.exitCode == 1)
-    #expect(outcome.error.contains("--log-level"))
+    #expect(outcome.errorOutput.contains("--log-level"))
     #expect(try await MetalLBBinary.run(["convert", "--unknown=1"]).exitCode == 64)
   }
 
@@ -148,7 +150,7 @@ import Testing
     let end = try await withSpeaker(
       ["--health-probe-port=\(port)", "--pprof-bind-address=:6060", "--log-level=debug"]
     ) { process in
-      for await line in process.lines {
+      for await line in process.outputLines {
         let event = try JSONValue(parsing: line)
         lines.withLock { $0.append(event) }
         if event["msg"] == "configuration applied" { break }
@@ -173,10 +175,10 @@ import Testing
     let end = try await withSpeaker(["--health-probe-port=\(port)"]) { process in
       try await process.waitForLine("configuration applied")
       // The probe endpoint starts concurrently with loading the configuration.
-      while try Self.listeners(on: port).isEmpty {
+      while try Self.listeningAddresses(on: port).isEmpty {
         try await Task.sleep(for: .milliseconds(20))
       }
-      #expect(try Self.listeners(on: port) == ["0100007F"])
+      #expect(try Self.listeningAddresses(on: port) == ["0100007F"])
     }
     #expect(end.exitCode == 0)
   }
@@ -185,7 +187,7 @@ import Testing
 extension SpeakerCommandTests {
   /// Returns the local addresses of the sockets that listen on a TCP port, in the notation of `/proc/net/tcp` and
   /// `/proc/net/tcp6`.
-  private static func listeners(on port: Int) throws -> [String] {
+  private static func listeningAddresses(on port: Int) throws -> [String] {
     let suffix = ":" + String(format: "%04X", port)
     return try ["/proc/net/tcp", "/proc/net/tcp6"].flatMap { file in
       try String(contentsOfFile: file, encoding: .utf8).split(separator: "\n").compactMap { line in

@@ -35,8 +35,8 @@ struct ToolsCommandTests {
     }
   }
 
-  private func arguments(
-    _ words: [String], _ cluster: TestCluster, _ kubeconfig: String
+  private func addingClusterFlags(
+    to words: [String], _ cluster: TestCluster, _ kubeconfig: String
   ) -> [String] {
     words + ["--metallb-namespace", cluster.namespace, "--kubeconfig", kubeconfig]
   }
@@ -44,7 +44,7 @@ struct ToolsCommandTests {
   @Test func `JSON and YAML output match, and the exit status reflects the result`() async throws {
     try await withCluster { cluster, kubeconfig in
       for words in [["status"], ["explain", "\(cluster.namespace)/web"], ["peers"]] {
-        let all = arguments(words + ["--no-probe"], cluster, kubeconfig)
+        let all = addingClusterFlags(to: words + ["--no-probe"], cluster, kubeconfig)
         let json = try await MetalLBBinary.run(all + ["-o", "json"])
         let yaml = try await MetalLBBinary.run(all + ["-o", "yaml"])
         let value = try JSONValue(parsing: json.output)
@@ -102,7 +102,7 @@ struct ToolsCommandTests {
       try cluster.kubeconfig.write(to: file, atomically: true, encoding: .utf8)
       defer { try? FileManager.default.removeItem(at: file) }
       let outcome = try await MetalLBBinary.run(
-        arguments(["explain", "\(namespace)/web", "-o", "json"], cluster, file.path))
+        addingClusterFlags(to: ["explain", "\(namespace)/web", "-o", "json"], cluster, file.path))
       #expect(outcome.exitCode == 0, "\(outcome)")
       let checks = try JSONValue(parsing: outcome.output)["checks"]?.arrayValue ?? []
       let announcement = checks.first { $0["check"] == (isBGP ? "gold" : "owner") }
@@ -164,7 +164,7 @@ struct ToolsCommandTests {
         try await shell(fault)
         func finding() async throws -> JSONValue? {
           let outcome = try await MetalLBBinary.run(
-            arguments(words + ["--no-probe", "-o", "json"], cluster, kubeconfig))
+            addingClusterFlags(to: words + ["--no-probe", "-o", "json"], cluster, kubeconfig))
           let report = try JSONValue(parsing: outcome.output)
           return (report["checks"] ?? report["problems"])?.arrayValue?
             .first { finding in
@@ -231,7 +231,7 @@ struct ToolsCommandTests {
 
   @Test func `Suggested commands use the name under which the tool was started`() async throws {
     try await withCluster { cluster, kubeconfig in
-      let words = arguments(["status"], cluster, kubeconfig)
+      let words = addingClusterFlags(to: ["status"], cluster, kubeconfig)
       let direct = try await MetalLBBinary.run(words)
       #expect(direct.output.contains("\(try MetalLBBinary.path()) render install"), "\(direct)")
       let plugin = try await MetalLBBinary.run(as: "kubectl-metallb", words)
@@ -254,7 +254,7 @@ struct ToolsCommandTests {
       _ = try await client.create(
         Service(metadata: ObjectMeta(name: "second", namespace: cluster.namespace), spec: spec))
       let explained = try await MetalLBBinary.run(
-        arguments(["explain", "\(cluster.namespace)/second"], cluster, kubeconfig))
+        addingClusterFlags(to: ["explain", "\(cluster.namespace)/second"], cluster, kubeconfig))
       #expect(explained.exitCode == 2)
       let lines = explained.output.split(separator: "\n").map { $0.drop { $0 == " " } }
       #expect(
@@ -265,7 +265,7 @@ struct ToolsCommandTests {
       #expect(
         lines.contains { $0.hasPrefix("reserved ") && $0.contains("autoAssign") }, "\(explained)")
       let holders = try await MetalLBBinary.run(
-        arguments(["status", "pools"], cluster, kubeconfig))
+        addingClusterFlags(to: ["status", "pools"], cluster, kubeconfig))
       #expect(
         holders.output.contains("gold  192.0.2.3  \(cluster.namespace)/web"), "\(holders)")
     }
@@ -306,7 +306,8 @@ struct ToolsCommandTests {
       try text.write(to: file, atomically: true, encoding: .utf8)
       defer { try? FileManager.default.removeItem(at: file) }
       func run(_ words: String...) async throws -> MetalLBBinary.Outcome {
-        try await MetalLBBinary.run(arguments(words + ["-n", home], cluster, file.path))
+        try await MetalLBBinary.run(
+          addingClusterFlags(to: words + ["-n", home], cluster, file.path))
       }
       let explained = try await run("explain", "echo")
       #expect(explained.exitCode != 2, "\(explained)")
@@ -329,18 +330,21 @@ struct ToolsCommandTests {
       for words in [
         ["peers", "nope"], ["status", "pools", "nope"], ["status", "services", "nope"],
       ] {
-        let outcome = try await MetalLBBinary.run(arguments(words, cluster, kubeconfig))
+        let outcome = try await MetalLBBinary.run(
+          addingClusterFlags(to: words, cluster, kubeconfig))
         #expect(outcome.exitCode == 1, "\(outcome)")
-        #expect(outcome.error.contains("nope"), "\(outcome)")
+        #expect(outcome.errorOutput.contains("nope"), "\(outcome)")
       }
       // `-A` works as in kubectl, and is accepted by all three commands.
       #expect(
-        try await MetalLBBinary.run(arguments(["peers", "-A"], cluster, kubeconfig)).exitCode == 0)
-      let own = try await MetalLBBinary.run(arguments(["status", "services"], cluster, kubeconfig))
+        try await MetalLBBinary.run(addingClusterFlags(to: ["peers", "-A"], cluster, kubeconfig))
+          .exitCode == 0)
+      let own = try await MetalLBBinary.run(
+        addingClusterFlags(to: ["status", "services"], cluster, kubeconfig))
       #expect(
         own.output.contains("namespace default") && !own.output.contains("NAMESPACE"), "\(own)")
       let all = try await MetalLBBinary.run(
-        arguments(["status", "services", "-A"], cluster, kubeconfig))
+        addingClusterFlags(to: ["status", "services", "-A"], cluster, kubeconfig))
       #expect(all.output.contains("web"), "\(all)")
     }
     let file = FileManager.default.temporaryDirectory
@@ -357,15 +361,15 @@ struct ToolsCommandTests {
     for verb in ["status", "peers"] {
       let outcome = try await MetalLBBinary.run([verb, "--kubeconfig", file.path])
       #expect(outcome.exitCode == 1)
-      #expect(outcome.error.hasPrefix("error: http://127.0.0.1:1: "), "\(outcome)")
+      #expect(outcome.errorOutput.hasPrefix("error: http://127.0.0.1:1: "), "\(outcome)")
     }
   }
 
   @Test func `Redirected or colorless output contains no control characters`() async throws {
     try await withCluster { cluster, kubeconfig in
-      let words = arguments(["status"], cluster, kubeconfig)
+      let words = addingClusterFlags(to: ["status"], cluster, kubeconfig)
       let piped = try await MetalLBBinary.run(words)
-      #expect(!piped.output.contains("\u{1B}") && !piped.error.contains("\u{1B}"))
+      #expect(!piped.output.contains("\u{1B}") && !piped.errorOutput.contains("\u{1B}"))
       let line = ([try MetalLBBinary.path()] + words).map { "'\($0)'" }.joined(separator: " ")
       let terminal = try await Subprocess.run(
         .name("env"), arguments: ["NO_COLOR=1", "script", "-qec", line, "/dev/null"],

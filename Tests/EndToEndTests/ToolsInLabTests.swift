@@ -11,12 +11,12 @@ extension SharedLabTests {
       try await Shell.withInstallation { shell in
         var shell = shell
         try await shell.runQuickStart()
-        try await shell.addPlugin()
+        try await shell.installPlugin()
 
         try await shell.expect("metallb status", status: 0, output: ["metallb-system", "speaker"])
         let works = try await shell.expect(
           "metallb explain web", status: 0, output: ["connection  ok"])
-        let owner = try await shell.owner()
+        let owner = try await shell.announcingNode()
         #expect(
           works.split(separator: "\n").contains {
             $0.hasPrefix("ARP/NDP     ok") && $0.contains(" to \(owner) ")
@@ -31,7 +31,7 @@ extension SharedLabTests {
 
         // Nothing advertises the pool, and the suggested fix restores the advertisement.
         try await shell("kubectl -n metallb-system delete l2advertisement --all")
-        try await pasteFix(for: "NotAdvertised", shell)
+        try await applySuggestedFix(for: "NotAdvertised", shell)
 
         // The owner's speaker stops. Another node takes over as the advertisement specifies, and both record the move.
         try await shell(
@@ -66,7 +66,7 @@ extension SharedLabTests {
     }
 
     /// Waits until `explain` fails for the reason, pastes the fix that it prints, and expects the Service to work.
-    private func pasteFix(for reason: String, _ shell: Shell) async throws {
+    private func applySuggestedFix(for reason: String, _ shell: Shell) async throws {
       try await shell(
         """
         until metallb explain web -o json >$HOME/json; [ $? = 2 ] && grep -qF '"\(reason)"' $HOME/json; do sleep 1; done
@@ -82,13 +82,13 @@ extension SharedLabTests {
     /// inconclusive.
     private func expectServiceFixes(_ shell: Shell) async throws {
       try await shell("kubectl label service web service.kubernetes.io/service-proxy-name=other")
-      try await pasteFix(for: "OtherProxy", shell)
+      try await applySuggestedFix(for: "OtherProxy", shell)
       try await shell(#"kubectl patch service web -p '{"spec":{"selector":{"app":"wep"}}}'"#)
-      try await pasteFix(for: "NoPodSelected", shell)
+      try await applySuggestedFix(for: "NoPodSelected", shell)
       try await shell(
         #"kubectl patch service web --type=json -p '[{"op":"add","path":"/spec/ports/0/targetPort","value":"htpp"}]'"#
       )
-      try await pasteFix(for: "NoTargetPort", shell)
+      try await applySuggestedFix(for: "NoTargetPort", shell)
       try await shell(
         #"kubectl patch service web -p '{"spec":{"loadBalancerSourceRanges":["203.0.113.0/24"]}}'"#)
       try await shell("until metallb explain web >/dev/null; [ $? = 1 ]; do :; done")
@@ -118,7 +118,7 @@ extension SharedLabTests {
 
     /// Checks the diagnosis when a firewall on the owner drops connections but lets ARP through.
     private func expectFirewallDiagnosis(_ shell: Shell) async throws {
-      let node = "nsenter --net=${CLIENT%client}\(try await shell.owner())"
+      let node = "nsenter --net=${CLIENT%client}\(try await shell.announcingNode())"
       try await shell(
         """
         \(node) nft 'table inet closed {
@@ -166,7 +166,7 @@ extension SharedLabTests {
 
     /// Disconnects the owner's node, and checks that `explain -w` shows the old owner followed by the new one.
     private func expectFailover(_ shell: Shell) async throws {
-      let owner = try await shell.owner()
+      let owner = try await shell.announcingNode()
       let setLinkCommand = "nsenter --net=${CLIENT%client}switch ip link set \(owner)"
       let text = try await shell.output(
         """
@@ -192,7 +192,7 @@ extension SharedLabTests {
     {
       try await Shell.withInstallation { shell in
         var shell = shell
-        try await shell.addPlugin()
+        try await shell.installPlugin()
         try await shell("kubectl apply -f $ROUTER_OBJECTS")
         try await shell.expect("metallb peers --wait 1m", status: 0, output: ["3 of 3 "])
 
@@ -220,7 +220,7 @@ extension SharedLabTests {
 
 extension Shell {
   /// Makes `metallb` and the kubectl plugin available in this shell.
-  fileprivate mutating func addPlugin() async throws {
+  fileprivate mutating func installPlugin() async throws {
     let directory = "\(variables["HOME"] ?? "")/bin"
     let program = try MetalLBBinary.path()
     variables["PATH"] = "\(directory):\(variables["PATH"] ?? "")"
@@ -230,7 +230,7 @@ extension Shell {
   }
 
   /// Returns the node that announces the only Service.
-  fileprivate func owner() async throws -> String {
+  fileprivate func announcingNode() async throws -> String {
     try await output(
       "kubectl -n metallb-system get servicel2statuses -o jsonpath='{.items[0].status.node}'")
   }

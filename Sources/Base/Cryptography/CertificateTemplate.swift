@@ -36,9 +36,9 @@ package struct CertificateTemplate: Sendable {
 
   /// Issues a certificate for a key, signed by the CA `issuer`.
   package func issue(
-    for issuerKey: PrivateKey, issuer: Certificate, issuerKey signer: PrivateKey
+    for subjectKey: PrivateKey, issuer: Certificate, issuerKey signer: PrivateKey
   ) throws(CryptographyError) -> Certificate {
-    try makeCertificate(for: issuerKey, issuer: issuer, signer: signer)
+    try makeCertificate(for: subjectKey, issuer: issuer, signer: signer)
   }
 
   private func makeCertificate(

@@ -4,14 +4,14 @@ import Synchronization
 /// A private key for signing. It is safe to use from multiple threads.
 package final class PrivateKey: Sendable {
   /// A pointer to the underlying `EVP_PKEY`.
-  private let key: Mutex<OpaquePointer>
+  private let keyPointer: Mutex<OpaquePointer>
 
-  private init(owning pointer: sending OpaquePointer) { key = Mutex(pointer) }
+  private init(owning pointer: sending OpaquePointer) { keyPointer = Mutex(pointer) }
 
-  deinit { key.withLock { EVP_PKEY_free($0) } }
+  deinit { keyPointer.withLock { EVP_PKEY_free($0) } }
 
   func withPointer<Result: Sendable>(_ body: (OpaquePointer) -> Result) -> Result {
-    key.withLock { body($0) }
+    keyPointer.withLock { body($0) }
   }
 
   /// Generates an ECDSA P-256 key.
@@ -36,7 +36,7 @@ package final class PrivateKey: Sendable {
     guard let key = key ?? nil else {
       throw CryptographyError("no valid private key found in the PEM data")
     }
-    self.key = Mutex(key)
+    self.keyPointer = Mutex(key)
   }
 
   /// The key in PKCS #8 format (`BEGIN PRIVATE KEY`).

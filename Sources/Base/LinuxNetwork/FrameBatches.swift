@@ -8,8 +8,8 @@ package struct ReceivedFrames: ~Copyable {
 
   private static let capacity = CLN_BATCH_LIMIT
 
-  private var slots = [UInt8](repeating: 0, count: capacity * maximumFrameLength)
-  private var lengths = [UInt32](repeating: 0, count: capacity)
+  private var frameStorage = [UInt8](repeating: 0, count: capacity * maximumFrameLength)
+  private var frameLengths = [UInt32](repeating: 0, count: capacity)
   package private(set) var count = 0
 
   package init() {}
@@ -21,14 +21,14 @@ package struct ReceivedFrames: ~Copyable {
   @_lifetime(borrow self)
   package func frame(at index: Int) -> RawSpan {
     let start = index * Self.maximumFrameLength
-    let length = min(Int(lengths[index]), Self.maximumFrameLength)
-    return slots.span.bytes.extracting(start..<start + length)
+    let length = min(Int(frameLengths[index]), Self.maximumFrameLength)
+    return frameStorage.span.bytes.extracting(start..<start + length)
   }
 
   mutating func fill(from socket: Int32) throws(LinuxError) {
     count = 0
     let received = cln_receive_frames(
-      socket, &slots, UInt32(Self.maximumFrameLength), &lengths, UInt32(Self.capacity))
+      socket, &frameStorage, UInt32(Self.maximumFrameLength), &frameLengths, UInt32(Self.capacity))
     count = Int(try LinuxError.check(received, "receive frames"))
   }
 }

@@ -15,14 +15,14 @@ package struct GroupMemberships: ~Copyable {
     }
   }
 
-  /// The socket to use for the next join. Full sockets are kept open by `memberships`.
+  /// The socket to use for the next join. Full sockets are kept open by `socketsByMembership`.
   private var currentSocket: Socket?
-  private var memberships: [MulticastMembership: Socket] = [:]
+  private var socketsByMembership: [MulticastMembership: Socket] = [:]
 
   package init() {}
 
   package mutating func join(_ membership: MulticastMembership) throws(LinuxError) {
-    guard memberships[membership] == nil else { return }
+    guard socketsByMembership[membership] == nil else { return }
     if let currentSocket {
       do {
         try join(membership, on: currentSocket)
@@ -43,12 +43,12 @@ package struct GroupMemberships: ~Copyable {
     _ = try LinuxError.check(
       cln_join_group(socket.descriptor.rawValue, membership.interfaceIndex, membership.group.bytes),
       "join group \(membership.group)")
-    memberships[membership] = socket
+    socketsByMembership[membership] = socket
   }
 
   /// Leaves a group. This is harmless if the interface was deleted and the kernel has already removed the membership.
   package mutating func leave(_ membership: MulticastMembership) {
-    guard let socket = memberships.removeValue(forKey: membership) else { return }
+    guard let socket = socketsByMembership.removeValue(forKey: membership) else { return }
     _ = cln_leave_group(
       socket.descriptor.rawValue, membership.interfaceIndex, membership.group.bytes)
   }

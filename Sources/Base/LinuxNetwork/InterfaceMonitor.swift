@@ -7,25 +7,25 @@ import CLinuxNetwork
 /// The kernel generates a dump synchronously, so no method blocks.
 package struct InterfaceMonitor: ~Copyable {
   private var socket: OwnedDescriptor
-  private var buffer: [UInt8]
+  private var receiveBuffer: [UInt8]
   private var table = InterfaceTable()
-  private var sequence: UInt32 = 0
+  private var lastRequestSequence: UInt32 = 0
 
   /// Subscribes to notifications. The interface list is empty until the first call to ``resynchronize()``.
   package init() throws(LinuxError) {
-    socket = try Self.subscribe()
+    socket = try Self.openSubscribedSocket()
     // The kernel fills at most 32 KiB per dump message; a notification about a link with many virtual functions can
     // be larger than a page.
-    buffer = [UInt8](repeating: 0, count: 1 << 16)
+    receiveBuffer = [UInt8](repeating: 0, count: 1 << 16)
   }
 
-  private static func subscribe() throws(LinuxError) -> OwnedDescriptor {
+  private static func openSubscribedSocket() throws(LinuxError) -> OwnedDescriptor {
     let groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR
     return try OwnedDescriptor(cln_route_socket(UInt32(groups)), "open route socket")
   }
 
   /// Replaces a failed socket. Call ``resynchronize()`` afterward to catch up on missed changes.
-  package mutating func reopen() throws(LinuxError) { socket = try Self.subscribe() }
+  package mutating func reopen() throws(LinuxError) { socket = try Self.openSubscribedSocket() }
 
   /// The file descriptor, which is readable when notifications are pending.
   package var descriptor: Int32 { socket.rawValue }
@@ -65,8 +65,8 @@ package struct InterfaceMonitor: ~Copyable {
   private mutating func dump(
     _ request: RouteRequest, into changes: inout [InterfaceTable.Change]
   ) throws(LinuxError) -> Bool {
-    sequence &+= 1
-    let bytes = request.encode(sequence: sequence)
+    lastRequestSequence &+= 1
+    let bytes = request.encode(sequence: lastRequestSequence)
     _ = try LinuxError.check(
       cln_route_send(socket.rawValue, bytes, UInt32(bytes.count)), "send route request")
     var isConsistent = true
@@ -85,7 +85,7 @@ package struct InterfaceMonitor: ~Copyable {
       }
       for message in messages {
         if let change = table.apply(message.body) { changes.append(change) }
-        guard message.sequence == sequence else { continue }
+        guard message.sequence == lastRequestSequence else { continue }
         if message.isDumpInterrupted { isConsistent = false }
         switch message.body {
         case .done: return isConsistent
@@ -100,12 +100,14 @@ package struct InterfaceMonitor: ~Copyable {
 
   /// Returns the messages in the next datagram, or nil if none is pending.
   private mutating func receive() throws(LinuxError) -> [RouteMessage]? {
-    let length = cln_route_receive(socket.rawValue, &buffer, UInt32(buffer.count))
+    let length = cln_route_receive(socket.rawValue, &receiveBuffer, UInt32(receiveBuffer.count))
     do throws(LinuxError) {
       let count = Int(try LinuxError.check(length, "read route socket"))
       // A truncated datagram counts as lost.
-      guard count <= buffer.count else { throw LinuxError("read route socket", code: ENOBUFS) }
-      return RouteMessage.decode(buffer.span.bytes.extracting(0..<count))
+      guard count <= receiveBuffer.count else {
+        throw LinuxError("read route socket", code: ENOBUFS)
+      }
+      return RouteMessage.decode(receiveBuffer.span.bytes.extracting(0..<count))
     } catch {
       guard error.isWouldBlock else { throw error }
       return nil

@@ -12,12 +12,12 @@ package struct InterfaceTable: Sendable {
     case removed(index: Int32)
   }
 
-  /// The links, keyed by interface index. Their addresses are stored separately and merged in by ``interface(_:)``.
+  /// The links, keyed by interface index. Their addresses are stored separately and merged in by ``interface(index:)``.
   private var links: [Int32: NetworkInterface] = [:]
   /// The addresses, keyed by interface index. They are stored separately because they may arrive before their link.
   private var addresses: [Int32: [AddressKey: InterfaceAddress]] = [:]
-  private var unseenLinks: Set<Int32>?
-  private var unseenAddresses: [Int32: Set<AddressKey>] = [:]
+  private var linksNotYetDumped: Set<Int32>?
+  private var addressesNotYetDumped: [Int32: Set<AddressKey>] = [:]
 
   /// Identifies an address entry. The kernel keeps one entry for each pair of address and prefix length.
   private struct AddressKey: Hashable, Comparable {
@@ -33,10 +33,10 @@ package struct InterfaceTable: Sendable {
 
   /// All interfaces, sorted by index.
   package var interfaces: [NetworkInterface] {
-    links.keys.sorted().compactMap { interface($0) }
+    links.keys.sorted().compactMap { interface(index: $0) }
   }
 
-  package func interface(_ index: Int32) -> NetworkInterface? {
+  package func interface(index: Int32) -> NetworkInterface? {
     guard var interface = links[index] else { return nil }
     interface.addresses = (addresses[index] ?? [:]).sorted { $0.key < $1.key }.map(\.value)
     return interface
@@ -46,24 +46,24 @@ package struct InterfaceTable: Sendable {
   package mutating func apply(_ message: RouteMessage.Body) -> Change? {
     switch message {
     case .link(let link):
-      unseenLinks?.remove(link.index)
+      linksNotYetDumped?.remove(link.index)
       guard links[link.index] != link else { return nil }
       links[link.index] = link
-      return interface(link.index).map(Change.updated)
+      return interface(index: link.index).map(Change.updated)
     case .linkRemoved(let index):
       addresses[index] = nil
       return links.removeValue(forKey: index).map { _ in .removed(index: index) }
     case .address(let address, let index):
       let key = AddressKey(address: address.address, prefixLength: address.prefixLength)
-      unseenAddresses[index]?.remove(key)
+      addressesNotYetDumped[index]?.remove(key)
       guard addresses[index, default: [:]].updateValue(address, forKey: key) != address else {
         return nil
       }
-      return interface(index).map(Change.updated)
+      return interface(index: index).map(Change.updated)
     case .addressRemoved(let address, let prefixLength, let index):
       let key = AddressKey(address: address, prefixLength: prefixLength)
       guard addresses[index]?.removeValue(forKey: key) != nil else { return nil }
-      return interface(index).map(Change.updated)
+      return interface(index: index).map(Change.updated)
     case .neighbor, .done, .acknowledgment, .other:
       return nil
     }
@@ -71,25 +71,25 @@ package struct InterfaceTable: Sendable {
 
   /// Starts tracking which links and addresses appear in a dump.
   package mutating func beginDump() {
-    unseenLinks = Set(links.keys)
-    unseenAddresses = addresses.mapValues { Set($0.keys) }
+    linksNotYetDumped = Set(links.keys)
+    addressesNotYetDumped = addresses.mapValues { Set($0.keys) }
   }
 
   /// Removes everything that the dump did not contain.
   package mutating func endDump() -> [Change] {
     var changes: [Change] = []
-    for index in (unseenLinks ?? []).sorted() {
+    for index in (linksNotYetDumped ?? []).sorted() {
       if let change = apply(.linkRemoved(index: index)) { changes.append(change) }
     }
-    for (index, keys) in unseenAddresses.sorted(by: { $0.key < $1.key }) {
+    for (index, keys) in addressesNotYetDumped.sorted(by: { $0.key < $1.key }) {
       for key in keys.sorted() {
         let removal = RouteMessage.Body.addressRemoved(
           key.address, prefixLength: key.prefixLength, interface: index)
         if let change = apply(removal) { changes.append(change) }
       }
     }
-    unseenLinks = nil
-    unseenAddresses = [:]
+    linksNotYetDumped = nil
+    addressesNotYetDumped = [:]
     return changes
   }
 }

@@ -9,26 +9,26 @@ package final class InterfaceWatcher: Sendable {
   package let changes: AsyncStream<[NetworkInterface]>
   private let continuation: AsyncStream<[NetworkInterface]>.Continuation
   private let namespace: NetworkNamespace?
-  private let signal: ThreadSignal
+  private let stopSignal: ThreadSignal
 
   private static let retryInterval = Duration.seconds(10)
 
   package init(namespace: NetworkNamespace? = nil) throws(LinuxError) {
     (changes, continuation) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
     self.namespace = namespace
-    signal = try ThreadSignal()
+    stopSignal = try ThreadSignal()
   }
 
   /// Watches the interfaces until the calling task is canceled. Call this method only once.
   package func run() async throws {
     defer { continuation.finish() }
-    try await NetworkThread.run(name: "addresses", in: namespace, signal: signal) { [self] in
-      while !signal.isStopped {
+    try await NetworkThread.run(name: "addresses", in: namespace, signal: stopSignal) { [self] in
+      while !stopSignal.isStopped {
         do throws(LinuxError) {
           try watch()
         } catch {
           let pause = try Poller()
-          try pause.add(signal.descriptor, token: 0)
+          try pause.add(stopSignal.descriptor, token: 0)
           var tokens: [UInt64] = []
           try pause.wait(timeout: Self.retryInterval, into: &tokens)
         }
@@ -39,12 +39,12 @@ package final class InterfaceWatcher: Sendable {
   private func watch() throws(LinuxError) {
     let poller = try Poller()
     var monitor = try InterfaceMonitor()
-    try poller.add(signal.descriptor, token: 0)
+    try poller.add(stopSignal.descriptor, token: 0)
     try poller.add(monitor.descriptor, token: 1)
     _ = try monitor.resynchronize()
     continuation.yield(monitor.interfaces)
     var tokens: [UInt64] = []
-    while !signal.isStopped {
+    while !stopSignal.isStopped {
       try poller.wait(timeout: nil, into: &tokens)
       let changes = try monitor.processNotifications()
       if !changes.isEmpty { continuation.yield(monitor.interfaces) }

@@ -36,7 +36,7 @@ struct NetlinkHeader {
   var payloadRange: Range<Int>
 
   /// Decodes the message headers in a datagram, stopping at the first message with an invalid length.
-  static func all(in datagram: RawSpan) -> [NetlinkHeader] {
+  static func decodeAll(in datagram: RawSpan) -> [NetlinkHeader] {
     var headers: [NetlinkHeader] = []
     var offset = 0
     while let length = datagram.hostUInt32(at: offset),

@@ -21,15 +21,15 @@ package struct PacketFilter: Sendable {
     etherType: 0x0806,
     checks: [
       // The ARP opcode (ar$op), which follows the 14-byte Ethernet header and 6 bytes of the ARP header.
-      Check(load: .halfWord(20), allowedValues: [1, 2])
+      FieldMatch(load: .halfWord(20), allowedValues: [1, 2])
     ])
 
   /// A filter that matches ARP requests and replies, including those that this host sends (ETH_P_ALL).
   package static let arpIncludingOutgoing = PacketFilter(
     etherType: 0x0003,
     checks: [
-      Check(load: .halfWord(12), allowedValues: [0x0806]),
-      Check(load: .halfWord(20), allowedValues: [1, 2]),
+      FieldMatch(load: .halfWord(12), allowedValues: [0x0806]),
+      FieldMatch(load: .halfWord(20), allowedValues: [1, 2]),
     ])
 
   /// A filter that matches neighbor solicitations and advertisements (RFC 4861 §4.3, §4.4).
@@ -40,9 +40,9 @@ package struct PacketFilter: Sendable {
     etherType: 0x86dd,
     checks: [
       // Next header: ICMPv6.
-      Check(load: .byte(20), allowedValues: [58]),
+      FieldMatch(load: .byte(20), allowedValues: [58]),
       // The ICMPv6 type, which follows the 14-byte Ethernet header and the 40-byte IPv6 header.
-      Check(load: .byte(54), allowedValues: [135, 136]),
+      FieldMatch(load: .byte(54), allowedValues: [135, 136]),
     ])
 
   /// Returns a filter that matches single-hop BFD control and echo packets (RFC 5881) whose IP header has no options.
@@ -51,15 +51,15 @@ package struct PacketFilter: Sendable {
       ? PacketFilter(
         etherType: 0x86dd,
         checks: [
-          Check(load: .byte(20), allowedValues: [17]),
-          Check(load: .halfWord(56), allowedValues: [3784, 3785]),
+          FieldMatch(load: .byte(20), allowedValues: [17]),
+          FieldMatch(load: .halfWord(56), allowedValues: [3784, 3785]),
         ])
       : PacketFilter(
         etherType: 0x0800,
         checks: [
-          Check(load: .byte(14), allowedValues: [0x45]),
-          Check(load: .byte(23), allowedValues: [17]),
-          Check(load: .halfWord(36), allowedValues: [3784, 3785]),
+          FieldMatch(load: .byte(14), allowedValues: [0x45]),
+          FieldMatch(load: .byte(23), allowedValues: [17]),
+          FieldMatch(load: .halfWord(36), allowedValues: [3784, 3785]),
         ])
   }
 
@@ -71,15 +71,15 @@ package struct PacketFilter: Sendable {
       PacketFilter(
         etherType: 0x0800,
         checks: [
-          Check(load: .byte(23), allowedValues: [6]),
-          Check(load: .halfWordAfterIPv4Header(2), allowedValues: [UInt32(port)]),
+          FieldMatch(load: .byte(23), allowedValues: [6]),
+          FieldMatch(load: .halfWordAfterIPv4Header(2), allowedValues: [UInt32(port)]),
         ])
     case .ipv6:
       PacketFilter(
         etherType: 0x86dd,
         checks: [
-          Check(load: .byte(20), allowedValues: [6]),
-          Check(load: .halfWord(56), allowedValues: [UInt32(port)]),
+          FieldMatch(load: .byte(20), allowedValues: [6]),
+          FieldMatch(load: .halfWord(56), allowedValues: [UInt32(port)]),
         ])
     }
   }
@@ -115,14 +115,14 @@ package struct PacketFilter: Sendable {
     }
   }
 
-  private struct Check {
+  private struct FieldMatch {
     var load: Load
     var allowedValues: [UInt32]
   }
 
   /// Creates a filter for frames that are addressed to this host, have no VLAN ID, and pass every check. A load past
   /// the end of a frame drops the frame.
-  private init(etherType: UInt16, checks: [Check]) {
+  private init(etherType: UInt16, checks: [FieldMatch]) {
     self.etherType = etherType
     let accept = Self.statement(BPF_RET | BPF_K, 0xffff_ffff)
     let drop = Self.statement(BPF_RET | BPF_K, 0)

@@ -7,8 +7,8 @@ package struct ReceivedDatagrams: ~Copyable {
   private static let maximumDatagramLength = 256
   private static let capacity = CLN_BATCH_LIMIT
 
-  private var slots = [UInt8](repeating: 0, count: capacity * maximumDatagramLength)
-  private var datagrams = [cln_datagram](repeating: cln_datagram(), count: capacity)
+  private var payloadStorage = [UInt8](repeating: 0, count: capacity * maximumDatagramLength)
+  private var datagramInfos = [cln_datagram](repeating: cln_datagram(), count: capacity)
   package private(set) var count = 0
 
   /// A datagram's source, destination, ingress interface and TTL.
@@ -28,7 +28,7 @@ package struct ReceivedDatagrams: ~Copyable {
 
   /// Returns a datagram's metadata, or nil if the kernel supplied no addresses.
   package func metadata(at index: Int) -> Metadata? {
-    let datagram = datagrams[index]
+    let datagram = datagramInfos[index]
     guard let source = TransportAddress(datagram.source),
       let destination = TransportAddress(datagram.destination)
     else { return nil }
@@ -41,15 +41,16 @@ package struct ReceivedDatagrams: ~Copyable {
   @_lifetime(borrow self)
   package func bytes(at index: Int) -> RawSpan {
     let start = index * Self.maximumDatagramLength
-    return slots.span.bytes.extracting(
-      start..<start + min(Int(datagrams[index].length), Self.maximumDatagramLength))
+    return payloadStorage.span.bytes.extracting(
+      start..<start + min(Int(datagramInfos[index].length), Self.maximumDatagramLength))
   }
 
   /// Reads as many pending datagrams as fit. The batch is empty if none are pending.
   mutating func fill(from socket: Int32) throws(LinuxError) {
     count = 0
     let received = cln_receive_datagrams(
-      socket, &slots, UInt32(Self.maximumDatagramLength), &datagrams, UInt32(Self.capacity))
+      socket, &payloadStorage, UInt32(Self.maximumDatagramLength), &datagramInfos,
+      UInt32(Self.capacity))
     do throws(LinuxError) {
       count = Int(try LinuxError.check(received, "receive datagrams"))
     } catch {

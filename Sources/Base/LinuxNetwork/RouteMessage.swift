@@ -29,7 +29,7 @@ package struct RouteMessage: Hashable, Sendable {
 
   /// Decodes the messages in a datagram, stopping at the first message with an invalid length.
   package static func decode(_ datagram: RawSpan) -> [RouteMessage] {
-    NetlinkHeader.all(in: datagram).map { header in
+    NetlinkHeader.decodeAll(in: datagram).map { header in
       RouteMessage(
         sequence: header.sequence, isDumpInterrupted: header.flags & UInt16(NLM_F_DUMP_INTR) != 0,
         body: Body(type: header.type, payload: datagram.extracting(header.payloadRange)))

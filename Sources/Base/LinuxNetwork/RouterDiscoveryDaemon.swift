@@ -21,8 +21,8 @@ package final class RouterDiscoveryDaemon: Sendable {
   }
 
   struct State {
-    var interfaces: Set<String>
-    var links: [String: LinkState] = [:]
+    var requestedInterfaces: Set<String>
+    var publishedLinkStates: [String: LinkState] = [:]
   }
 
   let state: Mutex<State>
@@ -37,7 +37,7 @@ package final class RouterDiscoveryDaemon: Sendable {
   package init(
     interfaces: Set<String> = [], namespace: NetworkNamespace? = nil
   ) throws(LinuxError) {
-    state = Mutex(State(interfaces: interfaces))
+    state = Mutex(State(requestedInterfaces: interfaces))
     signal = try ThreadSignal()
     self.namespace = namespace
     (changes, continuation) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
@@ -45,7 +45,7 @@ package final class RouterDiscoveryDaemon: Sendable {
 
   /// Sets the names of the interfaces on which to discover routers.
   package func setInterfaces(_ interfaces: Set<String>) {
-    state.withLock { $0.interfaces = interfaces }
+    state.withLock { $0.requestedInterfaces = interfaces }
     signal.wake()
   }
 

@@ -19,7 +19,8 @@ final class RouterDiscoveryEventLoop {
   private let poller: Poller
   private var monitor: InterfaceMonitor
   private var searches: [String: Search] = [:]
-  private var failures: [String: (error: LinuxError, retry: ContinuousClock.Instant)] = [:]
+  private var failuresByInterface: [String: (error: LinuxError, retry: ContinuousClock.Instant)] =
+    [:]
 
   private static let signalToken = UInt64.max
   private static let monitorToken = UInt64.max - 1
@@ -53,13 +54,14 @@ final class RouterDiscoveryEventLoop {
 
   private var pollTimeout: Duration? {
     let due =
-      searches.values.map(\.stateMachine.nextAdvertisementTime) + failures.values.map(\.retry)
+      searches.values.map(\.stateMachine.nextAdvertisementTime)
+      + failuresByInterface.values.map(\.retry)
     return due.min().map { $0 - ContinuousClock.now }
   }
 
   /// Starts and stops searches, so that they run only on requested links that are up.
   private func reconcileInterfaces() {
-    let requested = daemon.state.withLock { $0.interfaces }
+    let requested = daemon.state.withLock { $0.requestedInterfaces }
     let usable = monitor.interfaces.filter { interface in
       requested.contains(interface.name) && interface.flags.isSuperset(of: [.up, .running])
         && interface.linkLocalAddress != nil
@@ -70,16 +72,18 @@ final class RouterDiscoveryEventLoop {
       searches[name] = nil
     }
     let now = ContinuousClock.now
-    failures = failures.filter { requested.contains($0.key) && $0.value.retry > now }
+    failuresByInterface = failuresByInterface.filter {
+      requested.contains($0.key) && $0.value.retry > now
+    }
     for interface in usable
-    where searches[interface.name] == nil && failures[interface.name] == nil {
+    where searches[interface.name] == nil && failuresByInterface[interface.name] == nil {
       do throws(LinuxError) {
         let search = try Search(interface, now: now)
         try poller.add(
           search.socket.descriptor, token: UInt64(UInt32(bitPattern: interface.index)))
         searches[interface.name] = search
       } catch {
-        failures[interface.name] = (error, now + Self.retryInterval)
+        failuresByInterface[interface.name] = (error, now + Self.retryInterval)
       }
     }
   }
@@ -122,19 +126,19 @@ final class RouterDiscoveryEventLoop {
     let interfaces = Set(monitor.interfaces.map(\.name))
     let links = daemon.state.withLock { state -> [String: RouterDiscoveryDaemon.LinkState]? in
       var links: [String: RouterDiscoveryDaemon.LinkState] = [:]
-      for name in state.interfaces {
+      for name in state.requestedInterfaces {
         links[name] =
           if let search = searches[name] {
             search.stateMachine.router.map { .found($0, interface: search.interface.index) }
               ?? .searching
-          } else if let failure = failures[name] {
+          } else if let failure = failuresByInterface[name] {
             .failed(failure.error)
           } else {
             interfaces.contains(name) ? .down : .noInterface
           }
       }
-      guard links != state.links else { return nil }
-      state.links = links
+      guard links != state.publishedLinkStates else { return nil }
+      state.publishedLinkStates = links
       return links
     }
     if let links { daemon.continuation.yield(links) }

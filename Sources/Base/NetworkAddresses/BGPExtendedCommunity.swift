@@ -21,7 +21,7 @@ package struct BGPExtendedCommunity: Sendable, Hashable, RawRepresentable {
   }
 
   /// The type of the global administrator field, which determines the sizes of both fields.
-  private enum Administrator: UInt8 {
+  private enum AdministratorType: UInt8 {
     case asNumber = 0x00
     case ipv4Address = 0x01
     /// A four-octet AS number (RFC 5668).
@@ -66,13 +66,14 @@ extension BGPExtendedCommunity {
 
   /// - Throws: ``ParsingError`` if `number` does not fit in 16 bits.
   private init(
-    _ kind: Kind, _ administrator: Administrator, _ value: UInt32, localAdministrator number: UInt32
+    _ kind: Kind, _ administrator: AdministratorType, _ value: UInt32,
+    localAdministrator number: UInt32
   ) throws(ParsingError) {
     guard number <= UInt16.max else { throw ParsingError() }
     self.init(kind, administrator, UInt64(value) << 16 | UInt64(number))
   }
 
-  private init(_ kind: Kind, _ administrator: Administrator, _ value: UInt64) {
+  private init(_ kind: Kind, _ administrator: AdministratorType, _ value: UInt64) {
     rawValue = UInt64(administrator.rawValue) << 56 | UInt64(kind.rawValue) << 48 | value
   }
 

@@ -5,7 +5,7 @@ internal import Synchronization
 package final class Alarm: Sendable {
   private struct State {
     var hasFired = false
-    var interrupt: (@Sendable () -> Void)?
+    var interruptCurrentStep: (@Sendable () -> Void)?
   }
 
   package let deadline: ContinuousClock.Instant
@@ -15,13 +15,13 @@ package final class Alarm: Sendable {
 
   package var hasFired: Bool { state.withLock(\.hasFired) }
 
-  /// Runs one step in the calling task. `interrupt` is called when the deadline passes or the task is canceled, and
+  /// Runs one step in the calling task. `interruptCurrentStep` is called when the deadline passes or the task is canceled, and
   /// must abort the step.
   package func wait<Value>(
     for step: () async throws -> Value, interrupt: @escaping @Sendable () -> Void
   ) async rethrows -> Value {
     let hasFired = state.withLock { state in
-      state.interrupt = interrupt
+      state.interruptCurrentStep = interrupt
       return state.hasFired
     }
     if hasFired { interrupt() }
@@ -43,7 +43,7 @@ package final class Alarm: Sendable {
   func fire() {
     let interrupt = state.withLock { state in
       state.hasFired = true
-      return state.interrupt
+      return state.interruptCurrentStep
     }
     interrupt?()
   }

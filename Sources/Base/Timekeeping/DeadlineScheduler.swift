@@ -9,20 +9,20 @@ final class DeadlineScheduler: Sendable {
     var lastID: UInt64 = 0
     var entries: [UInt64: (deadline: ContinuousClock.Instant, expire: @Sendable () -> Void)] = [:]
     /// When the next sleeping task wakes up, or nil if no task is sleeping.
-    var nextWakeUp: ContinuousClock.Instant?
+    var nextWakeUpTime: ContinuousClock.Instant?
   }
 
   private let state = Mutex(State())
 
-  /// Schedules a callback, and returns an ID that can be passed to ``remove(_:)``.
+  /// Schedules a callback, and returns an ID that can be passed to ``removeInterface(at:)``.
   func add(
     _ deadline: ContinuousClock.Instant, _ expire: @escaping @Sendable () -> Void
   ) -> UInt64 {
     let (id, isEarliest) = state.withLock { state in
       state.lastID += 1
       state.entries[state.lastID] = (deadline, expire)
-      let isEarliest = state.nextWakeUp.map { deadline < $0 } ?? true
-      if isEarliest { state.nextWakeUp = deadline }
+      let isEarliest = state.nextWakeUpTime.map { deadline < $0 } ?? true
+      if isEarliest { state.nextWakeUpTime = deadline }
       return (state.lastID, isEarliest)
     }
     if isEarliest { scheduleWakeUp(at: deadline) }
@@ -42,13 +42,13 @@ final class DeadlineScheduler: Sendable {
     let now = ContinuousClock.now
     let (expired, next) = state.withLock { state in
       // Do nothing if this wake-up was superseded by the task for an earlier deadline.
-      guard state.nextWakeUp == deadline else {
+      guard state.nextWakeUpTime == deadline else {
         return ([@Sendable () -> Void](), nil as ContinuousClock.Instant?)
       }
       let expired = state.entries.filter { $0.value.deadline <= now }
       for id in expired.keys { state.entries[id] = nil }
-      state.nextWakeUp = state.entries.values.map(\.deadline).min()
-      return (expired.values.map(\.expire), state.nextWakeUp)
+      state.nextWakeUpTime = state.entries.values.map(\.deadline).min()
+      return (expired.values.map(\.expire), state.nextWakeUpTime)
     }
     if let next { scheduleWakeUp(at: next) }
     for expire in expired { expire() }

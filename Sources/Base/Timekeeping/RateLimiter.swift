@@ -9,7 +9,7 @@ package struct RateLimiter: Sendable {
   private var refillTime: ContinuousClock.Instant?
 
   /// - Parameters:
-  ///   - burst: The number of events that may happen back to back. Values below 1 count as 1.
+  ///   - burstSize: The number of events that may happen back to back. Values below 1 count as 1.
   ///   - interval: The time between events after the burst.
   package init(burst: Int, interval: Duration) {
     self.interval = interval
@@ -41,28 +41,29 @@ package struct RateLimiter: Sendable {
 package struct BackoffLimiter: Sendable {
   /// Limits how fast two writers can overwrite each other's changes to an API object.
   package static let repairs = BackoffLimiter(
-    burst: 5, burstInterval: .zero, intervals: .seconds(1) ... .seconds(60),
+    burstSize: 5, burstInterval: .zero, backoffRange: .seconds(1) ... .seconds(60),
     resetAfter: .seconds(300))
 
-  private let burst: Int
+  private let burstSize: Int
   private let burstInterval: Duration
-  private let intervals: ClosedRange<Duration>
+  private let backoffRange: ClosedRange<Duration>
   private let resetAfter: Duration
   private var eventCount = 0
   /// The time of the latest event.
   package private(set) var lastEventTime: ContinuousClock.Instant?
 
   /// - Parameters:
-  ///   - burst: The number of events before the backoff starts.
+  ///   - burstSize: The number of events before the backoff starts.
   ///   - burstInterval: The minimum time between the events of the burst.
-  ///   - intervals: The first and the longest interval after the burst.
+  ///   - backoffRange: The first and the longest interval after the burst.
   ///   - resetAfter: The time without an event after which a new burst is allowed.
   package init(
-    burst: Int, burstInterval: Duration, intervals: ClosedRange<Duration>, resetAfter: Duration
+    burstSize: Int, burstInterval: Duration, backoffRange: ClosedRange<Duration>,
+    resetAfter: Duration
   ) {
-    self.burst = burst
+    self.burstSize = burstSize
     self.burstInterval = burstInterval
-    self.intervals = intervals
+    self.backoffRange = backoffRange
     self.resetAfter = resetAfter
   }
 
@@ -70,9 +71,10 @@ package struct BackoffLimiter: Sendable {
   package func delay(at now: ContinuousClock.Instant) -> Duration {
     guard let lastEventTime, now - lastEventTime < resetAfter else { return .zero }
     let interval =
-      eventCount < burst
+      eventCount < burstSize
       ? burstInterval
-      : min(intervals.upperBound, intervals.lowerBound * (1 << min(30, eventCount - burst)))
+      : min(
+        backoffRange.upperBound, backoffRange.lowerBound * (1 << min(30, eventCount - burstSize)))
     return max(.zero, lastEventTime + interval - now)
   }
 

@@ -36,10 +36,10 @@ package struct ClusterOptions: ParsableArguments {
       metalLBNamespace: metalLBNamespace)
   }
 
-  func makeClient(_ verb: String) throws -> APIClient {
+  func makeClient(_ commandName: String) throws -> APIClient {
     APIClient(
       configuration: try .automatic(kubeconfig: kubeconfig, context: context),
-      userAgent: "metallb-\(verb)")
+      userAgent: "metallb-\(commandName)")
   }
 
   /// Runs `body`. If it throws, prints the error and exits with status 1.
@@ -82,10 +82,10 @@ package struct ClusterOptions: ParsableArguments {
   }
 
   func makeInspector(
-    _ verb: String, sendsProbes: Bool = true
+    _ commandName: String, sendsProbes: Bool = true
   ) throws -> Inspector {
     Inspector(
-      client: try makeClient(verb), commands: commandBuilder, sendsProbes: sendsProbes,
+      client: try makeClient(commandName), commands: commandBuilder, sendsProbes: sendsProbes,
       metalLBNamespace: specifiedNamespace)
   }
 }
@@ -134,9 +134,9 @@ struct InspectionOptions: ParsableArguments {
   }
 
   /// - Throws: `ExitCode` if no cluster connection is configured.
-  func makeInspector(_ verb: String) throws -> Inspector {
+  func makeInspector(_ commandName: String) throws -> Inspector {
     do {
-      return try cluster.makeInspector(verb, sendsProbes: !noProbe)
+      return try cluster.makeInspector(commandName, sendsProbes: !noProbe)
     } catch {
       writeToStandardError("error: \(error.plainText)")
       throw ExitCode(InspectionResult.unclear.exitStatus)

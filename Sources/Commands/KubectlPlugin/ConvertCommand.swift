@@ -156,7 +156,7 @@ extension ConversionInput {
     options.createsSecrets = createsSecrets
     let result = try convert(options)
     for message in result.messages { writeToStandardError(message) }
-    guard let file else { return print(result.yaml, terminator: "") }
-    try Data(result.yaml.utf8).write(to: file, options: .atomic)
+    guard let file else { return print(result.manifestYAML, terminator: "") }
+    try Data(result.manifestYAML.utf8).write(to: file, options: .atomic)
   }
 }

@@ -48,7 +48,7 @@ package struct PeersCommand: AsyncParsableCommand {
     try await options.present("Querying the speakers", changes: changes) {
       let (sessions, readIssues) = try await inspector.sessions()
       var report = sessions
-      if let selection { try report.filter(selection) }
+      if let selection { try report.filter(matching: selection) }
       let text =
         routes
         ? report.routesText(style, namespace: namespace)

@@ -13,7 +13,7 @@ struct PluginCompletion {
   static let programName = "kubectl_complete-metallb"
   /// The Cobra directive: `ShellCompDirectiveDefault` if a file name is expected, or else
   /// `ShellCompDirectiveNoFileComp`.
-  private var directive: String {
+  private var cobraDirective: String {
     Self.fileOptions.contains(precedingWords.last ?? "") ? ":0" : ":4"
   }
   private static let fileOptions: Set = [
@@ -28,20 +28,20 @@ struct PluginCompletion {
 
   /// The words that precede the word being completed.
   private let precedingWords: [String]
-  private let prefix: String
+  private let partialWord: String
 
   init(_ arguments: [String]) {
     precedingWords = Array(arguments.dropLast())
-    prefix = arguments.last ?? ""
+    partialWord = arguments.last ?? ""
   }
 
   var text: String {
     get async {
-      let matching = await candidates.filter { $0.word.hasPrefix(prefix) }
+      let matching = await candidates.filter { $0.word.hasPrefix(partialWord) }
       return matching.map {
         $0.description.isEmpty ? "\($0.word)\n" : "\($0.word)\t\($0.description)\n"
       }
-      .joined() + directive + "\n"
+      .joined() + cobraDirective + "\n"
     }
   }
 
@@ -59,7 +59,7 @@ struct PluginCompletion {
           } : []
       }
       if let value = await optionValueCandidates { return value }
-      if prefix.hasPrefix("-") { return Self.options(of: command).map(\.candidate) }
+      if partialWord.hasPrefix("-") { return Self.options(of: command).map(\.candidate) }
       return await argumentCandidates(for: command)
     }
   }
@@ -125,12 +125,12 @@ struct PluginCompletion {
     let positionalArguments = positionalArguments(of: command)
     switch command {
     case is ExplainCommand.Type:
-      if prefix.hasPrefix("pool/") { return await poolCandidates.map { $0.prefixed("pool/") } }
-      if prefix.hasPrefix("node/") {
+      if partialWord.hasPrefix("pool/") { return await poolCandidates.map { $0.prefixed("pool/") } }
+      if partialWord.hasPrefix("node/") {
         return await fetchNames(of: Node.resource, in: nil).map { $0.prefixed("node/") }
       }
-      if let slash = prefix.firstIndex(of: "/") {
-        let place = String(prefix[..<slash])
+      if let slash = partialWord.firstIndex(of: "/") {
+        let place = String(partialWord[..<slash])
         let isKind = ["svc", "service"].contains(place)
         return await fetchNames(of: Service.resource, in: isKind ? namespace : place)
           .map { $0.prefixed("\(place)/") }

@@ -12,7 +12,9 @@ struct InspectionOutput: Sendable {
   /// Whether the reported problem may be temporary because the speakers are still converging.
   var isTransient = false
 
-  func text(_ output: OutputFormat) throws -> String { try output.render(text: text, json: json) }
+  func formatted(as output: OutputFormat) throws -> String {
+    try output.render(text: text, json: json)
+  }
 }
 
 extension InspectionOptions {
@@ -40,7 +42,7 @@ extension InspectionOptions {
       let inspection = try await ProgressIndicator.showing(activity) {
         try await Self.retry(inspect, for: wait)
       }
-      writeToStandardOutput(try inspection.text(output))
+      writeToStandardOutput(try inspection.formatted(as: output))
       return inspection.result.exitStatus
     }
     guard status == 0 else { throw ExitCode(status) }
@@ -75,12 +77,12 @@ extension InspectionOptions {
       // On a terminal, each report replaces the previous one.
       writeToStandardOutput(style.isTerminal ? "\u{1B}[H\u{1B}[J\(text)" : "\(text)\n")
     }
-    try await changes.forEach(
+    try await changes.forEachChange(
       onInterruption: { writeToStandardError("warning: \($0.plainText); retrying") }
     ) {
       if let preview {
         let inspection = try await preview()
-        let text = try inspection.text(output)
+        let text = try inspection.formatted(as: output)
         let hasChanged = text != lastPreview
         lastPreview = text
         // Skip a preview with a transient problem. If the problem persists, the full inspection below shows it.
@@ -89,7 +91,7 @@ extension InspectionOptions {
         // the preview changed.
         guard hasChanged || style.isTerminal else { return }
       }
-      let text = try await inspect().text(output)
+      let text = try await inspect().formatted(as: output)
       if text != lastReport { show(text) }
       lastReport = text
     }

@@ -25,7 +25,7 @@ struct RenderDashboardCommand: ParsableCommand {
 
   func run() throws {
     print(
-      isConfigMap ? try Dashboard.configMap(namespace: namespace).yamlText() : Dashboard.text,
+      isConfigMap ? try Dashboard.configMap(namespace: namespace).yamlText() : Dashboard.jsonText,
       terminator: "")
   }
 }

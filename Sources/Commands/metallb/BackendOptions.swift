@@ -17,7 +17,7 @@ struct BackendOptions: ParsableArguments {
   /// The value of `--host`, which is ignored, as it is in recent upstream versions.
   @Option var host = environment("METALLB_HOST")
 
-  var type: SpeakerOptions.BGPType {
+  var bgpType: SpeakerOptions.BGPType {
     get throws {
       let text = environment("METALLB_BGP_TYPE")
       if text.isEmpty { return .native }
@@ -31,7 +31,7 @@ struct BackendOptions: ParsableArguments {
   /// Returns the speaker's FRR settings.
   ///
   /// - Parameter level: The log level of this process, from which FRR's default log level is derived.
-  func frrOptions(_ level: LogLevel) throws -> FRROptions {
+  func frrOptions(logLevel level: LogLevel) throws -> FRROptions {
     var options = FRROptions()
     let (file, reloader) = (environment("FRR_CONFIG_FILE"), environment("FRR_RELOADER_PID_FILE"))
     if !file.isEmpty { options.configurationFile = file }
@@ -52,7 +52,7 @@ struct BackendOptions: ParsableArguments {
   }
 
   func validate() throws {
-    let type = try type
+    let type = try bgpType
     guard debounceTimeout.isEmpty || Int(debounceTimeout) ?? 0 > 0 else {
       throw ValidationError(
         "--bgp-debounce-timeout must be a positive number of milliseconds, got '\(debounceTimeout)'."

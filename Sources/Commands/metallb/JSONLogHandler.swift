@@ -25,7 +25,7 @@ struct JSONLogHandler: LogHandler {
     var line: JSONObject = [
       "ts": .string(TimeSource.system.wallClock.rfc3339Micro.dropLast(4) + "Z"),
       "level": .string(Self.name(of: event.level)),
-      "caller": .string("\(Self.lastComponent(event.file)):\(event.line)"),
+      "caller": .string("\(Self.fileName(of: event.file)):\(event.line)"),
       "msg": .string(event.message.description),
     ]
     for values in [metadata, metadataProvider?.get() ?? [:], event.metadata ?? [:]] {
@@ -56,7 +56,7 @@ struct JSONLogHandler: LogHandler {
     }
   }
 
-  private static func lastComponent(_ path: String) -> Substring {
+  private static func fileName(of path: String) -> Substring {
     path.utf8.lastIndex(of: UInt8(ascii: "/")).map { path[path.utf8.index(after: $0)...] }
       ?? Substring(path)
   }

@@ -28,7 +28,7 @@ enum MetricsAddress: ExpressibleByArgument {
 
   /// Returns an HTTPS endpoint with a self-signed certificate. It serves clients that the API server
   /// authorizes to read metrics.
-  func endpoint(
+  func makeEndpoints(
     registry: PrometheusRegistry, tlsOptions: ServerTLSOptions, client: APIClient, logger: Logger
   ) throws -> [any Service] {
     guard case .at(let address) = self else { return [] }

@@ -95,12 +95,12 @@ struct SpeakerCommand: AsyncParsableCommand {
     options.configMapName = config
     options.loadBalancerClass = loadBalancerClass
     options.ignoresExclusionLabel = ignoresExclusionLabel
-    options.gratuitousInterval = gratuitousInterval > 0 ? .seconds(gratuitousInterval) : nil
+    options.gratuitousARPInterval = gratuitousInterval > 0 ? .seconds(gratuitousInterval) : nil
     options.speakerLabels = speakerLabels
     options.gossip = try gossip.options
     options.version = ProductVersion.current
-    options.bgpType = try backend.type
-    options.frr = try backend.frrOptions(process.logLevel)
+    options.bgpType = try backend.bgpType
+    options.frr = try backend.frrOptions(logLevel: process.logLevel)
     options.bmpCollector = environment("METALLB_BMP_COLLECTOR")
     options.runsBFDInRealTime =
       MetalLBAPI.MetalLB.BFDScheduling(anySpelling: environment("METALLB_BFD_SCHEDULING"))

@@ -23,7 +23,7 @@ struct ChartValuesBuilder {
   var ignoresExclusionLabel = false
   var healthPorts: [String: Int] = [:]
   /// The pool settings from the vendor pack's manifest flavor, keyed by their legacy ConfigMap keys.
-  var packPool: [String: JSONValue] = [:]
+  var vendorPackPool: [String: JSONValue] = [:]
 
   enum ImageComponent: Hashable, CaseIterable {
     case controller, speaker, frr, frrK8s
@@ -83,16 +83,16 @@ struct ChartValuesBuilder {
 
   func buildOptions() -> ChartValues.InstallOptions {
     var options = options
-    options.controllerImage = image(.controller) ?? options.controllerImage
-    options.speakerImage = image(.speaker) ?? options.speakerImage
-    options.frrImage = image(.frr)
-    options.frrK8sImage = image(.frrK8s)
+    options.controllerImage = imageOverride(for: .controller) ?? options.controllerImage
+    options.speakerImage = imageOverride(for: .speaker) ?? options.speakerImage
+    options.frrImage = imageOverride(for: .frr)
+    options.frrK8sImage = imageOverride(for: .frrK8s)
     if areNetworkPoliciesDisabled { options.environment["DISABLE_NETWORK_POLICIES"] = "true" }
     if let kind = enabledMonitorKinds.first {
-      options.environment["MONITOR_LABELS"] = labels(of: kind)
+      options.environment["MONITOR_LABELS"] = formattedLabels(ofSection: kind)
     }
     if hasPrometheusRules {
-      options.environment["PROMETHEUSRULE_LABELS"] = labels(of: "prometheusRule")
+      options.environment["PROMETHEUSRULE_LABELS"] = formattedLabels(ofSection: "prometheusRule")
       options.environment["DEPLOY_PROMETHEUSRULES"] = "true"
     }
     if ignoresExclusionLabel { options.environment["IGNORE_EXCLUDE_LB"] = "true" }
@@ -106,13 +106,13 @@ struct ChartValuesBuilder {
     return options
   }
 
-  private func labels(of kind: String) -> String? {
+  private func formattedLabels(ofSection kind: String) -> String? {
     prometheusLabels[kind]?.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: ",")
   }
 
   /// Returns the image that the values specify, or nil if they keep the chart's default. The installation then uses its
   /// own default image.
-  private func image(_ component: ImageComponent) -> String? {
+  private func imageOverride(for component: ImageComponent) -> String? {
     guard let parts = images[component], !hasOnlyUpstreamTag(component) else { return nil }
     let chart = component.chartDefault
     let name = parts.repository ?? chart.repository

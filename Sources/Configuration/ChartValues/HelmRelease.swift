@@ -98,7 +98,7 @@ struct HelmRelease {
   }
 
   /// Returns whether both objects belong to the same release. K3s stores user overrides in a separate object.
-  func isPart(of other: HelmRelease) -> Bool {
+  func isSameRelease(as other: HelmRelease) -> Bool {
     name == other.name && [kind, other.kind].contains(.helmChartConfig)
   }
 

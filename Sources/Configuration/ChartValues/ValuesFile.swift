@@ -41,7 +41,7 @@ struct ValuesFile {
     var releases: [HelmRelease] = []
     for document in documents {
       if let release = try HelmRelease(document, in: documents) {
-        if let index = releases.firstIndex(where: { $0.isPart(of: release) }) {
+        if let index = releases.firstIndex(where: { $0.isSameRelease(as: release) }) {
           releases[index].add(release)
         } else {
           releases.append(release)

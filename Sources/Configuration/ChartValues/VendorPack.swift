@@ -15,7 +15,7 @@ extension ChartValuesBuilder {
     }
     if let manifests = rest["manifests"] {
       Self.manifestWalker.walk(manifests, prefix: ["manifests"], into: &self)
-      addPackPool()
+      addVendorPackPool()
       rest["manifests"] = nil
     }
     if let charts = rest["charts"] {
@@ -131,7 +131,7 @@ extension ChartValuesBuilder {
     .string("metallb.images.controller") { $0.options.controllerImage = $1 },
     .string("metallb.images.speaker") { $0.options.speakerImage = $1 },
     .string("metallb.namespace") { $0.options.namespace = $1 },
-    .flag("metallb.avoidBuggyIps") { $0.packPool["avoid-buggy-ips"] = .bool($1) },
+    .flag("metallb.avoidBuggyIps") { $0.vendorPackPool["avoid-buggy-ips"] = .bool($1) },
     .init(
       "metallb.addresses",
       .read { builder, value, _ throws(ChartValueError) in
@@ -139,15 +139,15 @@ extension ChartValuesBuilder {
         guard !addresses.isEmpty else {
           throw ChartValueError("expected at least one address range or CIDR")
         }
-        builder.packPool["addresses"] = .strings(addresses)
+        builder.vendorPackPool["addresses"] = .strings(addresses)
       }),
   ])
 
   /// Adds the single layer 2 pool of the manifest flavor to the ConfigMap that the pack's documentation specifies.
-  private mutating func addPackPool() {
-    guard packPool["addresses"] != nil else { return }
+  private mutating func addVendorPackPool() {
+    guard vendorPackPool["addresses"] != nil else { return }
     var pool: JSONValue = ["name": "default", "protocol": "layer2"]
-    for key in ["addresses", "avoid-buggy-ips"] { pool[key] = packPool[key] }
+    for key in ["addresses", "avoid-buggy-ips"] { pool[key] = vendorPackPool[key] }
     do throws(ChartValueError) {
       try addConfigMap(["address-pools": [pool]])
     } catch {

@@ -22,7 +22,7 @@ package struct AddressPoolAdmission: Sendable {
   package private(set) var decisions: [Decision] = []
   private var addressSpace = AddressSpace()
   /// The source object of each accepted pool.
-  private var owners: [String: ConfigurationObject] = [:]
+  private var sourcesByPoolName: [String: ConfigurationObject] = [:]
 
   /// - Parameters:
   ///   - pools: The AddressPools of one namespace.
@@ -118,14 +118,14 @@ package struct AddressPoolAdmission: Sendable {
   }
 
   private func conflict(of pool: ParsedPool) -> FieldError? {
-    if let other = owners[pool.name] {
+    if let other = sourcesByPoolName[pool.name] {
       return FieldError(
         .duplicateName, field: "metadata.name",
         "\(other) has the same name: rename one of the pools")
     }
     for (index, range) in pool.ranges.enumerated() {
       guard let other = addressSpace.claim(overlapping: range) else { continue }
-      let owner = owners[other.pool].map(\.description) ?? "pool \(other.pool)"
+      let owner = sourcesByPoolName[other.pool].map(\.description) ?? "pool \(other.pool)"
       return FieldError(
         .overlappingAddresses, field: "spec.addresses[\(index)]",
         "\(pool.notations[index]) overlaps \(other.notation) in \(owner): remove the overlapping addresses from one of the pools"
@@ -138,7 +138,7 @@ package struct AddressPoolAdmission: Sendable {
     for (range, notation) in zip(pool.ranges, pool.notations) {
       addressSpace.insert(AddressSpace.Claim(range: range, notation: notation, pool: pool.name))
     }
-    owners[pool.name] = object
+    sourcesByPoolName[pool.name] = object
   }
 }
 

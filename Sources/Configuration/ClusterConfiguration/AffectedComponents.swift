@@ -88,7 +88,7 @@ extension ConfigurationObject {
 extension LegacySource {
   /// Returns the ConfigMap's peer entry as a BGPPeer, or nil if `source` does not refer to a readable peer entry.
   fileprivate func peer(_ source: ConfigurationObject) -> BGPPeer? {
-    document.peers.first { object("peers[\($0.index)]") == source }?
+    document.peers.first { configurationObject(forEntry: "peers[\($0.index)]") == source }?
       .bgpPeer(name: "", namespace: "")
   }
 }

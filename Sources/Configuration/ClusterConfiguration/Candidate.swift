@@ -22,7 +22,7 @@ struct Candidate<Version: Sendable>: Sendable {
   var object: ConfigurationObject
   var version: Result<Version, FieldError>
   /// Whether the error was already reported for the whole document.
-  var isReported = false
+  var isErrorAlreadyReported = false
 }
 
 extension Candidate {
@@ -38,7 +38,7 @@ extension Candidate {
 
 /// The last accepted version of each source of one kind.
 struct LastValidVersions<Version: Sendable & Hashable>: Sendable {
-  private(set) var lastValid: [CandidateKey: Version] = [:]
+  private(set) var versionsByKey: [CandidateKey: Version] = [:]
   /// The entries left over from a ConfigMap that a user deleted or the operator adopted. Each stays in effect until an
   /// object replaces it.
   private(set) var orphanedEntries: [OrphanedEntry] = []
@@ -74,7 +74,7 @@ struct LastValidVersions<Version: Sendable & Hashable>: Sendable {
       case .failure(let validationError):
         error = validationError
       }
-      let previous = lastValid[candidate.key]
+      let previous = versionsByKey[candidate.key]
       accepted[candidate.key] = previous
       var consequence = ConfigurationProblem.Consequence.excluded
       if let previous, (try? candidate.version.get()) != previous,
@@ -82,14 +82,14 @@ struct LastValidVersions<Version: Sendable & Hashable>: Sendable {
       {
         consequence = .lastValidVersion
       }
-      if !candidate.isReported {
+      if !candidate.isErrorAlreadyReported {
         problems.append(
           ConfigurationProblem(
             object: candidate.object, error: error, consequence: consequence,
             affectsPools: affectsPools))
       }
     }
-    lastValid = accepted
+    versionsByKey = accepted
     orphanedEntries = orphanedEntries.filter { admit($0.version, $0.object) == nil }
     return problems
   }
@@ -101,15 +101,15 @@ struct LastValidVersions<Version: Sendable & Hashable>: Sendable {
     _ kind: CandidateKey.Kind, except present: Set<String> = [],
     _ object: (CandidateKey, Version) -> ConfigurationObject
   ) {
-    let removed = lastValid.filter { $0.key.kind == kind && !present.contains($0.key.name) }
+    let removed = versionsByKey.filter { $0.key.kind == kind && !present.contains($0.key.name) }
     for (key, version) in removed.sorted(by: { $0.key.name < $1.key.name }) {
-      lastValid[key] = nil
+      versionsByKey[key] = nil
       orphanedEntries.append(
         OrphanedEntry(key: key, object: object(key, version), version: version))
     }
   }
 
-  mutating func removeOrphaned(_ shouldRemove: (OrphanedEntry) -> Bool = { _ in true }) {
+  mutating func removeOrphanedEntries(where shouldRemove: (OrphanedEntry) -> Bool = { _ in true }) {
     orphanedEntries.removeAll(where: shouldRemove)
   }
 }

@@ -14,7 +14,7 @@ extension ConfigurationAssembler {
     var warnings: [ConfigurationWarning] = []
     assessment.problems += l2Advertisements.accept(candidates) { parsed, object in
       let configured = parsed.configured
-      let selected = parsed.selection.pools(of: pools)
+      let selected = parsed.poolSelection.pools(of: pools)
       for name in selected {
         guard let pool = pools[name] else { continue }
         if let index = pool.configured.l2Advertisements.firstIndex(where: configured.isEquivalent) {
@@ -27,7 +27,8 @@ extension ConfigurationAssembler {
           pools[name]?.configured.l2Advertisements.append(configured)
         }
       }
-      warnings += parsed.selection.warnings(object, selected: selected, pools, stored: storedPools)
+      warnings += parsed.poolSelection.warnings(
+        object, selected: selected, pools, stored: storedPools)
       warnings += nodes.warnings(object, configured.nodeSelectors)
       return nil
     }
@@ -55,7 +56,7 @@ extension ConfigurationAssembler {
     assessment.problems += bgpAdvertisements.accept(candidates) { parsed, object in
       var configured = parsed.configured
       configured.source = object
-      let selected = parsed.selection.pools(of: pools).sorted()
+      let selected = parsed.poolSelection.pools(of: pools).sorted()
       for name in selected {
         guard let pool = pools[name]?.configured else { continue }
         if let error = Self.attributeConflict(of: configured, on: pool, &nodes) { return error }
@@ -77,7 +78,8 @@ extension ConfigurationAssembler {
           pools[name]?.configured.bgpAdvertisements.append(configured)
         }
       }
-      warnings += parsed.selection.warnings(object, selected: selected, pools, stored: storedPools)
+      warnings += parsed.poolSelection.warnings(
+        object, selected: selected, pools, stored: storedPools)
       warnings += nodes.warnings(object, configured.nodeSelectors)
       if let storedPeers {
         for name in configured.peers where !peerNames.contains(name) && !storedPeers.contains(name)
@@ -149,7 +151,7 @@ extension PoolSelection {
     // If pools are selected only by name, there is no need to scan all pools.
     let candidates = !names.isEmpty && selectors.isEmpty ? names : Array(pools.keys)
     return candidates.filter { name in
-      guard let pool = pools[name], pool.isSelectable else { return false }
+      guard let pool = pools[name], pool.isSelectableByAdvertisements else { return false }
       return selects(name: name, labels: pool.version.pool.labels)
     }
   }

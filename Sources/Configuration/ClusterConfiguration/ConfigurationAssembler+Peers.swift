@@ -11,7 +11,7 @@ extension ConfigurationAssembler {
     var candidates: [Candidate<ConfiguredBFDProfile>] = []
     if let legacy {
       candidates = legacy.document.bfdProfiles.map { profile in
-        let object = legacy.object("bfd-profile \"\(profile.name)\"")
+        let object = legacy.configurationObject(forEntry: "bfd-profile \"\(profile.name)\"")
         return Candidate(
           key: CandidateKey(kind: .legacyBFDProfile, name: profile.name), object: object,
           version: Result { () throws(FieldError) in
@@ -58,7 +58,7 @@ extension ConfigurationAssembler {
       candidates.append(
         Candidate(
           key: CandidateKey(kind: .legacyCommunities, name: ""),
-          object: legacy.object("bgp-communities"),
+          object: legacy.configurationObject(forEntry: "bgp-communities"),
           version: Result { () throws(FieldError) in
             try CommunityNames(legacy.document.communities)
           }))
@@ -86,7 +86,7 @@ extension ConfigurationAssembler {
     if let legacy {
       candidates = legacy.document.peers.map { peer in
         let name = LegacySource.peerName(peer.index)
-        let object = legacy.object("peers[\(peer.index)]")
+        let object = legacy.configurationObject(forEntry: "peers[\(peer.index)]")
         return Candidate(
           key: CandidateKey(kind: .legacyPeer, name: name), object: object,
           version: Result { () throws(FieldError) in
@@ -187,7 +187,7 @@ extension FieldError {
 /// Accumulates the accepted community names as sources are admitted in order of precedence.
 struct AcceptedCommunities {
   private(set) var values: [String: BGPCommunity] = [:]
-  private(set) var owners: [String: ConfigurationObject] = [:]
+  private(set) var sourcesByName: [String: ConfigurationObject] = [:]
   fileprivate private(set) var warnings: [ConfigurationWarning] = []
 
   fileprivate mutating func admit(
@@ -195,28 +195,28 @@ struct AcceptedCommunities {
   ) -> FieldError? {
     if object.isConfigMap {
       // Names that Community objects define supersede the names from a deleted ConfigMap.
-      let rest = names.names.filter { owners[$0] == nil }
+      let rest = names.names.filter { sourcesByName[$0] == nil }
       guard !rest.isEmpty else {
-        return CommunityNames.duplicateError(
-          names.names.first ?? "", field: "bgp-communities", of: "")
+        return CommunityNames.duplicateNameError(
+          names.names.first ?? "", field: "bgp-communities", detail: "")
       }
-      for name in rest { owners[name] = object }
+      for name in rest { sourcesByName[name] = object }
       values.merge(names.values) { first, _ in first }
       return nil
     }
     var entry: ConfigurationObject?
     for (index, name) in names.names.enumerated() {
-      guard let owner = owners[name] else { continue }
+      guard let owner = sourcesByName[name] else { continue }
       let isSame = values[name] == names.values[name]
       guard owner.isConfigMap, isSame else {
         let value = values[name].map { isSame ? "" : " with the value \($0)" } ?? ""
-        return CommunityNames.duplicateError(
-          name, field: "spec.communities[\(index)]", of: " (also defined in \(owner)\(value))")
+        return CommunityNames.duplicateNameError(
+          name, field: "spec.communities[\(index)]", detail: " (also defined in \(owner)\(value))")
       }
       entry = owner
     }
     if let entry { warnings.append(.duplicateDefinition(by: entry, and: object)) }
-    for name in names.names { owners[name] = object }
+    for name in names.names { sourcesByName[name] = object }
     values.merge(names.values) { first, _ in first }
     return nil
   }

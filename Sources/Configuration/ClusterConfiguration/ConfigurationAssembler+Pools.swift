@@ -33,22 +33,22 @@ extension ConfigurationAssembler {
     to pools: inout [String: AcceptedPool], communities: [String: BGPCommunity],
     _ assessment: inout ConfigurationAssessment
   ) {
-    for (name, pool) in pools.sorted(by: { $0.key < $1.key }) where !pool.isOrphaned {
+    for (name, pool) in pools.sorted(by: { $0.key < $1.key }) where !pool.replacesDeletedEntry {
       pools[name]?.addImpliedAdvertisements(communities: communities, &assessment)
     }
   }
 
   /// Attaches the advertisements of a deleted ConfigMap entry to the pool that replaced the entry. They apply until an
   /// advertisement selects the pool, because the advertisement may be created after the pool.
-  mutating func attachOrphanedAdvertisements(
+  mutating func attachDeletedConfigMapAdvertisements(
     to pools: inout [String: AcceptedPool], communities: [String: BGPCommunity],
     _ assessment: inout ConfigurationAssessment
   ) {
-    for (name, pool) in pools.sorted(by: { $0.key < $1.key }) where pool.isOrphaned {
+    for (name, pool) in pools.sorted(by: { $0.key < $1.key }) where pool.replacesDeletedEntry {
       if pool.configured.l2Advertisements.isEmpty, pool.configured.bgpAdvertisements.isEmpty {
         pools[name]?.addImpliedAdvertisements(communities: communities, &assessment)
       } else {
-        self.pools.removeOrphaned { $0.version.objectName == name }
+        self.pools.removeOrphanedEntries { $0.version.objectName == name }
       }
     }
   }
@@ -61,28 +61,28 @@ struct AcceptedPool {
   var version: PoolVersion
   var configured: ConfiguredPool
   /// The ConfigMap entry that announces the pool, and its source. Nil if only advertisements announce it.
-  var legacy: (pool: LegacyPool, source: ConfigurationObject)?
-  /// Whether the `legacy` entry comes from a deleted ConfigMap and has been replaced by an IPAddressPool.
-  var isOrphaned = false
+  var legacyEntry: (pool: LegacyPool, source: ConfigurationObject)?
+  /// Whether the `legacyEntry` entry comes from a deleted ConfigMap and has been replaced by an IPAddressPool.
+  var replacesDeletedEntry = false
 
   /// Whether advertisements can select the pool. A legacy pool specifies its own protocol instead.
-  var isSelectable: Bool { version.legacy == nil }
+  var isSelectableByAdvertisements: Bool { version.legacy == nil }
 
   /// Returns whether `source` is the ConfigMap entry that announces the pool. An equal advertisement object replaces
   /// the entry's advertisement.
-  func isAnnouncedByEntry(_ source: ConfigurationObject) -> Bool { legacy?.source == source }
+  func isAnnouncedByEntry(_ source: ConfigurationObject) -> Bool { legacyEntry?.source == source }
 
   fileprivate mutating func addImpliedAdvertisements(
     communities: [String: BGPCommunity], _ assessment: inout ConfigurationAssessment
   ) {
-    guard let legacy else { return }
+    guard let legacyEntry else { return }
     let advertisements = ImpliedAdvertisements(
-      legacy.pool, of: version.pool, source: legacy.source, communities: communities)
+      legacyEntry.pool, of: version.pool, source: legacyEntry.source, communities: communities)
     configured.l2Advertisements = advertisements.l2
     configured.bgpAdvertisements = advertisements.bgp
     assessment.problems += advertisements.errors.map {
       ConfigurationProblem(
-        object: legacy.source, error: $0, consequence: .excluded, affectsPools: false)
+        object: legacyEntry.source, error: $0, consequence: .excluded, affectsPools: false)
     }
   }
 }
@@ -112,7 +112,7 @@ private struct AcceptedPools {
     }
     if let other = pools[key] {
       if object.isConfigMap { return addOrphanedEntry(version, object, for: other) }
-      guard let entry = other.legacy, !other.isSelectable else {
+      guard let entry = other.legacyEntry, !other.isSelectableByAdvertisements else {
         return duplicateNameError(pool, of: key)
       }
       if let difference = difference(of: version, from: other) {
@@ -133,9 +133,10 @@ private struct AcceptedPools {
       }
     }
     keysByPoolName[pool.name] = key
-    let legacy = version.legacy.map { (pool: $0, source: object) } ?? pools[key]?.legacy
+    let legacy = version.legacy.map { (pool: $0, source: object) } ?? pools[key]?.legacyEntry
     pools[key] = AcceptedPool(
-      version: version, configured: pool.configured(source: object, &namespaces), legacy: legacy)
+      version: version, configured: pool.configured(source: object, &namespaces),
+      legacyEntry: legacy)
     return nil
   }
 
@@ -143,11 +144,12 @@ private struct AcceptedPools {
   private mutating func addOrphanedEntry(
     _ version: PoolVersion, _ object: ConfigurationObject, for other: AcceptedPool
   ) -> FieldError? {
-    guard other.isSelectable, other.version.pool.difference(from: version.pool) == nil,
+    guard other.isSelectableByAdvertisements,
+      other.version.pool.difference(from: version.pool) == nil,
       let legacy = version.legacy
     else { return duplicateNameError(version.pool, of: version.objectName) }
-    pools[version.objectName]?.legacy = (legacy, object)
-    pools[version.objectName]?.isOrphaned = true
+    pools[version.objectName]?.legacyEntry = (legacy, object)
+    pools[version.objectName]?.replacesDeletedEntry = true
     return nil
   }
 
@@ -155,7 +157,7 @@ private struct AcceptedPools {
     of version: PoolVersion, from entry: AcceptedPool
   ) -> EntryDifference? {
     if let difference = version.pool.difference(from: entry.version.pool) { return difference }
-    guard let own = version.legacy, let (others, source) = entry.legacy else { return nil }
+    guard let own = version.legacy, let (others, source) = entry.legacyEntry else { return nil }
     let advertisements = [own, others].map {
       ImpliedAdvertisements($0, of: version.pool, source: source, communities: communities)
     }
@@ -180,7 +182,8 @@ private struct AcceptedPools {
     let other = pools[claim.pool]
     let owner = other.map { " (\($0.configured.source))" } ?? ""
     let isCopy =
-      canReplace && other?.isSelectable == true && other?.configured.ranges == pool.ranges
+      canReplace && other?.isSelectableByAdvertisements == true
+      && other?.configured.ranges == pool.ranges
     let rename =
       isCopy ? ", or set spec.extensions.replaces to \"\(claim.pool)\" to rename that pool" : ""
     return FieldError(

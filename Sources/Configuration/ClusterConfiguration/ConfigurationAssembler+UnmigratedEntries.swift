@@ -25,7 +25,9 @@ extension ConfigurationAssembler {
     }
     for peer in legacy.document.peers {
       guard
-        let accepted = peers.first(where: { $0.source == legacy.object("peers[\(peer.index)]") })
+        let accepted = peers.first(where: {
+          $0.source == legacy.configurationObject(forEntry: "peers[\(peer.index)]")
+        })
       else { continue }
       entries.append(
         UnmigratedEntry(
@@ -56,7 +58,7 @@ extension ConfigurationAssembler {
           reason: problems.problemDescription(kinds: ["BFDProfile"], name: name)))
     }
     for community in legacy.document.communities
-    where communities.owners[community.name]?.isConfigMap == true {
+    where communities.sourcesByName[community.name]?.isConfigMap == true {
       entries.append(
         UnmigratedEntry(
           entry: "community \"\(community.name)\"",

@@ -10,18 +10,18 @@ extension ConfigurationAssembler {
     let hasPeers = !peers.isEmpty || sources.bgpPeers?.isEmpty != true
     let sorted = pools.values.sorted { $0.configured.name < $1.configured.name }
     return sorted.flatMap(\.addressWarnings) + sorted.flatMap(\.ownershipWarnings)
-      + sorted.compactMap { $0.familyWarning(peers) }
+      + sorted.compactMap { $0.unadvertisedFamilyWarning(peers: peers) }
       + sorted.compactMap { pool in
         let configured = pool.configured
         let isUnadvertised =
           configured.l2Advertisements.isEmpty && configured.bgpAdvertisements.isEmpty
-        if pool.isSelectable, isUnadvertised {
+        if pool.isSelectableByAdvertisements, isUnadvertised {
           return ConfigurationWarning(
             object: configured.source, reason: .poolNotAdvertised,
             "no advertisement selects this pool, so its addresses are not announced: create an L2Advertisement or a BGPAdvertisement"
           )
         }
-        if pool.isSelectable, let entry = pool.legacy?.source,
+        if pool.isSelectableByAdvertisements, let entry = pool.legacyEntry?.source,
           pool.advertisementSources.allSatisfy({ $0 == entry })
         {
           return ConfigurationWarning(
@@ -29,7 +29,8 @@ extension ConfigurationAssembler {
             "this pool is advertised only by \(entry): create an L2Advertisement or a BGPAdvertisement before you delete the legacy definition"
           )
         }
-        if let legacy = pool.legacy?.pool, legacy.protocol == .bgp, !isUnadvertised, !hasPeers {
+        if let legacy = pool.legacyEntry?.pool, legacy.protocol == .bgp, !isUnadvertised, !hasPeers
+        {
           return ConfigurationWarning(
             object: configured.source, reason: .noPeer,
             "no BGP peer is configured, so the addresses are not advertised to any router: add a peer"
@@ -51,7 +52,7 @@ extension AcceptedPool {
   }
 
   /// Returns a warning if an address family of the pool is announced neither over BGP nor on layer 2.
-  fileprivate func familyWarning(_ peers: [ConfiguredPeer]) -> ConfigurationWarning? {
+  fileprivate func unadvertisedFamilyWarning(peers: [ConfiguredPeer]) -> ConfigurationWarning? {
     guard configured.l2Advertisements.isEmpty else { return nil }
     let selectedPeers = peers.filter { peer in
       configured.bgpAdvertisements.contains { $0.selectsPeer(peer.name) }
@@ -127,7 +128,7 @@ extension PoolSelection {
     var warnings: [ConfigurationWarning] = []
     for name in names {
       if let pool = pools[name] {
-        guard !pool.isSelectable else { continue }
+        guard !pool.isSelectableByAdvertisements else { continue }
         warnings.append(
           ConfigurationWarning(
             object: object, reason: .selfAnnouncedPool,

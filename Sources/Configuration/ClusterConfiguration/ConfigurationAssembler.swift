@@ -43,10 +43,10 @@ package struct ConfigurationAssembler: Sendable {
     assessment.warnings += replacements.apply(to: &sources)
     var nodes = NodeSelection(nodes: sources.nodes)
     if let legacy {
-      let hidesEntries = pools.lastValid.keys.contains { key in
+      let hidesEntries = pools.versionsByKey.keys.contains { key in
         key.kind == .legacyPool && !legacy.document.pools.contains { $0.name == key.name }
       }
-      assessment.problems += legacy.documentProblems(hidesEntries: hidesEntries)
+      assessment.problems += legacy.documentProblems(hasUnreadablePools: hidesEntries)
     }
     let profiles = acceptProfiles(of: sources, legacy, &assessment)
     let communities = acceptCommunities(of: sources, legacy, &assessment)
@@ -63,13 +63,13 @@ package struct ConfigurationAssembler: Sendable {
     attachL2Advertisements(of: sources, to: &pools, &nodes, &assessment)
     attachBGPAdvertisements(
       of: sources, to: &pools, communities: names, peers: peers, &nodes, &assessment)
-    attachOrphanedAdvertisements(to: &pools, communities: names, &assessment)
+    attachDeletedConfigMapAdvertisements(to: &pools, communities: names, &assessment)
     if let legacy, legacy.isUserManaged {
       assessment.unmigratedEntries = unmigratedEntries(
         legacy, pools: pools, peers: peers, profiles: profiles, communities: communities,
         problems: assessment.problems)
     }
-    assessment.problems += orphanedEntryProblems()
+    assessment.problems += deletedConfigMapProblems()
     assessment.configuration = ValidatedConfiguration(
       pools: pools.values.map(\.configured), peers: peers)
     for problem in assessment.problems {
@@ -88,10 +88,10 @@ package struct ConfigurationAssembler: Sendable {
     if let legacy, legacy.isUserManaged {
       userConfigMap = legacy.configMap
       deletedConfigMap = nil
-      profiles.removeOrphaned()
-      communities.removeOrphaned()
-      peers.removeOrphaned()
-      pools.removeOrphaned()
+      profiles.removeOrphanedEntries()
+      communities.removeOrphanedEntries()
+      peers.removeOrphanedEntries()
+      pools.removeOrphanedEntries()
       return
     }
     guard let configMap = userConfigMap else { return }
@@ -109,7 +109,7 @@ package struct ConfigurationAssembler: Sendable {
   }
 
   /// Returns a problem that lists the entries of a deleted ConfigMap that are still in effect.
-  private mutating func orphanedEntryProblems() -> [ConfigurationProblem] {
+  private mutating func deletedConfigMapProblems() -> [ConfigurationProblem] {
     guard let configMap = deletedConfigMap else { return [] }
     let objects =
       pools.orphanedEntries.map(\.object) + peers.orphanedEntries.map(\.object)

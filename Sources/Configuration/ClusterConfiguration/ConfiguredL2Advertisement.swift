@@ -13,7 +13,7 @@ package struct ConfiguredL2Advertisement: Sendable, Hashable {
   package var serviceSelectors: [LabelSelector]
   package var preferredNodes: [PreferredNodes]
   /// Whether duplicate address detection runs before an address is first announced.
-  package var detectsDuplicates = true
+  package var detectsDuplicateAddresses = true
   /// The interval between gratuitous announcements, or nil if they are not repeated.
   package var refreshInterval: Duration?
   /// The states in which a node is considered to be draining and hands its addresses over to other nodes.
@@ -64,7 +64,7 @@ package struct ConfiguredL2Advertisement: Sendable, Hashable {
   }
 
   /// The sum of the weights of all preferences that the node matches; 0 for a node that may not announce.
-  package func preference(nodeLabels labels: [String: String]) -> Int {
+  package func preferenceWeight(nodeLabels labels: [String: String]) -> Int {
     guard selectsNode(labels: labels) else { return 0 }
     return preferredNodes.reduce(0) { $0 + ($1.selector.matches(labels) ? $1.weight : 0) }
   }
@@ -74,7 +74,8 @@ package struct ConfiguredL2Advertisement: Sendable, Hashable {
   func isEquivalent(to other: Self) -> Bool {
     preferredNodes.isEmpty && other.preferredNodes.isEmpty && nodeSelectors == other.nodeSelectors
       && interfaces == other.interfaces && serviceSelectors == other.serviceSelectors
-      && detectsDuplicates == other.detectsDuplicates && refreshInterval == other.refreshInterval
+      && detectsDuplicateAddresses == other.detectsDuplicateAddresses
+      && refreshInterval == other.refreshInterval
       && drainTriggers == other.drainTriggers && isBalanced == other.isBalanced
       && needsCamelCaseSupport == other.needsCamelCaseSupport
       && staysOnRestart == other.staysOnRestart

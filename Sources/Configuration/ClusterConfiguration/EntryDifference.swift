@@ -137,7 +137,7 @@ extension ConfiguredPeer {
       entry.nodeSelectors.normalizedSet.isEmpty ? .unset : .other)
     comparison.compare(
       "password", hasSamePassword(as: entry), entry.password == nil ? .unset : .other)
-    comparison.compare("bfdProfile", hasSameProfile(as: entry), .init(entry.bfdProfile?.name))
+    comparison.compare("bfdProfile", hasSameBFDProfile(as: entry), .init(entry.bfdProfile?.name))
     comparison.compare("enableGracefulRestart", gracefulRestart, entry.gracefulRestart)
     comparison.compare("ebgpMultiHop", ebgpMultiHop, entry.ebgpMultiHop)
     comparison.compare(
@@ -160,7 +160,7 @@ extension ConfiguredPeer {
     return password == entry.password
   }
 
-  private func hasSameProfile(as entry: ConfiguredPeer) -> Bool {
+  private func hasSameBFDProfile(as entry: ConfiguredPeer) -> Bool {
     switch (bfdProfile, entry.bfdProfile) {
     case (nil, nil): true
     case (let resourceValue?, let entryValue?): resourceValue.difference(from: entryValue) == nil

@@ -63,7 +63,7 @@ extension ConfiguredBGPAdvertisement {
     self.init(
       source: source, aggregationLength: Int(lengths.0), aggregationLengthV6: Int(lengths.1),
       attributes: attributes,
-      communities: try ParsedBGPAdvertisement.resolve(
+      communities: try ParsedBGPAdvertisement.resolveCommunities(
         entry.communities, among: communities, field: "\(field).communities"))
     if let error = AggregationLength.validationError(of: self, on: pool) {
       throw FieldError(

@@ -43,7 +43,7 @@ struct LegacySource {
   /// names.
   static func peerName(_ index: Int) -> String { "peer\(index + 1)" }
 
-  func object(_ entry: String) -> ConfigurationObject {
+  func configurationObject(forEntry entry: String) -> ConfigurationObject {
     ConfigurationObject(configMap, entry: entry)
   }
 
@@ -71,17 +71,17 @@ struct LegacySource {
         guard entryKind == kind else { continue }
         candidates.append(
           Candidate(
-            key: CandidateKey(kind: kind, name: name), object: object(entry),
+            key: CandidateKey(kind: kind, name: name), object: configurationObject(forEntry: entry),
             version: .failure(error)))
       } else {
         let keys = Set(readable.map(\.key)).union(candidates.map(\.key))
-        candidates += accepted.lastValid.keys
+        candidates += accepted.versionsByKey.keys
           .filter { $0.kind == kind && !keys.contains($0) }
           .sorted { $0.name < $1.name }
           .map {
             Candidate(
               key: $0, object: ConfigurationObject(configMap, pool: $0.name),
-              version: .failure(error), isReported: true)
+              version: .failure(error), isErrorAlreadyReported: true)
           }
       }
     }
@@ -94,11 +94,11 @@ struct LegacySource {
   }
 
   /// Returns the errors that apply to the whole document.
-  func documentProblems(hidesEntries: Bool) -> [ConfigurationProblem] {
+  func documentProblems(hasUnreadablePools: Bool) -> [ConfigurationProblem] {
     problems.filter { $0.entry == .document }.map {
       ConfigurationProblem(
         object: ConfigurationObject(configMap), error: fieldError(for: $0),
-        consequence: hidesEntries ? .lastValidVersion : .excluded, affectsPools: true)
+        consequence: hasUnreadablePools ? .lastValidVersion : .excluded, affectsPools: true)
     }
   }
 }

@@ -4,7 +4,7 @@ import KubernetesAPI
 struct NodeSelection {
   /// The labels of every node; nil when nodes are not known.
   private let nodes: [[String: String]]?
-  private var cachedIndices: [[LabelSelector]: Set<Int>] = [:]
+  private var nodeIndicesBySelectors: [[LabelSelector]: Set<Int>] = [:]
 
   init(nodes: [[String: String]]?) { self.nodes = nodes }
 
@@ -36,10 +36,10 @@ struct NodeSelection {
 
   /// Returns the indices of the selected nodes. An empty list selects all nodes.
   private mutating func nodeIndices(matching selectors: [LabelSelector]) -> Set<Int> {
-    if let known = cachedIndices[selectors] { return known }
+    if let known = nodeIndicesBySelectors[selectors] { return known }
     let nodes = nodes ?? []
     let found = Set(nodes.indices.filter { selectors.matches(nodes[$0]) })
-    cachedIndices[selectors] = found
+    nodeIndicesBySelectors[selectors] = found
     return found
   }
 }

@@ -45,18 +45,18 @@ struct PoolReplacements {
     }
     sources.ipAddressPools.removeAll { aliases[$0.metadata.name] != nil }
     for index in sources.l2Advertisements.indices {
-      let names = resolved(sources.l2Advertisements[index].spec?.ipAddressPools)
+      let names = resolvingAliases(in: sources.l2Advertisements[index].spec?.ipAddressPools)
       sources.l2Advertisements[index].spec?.ipAddressPools = names
     }
     for index in sources.bgpAdvertisements.indices {
-      let names = resolved(sources.bgpAdvertisements[index].spec?.ipAddressPools)
+      let names = resolvingAliases(in: sources.bgpAdvertisements[index].spec?.ipAddressPools)
       sources.bgpAdvertisements[index].spec?.ipAddressPools = names
     }
     return warnings
   }
 
   /// Resolves aliases. An advertisement may list both the old and the new name.
-  private func resolved(_ names: [String]?) -> [String]? {
+  private func resolvingAliases(in names: [String]?) -> [String]? {
     guard let names else { return nil }
     return names.reduce(into: []) { result, name in
       guard let new = aliases[name] else { return result.append(name) }

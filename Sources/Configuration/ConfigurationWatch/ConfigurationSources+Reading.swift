@@ -6,7 +6,7 @@ package import MetalLBAPI
 
 extension ConfigurationSources {
   /// A handler that is called for each kind that could not be read.
-  package typealias OmissionHandler = @Sendable (ResourceKind, KubernetesError) -> Void
+  package typealias ReadFailureHandler = @Sendable (ResourceKind, KubernetesError) -> Void
 
   /// Reads the cluster's current configuration. Missing and forbidden kinds are treated as empty, except for pools,
   /// without which a check would be meaningless.
@@ -16,20 +16,20 @@ extension ConfigurationSources {
   ///   - bgpType: The BGP backend to use if no MetalLB resource specifies one. If empty, the backend of the running
   ///     speakers is used.
   ///   - readsNodes: Whether to also read nodes.
-  ///   - onOmission: Called for each kind whose request is forbidden, fails or times out. If set, all such kinds are
+  ///   - onReadFailure: Called for each kind whose request is forbidden, fails or times out. If set, all such kinds are
   ///     treated as empty, including pools.
   package init(
     reading client: APIClient, namespace: String,
     configMapName: String = LegacyDocument.configMapName, bgpType: String = "",
-    readsNodes: Bool = true, onOmission: OmissionHandler? = nil
+    readsNodes: Bool = true, onReadFailure: ReadFailureHandler? = nil
   ) async throws {
     typealias Mutation = @Sendable (inout ConfigurationSources) -> Void
     @Sendable func read<Kind: AnyConfigurationKind>(_ kind: Kind) async throws -> Mutation {
       let (keyPath, isRequired) = (kind.objects, kind.resource == IPAddressPool.resource)
       let objects =
-        isRequired && onOmission == nil
+        isRequired && onReadFailure == nil
         ? try await client.list(Kind.Object.self, namespace: namespace).items
-        : try await client.listIfReadable(Kind.Object.self, namespace, onOmission: onOmission)
+        : try await client.listIfReadable(Kind.Object.self, namespace, onReadFailure: onReadFailure)
       return { sources in
         if let objects { sources[keyPath: keyPath] = objects }
       }
@@ -41,25 +41,26 @@ extension ConfigurationSources {
       return try await group.reduce(into: []) { $0.append($1) }
     }
     async let configMaps = client.configMaps(
-      configured: configMapName, namespace, onOmission: onOmission)
+      configured: configMapName, namespace, onReadFailure: onReadFailure)
     async let nodes =
-      readsNodes ? client.listIfReadable(Node.self, nil, onOmission: onOmission) : nil
+      readsNodes ? client.listIfReadable(Node.self, nil, onReadFailure: onReadFailure) : nil
     // These objects only refine warnings and predictions, so a missing permission is not reported.
-    let ignored: OmissionHandler = { _, _ in }
-    async let serviceCIDRs = client.listIfReadable(ServiceCIDR.self, nil, onOmission: ignored)
+    let ignored: ReadFailureHandler = { _, _ in }
+    async let serviceCIDRs = client.listIfReadable(ServiceCIDR.self, nil, onReadFailure: ignored)
     async let apiServerSlices = client.listIfReadable(
       EndpointSlice.self, OccupiedAddresses.apiServerSlice.namespace,
-      fieldSelector: OccupiedAddresses.apiServerSlice.selector, onOmission: ignored)
+      fieldSelector: OccupiedAddresses.apiServerSlice.selector, onReadFailure: ignored)
     async let retainedEntries = client.listIfReadable(
       ConfigMap.self, namespace, fieldSelector: "metadata.name=\(RetainedAddresses.configMapName)",
-      onOmission: ignored)
-    async let metalLBs = client.listIfReadable(MetalLB.self, namespace, onOmission: onOmission)
+      onReadFailure: ignored)
+    async let metalLBs = client.listIfReadable(
+      MetalLB.self, namespace, onReadFailure: onReadFailure)
     // A ConfigMap that the operator rendered only duplicates the AddressPools, so it is ignored.
     let configMap = try await configMaps?.legacyConfiguration(named: configMapName)
     let legacy = configMap.flatMap { $0.isRendered ? nil : $0 }
     let metalLB = try await metalLBs?.first { $0.metadata.name == MetalLB.singletonName }
     let backend = try await Backend(
-      metalLB, bgpType: bgpType, reading: client, namespace, isLenient: onOmission != nil)
+      metalLB, bgpType: bgpType, reading: client, namespace, isLenient: onReadFailure != nil)
     try await self.init(
       legacy: legacy, nodes: nodes?.map(\.metadata.labels), backend: backend)
     occupiedAddresses = try await OccupiedAddresses(
@@ -104,11 +105,11 @@ extension ConfigurationSources.Backend {
 }
 
 extension APIClient {
-  /// Lists objects, or returns `nil` if the kind is unknown or forbidden. If `onOmission` is set, other errors that are
+  /// Lists objects, or returns `nil` if the kind is unknown or forbidden. If `onReadFailure` is set, other errors that are
   /// specific to this request also return `nil`.
   package func listIfReadable<R: KubernetesResource>(
     _ type: R.Type, _ namespace: String?, fieldSelector: String? = nil,
-    onOmission: ConfigurationSources.OmissionHandler? = nil
+    onReadFailure: ConfigurationSources.ReadFailureHandler? = nil
   ) async throws -> [R]? {
     do {
       return try await list(
@@ -116,9 +117,9 @@ extension APIClient {
       ).items
     } catch let error as KubernetesError
       where error.isNotFound || error.isForbidden
-      || onOmission != nil && !error.affectsAllRequests
+      || onReadFailure != nil && !error.affectsAllRequests
     {
-      if !error.isNotFound { onOmission?(R.resource, error) }
+      if !error.isNotFound { onReadFailure?(R.resource, error) }
       return nil
     }
   }
@@ -126,16 +127,18 @@ extension APIClient {
   /// Lists all ConfigMaps in the namespace, because legacy Helm charts name the ConfigMap differently. If that is
   /// forbidden, lists only the ConfigMap with the given name.
   fileprivate func configMaps(
-    configured name: String, _ namespace: String, onOmission: ConfigurationSources.OmissionHandler?
+    configured name: String, _ namespace: String,
+    onReadFailure: ConfigurationSources.ReadFailureHandler?
   ) async throws -> [ConfigMap]? {
     // Even if listing fails, the single ConfigMap may still be readable.
-    let ignored: ConfigurationSources.OmissionHandler = { _, _ in }
+    let ignored: ConfigurationSources.ReadFailureHandler = { _, _ in }
     if let all = try await listIfReadable(
-      ConfigMap.self, namespace, onOmission: onOmission == nil ? nil : ignored)
+      ConfigMap.self, namespace, onReadFailure: onReadFailure == nil ? nil : ignored)
     {
       return all
     }
     return try await listIfReadable(
-      ConfigMap.self, namespace, fieldSelector: "metadata.name=\(name)", onOmission: onOmission)
+      ConfigMap.self, namespace, fieldSelector: "metadata.name=\(name)",
+      onReadFailure: onReadFailure)
   }
 }

@@ -24,7 +24,7 @@ extension ConfigurationState.Status {
       let since = before.flatMap { $0.status == status ? $0.lastTransitionTime : nil }
       return Condition(
         type: type, status: status, lastTransitionTime: since ?? now, reason: reason,
-        message: Self.joined(messages))
+        message: Self.conditionMessage(joining: messages))
     }
     let validity = condition(
       "\(component.reconcilerName)Valid", assessment.isValid,
@@ -59,7 +59,7 @@ extension ConfigurationState.Status {
   }
 
   /// Joins as many messages as fit into a condition message, one per line.
-  private static func joined(_ messages: [String]) -> String {
+  private static func conditionMessage(joining messages: [String]) -> String {
     var text = ""
     var length = 0
     for (index, message) in messages.enumerated() {

@@ -11,7 +11,7 @@ package struct DelayedReports<Report: Hashable & Sendable>: Sendable {
   package static var delay: Duration { .seconds(10) }
 
   /// When each current condition was first seen, or nil once it has been reported.
-  private var firstSeen: [Report: ContinuousClock.Instant?] = [:]
+  private var firstSeenTimes: [Report: ContinuousClock.Instant?] = [:]
 
   package init() {}
 
@@ -21,7 +21,7 @@ package struct DelayedReports<Report: Hashable & Sendable>: Sendable {
     var current: [Report: ContinuousClock.Instant?] = [:]
     var due: [Report] = []
     for item in reports where current[item] == nil {
-      let since = firstSeen[item] ?? now
+      let since = firstSeenTimes[item] ?? now
       if let since, since.duration(to: now) >= Self.delay {
         due.append(item)
         current.updateValue(nil, forKey: item)
@@ -29,10 +29,10 @@ package struct DelayedReports<Report: Hashable & Sendable>: Sendable {
         current.updateValue(since, forKey: item)
       }
     }
-    firstSeen = current
+    firstSeenTimes = current
     return due
   }
 
   /// Whether any condition has not been reported yet. If so, call ``takeDue(_:now:)`` again after ``delay``.
-  package var hasPendingReports: Bool { firstSeen.values.contains { $0 != nil } }
+  package var hasPendingReports: Bool { firstSeenTimes.values.contains { $0 != nil } }
 }

@@ -123,11 +123,11 @@ private struct LegacyReader {
       }
       return documents.first
     } catch {
-      throw LegacyProblem(.invalidYAML, line: error.line, message: Self.message(error))
+      throw LegacyProblem(.invalidYAML, line: error.line, message: Self.message(for: error))
     }
   }
 
-  private static func message(_ error: YAMLError) -> String {
+  private static func message(for error: YAMLError) -> String {
     switch error.kind {
     case .duplicateKey(let key): "duplicate key \"\(key)\": remove one of them"
     case .aliasing: error.message

@@ -11,7 +11,7 @@ package struct AnnouncementEvent: Sendable, Hashable {
 
   /// Decodes an event of any speaker version, including upstream's. Returns nil for other events.
   ///
-  /// Upstream's events identify the protocol only in the message. The format of ``source(node:protocolName:)`` is
+  /// Upstream's events identify the protocol only in the message. The format of ``sourcePhrase(node:protocolName:)`` is
   /// therefore a stable interface, and this initializer is the only code that depends on it.
   package init?(_ event: Event) {
     let reason = event.reason.flatMap(EventReason.init)
@@ -30,7 +30,7 @@ package struct AnnouncementEvent: Sendable, Hashable {
   /// Returns the phrase that identifies the node and the protocol in the message.
   ///
   /// In a failure message, the phrase is followed by a colon and the cause.
-  package static func source(node: String, protocolName: String) -> String {
+  package static func sourcePhrase(node: String, protocolName: String) -> String {
     "node \"\(node)\" with protocol \"\(protocolName)\""
   }
 }

@@ -34,10 +34,10 @@ package enum BGPPeerConversion {
     case .v1beta1:
       let (downgraded, extras) = downgraded(spec)
       result["spec"] = .object(downgraded)
-      result.setAnnotation(extras.isEmpty ? nil : JSONValue.object(extras).jsonText)
+      result.setPreservedFieldsAnnotation(extras.isEmpty ? nil : JSONValue.object(extras).jsonText)
     case .v1beta2:
       result["spec"] = .object(upgraded(spec, extras: try preservedFields(of: object)))
-      result.setAnnotation(nil)
+      result.setPreservedFieldsAnnotation(nil)
     }
     return result
   }
@@ -180,7 +180,7 @@ extension JSONValue {
     ["Exists", "DoesNotExist"].contains(self["operator"]?.stringValue ?? "")
   }
 
-  fileprivate mutating func setAnnotation(_ text: String?) {
+  fileprivate mutating func setPreservedFieldsAnnotation(_ text: String?) {
     if let text {
       self[path: ["metadata", "annotations", BGPPeerConversion.annotation]] = .string(text)
       return

@@ -17,17 +17,17 @@ extension ConfigurationState {
 
   /// Whether the component responds to queries. The controller and upstream's speakers do not.
   package var acceptsQueries: Bool {
-    message(of: Self.acceptsQueriesCondition) != nil
+    conditionMessage(ofType: Self.acceptsQueriesCondition) != nil
       || metadata.annotations[SpeakerResponse.legacySupportAnnotation] != nil
   }
 
   /// The message with which FRR rejected the configuration on the speaker's node, if it did.
-  package var frrRejection: String? { message(of: Self.rejectedByFRRCondition) }
+  package var frrRejection: String? { conditionMessage(ofType: Self.rejectedByFRRCondition) }
 
   /// Why the speaker's node has no host rules. Nil if the rules are installed or not enabled.
-  package var hostRulesFailure: String? { message(of: Self.withoutHostRulesCondition) }
+  package var hostRulesFailure: String? { conditionMessage(ofType: Self.withoutHostRulesCondition) }
 
-  private func message(of type: String) -> String? {
+  private func conditionMessage(ofType type: String) -> String? {
     status?.conditions?.first { $0.type == type && $0.status == .true }?.message
   }
 

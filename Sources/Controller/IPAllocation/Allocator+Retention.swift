@@ -107,10 +107,12 @@ extension Allocator {
     var tried: Set<Int> = []
     for pool in slots.map({ table.pool(of: $0) }) where tried.insert(pool).inserted {
       let found = request.families.families.compactMap { family in
-        slot(for: request, in: pool, family)
+        firstAvailableSlot(for: request, in: pool, family)
           ?? slots.first { table.pool(of: $0) == pool && table.address(at: $0).family == family }
       }
-      if let placement = Placement(found), satisfies(placement, request) { return placement }
+      if let placement = Placement(found), hasRequiredFamilies(placement, for: request) {
+        return placement
+      }
     }
     return nil
   }

@@ -37,9 +37,9 @@ extension Allocator {
     }
     guard let first = slots.first else { return nil }
     slots += request.families.families.filter { counts[$0] == 0 }.compactMap {
-      slot(for: request, in: table.pool(of: first), $0)
+      firstAvailableSlot(for: request, in: table.pool(of: first), $0)
     }
-    return Placement(slots).flatMap { satisfies($0, request) ? $0 : nil }
+    return Placement(slots).flatMap { hasRequiredFamilies($0, for: request) ? $0 : nil }
   }
 
   /// Returns the slot of an address if the Service could get it without requesting it, disregarding retentions and
@@ -47,7 +47,7 @@ extension Allocator {
   func selectableSlot(of address: IPAddress, for request: ServiceRequest) -> PoolSlot? {
     guard request.families.families.contains(address.family), !reservedAddresses.contains(address),
       let placement = try? placement(of: [address], requestedPool: request.requestedPool),
-      (try? verify(request, placement)) != nil
+      (try? checkCanHold(request, at: placement)) != nil
     else { return nil }
     let isAutomatic =
       table.pool(table.pool(of: placement.first)).autoAssign && !table.isReserved(placement.first)
@@ -55,7 +55,7 @@ extension Allocator {
   }
 
   /// Returns whether the placement has all IP families that the Service requires.
-  func satisfies(_ placement: Placement, _ request: ServiceRequest) -> Bool {
+  func hasRequiredFamilies(_ placement: Placement, for request: ServiceRequest) -> Bool {
     guard case .requireDual = request.families else { return true }
     return Set(table.addresses(at: placement).map(\.family)).count == 2
   }
@@ -87,7 +87,7 @@ extension Allocator {
     }
     let ordered = expected.compactMap { family in addresses.first { $0.family == family } }
     let placement = try placement(of: ordered, requestedPool: request.requestedPool)
-    try verify(request, placement)
+    try checkCanHold(request, at: placement)
     for address in ordered where !held.contains(address) {
       try checkUnclaimed(address, for: request.service, isRequested: true)
     }
@@ -146,16 +146,16 @@ extension Allocator {
   ) -> Placement? {
     switch choice {
     case .one(let family):
-      return slot(for: request, in: pool, family).map { Placement(first: $0) }
+      return firstAvailableSlot(for: request, in: pool, family).map { Placement(first: $0) }
     case .both(let first):
-      guard let head = slot(for: request, in: pool, first),
-        let tail = slot(for: request, in: pool, first.other)
+      guard let head = firstAvailableSlot(for: request, in: pool, first),
+        let tail = firstAvailableSlot(for: request, in: pool, first.other)
       else { return nil }
       return Placement(first: head, second: tail)
     }
   }
 
-  func slot(
+  func firstAvailableSlot(
     for request: ServiceRequest, in pool: Int, _ family: AddressFamily
   ) -> PoolSlot? {
     let free =
@@ -175,7 +175,7 @@ extension Allocator {
     let name = table.pool(pool).name
     let lacking = choice.families.filter { !table.hasFamily($0, pool: pool) }
     guard lacking.isEmpty else { throw .poolMissingFamilies(pool: name, lacking) }
-    let exhausted = choice.families.filter { slot(for: request, in: pool, $0) == nil }
+    let exhausted = choice.families.filter { firstAvailableSlot(for: request, in: pool, $0) == nil }
     throw conflict(of: request, in: pool, exhausted) ?? .poolExhausted(pool: name, exhausted)
   }
 

@@ -76,10 +76,10 @@ package struct Allocator: Sendable {
   /// - Returns: The dropped claims, sorted by Service name. A claim is dropped if its address is no longer in a pool or
   ///   is now excluded, or if its addresses now belong to different pools.
   package mutating func setPools(_ pools: [Pool]) -> [LostClaim] {
-    replaceTable(PoolTable(pools, reservedNetworks: table.reservedNetworks))
+    replacePoolTable(with: PoolTable(pools, reservedNetworks: table.reservedNetworks))
   }
 
-  private mutating func replaceTable(_ new: PoolTable) -> [LostClaim] {
+  private mutating func replacePoolTable(with new: PoolTable) -> [LostClaim] {
     table = new
     holders = AddressHolders()
     availabilityGeneration += 1
@@ -114,7 +114,7 @@ package struct Allocator: Sendable {
       throw .familyMismatch(addresses: addresses, expected: request.families.families)
     }
     let placement = try placement(of: addresses)
-    try verify(request, placement)
+    try checkCanHold(request, at: placement)
     let claim = Claim(addresses: addresses, ports: request.ports, sharing: request.sharing)
     if let previous = claims[request.service], previous != claim {
       removeClaim(request.service)
@@ -243,7 +243,7 @@ package struct Allocator: Sendable {
   package mutating func reserve(_ addresses: Set<IPAddress>, networks: [CIDRBlock] = []) {
     if networks != table.reservedNetworks {
       // The pools stay the same, so no claim is lost.
-      _ = replaceTable(PoolTable(table.pools, reservedNetworks: networks))
+      _ = replacePoolTable(with: PoolTable(table.pools, reservedNetworks: networks))
     }
     let old = reservedAddresses
     reservedAddresses = addresses
@@ -306,7 +306,7 @@ package struct Allocator: Sendable {
   }
 
   /// Throws if ``allocate(_:)`` would fail for a Service that holds no addresses.
-  package func check(_ request: ServiceRequest) throws(AllocationError) {
+  package func checkCanAllocate(_ request: ServiceRequest) throws(AllocationError) {
     _ = try chooseAddresses(for: request)
   }
 
@@ -316,7 +316,7 @@ package struct Allocator: Sendable {
     guard let claim = removeClaim(service) else { return nil }
     clearDisplacedRetentions(for: service)
     availabilityGeneration += 1
-    return assignment(claim)
+    return assignment(for: claim)
   }
 }
 
@@ -356,7 +356,7 @@ extension Allocator {
   }
 
   /// Checks that the Service may hold the addresses at these slots.
-  func verify(_ request: ServiceRequest, _ placement: Placement) throws(AllocationError) {
+  func checkCanHold(_ request: ServiceRequest, at placement: Placement) throws(AllocationError) {
     try checkCompatibility(request, pool: table.pool(of: placement.first))
     for slot in placement.all where !table.isFree(slot) {
       try holders.check(table.address(at: slot), for: request)
@@ -379,7 +379,7 @@ extension Allocator {
 // MARK: - Records
 
 extension Allocator {
-  private func assignment(_ claim: Claim) -> Assignment? {
+  private func assignment(for claim: Claim) -> Assignment? {
     guard let first = claim.addresses.first, let slot = table.slot(of: first) else { return nil }
     return Assignment(pool: table.pool(table.pool(of: slot)).name, addresses: claim.addresses)
   }

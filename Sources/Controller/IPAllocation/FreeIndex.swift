@@ -19,7 +19,7 @@ struct FreeIndex: Sendable {
   private let levelCount: Int
   /// The last octet of the address at position 0. If non-`nil`, addresses ending in `.0` or `.255` are treated as
   /// taken.
-  private let firstOctet: UInt8?
+  private let firstAddressLastOctet: UInt8?
 
   private var leaves: [UInt64] = []
   private var innerNodes: [InnerNode] = []
@@ -30,9 +30,9 @@ struct FreeIndex: Sendable {
 
   private static let noChild: Int32 = -1
 
-  init(last: UInt128, firstOctet: UInt8? = nil) {
+  init(last: UInt128, firstAddressLastOctet: UInt8? = nil) {
     self.last = last
-    self.firstOctet = firstOctet
+    self.firstAddressLastOctet = firstAddressLastOctet
     levelCount = max(1, (UInt128.bitWidth - last.leadingZeroBitCount + 5) / 6)
     _ = makeNode(level: levelCount - 1, prefix: 0)
   }
@@ -131,8 +131,8 @@ struct FreeIndex: Sendable {
     if prefix == last >> UInt128(6 * (level + 1)) {
       taken = ~0 << UInt64(digit(last, level) + 1)
     }
-    if level == 0, let firstOctet {
-      let octet = firstOctet &+ UInt8(truncatingIfNeeded: prefix << 6)
+    if level == 0, let firstAddressLastOctet {
+      let octet = firstAddressLastOctet &+ UInt8(truncatingIfNeeded: prefix << 6)
       if octet == 0 { taken |= 1 }
       if octet >= 192 { taken |= 1 << UInt64(255 - octet) }
     }

@@ -129,12 +129,13 @@ extension Allocator {
     case .onlyReservedLeft: return .onlyReservedLeft
     case .usedExternally(let address, let service): return .usedExternally(address, by: service)
     case .poolMissingFamilies(_, let families):
-      return table.avoidsAny(of: pool, families) ? .onlyAvoidedLeft : .missingFamilies(families)
+      return table.avoidsAnyAddress(in: pool, families)
+        ? .onlyAvoidedLeft : .missingFamilies(families)
     case .poolExhausted(_, let families):
       if firstUnassignedAddress(of: quarantinedAddresses, in: pool, families) != nil {
         return .onlyQuarantinedLeft
       }
-      return table.avoidsAny(of: pool, families)
+      return table.avoidsAnyAddress(in: pool, families)
         ? .onlyAvoidedLeft : .full(families, count: table.capacity(of: pool, families))
     // The remaining errors cannot occur here, because they concern requested addresses or several pools.
     default:

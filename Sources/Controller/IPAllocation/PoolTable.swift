@@ -124,14 +124,15 @@ struct PoolTable: Sendable {
   private mutating func addBlocks(of pool: Pool, at index: Int, family: AddressFamily) {
     let start = blocks.count
     var capacity: UInt128 = 0
-    for range in pool.blocks.flatMap(split) where range.family == family {
+    for range in pool.blocks.flatMap(splitAtReservedNetworks) where range.family == family {
       let avoids = pool.avoidBuggyIPs && family == .ipv4
       let octet = UInt8(truncatingIfNeeded: range.first.number)
       blocks.append(
         Block(
           range: range, pool: index,
           freeOffsets: FreeIndex(
-            last: range.last.number - range.first.number, firstOctet: avoids ? octet : nil),
+            last: range.last.number - range.first.number,
+            firstAddressLastOctet: avoids ? octet : nil),
           isReserved: reservedNetworks.contains { $0.contains(range) }))
       let usable = range.count - (avoids ? Self.avoidedCount(in: range) : 0)
       let (sum, overflow) = capacity.addingReportingOverflow(usable)
@@ -149,13 +150,13 @@ struct PoolTable: Sendable {
   }
 
   /// Halves a block until each part is entirely inside or outside the reserved networks.
-  private func split(_ block: CIDRBlock) -> [CIDRBlock] {
+  private func splitAtReservedNetworks(_ block: CIDRBlock) -> [CIDRBlock] {
     guard reservedNetworks.contains(where: { $0 != block && block.contains($0) }),
       let lower = CIDRBlock(block.first, prefixLength: block.prefixLength + 1),
       let middle = lower.last.advanced(by: 1),
       let upper = CIDRBlock(middle, prefixLength: block.prefixLength + 1)
     else { return [block] }
-    return split(lower) + split(upper)
+    return splitAtReservedNetworks(lower) + splitAtReservedNetworks(upper)
   }
 
   /// The number of addresses of an IPv4 block that end in `.0` or `.255`.
@@ -261,7 +262,7 @@ extension PoolTable {
   }
 
   /// Whether `avoidBuggyIPs` excludes any of the pool's addresses of these families.
-  func avoidsAny(of pool: Int, _ families: [AddressFamily]) -> Bool {
+  func avoidsAnyAddress(in pool: Int, _ families: [AddressFamily]) -> Bool {
     families.contains { family in
       let all = poolStates[pool].families[family].blocks.lazy.map { blocks[$0].range }
       return poolStates[pool].pool.avoidBuggyIPs && family == .ipv4

@@ -34,7 +34,7 @@ final class ConfigurationReconciler: SingletonReconciler {
   }
 
   /// The last assessment, or `nil` before the first reconcile.
-  var current: ConfigurationAssessment? { tracker.current }
+  var currentAssessment: ConfigurationAssessment? { tracker.current }
 
   var watches: [Watch<Void>] {
     [
@@ -57,7 +57,7 @@ final class ConfigurationReconciler: SingletonReconciler {
 
   private func affectsClusterIPInPool(_ change: Change<Service>) -> Bool {
     guard change.old?.spec?.clusterIPs != change.new?.spec?.clusterIPs,
-      let configuration = current?.configuration
+      let configuration = currentAssessment?.configuration
     else { return false }
     return [change.old, change.new].flatMap { $0?.parsedClusterIPs ?? [] }
       .contains { configuration.pool(containing: $0) != nil }

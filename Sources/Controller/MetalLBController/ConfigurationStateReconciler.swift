@@ -30,7 +30,7 @@ final class ConfigurationStateReconciler: Reconciler {
   let queue: WorkQueue<Key>
   let concurrency = ReconcileConcurrency(workers: 2)
   private let name: NamespacedName
-  private let states: Informer<ConfigurationState>
+  private let configurationStates: Informer<ConfigurationState>
   private let configuration: ConfigurationReconciler
   private let writer: ConfigurationStateWriter
   private let client: APIClient
@@ -46,25 +46,26 @@ final class ConfigurationStateReconciler: Reconciler {
   }
 
   init(
-    _ options: ControllerOptions, states: Informer<ConfigurationState>,
+    _ options: ControllerOptions, configurationStates: Informer<ConfigurationState>,
     configuration: ConfigurationReconciler, client: APIClient, manager: Manager
   ) {
     name = NamespacedName(
       namespace: options.namespace, name: ConfigurationStateWriter.Component.controller.name)
-    self.states = states
+    self.configurationStates = configurationStates
     self.configuration = configuration
     self.client = client
     (queue, time, logger) = (manager.makeQueue(), manager.time, manager.logger)
     let pod = CurrentPod(options.podName, namespace: options.namespace, client: client)
     writer = ConfigurationStateWriter(
-      .controller, namespace: options.namespace, states: states.store, client: client, time: time,
+      .controller, namespace: options.namespace, states: configurationStates.store, client: client,
+      time: time,
       logger: logger, owner: { try await pod.reference() })
   }
 
   var watches: [Watch<Key>] {
     [
-      Watch(states) { _ in .assessment },
-      Watch(states) { _ in .allocation },
+      Watch(configurationStates) { _ in .assessment },
+      Watch(configurationStates) { _ in .allocation },
       configuration.assessments.watch.compactMap { [writer] assessment in
         writer.report(assessment)
         return .assessment
@@ -101,7 +102,7 @@ final class ConfigurationStateReconciler: Reconciler {
     queue.add(.allocation)
   }
 
-  func retainContestedServices(where isContested: (NamespacedName) -> Bool) {
+  func keepContestedServices(where isContested: (NamespacedName) -> Bool) {
     state.withLock { state in
       state.contestedServices = state.contestedServices.filter { isContested($0.key) }
     }
@@ -117,7 +118,7 @@ final class ConfigurationStateReconciler: Reconciler {
       Self.maximumContestedServices
     ).map(
       \.value)
-    guard !current.isForbidden, let object = states.store[name],
+    guard !current.isForbidden, let object = configurationStates.store[name],
       quarantines != object.status?.extensions?.quarantined ?? []
         || contested != object.contestedServices
     else { return .done }

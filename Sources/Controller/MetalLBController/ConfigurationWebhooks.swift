@@ -25,12 +25,13 @@ package struct ConfigurationWebhooks: Sendable {
   /// The handlers, keyed by URL path.
   package var handlers: [String: WebhookHandler] {
     [
-      ValidatingWebhookDescriptor.ipAddressPool.path: handler(\.ipAddressPools),
-      ValidatingWebhookDescriptor.l2Advertisement.path: handler(\.l2Advertisements),
-      ValidatingWebhookDescriptor.bgpAdvertisement.path: handler(\.bgpAdvertisements),
-      ValidatingWebhookDescriptor.community.path: handler(\.communities),
+      ValidatingWebhookDescriptor.ipAddressPool.path: validatingHandler(for: \.ipAddressPools),
+      ValidatingWebhookDescriptor.l2Advertisement.path: validatingHandler(for: \.l2Advertisements),
+      ValidatingWebhookDescriptor.bgpAdvertisement.path: validatingHandler(
+        for: \.bgpAdvertisements),
+      ValidatingWebhookDescriptor.community.path: validatingHandler(for: \.communities),
       ValidatingWebhookDescriptor.bfdProfile.path: bfdProfileHandler,
-      ValidatingWebhookDescriptor.bgpPeer.path: handler(\.knownPeers),
+      ValidatingWebhookDescriptor.bgpPeer.path: validatingHandler(for: \.knownPeers),
       ValidatingWebhookDescriptor.ipAddressPoolPlan.path: advisoryHandler(\.ipAddressPools),
       ValidatingWebhookDescriptor.l2AdvertisementPlan.path: advisoryHandler(\.l2Advertisements),
       ValidatingWebhookDescriptor.bgpAdvertisementPlan.path: advisoryHandler(\.bgpAdvertisements),
@@ -51,7 +52,7 @@ package struct ConfigurationWebhooks: Sendable {
   /// A key path to the objects of one kind in `ConfigurationSources`.
   typealias ObjectList<R> = any WritableKeyPath<ConfigurationSources, [R]> & Sendable
 
-  private func handler<R: KubernetesResource>(_ list: ObjectList<R>) -> WebhookHandler {
+  private func validatingHandler<R: KubernetesResource>(for list: ObjectList<R>) -> WebhookHandler {
     .admission { request in
       await request.validated(R.self) { object in await validate(object, request, list) }
     }

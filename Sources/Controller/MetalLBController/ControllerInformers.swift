@@ -97,7 +97,7 @@ struct ControllerInformers: Sendable {
       ) { $0.data = nil }
   }
 
-  var all: [any ServiceLifecycle.Service] {
+  var allInformers: [any ServiceLifecycle.Service] {
     let secrets: [any ServiceLifecycle.Service] = memberlistSecret.map { [$0] } ?? []
     return [
       services, controllerState, speakerStates, nodes, serviceCIDRs, apiServerSlices,

@@ -8,10 +8,10 @@ final class ControllerMetrics: Sendable {
   private static let prefix = "metallb_allocator"
 
   /// The number of reconciles that were started.
-  let updates: Counter
+  let reconcileCounter: Counter
   /// The number of reconciles that failed.
-  let updateErrors: Counter
-  let deadNodePods: Counter
+  let reconcileErrorCounter: Counter
+  let deadNodePodCounter: Counter
   private let configLoadedGauge: Gauge
   private let configStaleGauge: Gauge
   private let factory: any MetricsFactory
@@ -19,9 +19,10 @@ final class ControllerMetrics: Sendable {
 
   init(factory: any MetricsFactory) {
     self.factory = factory
-    updates = Counter(label: "metallb_k8s_client_updates_total", factory: factory)
-    updateErrors = Counter(label: "metallb_k8s_client_update_errors_total", factory: factory)
-    deadNodePods = Counter(label: "metallb_node_failure_pods_total", factory: factory)
+    reconcileCounter = Counter(label: "metallb_k8s_client_updates_total", factory: factory)
+    reconcileErrorCounter = Counter(
+      label: "metallb_k8s_client_update_errors_total", factory: factory)
+    deadNodePodCounter = Counter(label: "metallb_node_failure_pods_total", factory: factory)
     configLoadedGauge = Gauge(label: "metallb_k8s_client_config_loaded_bool", factory: factory)
     configStaleGauge = Gauge(label: "metallb_k8s_client_config_stale_bool", factory: factory)
     configLoadedGauge.record(0)

@@ -12,17 +12,18 @@ extension MetalLBControllerService {
     let informers = ControllerInformers(
       client: client, options: options, time: time, logger: logger)
     manager.add(services: [recorder])
-    manager.add(leaderServices: informers.all)
+    manager.add(leaderServices: informers.allInformers)
 
     let configuration = ConfigurationReconciler(
       informers, tracker: informers.makeTracker(bgpType: options.bgpType, time: time),
       recorder: recorder, metrics: metrics, manager: manager)
-    configuration.assessments.subscribe { [readiness] _ in readiness(nil) }
+    configuration.assessments.subscribe { [onReadinessChange] _ in onReadinessChange(nil) }
     let secret = MemberlistSecretReconciler(
       options: options, informer: informers.memberlistSecret, client: client, logger: logger,
       trigger: manager.makeTrigger())
     let state = ConfigurationStateReconciler(
-      options, states: informers.controllerState, configuration: configuration, client: client,
+      options, configurationStates: informers.controllerState, configuration: configuration,
+      client: client,
       manager: manager)
     let services = ServiceReconciler(
       options, informers: informers, configuration: configuration, stateReconciler: state,

@@ -25,29 +25,29 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
   let options: ControllerOptions
   let client: APIClient
   let time: TimeSource
-  private let timing: LeaseTiming
+  private let leaseTiming: LeaseTiming
   let logger: Logger
   let metrics: ControllerMetrics
-  let readiness: @Sendable (_ failure: String?) -> Void
+  let onReadinessChange: @Sendable (_ failure: String?) -> Void
   /// Creates the client that calls floating IP hook endpoints.
   var makeFloatingIPClient: @Sendable () -> any FloatingIPClient = { HTTPFloatingIPClient() }
 
   /// Creates the controller service.
   ///
   /// - Parameters:
-  ///   - readiness: Called with the reason why the process is not ready, or with `nil` once it is. It is ready when it
+  ///   - onReadinessChange: Called with the reason why the process is not ready, or with `nil` once it is. It is ready when it
   ///     is the leader and its informers have synced, or when another replica is the leader.
   package init(
     options: ControllerOptions, client: APIClient, metrics factory: any MetricsFactory,
-    time: TimeSource = .system, timing: LeaseTiming = LeaseTiming(), logger: Logger,
-    readiness: @escaping @Sendable (_ failure: String?) -> Void = { _ in }
+    time: TimeSource = .system, leaseTiming: LeaseTiming = LeaseTiming(), logger: Logger,
+    onReadinessChange: @escaping @Sendable (_ failure: String?) -> Void = { _ in }
   ) {
     self.options = options
     self.client = client
     self.time = time
-    self.timing = timing
+    self.leaseTiming = leaseTiming
     self.logger = logger
-    self.readiness = readiness
+    self.onReadinessChange = onReadinessChange
     metrics = ControllerMetrics(factory: factory)
   }
 
@@ -56,7 +56,7 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
   /// Throws if access to Leases is forbidden and the Deployment has multiple replicas.
   package func run() async throws {
     guard options.webhookMode != .onlyWebhook else {
-      readiness(nil)
+      onReadinessChange(nil)
       try await gracefulShutdown()
       return
     }
@@ -78,13 +78,14 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
   private func runElection() async throws {
     // Look up the Lease's owner reference at startup, so that a lease created while the Deployment is being deleted
     // still gets an owner.
-    let owner = await leaseOwner()
+    let owner = await fetchLeaseOwner()
     let identity = identity
     try await Manager.runRejoiningElection {
       makeLeaderManager(
         elector: LeaderElector(
-          client: client, lease: options.lease, identity: identity, timing: timing, time: time,
-          logger: logger, owner: { [self] in if let owner { owner } else { await leaseOwner() } },
+          client: client, lease: options.lease, identity: identity, timing: leaseTiming, time: time,
+          logger: logger,
+          owner: { [self] in if let owner { owner } else { await fetchLeaseOwner() } },
           mayRunUnelected: mayRunUnelected, onRoleChange: reportReadiness))
     }
   }
@@ -93,9 +94,9 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
   /// configuration.
   @Sendable private func reportReadiness(as role: LeaderElector.Role) {
     switch role {
-    case .candidate: readiness("waiting for leadership")
-    case .standby: readiness(nil)
-    case .leader: readiness("loading the cluster state")
+    case .candidate: onReadinessChange("waiting for leadership")
+    case .standby: onReadinessChange(nil)
+    case .leader: onReadinessChange("loading the cluster state")
     }
   }
 
@@ -108,7 +109,7 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
 
   /// Returns the Deployment as the lease's owner, so that uninstalling removes the lease, or `nil` if the Deployment
   /// cannot be read.
-  @Sendable private func leaseOwner() async -> OwnerReference? {
+  @Sendable private func fetchLeaseOwner() async -> OwnerReference? {
     guard !options.deploymentName.isEmpty,
       let deployment = try? await client.withTimeout(.seconds(4)).find(
         Deployment.self, options.deploymentName, namespace: options.namespace)

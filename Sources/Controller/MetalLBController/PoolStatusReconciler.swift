@@ -35,7 +35,7 @@ final class PoolStatusReconciler: SingletonReconciler {
   var watches: [Watch<Void>] { [.changes(of: pools), services.allocationChanges.watch] }
 
   func reconcile() async throws -> ReconcileResult {
-    guard let configuration = configuration.current?.configuration else { return .done }
+    guard let configuration = configuration.currentAssessment?.configuration else { return .done }
     let counters = services.counters(ofPools: configuration.pools.map(\.name))
     metrics.record(counters)
     var failure: (any Error)?

@@ -51,12 +51,13 @@ extension ServiceReconciler {
       logger.info(
         "address assigned",
         metadata: [
-          "service": name, "ip": .list(assignment.addresses), "pool": .string(assignment.pool),
+          "service": name, "ip": .addressList(assignment.addresses),
+          "pool": .string(assignment.pool),
         ])
     case .kept(let addresses):
       logger.warning(
         "the Service's address is not in any valid pool; keeping the address as long as any pool is invalid",
-        metadata: ["service": name, "ip": .list(addresses)])
+        metadata: ["service": name, "ip": .addressList(addresses)])
     case .failed(let failure):
       guard !decision.events.isEmpty else { break }
       logger.warning(
@@ -66,7 +67,7 @@ extension ServiceReconciler {
 }
 
 extension Logger.MetadataValue {
-  fileprivate static func list(_ addresses: [IPAddress]) -> Self {
+  fileprivate static func addressList(_ addresses: [IPAddress]) -> Self {
     .array(addresses.map { .string($0.description) })
   }
 }

@@ -17,7 +17,7 @@ extension ServiceReconciler {
 
   /// Handles a speaker's status report. If another host uses an address that was never announced, the Service is
   /// assigned a different address if possible. An address that has been announced stays with its Service.
-  func handleStatus(_ status: ServiceL2Status?) {
+  func handleLayer2Status(_ status: ServiceL2Status?) {
     guard let status, let service = status.announcedService else { return }
     let (key, now) = (ServiceKey(service), time.now)
     let conflicts = (status.status?.extensions?.conflicts ?? []).filter { !$0.announced }
@@ -33,7 +33,7 @@ extension ServiceReconciler {
       let holders = state.withLock { state -> [ServiceKey] in
         guard let stored = services[service],
           state.convergence.allocator.services(on: address).contains(key),
-          !state.routedPools.contains(state.convergence.allocator.pool(of: address) ?? ""),
+          !state.bgpPoolNames.contains(state.convergence.allocator.pool(of: address) ?? ""),
           state.convergence.hasAlternative(to: address, for: state.latestVersion(of: stored)),
           state.recentAssignments.tryReplace(address, of: key, now: now)
         else { return [] }
@@ -47,7 +47,7 @@ extension ServiceReconciler {
           "service": "\(service)", "ip": "\(address)", "mac": "\(conflict.hardwareAddress)",
         ])
       for holder in holders {
-        queue.add(.service(holder.namespacedName), priority: Self.changePriority)
+        queue.add(.service(holder.namespacedName), priority: Self.userChangePriority)
       }
       queue.add(.quarantineExpiry(address), after: Self.quarantineDuration)
       stateReconciler.beginQuarantine(
@@ -56,10 +56,14 @@ extension ServiceReconciler {
   }
 
   /// Returns the Service's recently assigned addresses that are configured on a node and were not explicitly requested.
-  func newNodeAddresses(of name: NamespacedName, in state: State) -> [IPAddress] {
-    guard state.convergence.hasConfiguredAddresses, let stored = services[name] else { return [] }
+  func recentlyAssignedNodeAddresses(of name: NamespacedName, in state: State) -> [IPAddress] {
+    guard state.convergence.hasNodeInterfaceAddresses, let stored = services[name] else {
+      return []
+    }
     return state.convergence.unrequestedNodeAddresses(of: stored)
-      .filter { state.recentAssignments.isNew($0, of: ServiceKey(name), now: time.now) }
+      .filter {
+        state.recentAssignments.isRecentAndUnannounced($0, of: ServiceKey(name), now: time.now)
+      }
   }
 
   /// Releases automatically assigned addresses that turn out to be configured on a node, unless the Service has been

@@ -45,7 +45,7 @@ final class ServiceReconciler: Reconciler {
   private static let conflictRetryDelay = Duration.milliseconds(100)
   /// The queue priority of user changes, which are handled before the backlog caused by a restart or a configuration
   /// change.
-  static let changePriority = 1
+  static let userChangePriority = 1
 
   let queue: WorkQueue<Key>
   let concurrency = ReconcileConcurrency(
@@ -69,14 +69,14 @@ final class ServiceReconciler: Reconciler {
     var convergence: ServiceConvergence
     var pendingWrites = PendingWrites<NamespacedName, Service>()
     var recentAssignments = RecentAssignments()
-    var contention = StatusContentionTracker()
-    /// Whether ``Key/contention`` is scheduled.
+    var contentionTracker = StatusContentionTracker()
+    /// Whether ``Key/contentionTracker`` is scheduled.
     var isContentionCheckScheduled = false
     /// The quarantined addresses listed in the ConfigurationState's status.
     var reportedQuarantines: Set<IPAddress> = []
     /// The pools with BGP advertisements. Their addresses are advertised to routers immediately, without probing for
     /// conflicts.
-    var routedPools: Set<String> = []
+    var bgpPoolNames: Set<String> = []
 
     /// Returns the cached Service, or the result of the controller's last write if that is newer.
     func latestVersion(of stored: Service) -> Service {
@@ -113,11 +113,12 @@ final class ServiceReconciler: Reconciler {
   var watches: [Watch<Key>] {
     [
       .handling(configuration.changes) { [weak self] in self?.configure($0) },
-      .handling(configuration.assessments) { [weak self] in self?.setOccupied($0.occupiedAddresses)
+      .handling(configuration.assessments) { [weak self] in
+        self?.updateOccupiedAddresses($0.occupiedAddresses)
       },
       .handling(informers.services) { [weak self] in self?.handleChange($0) },
       .handling(informers.layer2Statuses, waitsForSync: false) { [weak self] in
-        self?.handleStatus($0.new)
+        self?.handleLayer2Status($0.new)
       },
     ]
   }
@@ -126,7 +127,7 @@ final class ServiceReconciler: Reconciler {
   private func configure(_ assessment: ConfigurationAssessment) {
     let lostClaims = state.withLock { state in
       let pools = assessment.configuration.pools
-      state.routedPools = Set(pools.filter { !$0.bgpAdvertisements.isEmpty }.map(\.name))
+      state.bgpPoolNames = Set(pools.filter { !$0.bgpAdvertisements.isEmpty }.map(\.name))
       state.convergence.now = time.wallClock
       let lostClaims = state.convergence.configure(assessment)
       state.convergence.adopt(services.snapshot.values.map { state.latestVersion(of: $0) })
@@ -151,11 +152,11 @@ final class ServiceReconciler: Reconciler {
       guard state.convergence.isConfigured else { return false }
       return state.pendingWrites.observe(change.key, change.new)
     }
-    if needsReconcile { queue.add(.service(change.key), priority: Self.changePriority) }
+    if needsReconcile { queue.add(.service(change.key), priority: Self.userChangePriority) }
   }
 
   /// Updates the addresses that the cluster itself uses. They are assigned only if a Service requests them.
-  private func setOccupied(_ occupied: OccupiedAddresses) {
+  private func updateOccupiedAddresses(_ occupied: OccupiedAddresses) {
     let (holders, hasCapacity) = state.withLock { state in
       (state.convergence.setOccupiedAddresses(occupied), state.convergence.shouldRetryPending)
     }
@@ -191,12 +192,12 @@ final class ServiceReconciler: Reconciler {
   }
 
   func reconcile(_ key: Key) async throws -> ReconcileResult {
-    if key != .contention { metrics.updates.increment() }
+    if key != .contention { metrics.reconcileCounter.increment() }
     defer { propagateAllocationChanges() }
     switch key {
     case .pendingServices:
       for allocated in state.withLock({ $0.convergence.retryPending() }) {
-        queue.add(.service(allocated.namespacedName), priority: Self.changePriority)
+        queue.add(.service(allocated.namespacedName), priority: Self.userChangePriority)
       }
       return .done
     case .quarantineExpiry(let address):
@@ -205,10 +206,10 @@ final class ServiceReconciler: Reconciler {
     case .contention:
       let now = time.now
       let (contention, hasRecords) = state.withLock { state in
-        state.isContentionCheckScheduled = state.contention.removeExpired(now: now)
-        return (state.contention, state.isContentionCheckScheduled)
+        state.isContentionCheckScheduled = state.contentionTracker.removeExpired(now: now)
+        return (state.contentionTracker, state.isContentionCheckScheduled)
       }
-      stateReconciler.retainContestedServices {
+      stateReconciler.keepContestedServices {
         services[$0].map { contention.isContested($0, now: now) } ?? false
       }
       return hasRecords ? .requeue(after: Self.contentionCheckInterval) : .done
@@ -216,7 +217,7 @@ final class ServiceReconciler: Reconciler {
       do {
         return try await reconcile(name)
       } catch {
-        metrics.updateErrors.increment()
+        metrics.reconcileErrorCounter.increment()
         throw error
       }
     }
@@ -239,7 +240,7 @@ final class ServiceReconciler: Reconciler {
   private func reconcile(_ name: NamespacedName) async throws -> ReconcileResult {
     var nodeAddresses: [IPAddress] = []
     var decided = state.withLock { state in
-      nodeAddresses = newNodeAddresses(of: name, in: state)
+      nodeAddresses = recentlyAssignedNodeAddresses(of: name, in: state)
       return nodeAddresses.isEmpty ? decide(name, in: &state) : nil
     }
     if !nodeAddresses.isEmpty {
@@ -248,10 +249,12 @@ final class ServiceReconciler: Reconciler {
     }
     guard let (service, decision) = decided else { return .done }
     for evicted in decision.evictedServices {
-      queue.add(.service(evicted.namespacedName), priority: Self.changePriority)
+      queue.add(.service(evicted.namespacedName), priority: Self.userChangePriority)
     }
     if let update = decision.update {
-      let writeDecision = state.withLock { $0.contention.decideWrite(for: service, now: time.now) }
+      let writeDecision = state.withLock {
+        $0.contentionTracker.decideWrite(for: service, now: time.now)
+      }
       if writeDecision.isNewConflict { await reportConflict(on: service, with: update) }
       // The address stays allocated to the Service while the write is postponed.
       guard writeDecision.delay == .zero else { return .requeue(after: writeDecision.delay) }
@@ -271,7 +274,7 @@ final class ServiceReconciler: Reconciler {
     state.convergence.now = time.wallClock
     guard let stored = services[name] else {
       state.convergence.forget(key)
-      state.pendingWrites.fail(name)
+      state.pendingWrites.recordFailedWrite(of: name)
       return nil
     }
     let service = state.latestVersion(of: stored)
@@ -289,12 +292,12 @@ final class ServiceReconciler: Reconciler {
   /// Writes status and annotations in one request. Returns `false` if the Service was modified or deleted in the
   /// meantime.
   private func writeStatus(_ update: Service, for name: NamespacedName) async throws -> Bool {
-    state.withLock { $0.pendingWrites.begin(name) }
+    state.withLock { $0.pendingWrites.beginWrite(of: name) }
     // Changes that arrive while the request is in flight are not queued, so requeue the Service if there were any.
     var hasMissedChanges = false
-    defer { if hasMissedChanges { queue.add(.service(name), priority: Self.changePriority) } }
+    defer { if hasMissedChanges { queue.add(.service(name), priority: Self.userChangePriority) } }
     do {
-      var write = update.statusWrite
+      var write = update.trimmedForStatusWrite
       if write.metadata.hasDroppedAnnotations {
         // If the Service has changed since the update was computed, the write fails with a conflict.
         let complete = try await client.get(Service.self, name.name, namespace: name.namespace)
@@ -304,14 +307,14 @@ final class ServiceReconciler: Reconciler {
       var stored = Service(metadata: response.metadata, spec: update.spec, status: response.status)
       stored.metadata.dropLongAnnotations()
       let isScheduled = state.withLock { state in
-        state.contention.recordWrite(of: stored, now: time.now)
-        hasMissedChanges = state.pendingWrites.finish(name, written: stored)
+        state.contentionTracker.recordWrite(of: stored, now: time.now)
+        hasMissedChanges = state.pendingWrites.finishWrite(of: name, written: stored)
         return exchange(&state.isContentionCheckScheduled, with: true)
       }
       if !isScheduled { queue.add(.contention, after: Self.contentionCheckInterval) }
       return true
     } catch {
-      hasMissedChanges = state.withLock { $0.pendingWrites.fail(name) }
+      hasMissedChanges = state.withLock { $0.pendingWrites.recordFailedWrite(of: name) }
       guard let rejection = error as? KubernetesError, rejection.isConflict || rejection.isNotFound
       else {
         throw error
@@ -326,7 +329,7 @@ final class ServiceReconciler: Reconciler {
 
 extension Service {
   /// The Service reduced to what a status write needs. The server keeps its own spec and creation timestamp.
-  fileprivate var statusWrite: Service {
+  fileprivate var trimmedForStatusWrite: Service {
     // Keep the type: the server defaults `ipMode` only for `LoadBalancer`, and rejects an address without `ipMode`.
     var write = Service(metadata: metadata, spec: Spec(type: spec?.type), status: status)
     write.metadata.creationTimestamp = nil

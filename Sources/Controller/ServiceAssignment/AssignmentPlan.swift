@@ -68,7 +68,7 @@ package struct AssignmentPlan: Sendable, Hashable {
     for (name, service) in simulation.services {
       guard let previous = old[name] ?? incoming[name],
         let change = Change(
-          previous, service, reason: simulation.reasons[name] ?? "",
+          previous, service, reason: simulation.changeReasons[name] ?? "",
           before: before.configuration, after: after.configuration,
           unannouncedReason: unannouncedReason)
       else { continue }
@@ -99,7 +99,7 @@ package struct AssignmentPlan: Sendable, Hashable {
     let configuration = assessment.configuration
     changes = simulation.services.compactMap { name, service in
       Change(
-        before[name] ?? service, service, reason: simulation.reasons[name] ?? "",
+        before[name] ?? service, service, reason: simulation.changeReasons[name] ?? "",
         before: configuration, after: configuration)
     }
     sortChanges()
@@ -135,19 +135,21 @@ extension AssignmentPlan.Change {
     self.before = old.ingressIPs
     self.after = new.ingressIPs
     self.reason = reason
-    poolsBefore = before.pools(of: self.before)
-    poolsAfter = after?.pools(of: self.after) ?? []
+    poolsBefore = before.poolNames(of: self.before)
+    poolsAfter = after?.poolNames(of: self.after) ?? []
     switch (self.before.isEmpty, self.after.isEmpty) {
     case (true, true): return nil
     case (true, false): kind = .gains
     case (false, true): kind = .loses
     case (false, false) where self.before != self.after: kind = .changes
     case (false, false):
-      guard before.announces(self.before), unannouncedReason(old, before) == nil else { return nil }
+      guard before.hasAdvertisement(for: self.before), unannouncedReason(old, before) == nil else {
+        return nil
+      }
       kind = .notAnnounced
       guard let after else { return }
       guard
-        let cause = after.announces(self.after)
+        let cause = after.hasAdvertisement(for: self.after)
           ? unannouncedReason(new, after)
           : poolsAfter.isEmpty
             ? "no pool would contain it" : "no advertisement would select its pool"
@@ -176,7 +178,7 @@ extension AssignmentPlan.Change: CustomStringConvertible {
 private struct AssignmentSimulation {
   private(set) var services: [NamespacedName: Service]
   /// For each Service, the most recent reason for releasing an address or failing to allocate one.
-  private(set) var reasons: [NamespacedName: String] = [:]
+  private(set) var changeReasons: [NamespacedName: String] = [:]
   private var convergence: ServiceConvergence
   /// The Services of other load balancer classes. Their addresses must not be allocated to other Services.
   private let otherClassServices: [Service]
@@ -191,7 +193,7 @@ private struct AssignmentSimulation {
 
   /// Applies the configuration and converges the Services until nothing changes.
   mutating func runToConvergence(_ assessment: ConfigurationAssessment) {
-    reasons = [:]
+    changeReasons = [:]
     _ = convergence.configure(assessment)
     convergence.adopt(services.values + otherClassServices)
     let order = services.values.map { convergence.creationOrder(of: $0) }.sorted()
@@ -216,10 +218,11 @@ private struct AssignmentSimulation {
     if let update = decision.update { services[name] = update }
     convergence.confirm(ServiceKey(name))
     for event in decision.events where event.reason == .clearAssignment {
-      reasons[name] = event.message
+      changeReasons[name] = event.message
     }
     if case .failed(let failure) = decision.outcome {
-      reasons[name] = [reasons[name], "\(failure)"].compactMap(\.self).joined(separator: "; ")
+      changeReasons[name] = [changeReasons[name], "\(failure)"].compactMap(\.self).joined(
+        separator: "; ")
     }
     return decision.evictedServices.map(\.namespacedName)
   }
@@ -227,7 +230,7 @@ private struct AssignmentSimulation {
 
 extension ValidatedConfiguration {
   /// Returns the unique names of the pools that contain the addresses.
-  fileprivate func pools(of addresses: [String]) -> [String] {
+  fileprivate func poolNames(of addresses: [String]) -> [String] {
     var names: [String] = []
     for address in addresses {
       guard let pool = IPAddress(address).flatMap({ pool(containing: $0) }) else { continue }
@@ -236,7 +239,7 @@ extension ValidatedConfiguration {
     return names
   }
 
-  fileprivate func announces(_ addresses: [String]) -> Bool {
+  fileprivate func hasAdvertisement(for addresses: [String]) -> Bool {
     let pools = addresses.compactMap { IPAddress($0) }.compactMap { pool(containing: $0) }
     return pools.contains { !$0.l2Advertisements.isEmpty || !$0.bgpAdvertisements.isEmpty }
   }

@@ -25,7 +25,7 @@ package struct RecentAssignments: Sendable {
 
   private var entries: [IPAddress: Entry] = [:]
   private var replacementTimes: [ServiceKey: [ContinuousClock.Instant]] = [:]
-  private var lastCleanup: ContinuousClock.Instant?
+  private var lastCleanupTime: ContinuousClock.Instant?
 
   package init() {}
 
@@ -33,15 +33,15 @@ package struct RecentAssignments: Sendable {
   package mutating func recordAssignment(
     _ addresses: some Sequence<IPAddress>, to service: ServiceKey, now: ContinuousClock.Instant
   ) {
-    if now - (lastCleanup ?? now) > Self.lifetime {
+    if now - (lastCleanupTime ?? now) > Self.lifetime {
       entries = entries.filter { now - $0.value.assignedAt < Self.lifetime }
       replacementTimes = replacementTimes.compactMapValues { times in
         let recent = times.filter { now - $0 < Self.lifetime }
         return recent.isEmpty ? nil : recent
       }
-      lastCleanup = now
+      lastCleanupTime = now
     }
-    lastCleanup = lastCleanup ?? now
+    lastCleanupTime = lastCleanupTime ?? now
     for address in addresses { entries[address] = Entry(service: service, assignedAt: now) }
   }
 
@@ -60,7 +60,9 @@ package struct RecentAssignments: Sendable {
   }
 
   /// Returns whether an address was assigned to a Service recently and no speaker has reported an announcement.
-  package func isNew(_ address: IPAddress, of service: ServiceKey, now: ContinuousClock.Instant)
+  package func isRecentAndUnannounced(
+    _ address: IPAddress, of service: ServiceKey, now: ContinuousClock.Instant
+  )
     -> Bool
   {
     guard let entry = entries[address], entry.service == service else { return false }
@@ -73,7 +75,7 @@ package struct RecentAssignments: Sendable {
   package mutating func tryReplace(
     _ address: IPAddress, of service: ServiceKey, now: ContinuousClock.Instant
   ) -> Bool {
-    guard isNew(address, of: service, now: now) else { return false }
+    guard isRecentAndUnannounced(address, of: service, now: now) else { return false }
     let recent = (replacementTimes[service] ?? []).filter { now - $0 < Self.lifetime }
     guard recent.count < Self.maximumReplacements else { return false }
     replacementTimes[service] = recent + [now]

@@ -40,7 +40,7 @@ extension ServiceConvergence {
   }
 
   /// Whether any speaker reports an address that is configured on its node.
-  package var hasConfiguredAddresses: Bool {
+  package var hasNodeInterfaceAddresses: Bool {
     !occupiedAddresses.interfaceAddresses.nodesByAddress.isEmpty
   }
 

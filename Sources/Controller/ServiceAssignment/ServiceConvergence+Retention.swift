@@ -67,7 +67,7 @@ extension ServiceConvergence {
   }
 
   /// Returns an event for each retention that ended because its addresses were assigned to the requesting Service.
-  func displacementEvents(for request: ServiceRequest) -> [ServiceEvent] {
+  func retentionOverrideEvents(for request: ServiceRequest) -> [ServiceEvent] {
     let cause =
       request.requestedAddresses.isEmpty
       ? "the pool has no free addresses" : "this Service requests it"

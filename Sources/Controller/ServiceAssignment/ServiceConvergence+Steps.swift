@@ -55,12 +55,12 @@ extension ServiceConvergence {
         decision.update = update
       }
     case .released:
-      decision.update = context.statusView.cleared()
+      decision.update = context.statusView.clearingAddresses()
     case .failed:
       if let kept = context.keptAssignment {
         decision.update = context.statusView.assigning(kept.addresses, pool: kept.pool)
       } else if !context.keepsStatus {
-        decision.update = context.statusView.cleared()
+        decision.update = context.statusView.clearingAddresses()
       }
     }
     decision.events += newWarnings(for: context, outcome)
@@ -83,11 +83,11 @@ extension ServiceConvergence {
     if allocator.assignment(of: key) != nil {
       let view = statusView(of: service)
       releaseAndRetain(key)
-      return ServiceDecision(outcome: .released, update: view.cleared())
+      return ServiceDecision(outcome: .released, update: view.clearingAddresses())
     }
     releaseAndRetain(key)
-    let (old, new) = (otherClassEvents[key] ?? [], otherClassWarnings(for: service))
-    otherClassEvents[key] = new.isEmpty ? nil : new
+    let (old, new) = (reportedOtherClassWarnings[key] ?? [], otherClassWarnings(for: service))
+    reportedOtherClassWarnings[key] = new.isEmpty ? nil : new
     return ServiceDecision(outcome: .ignored, events: new.filter { !old.contains($0) })
   }
 
@@ -172,8 +172,8 @@ extension ServiceConvergence {
       // The pools may be about to be restored, so the Service keeps its addresses.
       releaseClaim(context.key)
       context.keepsStatus = true
-      records[context.key]?.keptAddressesWithoutPools = true
-      return fail(.noPools, &context)
+      records[context.key]?.hasKeptAddressesWithoutPools = true
+      return recordFailure(.noPools, &context)
     }
     switch context.intent.families {
     case .failure(let error):
@@ -182,7 +182,7 @@ extension ServiceConvergence {
       } else {
         releaseClaim(context.key)
       }
-      return fail(.families(error), &context)
+      return recordFailure(.families(error), &context)
     case .success(let families):
       return decide(families, &context)
     }
@@ -196,14 +196,14 @@ extension ServiceConvergence {
       releaseClaim(context.key)
       return .kept([])
     }
-    if let (pool, delay) = awaitedPool(families, context) {
+    if let (pool, delay) = missingPoolToWaitFor(families, context) {
       releaseClaim(context.key)
       (context.keepsStatus, context.retryAfter) = (true, delay)
-      return fail(.waitingForPool(pool), &context)
+      return recordFailure(.waitingForPool(pool), &context)
     }
     var current = currentAddresses(families, &context)
     if !current.isEmpty {
-      switch claimCurrentAddresses(current, intent.baseRequest(families), &context) {
+      switch claimCurrentAddresses(current, intent.allocatorRequest(families), &context) {
       case .success(let assignment):
         if let requested = intent.requestedPool, requested != assignment.pool { current = [] }
       case .failure(.notInAnyPool) where mayBeMissingPools:
@@ -228,14 +228,14 @@ extension ServiceConvergence {
       } else {
         releaseClaim(context.key)
       }
-      return fail(.request(error), &context)
+      return recordFailure(.request(error), &context)
     }
     if !requested.isEmpty, Set(requested) != Set(current) { current = [] }
-    let request = intent.baseRequest(families, addresses: requested)
+    let request = intent.allocatorRequest(families, addresses: requested)
     guard !current.isEmpty else {
       return allocate(request, as: requestingExternalIPs(of: context.service, request), &context)
     }
-    return completeAssignment(request, isNew: false, &context)
+    return addMissingAddresses(request, isNew: false, &context)
   }
 
   /// How long a Service waits for its previous pool to reappear. Backup tools restore pools one at a time.
@@ -243,21 +243,23 @@ extension ServiceConvergence {
 
   /// Returns the missing pool that the Service should wait for, and the remaining time. A Service waits only if it is
   /// not being announced: either it was restored without a status, or all pools were deleted.
-  private mutating func awaitedPool(_ families: FamilyRequirement, _ context: DecisionContext) -> (
+  private mutating func missingPoolToWaitFor(
+    _ families: FamilyRequirement, _ context: DecisionContext
+  ) -> (
     String, Duration
   )? {
     guard let now, let pool = context.intent.annotations.allocatedFromPool,
       configuration.pool(named: pool) == nil, allocator.assignment(of: context.key) == nil,
       let record = records[context.key],
-      record.keptAddressesWithoutPools || context.statusView.addresses == .none,
+      record.hasKeptAddressesWithoutPools || context.statusView.addresses == .none,
       context.intent.requestedPool == nil, context.intent.requestedAddresses == .success([])
     else { return nil }
-    let previous = context.intent.baseRequest(families).preferredAddresses
+    let previous = context.intent.allocatorRequest(families).preferredAddresses
     guard !previous.isEmpty, previous.allSatisfy({ allocator.pool(of: $0) == nil }) else {
       return nil
     }
-    let since = record.waitingSince ?? now
-    records[context.key]?.waitingSince = since
+    let since = record.waitingForPoolSince ?? now
+    records[context.key]?.waitingForPoolSince = since
     let remaining =
       Self.poolGracePeriod - now.duration(since: max(since, lastPoolAddedAt ?? since))
     return remaining > .zero ? (pool, remaining) : nil
@@ -325,10 +327,10 @@ extension ServiceConvergence {
     }
     do {
       try allocator.allocate(first)
-      return completeAssignment(request, isNew: true, &context)
+      return addMissingAddresses(request, isNew: true, &context)
     } catch {
       allocator.release(context.key)
-      let outcome = fail(.allocation(error), &context)
+      let outcome = recordFailure(.allocation(error), &context)
       pendingRequests[context.key] = first
       return outcome
     }
@@ -336,19 +338,19 @@ extension ServiceConvergence {
 
   /// Adds an address of the second IP family if the Service needs one. A Service that requests specific addresses gets
   /// only those.
-  private mutating func completeAssignment(
+  private mutating func addMissingAddresses(
     _ request: ServiceRequest, isNew: Bool, _ context: inout DecisionContext
   ) -> ServiceDecision.Outcome {
     guard let assignment = allocator.assignment(of: context.key) else {
       releaseClaim(context.key)
-      return fail(.internalError, &context)
+      return recordFailure(.internalError, &context)
     }
     let families = Set(assignment.addresses.map(\.family)).count
     let isComplete = families == request.families.families.count
     if request.addressesPerFamily > 1, isComplete || request.families.prefersDualStack {
-      return addRemainingAddresses(assignment, request, isNew: isNew, &context)
+      return fillRequestedAddressCount(assignment, request, isNew: isNew, &context)
     }
-    guard !isComplete else { return finishAssignment(assignment, isNew: isNew, &context) }
+    guard !isComplete else { return recordAssignment(assignment, isNew: isNew, &context) }
     guard request.families.prefersDualStack else {
       // Both families are required. Keep the current address if its pool also has the other family.
       guard request.requestedAddresses.isEmpty, let pair = try? allocator.addSecondFamily(request)
@@ -356,16 +358,16 @@ extension ServiceConvergence {
         return allocate(request, &context)
       }
       return request.addressesPerFamily > 1
-        ? addRemainingAddresses(pair, request, isNew: true, &context)
-        : finishAssignment(pair, isNew: true, &context)
+        ? fillRequestedAddressCount(pair, request, isNew: true, &context)
+        : recordAssignment(pair, isNew: true, &context)
     }
     guard request.requestedAddresses.isEmpty else {
-      return finishAssignment(assignment, isNew: isNew, &context)
+      return recordAssignment(assignment, isNew: isNew, &context)
     }
     do {
-      return finishAssignment(try allocator.addSecondFamily(request), isNew: true, &context)
+      return recordAssignment(try allocator.addSecondFamily(request), isNew: true, &context)
     } catch {
-      let outcome = finishAssignment(assignment, isNew: isNew, &context)
+      let outcome = recordAssignment(assignment, isNew: isNew, &context)
       reportOnce(.additionalAssignFailed, "Failed to assign an additional IP: \(error)", &context)
       pendingRequests[context.key] = request
       return outcome
@@ -373,7 +375,7 @@ extension ServiceConvergence {
   }
 
   /// Adds addresses until the Service has the requested number or its pool is exhausted.
-  private mutating func addRemainingAddresses(
+  private mutating func fillRequestedAddressCount(
     _ assignment: Allocator.Assignment, _ request: ServiceRequest, isNew: Bool,
     _ context: inout DecisionContext
   ) -> ServiceDecision.Outcome {
@@ -381,9 +383,9 @@ extension ServiceConvergence {
     var grown = assignment
     do {
       while grown.addresses.count < count { grown = try allocator.addAddress(request) }
-      return finishAssignment(grown, isNew: isNew || grown != assignment, &context)
+      return recordAssignment(grown, isNew: isNew || grown != assignment, &context)
     } catch {
-      let outcome = finishAssignment(grown, isNew: isNew || grown != assignment, &context)
+      let outcome = recordAssignment(grown, isNew: isNew || grown != assignment, &context)
       reportOnce(
         .additionalAssignFailed,
         "Failed to assign \(count) IPs, assigned only \(grown.addresses.count): \(error)", &context)
@@ -394,12 +396,12 @@ extension ServiceConvergence {
 
   // MARK: Outcomes
 
-  private mutating func finishAssignment(
+  private mutating func recordAssignment(
     _ assignment: Allocator.Assignment, isNew: Bool, _ context: inout DecisionContext
   ) -> ServiceDecision.Outcome {
     pendingRequests[context.key] = nil
-    records[context.key]?.keptAddressesWithoutPools = false
-    records[context.key]?.waitingSince = nil
+    records[context.key]?.hasKeptAddressesWithoutPools = false
+    records[context.key]?.waitingForPoolSince = nil
     if isNew { records[context.key]?.needsStatusWrite = true }
     if records[context.key]?.needsStatusWrite == true {
       context.events.append(
@@ -407,13 +409,13 @@ extension ServiceConvergence {
       if allocator.displacedRetentions[context.key] != nil,
         let request = request(of: context.service)
       {
-        context.events += displacementEvents(for: request)
+        context.events += retentionOverrideEvents(for: request)
       }
     }
     return .assigned(assignment)
   }
 
-  private mutating func fail(
+  private mutating func recordFailure(
     _ failure: ServiceDecision.Failure, _ context: inout DecisionContext
   ) -> ServiceDecision.Outcome {
     reportOnce(

@@ -37,7 +37,7 @@ package struct ServiceConvergence: Sendable {
   /// When a pool was last added.
   private(set) var lastPoolAddedAt: Timestamp?
   /// The most recently reported warnings for each Service of another load balancer class.
-  var otherClassEvents: [ServiceKey: [ServiceEvent]] = [:]
+  var reportedOtherClassWarnings: [ServiceKey: [ServiceEvent]] = [:]
 
   /// The addresses that the cluster itself uses. They are assigned only on explicit request, with a warning event.
   private(set) var occupiedAddresses = OccupiedAddresses()
@@ -59,19 +59,19 @@ package struct ServiceConvergence: Sendable {
     var reportedWarnings: [ServiceEvent] = []
     var pendingWarnings: [ServiceEvent] = []
     /// Whether the Service kept its addresses because no pool existed.
-    var keptAddressesWithoutPools = false
+    var hasKeptAddressesWithoutPools = false
     /// When the Service started waiting for its previous pool to reappear.
-    var waitingSince: Timestamp?
+    var waitingForPoolSince: Timestamp?
   }
 
   /// A sort key that orders Services by creation time, which breaks ties when two Services have the same address.
   struct CreationOrder: Comparable {
-    var created: Timestamp?
+    var creationTimestamp: Timestamp?
     var key: ServiceKey
 
     /// Orders older Services first. A Service without a creation timestamp has not been stored yet, so it sorts last.
     static func < (left: CreationOrder, right: CreationOrder) -> Bool {
-      switch (left.created, right.created) {
+      switch (left.creationTimestamp, right.creationTimestamp) {
       case (let own?, let others?) where own != others: own < others
       case (.some, nil): true
       case (nil, .some): false
@@ -125,7 +125,7 @@ package struct ServiceConvergence: Sendable {
         let intent = intent(of: service)
         let current = statusView(of: service, intent).addresses
         if case .held(let addresses) = current, case .success(let families) = intent.families {
-          _ = try? allocator.assign(intent.baseRequest(families), to: addresses)
+          _ = try? allocator.assign(intent.allocatorRequest(families), to: addresses)
         }
         guard current == .none else { continue }
       }
@@ -159,7 +159,7 @@ package struct ServiceConvergence: Sendable {
   package mutating func forget(_ key: ServiceKey) {
     releaseAndRetain(key)
     allocator.setExternalUse([], by: key)
-    otherClassEvents[key] = nil
+    reportedOtherClassWarnings[key] = nil
   }
 
   /// Replaces the set of addresses that the cluster itself uses. Services that hold such an address keep it.
@@ -183,7 +183,7 @@ package struct ServiceConvergence: Sendable {
       return false
     }
     request.preferredAddresses = []
-    return (try? allocator.check(request)) != nil
+    return (try? allocator.checkCanAllocate(request)) != nil
   }
 
   /// Quarantines an address that another host uses. The Services that hold it need a new address.
@@ -254,7 +254,8 @@ package struct ServiceConvergence: Sendable {
     guard let families = try? intent.families.get(),
       let addresses = try? intent.requestedAddresses.get()
     else { return nil }
-    return requestingExternalIPs(of: service, intent.baseRequest(families, addresses: addresses))
+    return requestingExternalIPs(
+      of: service, intent.allocatorRequest(families, addresses: addresses))
   }
 
   /// Returns what a Service requests, with the pool name resolved. A ConfigMap pool may have a name that is not a valid
@@ -284,7 +285,8 @@ package struct ServiceConvergence: Sendable {
 
   func creationOrder(of service: Service) -> CreationOrder {
     CreationOrder(
-      created: service.metadata.creationTimestamp, key: ServiceKey(service.namespacedName))
+      creationTimestamp: service.metadata.creationTimestamp, key: ServiceKey(service.namespacedName)
+    )
   }
 }
 

@@ -32,7 +32,7 @@ package struct ServiceIntent: Sendable, Hashable {
   let annotations: ServiceAnnotations
   var families: Result<FamilyRequirement, FamilyError>
   var requestedAddresses: Result<[IPAddress], RequestError>
-  /// The base request, which ``baseRequest(_:addresses:)`` completes with families and requested addresses.
+  /// The base request, which ``allocatorRequest(_:addresses:)`` completes with families and requested addresses.
   private var baseRequest: ServiceRequest
 
   init(_ service: Service) {
@@ -77,7 +77,7 @@ package struct ServiceIntent: Sendable, Hashable {
   }
 
   /// Returns the allocator request for the given families and requested addresses.
-  func baseRequest(
+  func allocatorRequest(
     _ families: FamilyRequirement, addresses: [IPAddress] = []
   ) -> ServiceRequest {
     var request = baseRequest

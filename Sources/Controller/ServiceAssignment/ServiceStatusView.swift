@@ -107,13 +107,14 @@ package struct ServiceStatusView: Sendable {
       managedIngress.first { $0.ip.flatMap { IPAddress($0) } == address }
         ?? Service.LoadBalancerIngress(ip: address.description)
     }
-    return updatedService(to: entries, pool: pool)
+    return updatedService(withIngress: entries, pool: pool)
   }
 
   /// Returns the Service without MetalLB's addresses and the pool annotation, or `nil` if there is nothing to remove.
-  func cleared() -> Service? { updatedService(to: [], pool: nil) }
+  func clearingAddresses() -> Service? { updatedService(withIngress: [], pool: nil) }
 
-  private func updatedService(to entries: [Service.LoadBalancerIngress], pool: String?) -> Service?
+  private func updatedService(withIngress entries: [Service.LoadBalancerIngress], pool: String?)
+    -> Service?
   {
     var annotations = service.metadata.annotations
     annotations[ServiceAnnotation.allocatedFromPool.key] = pool

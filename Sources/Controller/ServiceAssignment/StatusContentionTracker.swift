@@ -21,7 +21,7 @@ package struct StatusContentionTracker: Sendable {
   private static let overwriteThreshold = 3
   /// An overwrite within this time after a write indicates that another client reacts to every write. This is also the
   /// initial backoff delay.
-  private static let reactionTime = Duration.seconds(5)
+  private static let quickOverwriteWindow = Duration.seconds(5)
 
   private struct Record {
     var uid: String?
@@ -69,11 +69,11 @@ package struct StatusContentionTracker: Sendable {
     }
     record.overwriteCount += 1
     record.quickOverwriteCount =
-      now - record.writtenAt < Self.reactionTime ? record.quickOverwriteCount + 1 : 0
+      now - record.writtenAt < Self.quickOverwriteWindow ? record.quickOverwriteCount + 1 : 0
     let doublings = record.quickOverwriteCount - Self.overwriteThreshold
     let delay =
       doublings < 0
-      ? .zero : min(Self.reactionTime * (1 << min(doublings, 8)), Self.contentionWindow)
+      ? .zero : min(Self.quickOverwriteWindow * (1 << min(doublings, 8)), Self.contentionWindow)
     record.nextWriteAt = now + delay
     records[service.namespacedName] = record
     return WriteDecision(

@@ -13,8 +13,8 @@ extension ClusterTopology {
 
   /// Load balancer addresses that are reachable only through the router, because they are not on any link. The block
   /// lies in the Pod network, above all per-node Pod CIDRs.
-  package var routedLoadBalancers: CIDRBlock? {
-    pods.first.advanced(by: 200 << 8).flatMap { CIDRBlock($0, prefixLength: 24) }
+  package var routedLoadBalancerCIDR: CIDRBlock? {
+    podNetwork.first.advanced(by: 200 << 8).flatMap { CIDRBlock($0, prefixLength: 24) }
   }
 }
 
@@ -28,7 +28,7 @@ extension ClusterNetwork {
     }
     let namespace = try await lab.addNamespace("router")
     try await lab.connect(
-      LinkEnd(bridge, "router", bridge: "lan"),
+      LinkEnd(switchNamespace, "router", bridge: "lan"),
       LinkEnd(
         namespace, "eth0", addresses: [topology.router],
         macAddress: MACAddress("02:4c:42:00:00:03")))
@@ -40,8 +40,8 @@ extension ClusterNetwork {
           .init(address: $0.address.address, asn: ClusterTopology.nodeASN)
         },
         usesBFD: try await software.isBFDOptional()))
-    try await router.prepare()
-    if let routed = topology.routedLoadBalancers {
+    try await router.applySysctls()
+    if let routed = topology.routedLoadBalancerCIDR {
       try await client.addRoute(to: routed, via: topology.router.address)
       // `metallb explain` connects to Services from this machine. The kernel removes the route together with the interface.
       try await CommandRunner.run([

@@ -13,7 +13,7 @@ package struct ClusterNetwork: Sendable {
   /// The nodes' namespaces, keyed by node name.
   package let nodes: [String: LabNamespace]
   /// The namespace of the switch that connects all hosts. Its bridge is named `lan`.
-  package let bridge: LabNamespace
+  package let switchNamespace: LabNamespace
   /// The name of the interface that connects this machine to the lab's network.
   package let machineInterface: String
 
@@ -68,13 +68,13 @@ package struct ClusterNetwork: Sendable {
       }
     }
     let network = ClusterNetwork(
-      lab: lab, topology: topology, client: client, nodes: nodes, bridge: bridge,
+      lab: lab, topology: topology, client: client, nodes: nodes, switchNamespace: bridge,
       machineInterface: interface)
     for node in topology.nodes { try await network.addRoutes(to: node) }
     try await CommandRunner.run(
       ["ip", "-batch", "-"],
       input: topology.nodes.map {
-        "route replace \($0.pods) via \($0.address.address) dev \(interface)\n"
+        "route replace \($0.podCIDR) via \($0.address.address) dev \(interface)\n"
       }.joined())
     return network
   }
@@ -100,8 +100,8 @@ package struct ClusterNetwork: Sendable {
     let others = topology.nodes.filter { $0 != node }
     try await nodes[node.name]?.ip(
       ["route replace default via \(topology.machine.address)"]
-        + others.map { "route replace \($0.pods) via \($0.address.address)" }
-        + others.compactMap(\.ipv6).map { "route replace \($0.pods) via \($0.address.address)" })
+        + others.map { "route replace \($0.podCIDR) via \($0.address.address)" }
+        + others.compactMap(\.ipv6).map { "route replace \($0.podCIDR) via \($0.address.address)" })
   }
 
   /// Returns the name of the node that has the MAC address.

@@ -9,15 +9,15 @@ internal import Timekeeping
 /// | File | |
 /// |---|---|
 /// | `ca.crt` | the CA certificate, whose key is discarded |
-/// | `NAME.crt`, `NAME.key` | the certificate and key of the API server and of each account |
+/// | `NAME.crt`, `NAME.caKey` | the certificate and key of the API server and of each account |
 /// | `NAME.conf` | a self-contained kubeconfig |
-/// | `accounts.key`, `accounts.pub` | the key pair that signs service account tokens |
+/// | `accounts.caKey`, `accounts.pub` | the key pair that signs service account tokens |
 package struct ClusterPKI: Sendable {
-  private static let lifetime: Int64 = 30 * 86_400
+  private static let certificateLifetimeSeconds: Int64 = 30 * 86_400
 
   let directory: String
   private let caCertificate: Certificate
-  private let key: PrivateKey
+  private let caKey: PrivateKey
   private let validity: Range<Int64>
   private let server: String
 
@@ -29,11 +29,11 @@ package struct ClusterPKI: Sendable {
     self.directory = directory
     try LabFiles.makeDirectory(directory, mode: 0o700)
     let now = TimeSource.system.timeSinceEpoch.components.seconds
-    validity = now - 3600..<now + Self.lifetime
-    key = try PrivateKey.generateP256()
+    validity = now - 3600..<now + Self.certificateLifetimeSeconds
+    caKey = try PrivateKey.generateP256()
     caCertificate = try CertificateTemplate(
       .authority, CertificateSubject(commonName: "lab"), validity: validity
-    ).selfSigned(with: key)
+    ).selfSigned(with: caKey)
     self.server = server
     try LabFiles.write(caCertificate.pem, to: "\(directory)/ca.crt")
     var template = CertificateTemplate(
@@ -41,7 +41,7 @@ package struct ClusterPKI: Sendable {
       dnsNames: ["kubernetes", "kubernetes.default", "kubernetes.default.svc", "localhost"],
       validity: validity)
     template.ipAddresses = addresses.map(\.bytes)
-    _ = try write(template, to: "api")
+    _ = try issueCertificate(template, name: "api")
     let accounts = try PrivateKey.generateP256()
     try LabFiles.write(accounts.pem, to: "\(directory)/accounts.key", mode: 0o600)
     try LabFiles.write(accounts.publicKeyPEM, to: "\(directory)/accounts.pub")
@@ -54,8 +54,8 @@ package struct ClusterPKI: Sendable {
   ) throws -> String {
     let subject = CertificateSubject(
       commonName: user, organizations: [group].compactMap(\.self))
-    let (certificate, key) = try write(
-      CertificateTemplate(.client, subject, validity: validity), to: name)
+    let (certificate, key) = try issueCertificate(
+      CertificateTemplate(.client, subject, validity: validity), name: name)
     func encoded(_ text: String) -> String { Data(text.utf8).base64EncodedString() }
     let text = """
       apiVersion: v1
@@ -70,11 +70,11 @@ package struct ClusterPKI: Sendable {
     return text
   }
 
-  private func write(
-    _ template: CertificateTemplate, to name: String
+  private func issueCertificate(
+    _ template: CertificateTemplate, name: String
   ) throws -> (certificate: String, key: String) {
     let own = try PrivateKey.generateP256()
-    let certificate = try template.issue(for: own, issuer: caCertificate, issuerKey: key)
+    let certificate = try template.issue(for: own, issuer: caCertificate, issuerKey: caKey)
     try LabFiles.write(certificate.pem, to: "\(directory)/\(name).crt")
     try LabFiles.write(own.pem, to: "\(directory)/\(name).key", mode: 0o600)
     return (certificate.pem, own.pem)

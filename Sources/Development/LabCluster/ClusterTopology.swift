@@ -16,7 +16,7 @@ package struct ClusterTopology: Sendable, Hashable {
   package struct Node: Sendable, Hashable {
     package let name: String
     package let address: LabAddress
-    package let pods: CIDRBlock
+    package let podCIDR: CIDRBlock
     /// The node's IPv6 addresses in a dual-stack cluster.
     package let ipv6: NodeIPv6Addresses?
 
@@ -29,7 +29,7 @@ package struct ClusterTopology: Sendable, Hashable {
 
   package struct NodeIPv6Addresses: Sendable, Hashable {
     package let address: LabAddress
-    package let pods: CIDRBlock
+    package let podCIDR: CIDRBlock
   }
 
   package let network: CIDRBlock
@@ -38,19 +38,19 @@ package struct ClusterTopology: Sendable, Hashable {
   /// The address of the control plane host, which runs the API server.
   package let controlPlane: LabAddress
   package let nodes: [Node]
-  package let pods: CIDRBlock
-  package let services: CIDRBlock
+  package let podNetwork: CIDRBlock
+  package let serviceNetwork: CIDRBlock
   /// The addresses on the local network that are available for load balancers.
-  package let loadBalancers: AddressRange
-  package let secondaryLoadBalancers: AddressRange
+  package let loadBalancerRange: AddressRange
+  package let secondaryLoadBalancerRange: AddressRange
   /// The IPv6 addresses of a dual-stack cluster.
   package let ipv6: IPv6Networks?
 
   package struct IPv6Networks: Sendable, Hashable {
     package let client: LabAddress
-    package let pods: CIDRBlock
-    package let services: CIDRBlock
-    package let loadBalancers: AddressRange
+    package let podNetwork: CIDRBlock
+    package let serviceNetwork: CIDRBlock
+    package let loadBalancerRange: AddressRange
 
     fileprivate init?(number: Int) {
       guard let client = LabAddress("fd29:\(number)::2/64"),
@@ -58,14 +58,16 @@ package struct ClusterTopology: Sendable, Hashable {
         let services = CIDRBlock("fd96::/112"), let first = IPAddress("fd29:\(number)::200"),
         let last = IPAddress("fd29:\(number)::239"), let loadBalancers = AddressRange(first, last)
       else { return nil }
-      (self.client, self.pods, self.services) = (client, pods, services)
-      self.loadBalancers = loadBalancers
+      (self.client, self.podNetwork, self.serviceNetwork) = (client, pods, services)
+      self.loadBalancerRange = loadBalancers
     }
   }
 
   /// The Pod CIDRs of the whole cluster and the Service CIDRs, in the comma-separated format that Kubernetes accepts.
-  var podCIDRs: String { ([pods] + (ipv6.map { [$0.pods] } ?? [])).commaSeparated }
-  var serviceCIDRs: String { ([services] + (ipv6.map { [$0.services] } ?? [])).commaSeparated }
+  var podCIDRs: String { ([podNetwork] + (ipv6.map { [$0.podNetwork] } ?? [])).commaSeparated }
+  var serviceCIDRs: String {
+    ([serviceNetwork] + (ipv6.map { [$0.serviceNetwork] } ?? [])).commaSeparated
+  }
 
   /// The maximum number of nodes.
   package static let maximumNodeCount = 50
@@ -86,10 +88,10 @@ package struct ClusterTopology: Sendable, Hashable {
     else { return nil }
     ipv6 = isDualStack ? IPv6Networks(number: number) : nil
     self.network = network
-    self.pods = pods
-    self.services = services
-    self.loadBalancers = loadBalancers
-    self.secondaryLoadBalancers = secondaryLoadBalancers
+    self.podNetwork = pods
+    self.serviceNetwork = services
+    self.loadBalancerRange = loadBalancers
+    self.secondaryLoadBalancerRange = secondaryLoadBalancers
     machine = LabAddress(address(1), prefixLength: 24)
     client = LabAddress(address(2), prefixLength: 24)
     controlPlane = LabAddress(address(4), prefixLength: 24)
@@ -99,12 +101,12 @@ package struct ClusterTopology: Sendable, Hashable {
       if isDualStack, let address = LabAddress("fd29:\(number)::\(10 + index)/64"),
         let pods = CIDRBlock("fd10:\(number):\(index)::/64")
       {
-        ipv6 = NodeIPv6Addresses(address: address, pods: pods)
+        ipv6 = NodeIPv6Addresses(address: address, podCIDR: pods)
       }
       return CIDRBlock(.v4(block), prefixLength: 24).map {
         Node(
           name: "node-\(index)", address: LabAddress(address(10 + index), prefixLength: 24),
-          pods: $0, ipv6: ipv6)
+          podCIDR: $0, ipv6: ipv6)
       }
     }
   }
@@ -116,7 +118,7 @@ package struct ClusterTopology: Sendable, Hashable {
     (0..<topologyCount).compactMap {
       ClusterTopology(number: $0, nodes: nodes, isDualStack: isDualStack)
     }.filter { topology in
-      !used.contains { $0.overlaps(topology.network) || $0.overlaps(topology.pods) }
+      !used.contains { $0.overlaps(topology.network) || $0.overlaps(topology.podNetwork) }
     }
   }
 

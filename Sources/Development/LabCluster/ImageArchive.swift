@@ -69,7 +69,7 @@ package struct ImageArchive: Sendable {
     var manifests: [JSONValue] = []
     for image in images {
       let layers = [layers[0]] + (image.topLayer.map { [layers[$0]] } ?? [])
-      let config = try await store(
+      let config = try await writeBlob(
         [
           "architecture": .string(Self.architecture), "os": "linux",
           "config": [
@@ -79,7 +79,7 @@ package struct ImageArchive: Sendable {
           ],
           "rootfs": ["type": "layers", "diff_ids": .array(layers.map { .string($0.digest) })],
         ], in: blobs)
-      let manifest = try await store(
+      let manifest = try await writeBlob(
         [
           "schemaVersion": 2, "mediaType": "application/vnd.oci.image.manifest.v1+json",
           "config": config.descriptor("application/vnd.oci.image.config.v1+json"),
@@ -164,22 +164,22 @@ package struct ImageArchive: Sendable {
         "sh", "-c", Self.buildLayerScript, "sh", directory, sharedFiles,
       ],
       input: layer.files.sorted { $0.key < $1.key }.map { "\($0.key)\t\($0.value)\n" }.joined())
-    return try await move("\(directory)/layer", output: output, to: blobs)
+    return try await moveBlob("\(directory)/layer", output: output, to: blobs)
   }
 
-  private func store(_ value: JSONValue, in blobs: String) async throws -> Blob {
+  private func writeBlob(_ value: JSONValue, in blobs: String) async throws -> Blob {
     let file = "\(blobs)/new"
     try LabFiles.write(value.jsonText, to: file)
     let output = try await CommandRunner.run([
       "sh", "-c", "stat -c %s \"$0\"; sha256sum \"$0\"", file,
     ])
-    return try await move(file, output: output, to: blobs)
+    return try await moveBlob(file, output: output, to: blobs)
   }
 
   /// Moves a file into the blob directory and names it after its digest.
   ///
   /// - Parameter output: The size of the file, followed by a line of `sha256sum` output.
-  private func move(_ file: String, output: String, to blobs: String) async throws -> Blob {
+  private func moveBlob(_ file: String, output: String, to blobs: String) async throws -> Blob {
     let words = output.split(whereSeparator: \.isWhitespace)
     guard words.count > 1, let size = Int(words[0]) else {
       throw LabError.commandFailed(

@@ -4,7 +4,7 @@ package import NetworkLab
 package struct KubernetesBinaries: Sendable, Hashable {
   package let directory: String
 
-  private static let names = [
+  private static let requiredNames = [
     "etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy",
     "containerd", "containerd-shim-runc-v2", "ctr", "runc", "bridge", "host-local", "loopback",
     "portmap",
@@ -35,7 +35,7 @@ package struct KubernetesBinaries: Sendable, Hashable {
   package init(directory: String?) throws(MissingBinariesError) {
     let directory = directory ?? Self.defaultDirectory
     let missing = LabRequirements.missingTools(
-      Self.names.map { RequiredTool(name: $0, package: "") }, path: [directory])
+      Self.requiredNames.map { RequiredTool(name: $0, package: "") }, path: [directory])
     guard missing.isEmpty else {
       throw MissingBinariesError(names: missing.map(\.name), directory: directory)
     }

@@ -40,17 +40,17 @@ package final class KubernetesCluster: Sendable {
     let topology = network.topology
     let directory = try await NodeDisk.make(for: lab, nodes: topology.nodes.count)
     let address = topology.controlPlane.address
-    guard let services = topology.services.first.advanced(by: 1) else {
-      throw LabError.invalidName("\(topology.services)")
+    guard let services = topology.serviceNetwork.first.advanced(by: 1) else {
+      throw LabError.invalidName("\(topology.serviceNetwork)")
     }
 
     let host = try await lab.addNamespace("control")
     try await lab.connect(
-      LinkEnd(network.bridge, "control", bridge: "lan"),
+      LinkEnd(network.switchNamespace, "control", bridge: "lan"),
       LinkEnd(host, "eth0", addresses: [topology.controlPlane]))
     try await host.ip(
       ["route replace default via \(topology.machine.address)"]
-        + topology.nodes.map { "route replace \($0.pods) via \($0.address.address)" })
+        + topology.nodes.map { "route replace \($0.podCIDR) via \($0.address.address)" })
 
     let pki = try ClusterPKI(
       directory: "\(directory)/pki", server: "https://\(address):6443",
@@ -76,8 +76,8 @@ package final class KubernetesCluster: Sendable {
     }
     try lab.journal.append(.cgroup(lab.name))
     let environment = settings.binaries.environment.merging([
-      "ALL_PODS": "\(topology.pods)", "CLUSTER_CIDR": topology.podCIDRs,
-      "SERVICES": "\(topology.services.first)", "LAB": directory,
+      "ALL_PODS": "\(topology.podNetwork)", "CLUSTER_CIDR": topology.podCIDRs,
+      "SERVICES": "\(topology.serviceNetwork.first)", "LAB": directory,
       "PKI": "\(directory)/pki", "BINARIES": settings.binaries.directory, "CGROUP": lab.name,
       "NODES": "\(topology.nodes.count)", "ARCHIVES": archives.joined(separator: " "),
       "HEARTBEAT": Self.heartbeatConfiguration(gracePeriod: settings.nodeGracePeriod),

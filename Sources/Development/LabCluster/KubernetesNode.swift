@@ -43,8 +43,8 @@ final class KubernetesNode: Sendable {
     self.directory = "\(directory)/\(spec.name)"
     var environment = environment
     environment["NODE"] = spec.name
-    environment["PODS"] = "\(spec.pods)"
-    let blocks = [spec.pods] + (spec.ipv6.map { [$0.pods] } ?? [])
+    environment["PODS"] = "\(spec.podCIDR)"
+    let blocks = [spec.podCIDR] + (spec.ipv6.map { [$0.podCIDR] } ?? [])
     environment["POD_RANGES"] = blocks.map { "[{\"subnet\": \"\($0)\"}]" }.joined(separator: ", ")
     environment["POD_ROUTES"] = ["0.0.0.0/0", "::/0"].prefix(blocks.count)
       .map { "{\"dst\": \"\($0)\"}" }.joined(separator: ", ")

@@ -2,7 +2,7 @@
 package enum ProxyMode: String, Sendable, Hashable, CaseIterable {
   case nftables, iptables
 
-  package var other: ProxyMode {
+  package var otherMode: ProxyMode {
     switch self {
     case .nftables: .iptables
     case .iptables: .nftables

@@ -55,7 +55,7 @@ extension BinaryMemoryUsage.Usage {
 extension LabScenario {
   /// Measures the memory usage of all installed components.
   func measureMemory(_ summary: inout ScenarioSummary) async throws {
-    summary.operatorMemory = try await timeline.step("measure resident memory") {
+    summary.operatorMemoryBytes = try await timeline.step("measure resident memory") {
       let binaries = BinaryMemoryUsage.measure(in: session)
       func bytesByBinary(_ bytes: (BinaryMemoryUsage.Usage) -> Int) -> JSONValue {
         .object(

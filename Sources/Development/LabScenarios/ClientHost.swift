@@ -6,7 +6,7 @@ internal import NetworkLab
 struct ClientHost: Sendable {
   let namespace: LabNamespace
 
-  static let tools = [
+  static let requiredTools = [
     RequiredTool(name: "curl", package: "curl"),
     RequiredTool(name: "arping", package: "iputils-arping"),
   ]
@@ -85,7 +85,7 @@ struct ClientHost: Sendable {
   }
 
   /// Sends up to three ARP requests for an address, and returns the MAC address of every host that replies.
-  func resolve(_ address: String) async throws -> Set<MACAddress> {
+  func arpResponders(for address: String) async throws -> Set<MACAddress> {
     let result = try await namespace.runUnchecked([
       "arping", "-c", "3", "-w", "2", "-I", "eth0", address,
     ])

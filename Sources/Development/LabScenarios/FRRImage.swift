@@ -8,7 +8,7 @@ enum FRRImage {
   static var name: String { OperatorEnvironment.defaultFRRImage }
   static let entrypoint = ["/sbin/tini", "--", startScript]
 
-  static let tools = [
+  static let requiredTools = [
     RequiredTool(name: "vtysh", package: "frr"),
     RequiredTool(name: "python3", package: "python3"),
   ]
@@ -27,7 +27,7 @@ enum FRRImage {
     "kill", "ln", "ls", "mkdir", "mv", "ps", "readlink", "rm", "sed", "sleep", "stat", "touch",
   ]
 
-  static func layer() async throws -> ImageArchive.Layer {
+  static func makeLayer() async throws -> ImageArchive.Layer {
     guard LabFiles.exists("\(directory)/watchfrr"), LabFiles.exists(reloadScript) else {
       throw LabError.missingTools([
         RequiredTool(name: "\(directory)/watchfrr", package: "frr"),

@@ -61,7 +61,7 @@ package struct FailoverResults: Sendable, Hashable {
     var text: String { "\(failedToConnect) failed to connect, \(interrupted) interrupted" }
 
     /// Describes the losses together with the total number of requests.
-    func text(of attempts: Int) -> String { "\(attempts) requests, \(text)" }
+    func text(outOf attempts: Int) -> String { "\(attempts) requests, \(text)" }
   }
 
   package var trials: [Trial] = []
@@ -93,14 +93,14 @@ package struct FailoverResults: Sendable, Hashable {
       rows += [
         ("\(name): time to announcement", summary.announcementTimes.text),
         ("\(name): time to response", summary.responseTimes.text),
-        ("\(name): during failover", summary.losses.text(of: summary.attempts)),
+        ("\(name): during failover", summary.losses.text(outOf: summary.attempts)),
         ("\(name): during failback", summary.failbackLosses.text),
       ]
     }
     for fault in Fault.allCases where faultTrials.contains(where: { $0.fault == fault }) {
       let (rounds, attempts, losses) = totals(for: fault)
       rows.append(
-        (fault.rawValue, "\(losses.text(of: attempts)) (rounds: \(rounds))"))
+        (fault.rawValue, "\(losses.text(outOf: attempts)) (rounds: \(rounds))"))
     }
     return TimelineText.table(rows)
   }

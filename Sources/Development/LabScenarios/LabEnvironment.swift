@@ -37,7 +37,8 @@ package struct LabEnvironment: Sendable {
     if router != nil {
       let objects = RoutedObjects(namespace: Installation.defaultNamespace, topology: topology)
       let documents = [
-        try objects.profile.jsonValue(), try objects.peer.jsonValue(), try objects.pool.jsonValue(),
+        try objects.bfdProfile.jsonValue(), try objects.peer.jsonValue(),
+        try objects.pool.jsonValue(),
         try objects.advertisement.jsonValue(),
       ]
       try LabFiles.write(try documents.yamlDocuments(), to: routerObjectsPath)
@@ -48,7 +49,7 @@ package struct LabEnvironment: Sendable {
 
   /// An address pool on the lab's network, with its layer 2 advertisement.
   private var poolManifest: String {
-    let ranges = [topology.loadBalancers, topology.ipv6?.loadBalancers].compactMap(\.self)
+    let ranges = [topology.loadBalancerRange, topology.ipv6?.loadBalancerRange].compactMap(\.self)
     return """
       apiVersion: metallb.io/v1beta1
       kind: IPAddressPool
@@ -77,15 +78,15 @@ package struct LabEnvironment: Sendable {
     let variables: KeyValuePairs<String, String?> = [
       "KUBECONFIG": kubeconfig,
       "LAB_NAME": name,
-      "LAB_ADDRESSES": "\(topology.loadBalancers)",
-      "LAB_IPV6_ADDRESSES": topology.ipv6.map { "\($0.loadBalancers)" },
+      "LAB_ADDRESSES": "\(topology.loadBalancerRange)",
+      "LAB_IPV6_ADDRESSES": topology.ipv6.map { "\($0.loadBalancerRange)" },
       "LAB_POOL_MANIFEST": poolPath,
       "LAB_CLIENT_NETNS": clientNamespace,
       "LAB_ROUTER_NETNS": router?.namespace,
       "LAB_ROUTER_ADDRESS": router.map { _ in "\(topology.router.address)" },
       "LAB_ROUTER_ASN": router.map { _ in "\(ClusterTopology.routerASN)" },
       "LAB_NODE_ASN": router.map { _ in "\(ClusterTopology.nodeASN)" },
-      "LAB_ROUTED_ADDRESSES": router.flatMap { _ in topology.routedLoadBalancers?.description },
+      "LAB_ROUTED_ADDRESSES": router.flatMap { _ in topology.routedLoadBalancerCIDR?.description },
       "LAB_ROUTER_MANIFEST": router.map { _ in routerObjectsPath },
     ]
     let sudo = #"$([ "$(id -u)" = 0 ] || echo sudo)"#
@@ -124,7 +125,7 @@ package struct LabEnvironment: Sendable {
         on_client curl http://ADDRESS/
       """
     ]
-    if let router, let addresses = topology.routedLoadBalancers {
+    if let router, let addresses = topology.routedLoadBalancerCIDR {
       sections.append(
         """
         The \(router.software.title) router at \(topology.router.address) (AS \(ClusterTopology.routerASN)) \

@@ -36,7 +36,7 @@ package enum LabImages {
         })
     if hasFRR {
       // `metallb` is copied into FRR containers, where it needs the libraries of the base layer.
-      archive.layers.append(try await FRRImage.layer())
+      archive.layers.append(try await FRRImage.makeLayer())
       archive.images.append(
         .init(name: FRRImage.name, entrypoint: FRRImage.entrypoint, topLayer: 2))
     }

@@ -86,8 +86,8 @@ extension LabScenario {
 /// Polls the router's route to an address.
 private final class RouteMonitor: Sendable {
   /// The longest time without any next hop.
-  var longestOutage: Duration { state.withLock { $0 } }
-  private let state = Mutex(Duration.zero)
+  var longestOutage: Duration { longestOutageStorage.withLock { $0 } }
+  private let longestOutageStorage = Mutex(Duration.zero)
 
   /// Runs until the task is cancelled.
   func run(_ router: LabRouter, _ address: IPAddress) async throws {
@@ -95,7 +95,7 @@ private final class RouteMonitor: Sendable {
     while !Task.isCancelled {
       let now = ContinuousClock.now
       if try await router.nextHops(of: address).isEmpty {
-        state.withLock { $0 = max($0, now - lastSeen) }
+        longestOutageStorage.withLock { $0 = max($0, now - lastSeen) }
       } else {
         lastSeen = now
       }

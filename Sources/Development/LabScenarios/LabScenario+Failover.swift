@@ -44,14 +44,14 @@ extension LabScenario {
         return ((next.node, elapsed), .init(text, measurements))
       }
     }
-    summary.ownerAfter = next
+    summary.ownerAfterFailover = next
     summary.failoverTime = elapsed
   }
 
   /// Powers the crashed node back on and waits until everything on it is running again.
   func restartCrashedNode(_ node: String, _ address: String) async throws {
     try await timeline.step("restart \(node)") {
-      try await restore(node)
+      try await powerOnAndWait(for: node)
       _ = try await clientHost.fetchUntilSuccess(address)
       let owner = try await self.owner(of: address)
       return ((), .init("ready; \(address) is at \(owner.macAddress) (\(owner.node))"))
@@ -61,7 +61,7 @@ extension LabScenario {
   /// Powers a crashed node back on and waits until its speaker is running again.
   ///
   /// Until the kubelet reports the restart, the API server shows the node's Pods as they were before the crash.
-  func restore(_ node: String) async throws {
+  func powerOnAndWait(for node: String) async throws {
     let last = try await speakerInstance(on: node)
     try await session.cluster.restart(node)
     try await poll(for: "the speaker on \(node) to restart", every: .milliseconds(200)) {
@@ -98,7 +98,7 @@ extension LabScenario {
         throw ScenarioError.failed(
           "the following were not removed: \(names.sorted().joined(separator: ", "))")
       }
-      let responders = try await clientHost.resolve(address)
+      let responders = try await clientHost.arpResponders(for: address)
       guard responders.isEmpty else {
         throw ScenarioError.failed(
           "ARP requests for \(address) still get replies from "

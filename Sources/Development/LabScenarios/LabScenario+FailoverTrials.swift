@@ -33,7 +33,7 @@ extension LabScenario {
           return (
             trial,
             .init(
-              "announced after \(trial.timeToAnnouncement.millisecondsText), response after \(trial.timeToResponse.millisecondsText)\nfailover: \(trial.losses.text(of: trial.attempts))\nfailback: \(trial.failbackLosses.text)"
+              "announced after \(trial.timeToAnnouncement.millisecondsText), response after \(trial.timeToResponse.millisecondsText)\nfailover: \(trial.losses.text(outOf: trial.attempts))\nfailback: \(trial.failbackLosses.text)"
             )
           )
         }
@@ -46,7 +46,7 @@ extension LabScenario {
           let trial = try await self.runFaultTrial(fault, address, owner)
           return (
             trial,
-            .init("no speaker exited; \(trial.losses.text(of: trial.attempts))")
+            .init("no speaker exited; \(trial.losses.text(outOf: trial.attempts))")
           )
         }
         results.faultTrials.append(trial)
@@ -108,7 +108,7 @@ extension LabScenario {
         if cause != .crash { (attempts, losses) = (attempts + late.attempts, losses + late.losses) }
         let back = Self.wallTime
         switch cause {
-        case .crash: try await restore(owner)
+        case .crash: try await powerOnAndWait(for: owner)
         case .termination: break
         case .pause: kill(speaker, SIGCONT)
         }
@@ -123,7 +123,7 @@ extension LabScenario {
         try await load.waitForResponse()
         let failbackLosses = load.takeCounts().losses
         group.cancelAll()
-        let responders = try await clientHost.resolve(address)
+        let responders = try await clientHost.arpResponders(for: address)
         guard responders == [macAddress] else {
           throw ScenarioError.failed(
             "expected ARP replies for \(address) only from \(macAddress), but received them from \(responders.map(\.description).sorted())"

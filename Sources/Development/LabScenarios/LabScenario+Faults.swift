@@ -50,7 +50,7 @@ extension LabScenario {
             "the address of Service \(name) changed from \(before) to \(after ?? "<none>")")
         }
       }
-      try await requireOneOwner(of: address)
+      try await requireSingleARPResponder(for: address)
       return FailoverResults.FaultTrial(fault: fault, attempts: attempts, losses: losses)
     }
   }
@@ -102,7 +102,8 @@ extension LabScenario {
       for (name, namespace) in session.network.nodes {
         group.addTask { [session] in
           try await session.lab.connect(
-            LinkEnd(session.network.bridge, "x-\(name)", bridge: "lan"), LinkEnd(namespace, "ext0"))
+            LinkEnd(session.network.switchNamespace, "x-\(name)", bridge: "lan"),
+            LinkEnd(namespace, "ext0"))
         }
       }
       try await group.waitForAll()
@@ -117,7 +118,7 @@ extension LabScenario {
       )
     }
     _ = try await clientHost.fetchUntilSuccess(assigned)
-    try await requireOneOwner(of: assigned)
+    try await requireSingleARPResponder(for: assigned)
     try await client.delete(service)
     try await client.delete(late.advertisement)
     try await client.delete(late.pool)
@@ -128,8 +129,8 @@ extension LabScenario {
 
   // MARK: Invariants
 
-  private func requireOneOwner(of address: String) async throws {
-    let responders = try await clientHost.resolve(address)
+  private func requireSingleARPResponder(for address: String) async throws {
+    let responders = try await clientHost.arpResponders(for: address)
     guard responders.count == 1 else {
       throw ScenarioError.failed(
         "expected ARP replies for \(address) from one host, but received them from \(responders.map(\.description).sorted())"

@@ -6,7 +6,7 @@ internal import NetworkLab
 /// Changes the kube-proxy mode in the running cluster, and then repeats the steps that involve a client.
 extension LabScenario {
   func switchProxyMode(_ address: String) async throws {
-    let mode = session.proxyMode.other
+    let mode = session.proxyMode.otherMode
     try await timeline.step("switch kube-proxy mode") {
       let begin = ContinuousClock.now
       try await session.cluster.setProxyMode(mode)

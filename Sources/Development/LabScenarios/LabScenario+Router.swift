@@ -15,7 +15,7 @@ extension LabScenario {
   /// Runs the steps that need a router. Afterward, all nodes are running again, and the BGP configuration stays in
   /// place.
   func runRouterSteps(_ router: LabRouter) async throws -> RouterResults {
-    let (address, timeToRoutes) = try await announce(to: router)
+    let (address, timeToRoutes) = try await advertiseService(to: router)
     try await verifyECMP(address)
     let nodes = session.topology.nodes.map(\.name)
     let crash = try await measureNodeLoss(nodes[0], of: address, router, by: "crash") { node in
@@ -31,13 +31,14 @@ extension LabScenario {
     }
     return RouterResults(
       address: address, timeToRoutes: timeToRoutes, crash: crash, drain: drain,
-      backendSwitches: changes.contains(.backend) ? try await switchBackends(address, router) : [])
+      backendSwitches: settingSwitches.contains(.backend)
+        ? try await switchBackends(address, router) : [])
   }
 
-  func announce(to router: LabRouter) async throws -> (IPAddress, Duration) {
+  func advertiseService(to router: LabRouter) async throws -> (IPAddress, Duration) {
     try await timeline.step("advertise to \(router.software.title)") {
       let objects = routedObjects
-      _ = try await create(objects.profile)
+      _ = try await create(objects.bfdProfile)
       _ = try await create(objects.peer)
       _ = try await create(objects.pool)
       _ = try await create(objects.advertisement)

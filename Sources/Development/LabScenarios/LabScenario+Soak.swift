@@ -21,7 +21,9 @@ extension LabScenario {
 
   package func soak(for length: Duration) async throws -> SoakResults {
     var addresses = [try await installAndExpose().address]
-    if let router = session.router { addresses.append("\(try await announce(to: router).0)") }
+    if let router = session.router {
+      addresses.append("\(try await advertiseService(to: router).0)")
+    }
     let loads = addresses.map { (LoadGenerator(), $0) }
     let churn = ServiceChurn(scenario: self)
     var results = SoakResults()
@@ -57,7 +59,7 @@ extension LabScenario {
       while ContinuousClock.now - begin < length {
         let cause = causes[round % causes.count]
         let node = crashing.isEmpty ? nil : crashing[round / causes.count % crashing.count]
-        try await disrupt(cause, node)
+        try await disrupt(cause, node: node)
         try await Task.sleep(for: Self.recoveryTime)
         let disrupted = try await counts()
         results.requestsDuringDisruptions[cause, default: .init()] += disrupted
@@ -74,7 +76,7 @@ extension LabScenario {
           )
         }
       }
-      (results.serviceCount, results.servicesWithoutAddress) = churn.counts
+      (results.createdServiceCount, results.unassignedServiceCount) = churn.counts
     }
     return results
   }
@@ -98,10 +100,12 @@ extension LabScenario {
 
   // MARK: Disruptions
 
-  private func disrupt(_ cause: SoakResults.Disruption, _ node: String?) async throws {
+  private func disrupt(_ cause: SoakResults.Disruption, node: String?) async throws {
     switch cause {
     case .apiServerOutage:
-      for namespace in session.network.nodes.values { try await namespace.nft(outageRuleset) }
+      for namespace in session.network.nodes.values {
+        try await namespace.nft(apiServerOutageRuleset)
+      }
       try await Task.sleep(for: Self.disruptionDuration)
       for namespace in session.network.nodes.values {
         try await namespace.nft("delete table inet lab-outage\n")
@@ -110,13 +114,13 @@ extension LabScenario {
       guard let node else { return }
       try await session.cluster.crash(node)
       try await Task.sleep(for: Self.disruptionDuration)
-      try await restore(node)
+      try await powerOnAndWait(for: node)
     case .sessionReset: try await session.router?.resetSessions()
     }
   }
 
   /// An nftables ruleset that resets a node's existing and new connections to the API server.
-  private var outageRuleset: String {
+  private var apiServerOutageRuleset: String {
     let server = session.topology.controlPlane.address
     return """
       table inet lab-outage {

@@ -19,10 +19,10 @@ package struct LabScenario: Sendable {
   let manifest: String
   let objects: ScenarioObjects
   let clientHost: ClientHost
-  let changes: Set<Change>
+  let settingSwitches: Set<SettingSwitch>
 
   /// A setting that a scenario may change in the running cluster.
-  package enum Change: Sendable {
+  package enum SettingSwitch: Sendable {
     /// The BGP backend, which is switched to FRR and back.
     case backend
     /// The mode of kube-proxy.
@@ -30,17 +30,18 @@ package struct LabScenario: Sendable {
   }
 
   package init(
-    session: LabSession, timeline: Timeline, manifest: String, changes: Set<Change> = []
+    session: LabSession, timeline: Timeline, manifest: String,
+    settingSwitches: Set<SettingSwitch> = []
   ) throws {
-    self.changes = changes
+    self.settingSwitches = settingSwitches
     self.session = session
     self.timeline = timeline
     self.manifest = manifest
     clientHost = ClientHost(namespace: session.network.client)
     objects = ScenarioObjects(
       operatorNamespace: Installation.defaultNamespace,
-      addresses: session.topology.loadBalancers,
-      secondaryAddresses: session.topology.secondaryLoadBalancers,
+      addresses: session.topology.loadBalancerRange,
+      secondaryAddresses: session.topology.secondaryLoadBalancerRange,
       replicas: session.topology.nodes.count
     )
   }
@@ -65,7 +66,7 @@ package struct LabScenario: Sendable {
     try await failOver(address, from: owner, &summary)
     try await restartCrashedNode(owner, address)
     if let router = session.router { summary.router = try await runRouterSteps(router) }
-    if changes.contains(.proxy) { try await switchProxyMode(address) }
+    if settingSwitches.contains(.proxy) { try await switchProxyMode(address) }
     try await uninstall(metalLB, before, address, &summary)
     if let router = session.router, let address = summary.router?.address {
       try await verifyRouteWithdrawn(address, router)
@@ -129,7 +130,7 @@ package struct LabScenario: Sendable {
     let group = definition[path: ["spec", "group"]]?.stringValue ?? ""
     let plural = definition[path: ["spec", "names", "plural"]]?.stringValue ?? ""
     try await client.wait(
-      for: DefinitionConditions.self, "\(plural).\(group)", until: "be established"
+      for: CRDConditions.self, "\(plural).\(group)", until: "be established"
     ) { object in
       (object?.status?.conditions ?? []).contains {
         $0["type"]?.stringValue == "Established" && $0["status"]?.stringValue == "True"
@@ -248,7 +249,7 @@ package struct LabScenario: Sendable {
           measurements["arpMilliseconds"] = .double(
             (exchange.duration.inSeconds * 1e5).rounded() / 100)
         }
-        let responders = try await clientHost.resolve(address)
+        let responders = try await clientHost.arpResponders(for: address)
         guard responders == [owner.macAddress] else {
           throw ScenarioError.failed(
             "expected ARP replies for \(address) only from \(owner.macAddress), but received \(responders.count): "
@@ -257,7 +258,7 @@ package struct LabScenario: Sendable {
         return ((owner.node, elapsed), .init(text + ", no other host replied", measurements))
       }
     }
-    summary.ownerBefore = owner
+    summary.ownerBeforeFailover = owner
     summary.timeToReachable = elapsed
     return owner
   }
@@ -273,7 +274,7 @@ package struct LabScenario: Sendable {
 }
 
 /// A CustomResourceDefinition, reduced to its status conditions.
-private struct DefinitionConditions: KubernetesResource {
+private struct CRDConditions: KubernetesResource {
   static let resource = CustomResourceDefinitions.resource
 
   var metadata: ObjectMeta

@@ -38,8 +38,9 @@ extension LabSession {
   package static func unmetRequirement(
     router: RouterSoftware? = nil, hasFRR: Bool = false
   ) -> (any Error)? {
-    let tools = KubernetesBinaries.tools + ClientHost.tools + (router?.tools ?? [])
-    return LabRequirements.unmetRequirement(additionalTools: tools + (hasFRR ? FRRImage.tools : []))
+    let tools = KubernetesBinaries.tools + ClientHost.requiredTools + (router?.tools ?? [])
+    return LabRequirements.unmetRequirement(
+      additionalTools: tools + (hasFRR ? FRRImage.requiredTools : []))
       ?? KubernetesCluster.unmetRequirement()
   }
 }

@@ -14,7 +14,7 @@ struct RoutedObjects: Sendable {
 
   private var metadata: ObjectMeta { ObjectMeta(name: Self.name, namespace: namespace) }
 
-  var profile: BFDProfile { BFDProfile(metadata: metadata) }
+  var bfdProfile: BFDProfile { BFDProfile(metadata: metadata) }
 
   var peer: BGPPeer {
     var spec = BGPPeer.Spec(
@@ -32,7 +32,7 @@ struct RoutedObjects: Sendable {
     IPAddressPool(
       metadata: metadata,
       spec: IPAddressPool.Spec(
-        addresses: [topology.routedLoadBalancers?.description].compactMap(\.self),
+        addresses: [topology.routedLoadBalancerCIDR?.description].compactMap(\.self),
         autoAssign: false))
   }
 

@@ -13,7 +13,7 @@ package struct RouterResults: Sendable, Hashable {
     package var lossDuration: Duration
 
     var text: String {
-      "next hop removed after \(timeToWithdrawal.secondsText); \(losses.text(of: attempts))"
+      "next hop removed after \(timeToWithdrawal.secondsText); \(losses.text(outOf: attempts))"
         + (lossDuration == .zero ? "" : "; last failure after \(lossDuration.secondsText)")
     }
 
@@ -40,7 +40,7 @@ package struct RouterResults: Sendable, Hashable {
 
     var text: String {
       "completed after \(duration.secondsText) with no overlapping sessions; "
-        + losses.text(of: attempts)
+        + losses.text(outOf: attempts)
         + (timeWithoutRoute == .zero
           ? "" : "; the router had no route for \(timeWithoutRoute.secondsText)")
     }

@@ -3,8 +3,8 @@ package import KubernetesAPI
 /// The results of a scenario.
 package struct ScenarioSummary: Sendable, Hashable {
   package var address: String?
-  package var ownerBefore: String?
-  package var ownerAfter: String?
+  package var ownerBeforeFailover: String?
+  package var ownerAfterFailover: String?
   /// The time from the creation of the MetalLB object until it is Available.
   package var timeToAvailable: Duration?
   /// The time from the creation of the Service until it has an address.
@@ -16,7 +16,7 @@ package struct ScenarioSummary: Sendable, Hashable {
   /// The router results, or nil if the lab has no router.
   package var router: RouterResults?
   /// Resident memory of the operator, in bytes.
-  package var operatorMemory: Int?
+  package var operatorMemoryBytes: Int?
   /// The number of objects that remain after the MetalLB object was deleted.
   package var remainingObjectCount: Int?
 
@@ -27,24 +27,24 @@ package struct ScenarioSummary: Sendable, Hashable {
     func text(_ duration: Duration?) -> String { duration?.secondsText ?? "-" }
     let routed = router.map {
       [
-        ("BGP node crash", $0.crash.losses.text(of: $0.crash.attempts)),
-        ("BGP node drain", $0.drain.losses.text(of: $0.drain.attempts)),
+        ("BGP node crash", $0.crash.losses.text(outOf: $0.crash.attempts)),
+        ("BGP node drain", $0.drain.losses.text(outOf: $0.drain.attempts)),
       ]
         + $0.backendSwitches.map {
-          ("Switch to \($0.backend) backend", $0.losses.text(of: $0.attempts))
+          ("Switch to \($0.backend) backend", $0.losses.text(outOf: $0.attempts))
         }
     }
     return TimelineText.table(
       [
         ("Service address", address ?? "-"),
-        ("Node before failover", ownerBefore ?? "-"),
-        ("Node after failover", ownerAfter ?? "-"),
+        ("Node before failover", ownerBeforeFailover ?? "-"),
+        ("Node after failover", ownerAfterFailover ?? "-"),
         ("Time to deploy MetalLB", text(timeToAvailable)),
         ("Time to assign address", text(timeToAddress)),
         ("Time to first response", text(timeToReachable)),
         ("Failover time", text(failoverTime)),
       ] + (routed ?? []) + [
-        ("Operator memory", operatorMemory.map(BinaryMemoryUsage.format) ?? "-"),
+        ("Operator memory", operatorMemoryBytes.map(BinaryMemoryUsage.format) ?? "-"),
         ("Objects remaining", remainingObjectCount.map(String.init) ?? "-"),
       ])
   }
@@ -52,11 +52,11 @@ package struct ScenarioSummary: Sendable, Hashable {
   package var json: JSONValue {
     func string(_ text: String?) -> JSONValue { text.map { .string($0) } ?? .null }
     return [
-      "address": string(address), "ownerBefore": string(ownerBefore),
-      "ownerAfter": string(ownerAfter), "availableSeconds": timeToAvailable.jsonSeconds,
+      "address": string(address), "ownerBefore": string(ownerBeforeFailover),
+      "ownerAfter": string(ownerAfterFailover), "availableSeconds": timeToAvailable.jsonSeconds,
       "addressSeconds": timeToAddress.jsonSeconds, "reachableSeconds": timeToReachable.jsonSeconds,
       "failoverSeconds": failoverTime.jsonSeconds, "router": router?.json ?? .null,
-      "operatorMemoryBytes": operatorMemory.map { .integer(Int64($0)) } ?? .null,
+      "operatorMemoryBytes": operatorMemoryBytes.map { .integer(Int64($0)) } ?? .null,
       "objectsLeft": remainingObjectCount.map { .integer(Int64($0)) } ?? .null,
     ]
   }

@@ -30,7 +30,7 @@ package struct SoakResults: Sendable, Hashable {
       left.losses = left.losses + right.losses
     }
 
-    var text: String { losses.text(of: attempts) }
+    var text: String { losses.text(outOf: attempts) }
 
     var json: JSONValue {
       [
@@ -63,9 +63,9 @@ package struct SoakResults: Sendable, Hashable {
   /// The requests made while only Services and endpoints were changing.
   var requestsBetweenDisruptions = RequestCounts()
   var requestsDuringDisruptions: [Disruption: RequestCounts] = [:]
-  var serviceCount = 0
+  var createdServiceCount = 0
   /// The number of Services that had no address about 20 seconds after they were created.
-  var servicesWithoutAddress = 0
+  var unassignedServiceCount = 0
 
   var processTrends: [ProcessTrends] {
     guard let first = samples.first, let last = samples.last else { return [] }
@@ -132,8 +132,8 @@ package struct SoakResults: Sendable, Hashable {
     if requestsBetweenDisruptions.losses.failedToConnect > 0 {
       failures.append(.failedRequests(count: requestsBetweenDisruptions.losses.failedToConnect))
     }
-    if servicesWithoutAddress > 0 {
-      failures.append(.unassignedServices(count: servicesWithoutAddress))
+    if unassignedServiceCount > 0 {
+      failures.append(.unassignedServices(count: unassignedServiceCount))
     }
     return failures
   }
@@ -156,7 +156,7 @@ package struct SoakResults: Sendable, Hashable {
       }
     }
     rows.append(
-      ("Services", "\(serviceCount) created, \(servicesWithoutAddress) without an address"))
+      ("Services", "\(createdServiceCount) created, \(unassignedServiceCount) without an address"))
     rows += failures.map { ("FAILED", "\($0)") }
     return TimelineText.table(rows)
   }
@@ -178,8 +178,8 @@ package struct SoakResults: Sendable, Hashable {
         JSONObject(
           requestsDuringDisruptions.sorted { $0.key.rawValue < $1.key.rawValue }.map {
             ($0.key.rawValue, $0.value.json)
-          })), "services": .integer(Int64(serviceCount)),
-      "servicesWithoutAddress": .integer(Int64(servicesWithoutAddress)),
+          })), "services": .integer(Int64(createdServiceCount)),
+      "servicesWithoutAddress": .integer(Int64(unassignedServiceCount)),
       "faults": .array(failures.map { .string("\($0)") }),
     ]
   }

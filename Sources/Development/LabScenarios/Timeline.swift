@@ -34,7 +34,7 @@ package final class Timeline: Sendable {
 
   private struct State {
     var steps: [Step] = []
-    var hasHeader = false
+    var hasPrintedHeader = false
   }
 
   private let state = Mutex(State())
@@ -55,7 +55,7 @@ package final class Timeline: Sendable {
   package func step<Value: Sendable>(
     _ title: String, _ body: @escaping @Sendable () async throws -> (Value, Outcome)
   ) async throws -> Value {
-    showHeader()
+    printHeaderIfNeeded()
     let begin = ContinuousClock.now
     do {
       let (value, outcome) = try await withProgress(title, since: begin, body)
@@ -87,8 +87,8 @@ package final class Timeline: Sendable {
     return try await withBackgroundTasks([showProgress], body)
   }
 
-  private func showHeader() {
-    let hasHeader = state.withLock { exchange(&$0.hasHeader, with: true) }
+  private func printHeaderIfNeeded() {
+    let hasHeader = state.withLock { exchange(&$0.hasPrintedHeader, with: true) }
     if !hasHeader { write(style.faint(TimelineText.header) + "\n") }
   }
 

@@ -8,14 +8,14 @@ package enum LabFiles {
 
   package static func readBytes(_ path: String) throws(LabError) -> [UInt8] {
     let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else { throw failure(path, "open") }
+    guard descriptor >= 0 else { throw errnoError(path: path, operation: "open") }
     defer { close(descriptor) }
     var content: [UInt8] = []
     var buffer = [UInt8](repeating: 0, count: 64 * 1024)
     while true {
       let count = Glibc.read(descriptor, &buffer, buffer.count)
       if count < 0 && errno == EINTR { continue }
-      guard count >= 0 else { throw failure(path, "read") }
+      guard count >= 0 else { throw errnoError(path: path, operation: "read") }
       if count == 0 { return content }
       content.append(contentsOf: buffer[..<count])
     }
@@ -26,7 +26,9 @@ package enum LabFiles {
     throws(LabError)
   {
     try write(content, to: path, flags: O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode: mode)
-    guard chmod(path, mode) == 0 else { throw failure(path, "change the mode of") }
+    guard chmod(path, mode) == 0 else {
+      throw errnoError(path: path, operation: "change the mode of")
+    }
   }
 
   package static func write(_ content: String, to path: String, mode: UInt32 = 0o644)
@@ -45,7 +47,7 @@ package enum LabFiles {
     throws(LabError)
   {
     let descriptor = open(path, flags, mode)
-    guard descriptor >= 0 else { throw failure(path, "open") }
+    guard descriptor >= 0 else { throw errnoError(path: path, operation: "open") }
     defer { close(descriptor) }
     var offset = 0
     while offset < content.count {
@@ -53,7 +55,7 @@ package enum LabFiles {
         Glibc.write(descriptor, bytes.baseAddress, bytes.count)
       }
       if count < 0 && errno == EINTR { continue }
-      guard count > 0 else { throw failure(path, "write") }
+      guard count > 0 else { throw errnoError(path: path, operation: "write") }
       offset += count
     }
   }
@@ -64,7 +66,7 @@ package enum LabFiles {
     for part in path.split(separator: "/") {
       prefix += "/\(part)"
       guard mkdir(prefix, mode) == 0 || errno == EEXIST else {
-        throw failure(prefix, "create the directory")
+        throw errnoError(path: prefix, operation: "create the directory")
       }
     }
   }
@@ -119,14 +121,16 @@ package enum LabFiles {
   package static func link(_ path: String, to target: String) throws(LabError) {
     let temporary = "\(path).new"
     unlink(temporary)
-    guard symlink(target, temporary) == 0 else { throw failure(temporary, "create the link") }
-    guard rename(temporary, path) == 0 else { throw failure(path, "replace") }
+    guard symlink(target, temporary) == 0 else {
+      throw errnoError(path: temporary, operation: "create the link")
+    }
+    guard rename(temporary, path) == 0 else { throw errnoError(path: path, operation: "replace") }
   }
 
   /// Creates a symbolic link. Returns false if the path already exists.
   static func linkIfAbsent(_ path: String, to target: String) throws(LabError) -> Bool {
     if symlink(target, path) == 0 { return true }
-    guard errno == EEXIST else { throw failure(path, "create the link") }
+    guard errno == EEXIST else { throw errnoError(path: path, operation: "create the link") }
     return false
   }
 
@@ -140,7 +144,9 @@ package enum LabFiles {
 
   /// Returns the absolute path of an existing file, with all symbolic links resolved.
   package static func resolve(_ path: String) throws(LabError) -> String {
-    guard let resolved = realpath(path, nil) else { throw failure(path, "resolve") }
+    guard let resolved = realpath(path, nil) else {
+      throw errnoError(path: path, operation: "resolve")
+    }
     defer { free(resolved) }
     return String(cString: resolved)
   }
@@ -151,18 +157,24 @@ package enum LabFiles {
   }
 
   package static func changeMode(_ path: String, _ mode: UInt32) throws(LabError) {
-    guard chmod(path, mode) == 0 else { throw failure(path, "change the mode of") }
+    guard chmod(path, mode) == 0 else {
+      throw errnoError(path: path, operation: "change the mode of")
+    }
   }
 
   /// Removes a file or a directory tree, if it exists. Symbolic links are not followed.
   package static func remove(_ path: String) throws(LabError) {
     guard unlink(path) != 0, errno != ENOENT else { return }
-    guard errno == EISDIR || errno == EPERM else { throw failure(path, "remove") }
+    guard errno == EISDIR || errno == EPERM else {
+      throw errnoError(path: path, operation: "remove")
+    }
     for name in list(path) { try remove("\(path)/\(name)") }
-    guard rmdir(path) == 0 || errno == ENOENT else { throw failure(path, "remove") }
+    guard rmdir(path) == 0 || errno == ENOENT else {
+      throw errnoError(path: path, operation: "remove")
+    }
   }
 
-  private static func failure(_ path: String, _ operation: String) -> LabError {
+  private static func errnoError(path: String, operation: String) -> LabError {
     .fileOperationFailed(path: path, operation: operation, code: errno)
   }
 }

@@ -26,7 +26,9 @@ package enum LabRequirements {
 
   /// The effective capabilities that are required to create namespaces, mounts and links, with their bit numbers from
   /// `linux/capability.h`.
-  static let capabilities = [(name: "CAP_NET_ADMIN", bit: 12), (name: "CAP_SYS_ADMIN", bit: 21)]
+  static let requiredCapabilities = [
+    (name: "CAP_NET_ADMIN", bit: 12), (name: "CAP_SYS_ADMIN", bit: 21),
+  ]
 
   /// Returns the reason why a lab cannot run here, or nil if it can.
   ///
@@ -44,7 +46,7 @@ package enum LabRequirements {
     let line = status.split(separator: "\n").first { $0.hasPrefix("CapEff:") }
     let digits = line?.dropFirst("CapEff:".count).drop { $0 == "\t" || $0 == " " } ?? ""
     let effective = UInt64(digits, radix: 16) ?? 0
-    return capabilities.filter { effective >> UInt64($0.bit) & 1 == 0 }.map(\.name)
+    return requiredCapabilities.filter { effective >> UInt64($0.bit) & 1 == 0 }.map(\.name)
   }
 
   /// Returns the tools that are not executable files in any directory of the search path.

@@ -22,7 +22,7 @@ package struct LabRouter: Sendable {
   package var logPath: String { "\(rootDirectory).log" }
 
   /// Applies the router's sysctls to the namespace.
-  package func prepare() async throws {
+  package func applySysctls() async throws {
     let interfaces = try await namespace.run(["ls", "/proc/sys/net/ipv4/conf"])
       .split(whereSeparator: \.isWhitespace)
     for (pattern, value) in RouterConfiguration.sysctls {

@@ -37,13 +37,13 @@ package struct PcapParser: Sendable {
     var frames: [CapturedFrame] = []
     var offset = 0
     while buffer.count - offset >= 16 {
-      let length = Int(word(at: offset + 8, header))
+      let length = Int(uint32(at: offset + 8, header))
       guard length <= Self.maximumFrameLength else {
         throw .malformedCapture("unexpected frame length of \(length) bytes")
       }
       guard buffer.count - offset - 16 >= length else { break }
-      let seconds = Int64(word(at: offset, header))
-      let fraction = Int64(word(at: offset + 4, header)) * header.nanosecondsPerUnit
+      let seconds = Int64(uint32(at: offset, header))
+      let fraction = Int64(uint32(at: offset + 4, header)) * header.nanosecondsPerUnit
       let start = offset + 16
       frames.append(
         CapturedFrame(
@@ -65,7 +65,7 @@ package struct PcapParser: Sendable {
     }
   }
 
-  private func word(at offset: Int, _ header: Header) -> UInt32 {
+  private func uint32(at offset: Int, _ header: Header) -> UInt32 {
     let bytes = buffer[offset..<offset + 4]
     return header.isBigEndian
       ? bytes.reduce(0) { $0 << 8 | UInt32($1) }

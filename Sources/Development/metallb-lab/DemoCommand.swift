@@ -52,7 +52,7 @@ struct DemoCommand: AsyncParsableCommand {
   func run() async throws {
     let manifest = try self.manifest.map(LabFiles.read)
     let timeline = Timeline.standardOutput()
-    var changes: Set<LabScenario.Change> = []
+    var changes: Set<LabScenario.SettingSwitch> = []
     if switchBackends { changes.insert(.backend) }
     if switchProxy { changes.insert(.proxy) }
     try await runUntilSignal { [changes] in

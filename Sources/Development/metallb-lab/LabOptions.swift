@@ -116,7 +116,7 @@ struct LabOptions: ParsableArguments {
   /// Runs a scenario in a new lab, and prints the state of the cluster if the scenario fails.
   func withScenario<Value: Sendable>(
     _ timeline: Timeline, router: RouterSoftware? = nil, manifest: String? = nil,
-    changes: Set<LabScenario.Change> = [],
+    changes: Set<LabScenario.SettingSwitch> = [],
     _ body: @escaping @Sendable (LabScenario, LabSession) async throws -> Value
   ) async throws -> Value {
     let options = try await sessionOptions(router: router, hasFRR: changes.contains(.backend))
@@ -128,7 +128,7 @@ struct LabOptions: ParsableArguments {
     return try await withLabSession(options) { session in
       do {
         let scenario = try LabScenario(
-          session: session, timeline: timeline, manifest: manifest, changes: changes)
+          session: session, timeline: timeline, manifest: manifest, settingSwitches: changes)
         return try await body(scenario, session)
       } catch {
         if !Task.isCancelled { writeToStandardError(await session.diagnostics()) }

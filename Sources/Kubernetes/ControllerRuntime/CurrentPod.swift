@@ -11,7 +11,7 @@ package final class CurrentPod: Sendable {
   private let cachedReferences = Mutex<References?>(nil)
 
   private struct References {
-    var reference: OwnerReference
+    var pod: OwnerReference
     var controller: OwnerReference?
   }
 
@@ -24,7 +24,7 @@ package final class CurrentPod: Sendable {
 
   /// Returns an owner reference to the Pod, or `nil` if its name is unknown or it does not exist. The Pod is cached
   /// after the first successful read.
-  package func reference() async throws -> OwnerReference? { try await loadReferences()?.reference }
+  package func reference() async throws -> OwnerReference? { try await loadReferences()?.pod }
 
   /// Returns the Pod's controller, such as a DaemonSet, or `nil` if it has none or the Pod is unknown.
   package func controller() async throws -> OwnerReference? {
@@ -43,7 +43,7 @@ package final class CurrentPod: Sendable {
     guard !name.isEmpty, let pod = try await client.find(Pod.self, name, namespace: namespace)
     else { return nil }
     let found = References(
-      reference: pod.ownerReference(controller: false, blockOwnerDeletion: false),
+      pod: pod.ownerReference(controller: false, blockOwnerDeletion: false),
       controller: pod.metadata.ownerReferences.first { $0.controller == true })
     cachedReferences.withLock { $0 = found }
     return found

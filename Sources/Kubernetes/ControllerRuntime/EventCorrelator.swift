@@ -57,7 +57,7 @@ struct EventCorrelator {
   }
 
   mutating func decide(_ content: EventContent, now: Instant, wallTime: Timestamp) -> Decision {
-    guard consumeBudget(content.object.withoutVersion, now: now) else { return .drop }
+    guard tryConsumeBudget(for: content.object.withoutVersion, now: now) else { return .drop }
     let content = content.withoutVersion
     let namespace = content.namespace
     if var entry = entries[content], entry.lastUsed.duration(to: now) < Self.entryLifetime {
@@ -104,7 +104,7 @@ struct EventCorrelator {
     return String(object.prefix(253 - suffix.count)) + suffix
   }
 
-  private mutating func consumeBudget(_ object: ObjectReference, now: Instant) -> Bool {
+  private mutating func tryConsumeBudget(for object: ObjectReference, now: Instant) -> Bool {
     var budget = budgets[object] ?? Budget(lastUsed: now)
     budget.lastUsed = now
     let isAllowed = budget.limiter.tryAcquire(at: now)

@@ -32,18 +32,18 @@ package final class EventRecorder: ServiceLifecycle.Service {
   private struct State {
     var queue = Deque<EventContent>()
     /// The number of Normal events in the queue.
-    var normalCount = 0
+    var normalEventCount = 0
     var droppedCount = 0
     var wakeUp: AsyncStream<Void>.Continuation?
     /// Returns whether events should wait because more urgent requests to the API server are pending.
-    var isBusy: (@Sendable (_ waiting: Int) -> Bool)?
+    var shouldDefer: (@Sendable (_ waiting: Int) -> Bool)?
     /// The time until which events are suppressed because the server responded with 403 Forbidden.
     var suppressedUntil: ContinuousClock.Instant?
     /// The deadline for sending queued events during a graceful shutdown.
     var flushDeadline: ContinuousClock.Instant?
 
     mutating func remove(at index: Int) -> EventContent {
-      if queue[index].type == .normal { normalCount -= 1 }
+      if queue[index].type == .normal { normalEventCount -= 1 }
       return queue.remove(at: index)
     }
   }
@@ -93,22 +93,22 @@ package final class EventRecorder: ServiceLifecycle.Service {
       if state.queue.count >= capacity {
         state.droppedCount += 1
         // When the queue is full, a warning displaces the newest Normal event.
-        guard type == .warning, state.normalCount > 0,
+        guard type == .warning, state.normalEventCount > 0,
           let last = state.queue.lastIndex(where: { $0.type == .normal })
         else { return }
         _ = state.remove(at: last)
       }
       state.queue.append(content)
-      if type == .normal { state.normalCount += 1 }
+      if type == .normal { state.normalEventCount += 1 }
       state.wakeUp?.yield()
     }
   }
 
   /// Delays each event by up to a few seconds while more urgent requests to the API server are pending.
   ///
-  /// - Parameter isBusy: Receives the number of queued events and returns whether they should wait.
+  /// - Parameter shouldDefer: Receives the number of queued events and returns whether they should wait.
   package func deferEvents(while isBusy: @escaping @Sendable (_ waiting: Int) -> Bool) {
-    state.withLock { $0.isBusy = isBusy }
+    state.withLock { $0.shouldDefer = isBusy }
   }
 
   /// The number of events that were never written because of a full queue, the rate limit or a server error.
@@ -154,7 +154,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
     while time.now < end {
       // Events are not deferred during shutdown.
       let (isBusy, waiting) = state.withLock {
-        ($0.flushDeadline == nil ? $0.isBusy : nil, $0.queue.count)
+        ($0.flushDeadline == nil ? $0.shouldDefer : nil, $0.queue.count)
       }
       guard let isBusy, isBusy(waiting) else { return }
       do { try await time.sleep(for: Self.pollInterval) } catch { return }

@@ -14,7 +14,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   package typealias Handler = @Sendable (Change<R>) -> Void
 
   /// The callbacks that identify this process's writes. See ``skipOwnWrites(lastWrite:hasBacklog:)``.
-  struct OwnWrites: Sendable {
+  struct OwnWriteCallbacks: Sendable {
     var lastWrite: @Sendable (NamespacedName) -> R?
     var hasBacklog: @Sendable () -> Bool
   }
@@ -34,7 +34,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
 
   private struct State {
     var handlers: [Handler] = []
-    var ownWrites: OwnWrites?
+    var ownWrites: OwnWriteCallbacks?
     /// The error that currently prevents reading the kind.
     var unavailableError: KubernetesError?
     var filter: InformerFilter?
@@ -99,7 +99,9 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     lastWrite: @escaping @Sendable (NamespacedName) -> R?,
     hasBacklog: @escaping @Sendable () -> Bool
   ) {
-    state.withLock { $0.ownWrites = OwnWrites(lastWrite: lastWrite, hasBacklog: hasBacklog) }
+    state.withLock {
+      $0.ownWrites = OwnWriteCallbacks(lastWrite: lastWrite, hasBacklog: hasBacklog)
+    }
   }
 
   /// Restricts the informer to the objects that match the filter, or removes the restriction.

@@ -54,7 +54,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
   private struct State {
     var election: LeaseElection
     /// The Lease as it was last written.
-    var record: Lease?
+    var lastWrittenLease: Lease?
     /// Whether the server may have recorded this process as the holder, possibly by a request whose response was lost.
     var mayHoldLease = false
     /// Whether this process runs without an election, because access to Leases is forbidden.
@@ -168,7 +168,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
     if state.withLock({ $0.isUnelected }) {
       while true { try await time.sleep(for: .seconds(3600)) }
     }
-    while let deadline = state.withLock({ $0.election.deadline }) {
+    while let deadline = state.withLock({ $0.election.leadershipDeadline }) {
       try await time.sleep(until: min(deadline, time.now.advanced(by: timing.retryPeriod)))
       guard time.now < deadline else { break }
       let remaining = time.now.duration(to: deadline)
@@ -189,11 +189,13 @@ package final class LeaderElector: ServiceLifecycle.Service {
   private func tryAcquireOrRenew() async throws -> Bool {
     do {
       // The leader has a cached copy of the Lease, so it can renew without reading the Lease first.
-      if let record = state.withLock({ $0.election.deadline == nil ? nil : $0.record }) {
+      if let record = state.withLock({
+        $0.election.leadershipDeadline == nil ? nil : $0.lastWrittenLease
+      }) {
         return try await write(record)
       }
     } catch let error as KubernetesError where error.isConflict || error.isNotFound {
-      state.withLock { $0.record = nil }
+      state.withLock { $0.lastWrittenLease = nil }
     }
     let current = try await client.find(Lease.self, lease.name, namespace: lease.namespace)
     do {
@@ -206,7 +208,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
   private func write(_ current: Lease?) async throws -> Bool {
     let sentAt = time.now
     let wallTime = time.wallClock
-    let isHeld = state.withLock { $0.election.deadline != nil }
+    let isHeld = state.withLock { $0.election.leadershipDeadline != nil }
     let stored: Lease
     switch state.withLock({ $0.election.nextStep(for: current, now: sentAt, wallTime: wallTime) }) {
     case .create(let lease):
@@ -222,7 +224,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
       return false
     }
     state.withLock { state in
-      state.record = stored
+      state.lastWrittenLease = stored
       state.election.recordWrite(stored, sentAt: sentAt)
     }
     return true

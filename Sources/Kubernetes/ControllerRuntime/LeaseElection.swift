@@ -42,7 +42,7 @@ struct LeaseElection {
   }
 
   private struct Observation {
-    var record: Lease.Spec
+    var spec: Lease.Spec
     var time: Instant
   }
 
@@ -51,7 +51,7 @@ struct LeaseElection {
   let timing: LeaseTiming
   private var observation: Observation?
   /// The time at which this process stops being the leader.
-  private(set) var deadline: Instant?
+  private(set) var leadershipDeadline: Instant?
 
   init(lease: NamespacedName, identity: String, timing: LeaseTiming) {
     self.lease = lease
@@ -59,10 +59,10 @@ struct LeaseElection {
     self.timing = timing
   }
 
-  func isLeader(at instant: Instant) -> Bool { deadline.map { instant < $0 } ?? false }
+  func isLeader(at instant: Instant) -> Bool { leadershipDeadline.map { instant < $0 } ?? false }
 
   /// The last known holder of the lease, or an empty string if there is none.
-  var holder: String { observation?.record.holderIdentity ?? "" }
+  var holder: String { observation?.spec.holderIdentity ?? "" }
 
   /// Returns the next step for the current lease. `current` is `nil` if the lease does not exist.
   mutating func nextStep(for current: Lease?, now: Instant, wallTime: Timestamp) -> Step {
@@ -75,7 +75,7 @@ struct LeaseElection {
           metadata: ObjectMeta(name: self.lease.name, namespace: self.lease.namespace), spec: spec))
     }
     var spec = lease.spec ?? Lease.Spec()
-    if observation?.record != spec { observation = Observation(record: spec, time: now) }
+    if observation?.spec != spec { observation = Observation(spec: spec, time: now) }
     let holder = spec.holderIdentity ?? ""
     if !holder.isEmpty, holder != identity, let observation {
       let duration = Duration.seconds(spec.leaseDurationSeconds ?? 0)
@@ -104,13 +104,13 @@ struct LeaseElection {
 
   /// Records that the server stored the lease from a request that was sent at `sentAt`.
   mutating func recordWrite(_ lease: Lease, sentAt: Instant) {
-    observation = lease.spec.map { Observation(record: $0, time: sentAt) }
-    deadline = sentAt.advanced(by: timing.renewDeadline)
+    observation = lease.spec.map { Observation(spec: $0, time: sentAt) }
+    leadershipDeadline = sentAt.advanced(by: timing.renewDeadline)
   }
 
   /// Gives up leadership. Returns the record that releases the lease, or `nil` if this process is not the holder.
   mutating func release(_ current: Lease, wallTime: Timestamp) -> Lease? {
-    deadline = nil
+    leadershipDeadline = nil
     guard current.spec?.holderIdentity == identity else { return nil }
     var lease = current
     lease.spec?.holderIdentity = ""
@@ -122,5 +122,5 @@ struct LeaseElection {
   }
 
   /// Records that this process is no longer the leader, for example because another process holds the lease.
-  mutating func loseLeadership() { deadline = nil }
+  mutating func loseLeadership() { leadershipDeadline = nil }
 }

@@ -4,7 +4,7 @@ package import KubernetesAPI
 /// compare against the written object instead of a stale one.
 ///
 /// Register each write before sending it, because the informer may deliver the result, or even a later deletion, before
-/// the response arrives. Call ``observe(_:_:)`` from the informer's handler.
+/// the response arrives. Call ``observeService(_:using:)`` from the informer's handler.
 ///
 /// Read the informer's store while holding the lock that protects this value. Otherwise, the informer could deliver a
 /// write after the store is read but before this value is read, and neither would contain the write.
@@ -20,19 +20,19 @@ package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResourc
 
   package init() {}
 
-  package mutating func begin(_ key: Key) { states[key] = .writing(seen: 0) }
+  package mutating func beginWrite(of key: Key) { states[key] = .writing(seen: 0) }
 
   /// Records a successful write.
   ///
   /// - Returns: Whether the informer delivered a different version while the request was in flight.
   @discardableResult
-  package mutating func finish(_ key: Key, written object: Object) -> Bool {
+  package mutating func finishWrite(of key: Key, written object: Object) -> Bool {
     guard case .writing(let seen) = states[key] else { return false }
-    states[key] = seen < object.metadata.version ? .written(object) : nil
-    return seen != 0 && seen != object.metadata.version
+    states[key] = seen < object.metadata.numericResourceVersion ? .written(object) : nil
+    return seen != 0 && seen != object.metadata.numericResourceVersion
   }
 
-  package mutating func finish(_ key: Key, deleted object: Object) {
+  package mutating func finishWrite(of key: Key, deleted object: Object) {
     guard case .writing(let seen) = states[key], seen < .max else {
       states[key] = nil
       return
@@ -51,7 +51,7 @@ package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResourc
   ///
   /// - Returns: Whether the informer delivered a version while the request was in flight.
   @discardableResult
-  package mutating func fail(_ key: Key) -> Bool {
+  package mutating func recordFailedWrite(of key: Key) -> Bool {
     defer { states[key] = nil }
     if case .writing(let seen) = states[key] { return seen != 0 }
     return false
@@ -63,14 +63,14 @@ package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResourc
   ///   arrives while a request is in flight, which is reported when the request completes.
   @discardableResult
   package mutating func observe(_ key: Key, _ object: Object?) -> Bool {
-    let version = object?.metadata.version ?? .max
+    let version = object?.metadata.numericResourceVersion ?? .max
     switch states[key] {
     case .writing(let seen):
       states[key] = .writing(seen: max(seen, version))
       return false
     case .written(let written):
-      if version >= written.metadata.version { states[key] = nil }
-      return version != written.metadata.version
+      if version >= written.metadata.numericResourceVersion { states[key] = nil }
+      return version != written.metadata.numericResourceVersion
     case .deleted(let uid):
       if object?.metadata.uid != uid { states[key] = nil }
       return true
@@ -79,7 +79,7 @@ package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResourc
   }
 
   /// The latest known version of an object.
-  package func current(_ key: Key, cached: Object?) -> Object? {
+  package func latestObject(for key: Key, cached: Object?) -> Object? {
     switch states[key] {
     case .written: lastWrite(of: key, newerThan: cached?.metadata) ?? cached
     case .deleted: nil
@@ -89,7 +89,8 @@ package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResourc
 
   /// Returns the response to the last write if it is newer than `cached`.
   package func lastWrite(of key: Key, newerThan cached: ObjectMeta? = nil) -> Object? {
-    guard case .written(let object) = states[key], (cached?.version ?? 0) < object.metadata.version
+    guard case .written(let object) = states[key],
+      (cached?.numericResourceVersion ?? 0) < object.metadata.numericResourceVersion
     else { return nil }
     return object
   }
@@ -111,5 +112,5 @@ package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResourc
 extension ObjectMeta {
   /// The resource version as a number. Within one resource type, versions are increasing decimal numbers; any other
   /// value is treated as the newest.
-  var version: UInt64 { resourceVersion.flatMap { UInt64($0) } ?? .max - 1 }
+  var numericResourceVersion: UInt64 { resourceVersion.flatMap { UInt64($0) } ?? .max - 1 }
 }

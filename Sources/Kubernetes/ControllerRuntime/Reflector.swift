@@ -51,11 +51,11 @@ actor Reflector<R: KubernetesResource> {
   /// The maximum label selector length, in bytes, that every proxy is assumed to accept.
   private static var safeSelectorLength: Int { 256 }
   /// The number of consecutive connection resets after which a long filter is considered rejected.
-  private static var maximumResets: Int { 3 }
+  private static var maximumConnectionResets: Int { 3 }
 
   private let client: APIClient
   private let selection: Selection
-  private let ownWrites: Informer<R>.OwnWrites?
+  private let ownWrites: Informer<R>.OwnWriteCallbacks?
   private let transform: (@Sendable (inout R) -> Void)?
   private let store: Store<R>
   private let time: TimeSource
@@ -69,12 +69,13 @@ actor Reflector<R: KubernetesResource> {
   /// so compression is toggled after either error.
   private var acceptsGzip: Bool
   /// The number of connection resets since the last watch was opened. Only resets while the server is reachable count.
-  private var resetCount = 0
+  private var connectionResetCount = 0
   private var generator = SystemRandomNumberGenerator()
   private let representation = Representation(of: R.self)
 
   init(
-    client: APIClient, selection: Selection, policy: ListPolicy, ownWrites: Informer<R>.OwnWrites?,
+    client: APIClient, selection: Selection, policy: ListPolicy,
+    ownWrites: Informer<R>.OwnWriteCallbacks?,
     transform: (@Sendable (inout R) -> Void)?,
     store: Store<R>, time: TimeSource, logger: Logger,
     notify: @escaping @Sendable (Notification) -> Void
@@ -83,7 +84,7 @@ actor Reflector<R: KubernetesResource> {
     self.selection = selection
     self.policy = policy
     acceptsGzip = policy.isCompressed
-    stateMachine = WatchStateMachine(streamsLists: !policy.isCompressed)
+    stateMachine = WatchStateMachine(usesStreamingLists: !policy.isCompressed)
     self.ownWrites = ownWrites
     self.transform = transform
     self.store = store
@@ -162,7 +163,7 @@ actor Reflector<R: KubernetesResource> {
       }
       return .listed(snapshot)
     } catch let error as KubernetesError {
-      try await checkFilter(error)
+      try await throwIfFilterRejected(error)
       if policy.isCompressed, [.connection, .malformedResponse].contains(error.failure) {
         acceptsGzip.toggle()
       }
@@ -174,15 +175,15 @@ actor Reflector<R: KubernetesResource> {
   ///
   /// Some proxies reset the connection instead of rejecting a long URL. That looks like an outage of the API server, so
   /// a reset counts only if a request with a short URL succeeds.
-  private func checkFilter(_ error: KubernetesError) async throws(FilterRejectedError) {
+  private func throwIfFilterRejected(_ error: KubernetesError) async throws(FilterRejectedError) {
     guard selection.isFiltered else { return }
     if error.failure == .connection,
       selection.labelSelector?.utf8.count ?? 0 > Self.safeSelectorLength
     {
       let isReachable = (try? await client.getJSON("/version")) != nil
-      resetCount = isReachable ? resetCount + 1 : 0
+      connectionResetCount = isReachable ? connectionResetCount + 1 : 0
     }
-    if error.failure == .badRequest || resetCount >= Self.maximumResets {
+    if error.failure == .badRequest || connectionResetCount >= Self.maximumConnectionResets {
       throw FilterRejectedError(cause: error)
     }
   }
@@ -216,7 +217,7 @@ actor Reflector<R: KubernetesResource> {
     do {
       let stream = try await client.watch(
         selection.kind, namespace: selection.namespace, options: options)
-      resetCount = 0
+      connectionResetCount = 0
       perform(step(.watchOpened))
       // Decode on the global executor so that long lists of different kinds are decoded in parallel. If this process
       // writes the objects, decode them on the event loop that later replaces them, because malloc reuses freed memory
@@ -232,7 +233,7 @@ actor Reflector<R: KubernetesResource> {
     } catch let error as KubernetesError {
       try Task.checkCancellation()
       // A rejected streaming list is retried as a regular list, because the server may not support streaming lists.
-      if !stateMachine.isStreamingList { try await checkFilter(error) }
+      if !stateMachine.isStreamingList { try await throwIfFilterRejected(error) }
       return perform(step(.failed(error)))
     }
   }
@@ -271,7 +272,10 @@ actor Reflector<R: KubernetesResource> {
       let (key, version) = object.identity
       guard let written = ownWrites.lastWrite(key) else { return decode(object) }
       if written.metadata.resourceVersion == version { return .upsert(written, version: version) }
-      guard ObjectMeta(resourceVersion: version).version < written.metadata.version else {
+      guard
+        ObjectMeta(resourceVersion: version).numericResourceVersion
+          < written.metadata.numericResourceVersion
+      else {
         return decode(object)
       }
       // Skip this version: the event for our own, newer write will follow.

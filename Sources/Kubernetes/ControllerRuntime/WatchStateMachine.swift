@@ -98,7 +98,7 @@ struct WatchStateMachine<R: KubernetesResource> {
   private static var maximumWatchCacheAttempts: Int { 6 }
 
   private let backoff: Backoff
-  private var streamsLists: Bool
+  private var usesStreamingLists: Bool
   /// Whether the next attempt uses a regular list because the last streaming list failed.
   private var fallsBackToList = false
   private var state = State.idle
@@ -109,10 +109,10 @@ struct WatchStateMachine<R: KubernetesResource> {
   private var unauthorizedCount = 0
 
   init(
-    streamsLists: Bool = true,
+    usesStreamingLists: Bool = true,
     backoff: Backoff = Backoff(initial: .milliseconds(500), cap: .seconds(30), jitter: 0.5)
   ) {
-    self.streamsLists = streamsLists
+    self.usesStreamingLists = usesStreamingLists
     self.backoff = backoff
   }
 
@@ -125,11 +125,12 @@ struct WatchStateMachine<R: KubernetesResource> {
     switch (state, event) {
     case (.idle, .start): return [startListing(&generator)]
     case (.waitingToList, .waitFinished): return [startListing(&generator)]
-    case (.waitingToWatch(let version), .waitFinished): return [watch(from: version, &generator)]
+    case (.waitingToWatch(let version), .waitFinished):
+      return [startWatching(from: version, &generator)]
 
     case (.listing, .listed(let snapshot)):
       (failureCount, unauthorizedCount) = (0, 0)
-      return [.replace(snapshot), watch(from: snapshot.version, &generator)]
+      return [.replace(snapshot), startWatching(from: snapshot.version, &generator)]
     case (.listing, .failed(let error)): return handleFailure(error, version: nil, &generator)
 
     case (.streaming, .watchOpened): return []
@@ -153,7 +154,7 @@ struct WatchStateMachine<R: KubernetesResource> {
     case (.watching(let watching), .watchEnded):
       return handleWatchEnd(watching, now: now, &generator)
     case (.watching(let watching), .watchTimedOut):
-      return [watch(from: watching.version, &generator)]
+      return [startWatching(from: watching.version, &generator)]
 
     case (.idle, _), (.listing, _), (.streaming, _), (.watching, _), (.waitingToList, _),
       (.waitingToWatch, _):
@@ -163,7 +164,7 @@ struct WatchStateMachine<R: KubernetesResource> {
   }
 
   private mutating func startListing(_ generator: inout some RandomNumberGenerator) -> Action {
-    guard streamsLists, !fallsBackToList else {
+    guard usesStreamingLists, !fallsBackToList else {
       fallsBackToList = false
       state = .listing
       return .list
@@ -173,7 +174,7 @@ struct WatchStateMachine<R: KubernetesResource> {
     return watchAction(version: nil, &generator)
   }
 
-  private mutating func watch(
+  private mutating func startWatching(
     from version: String, _ generator: inout some RandomNumberGenerator
   ) -> Action {
     state = .watching(WatchState(version: version))
@@ -225,7 +226,7 @@ struct WatchStateMachine<R: KubernetesResource> {
     switch error.failure {
     case .badRequest, .invalid:
       // Streaming lists are disabled, or the server predates them.
-      streamsLists = false
+      usesStreamingLists = false
       return [startListing(&generator)]
     case .serverError, .timeout, .malformedResponse:
       fallsBackToList = true
@@ -275,7 +276,7 @@ struct WatchStateMachine<R: KubernetesResource> {
     let duration = watching.openedAt.map { $0.duration(to: now) } ?? .zero
     if watching.hasReceivedEvent || duration >= Self.minimumWatchDuration {
       failureCount = 0
-      return [watch(from: watching.version, &generator)]
+      return [startWatching(from: watching.version, &generator)]
     }
     let error = KubernetesError(.connection, detail: "the server closed the watch immediately")
     return handleFailure(error, version: watching.version, &generator)
@@ -322,7 +323,7 @@ struct WatchStateMachine<R: KubernetesResource> {
     from version: String?, _ generator: inout some RandomNumberGenerator
   ) -> Action {
     guard let version else { return startListing(&generator) }
-    return watch(from: version, &generator)
+    return startWatching(from: version, &generator)
   }
 }
 

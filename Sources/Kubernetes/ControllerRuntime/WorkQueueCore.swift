@@ -4,11 +4,12 @@ internal import HeapModule
 /// A heap entry for a delayed key. It stores a sequence number instead of the key, because a heap with a generic
 /// element type is many times slower.
 private struct DelayedEntry: Comparable {
-  var due: ContinuousClock.Instant
-  var order: UInt64
+  var dueTime: ContinuousClock.Instant
+  var sequenceNumber: UInt64
 
   static func < (left: DelayedEntry, right: DelayedEntry) -> Bool {
-    left.due != right.due ? left.due < right.due : left.order < right.order
+    left.dueTime != right.dueTime
+      ? left.dueTime < right.dueTime : left.sequenceNumber < right.sequenceNumber
   }
 }
 
@@ -32,7 +33,7 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
     case queued(order: UInt64, priority: Int)
     case processing
     /// The key was added during processing and must be requeued.
-    case processingAgain(priority: Int)
+    case processingAndDirty(priority: Int)
   }
 
   /// The largest capacity, in keys, that an empty queue retains.
@@ -65,9 +66,9 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
     case .queued(_, let existing):
       // The key is queued again at the higher priority. ``next()`` skips the outdated entry.
       if priority > existing { enqueue(key, priority: priority, isNew: false) }
-    case .processing: phases[key] = .processingAgain(priority: priority)
-    case .processingAgain(let existing):
-      phases[key] = .processingAgain(priority: max(existing, priority))
+    case .processing: phases[key] = .processingAndDirty(priority: priority)
+    case .processingAndDirty(let existing):
+      phases[key] = .processingAndDirty(priority: max(existing, priority))
     }
   }
 
@@ -84,11 +85,11 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
 
   mutating func add(_ key: Key, due: Instant, priority: Int) {
     if let existing = delayedEntries[key] {
-      guard due < existing.due else { return }
-      delayedKeys[existing.order] = nil
+      guard due < existing.dueTime else { return }
+      delayedKeys[existing.sequenceNumber] = nil
     }
     lastSequenceNumber += 1
-    let entry = DelayedEntry(due: due, order: lastSequenceNumber)
+    let entry = DelayedEntry(dueTime: due, sequenceNumber: lastSequenceNumber)
     delayedEntries[key] = entry
     delayedKeys[lastSequenceNumber] = (key, priority)
     delayHeap.insert(entry)
@@ -112,13 +113,13 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
   /// Queues every delayed key that is due, and returns the time of the next one.
   mutating func advance(to now: Instant) -> Instant? {
     while let first = delayHeap.min {
-      guard let (key, priority) = delayedKeys[first.order] else {
+      guard let (key, priority) = delayedKeys[first.sequenceNumber] else {
         delayHeap.removeMin()  // The key was rescheduled for an earlier time.
         continue
       }
-      guard first.due <= now else { return first.due }
+      guard first.dueTime <= now else { return first.dueTime }
       delayHeap.removeMin()
-      (delayedEntries[key], delayedKeys[first.order]) = (nil, nil)
+      (delayedEntries[key], delayedKeys[first.sequenceNumber]) = (nil, nil)
       add(key, priority: priority)
     }
     return nil
@@ -141,7 +142,7 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
   mutating func done(_ key: Key) {
     switch phases[key] {
     case .processing: phases[key] = nil
-    case .processingAgain(let priority): enqueue(key, priority: priority)
+    case .processingAndDirty(let priority): enqueue(key, priority: priority)
     case .queued, nil: assertionFailure("done(_:) was called for a key that is not being processed")
     }
     // Release the storage for the thousands of keys that arrive at startup, which can take megabytes.

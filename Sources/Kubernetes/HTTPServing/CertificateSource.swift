@@ -113,7 +113,7 @@ final class CertificateReloader: Sendable {
   var certificate: ServingCertificate { latestCertificate.withLock { $0 } }
 
   /// Reloads the certificate and returns it, or returns the previous one on failure. This may block on file I/O.
-  func refresh() -> ServingCertificate {
+  func reload() -> ServingCertificate {
     do {
       let current = try source.load()
       latestCertificate.withLock { $0 = current }
@@ -143,7 +143,7 @@ package func tlsConfiguration(
   if case .fixed = source { return configuration }
   configuration.sslContextCallback = { _, promise in
     let loaded = NIOThreadPool.singleton.runIfActive(eventLoop: promise.futureResult.eventLoop) {
-      let current = latest.refresh()
+      let current = latest.reload()
       var change = NIOSSLContextConfigurationOverride()
       change.certificateChain = current.chain.map { .certificate($0) }
       change.privateKey = .privateKey(current.key)

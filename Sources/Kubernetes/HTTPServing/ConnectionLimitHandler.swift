@@ -14,18 +14,18 @@ package final class ConnectionLimitHandler: ChannelDuplexHandler {
   package typealias OutboundIn = Never
   package typealias OutboundOut = Never
 
-  private var table: ConnectionTable
+  private var connectionTable: ConnectionTable
   /// All connections, including those that are being closed.
   private var channels: [UInt64: any Channel] = [:]
   /// The number of open connections at which accepting pauses until a connection closes.
   private let maximumOpenChannels: Int
   private let logger: Logger
-  private var isFull = false
+  private var hasLoggedEviction = false
   private var isAcceptPaused = false
 
   private init(_ limits: ConnectionLimits, logger: Logger) {
     let limits = limits.scaled(toDescriptorLimit: Self.descriptorLimit)
-    table = ConnectionTable(limits)
+    connectionTable = ConnectionTable(limits)
     maximumOpenChannels = limits.total * 5 / 4
     self.logger = logger
   }
@@ -59,22 +59,22 @@ package final class ConnectionLimitHandler: ChannelDuplexHandler {
   package func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     let channel = unwrapInboundIn(data)
     let client = channel.remoteAddress?.clientIP ?? ""
-    let (id, evictedID) = table.add(from: client)
+    let (id, evictedID) = connectionTable.add(from: client)
     channels[id] = channel
     let bound = NIOLoopBound((handler: self, context: context), eventLoop: context.eventLoop)
     channel.closeFuture.hop(to: context.eventLoop).whenComplete { _ in
       bound.value.handler.removeConnection(id, from: client, bound.value.context)
     }
     if let evictedID, let old = channels[evictedID] {
-      if !isFull {
+      if !hasLoggedEviction {
         logger.warning(
           "too many connections; closing the oldest ones",
           metadata: ["client": "\(client)"])
       }
-      isFull = true
+      hasLoggedEviction = true
       old.close(promise: nil)
-    } else if table.count <= 1 {
-      isFull = false
+    } else if connectionTable.count <= 1 {
+      hasLoggedEviction = false
     }
     context.fireChannelRead(data)
   }
@@ -82,7 +82,7 @@ package final class ConnectionLimitHandler: ChannelDuplexHandler {
   private func removeConnection(_ id: UInt64, from client: String, _ context: ChannelHandlerContext)
   {
     channels[id] = nil
-    table.remove(id, from: client)
+    connectionTable.remove(id, from: client)
     guard isAcceptPaused, channels.count < maximumOpenChannels else { return }
     isAcceptPaused = false
     context.read()

@@ -9,7 +9,7 @@ struct ConnectionTable: Sendable {
 
   private let limits: ConnectionLimits
   /// The connection IDs of each client, oldest first.
-  private var connections: [Client: [UInt64]] = [:]
+  private var connectionIDsByClient: [Client: [UInt64]] = [:]
   private(set) var count = 0
   private var lastConnectionID: UInt64 = 0
 
@@ -18,30 +18,30 @@ struct ConnectionTable: Sendable {
   /// Adds a connection. Returns its ID and, if a connection was evicted, the ID of the connection to close.
   mutating func add(from client: Client) -> (id: UInt64, evictedID: UInt64?) {
     lastConnectionID += 1
-    connections[client, default: []].append(lastConnectionID)
+    connectionIDsByClient[client, default: []].append(lastConnectionID)
     count += 1
-    let clientConnections = connections[client] ?? []
+    let clientConnections = connectionIDsByClient[client] ?? []
     if clientConnections.count > limits.perClient {
       return (lastConnectionID, evictOldest(of: client))
     }
     guard count > limits.total else { return (lastConnectionID, nil) }
-    let busiest = connections.max {
+    let busiest = connectionIDsByClient.max {
       ($0.value.count, $1.value.first ?? 0) < ($1.value.count, $0.value.first ?? 0)
     }
     return (lastConnectionID, busiest.flatMap { evictOldest(of: $0.key) })
   }
 
   private mutating func evictOldest(of client: Client) -> UInt64? {
-    let first = connections[client]?.first
+    let first = connectionIDsByClient[client]?.first
     if let first { remove(first, from: client) }
     return first
   }
 
   /// Removes a closed connection.
   mutating func remove(_ id: UInt64, from client: Client) {
-    guard let index = connections[client]?.firstIndex(of: id) else { return }
-    connections[client]?.remove(at: index)
-    if connections[client]?.isEmpty == true { connections[client] = nil }
+    guard let index = connectionIDsByClient[client]?.firstIndex(of: id) else { return }
+    connectionIDsByClient[client]?.remove(at: index)
+    if connectionIDsByClient[client]?.isEmpty == true { connectionIDsByClient[client] = nil }
     count -= 1
   }
 }

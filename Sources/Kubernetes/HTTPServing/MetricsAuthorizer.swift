@@ -25,7 +25,7 @@ package final class MetricsAuthorizer: Sendable {
     var expiry: ContinuousClock.Instant
   }
 
-  private static let capacity = 256
+  private static let cacheCapacity = 256
 
   private let reviewToken: @Sendable (_ token: String) async throws -> Decision
   private let time: TimeSource
@@ -60,7 +60,7 @@ package final class MetricsAuthorizer: Sendable {
   ///
   /// - Parameter authorization: The value of the request's `Authorization` header.
   func decide(authorization: String?) async -> Decision {
-    guard let authorization, let token = Self.bearerToken(authorization) else {
+    guard let authorization, let token = Self.bearerToken(in: authorization) else {
       return .unauthenticated
     }
     let key = SHA256Digest(of: Array(token.utf8))
@@ -76,10 +76,10 @@ package final class MetricsAuthorizer: Sendable {
       if case .allowed = decision { .seconds(60) } else { .seconds(10) }
     let entry = CacheEntry(decision: decision, expiry: now.advanced(by: lifetime))
     cache.withLock { cache in
-      if cache.count >= Self.capacity {
+      if cache.count >= Self.cacheCapacity {
         cache = cache.filter { $0.value.expiry > now }
         // If the cache is still full, clear it. Only an attacker would send this many different tokens.
-        if cache.count >= Self.capacity { cache = [:] }
+        if cache.count >= Self.cacheCapacity { cache = [:] }
       }
       cache[key] = entry
     }
@@ -87,7 +87,7 @@ package final class MetricsAuthorizer: Sendable {
   }
 
   /// Extracts a bearer token (RFC 6750 §2.1). The scheme is case-insensitive (RFC 9110 §11.1).
-  private static func bearerToken(_ authorization: String) -> String? {
+  private static func bearerToken(in authorization: String) -> String? {
     let parts = authorization.split(separator: " ", omittingEmptySubsequences: true)
     guard parts.count == 2, parts[0].lowercased() == "bearer" else { return nil }
     return String(parts[1])

@@ -11,20 +11,21 @@ package final class Readiness: Sendable {
     package var detail: String
   }
 
-  private let failures: Mutex<[String: String]>
+  private let failureDetailsByCheck: Mutex<[String: String]>
   private let dynamicChecks = Mutex<[String: @Sendable () -> String?]>([:])
 
   /// - Parameter checks: The names of all checks. Each check initially fails.
   package init(_ checks: [String]) {
-    failures = Mutex(Dictionary(checks.map { ($0, "not ready yet") }) { first, _ in first })
+    failureDetailsByCheck = Mutex(
+      Dictionary(checks.map { ($0, "not ready yet") }) { first, _ in first })
   }
 
   package func markReady(_ check: String) {
-    failures.withLock { $0[check] = nil }
+    failureDetailsByCheck.withLock { $0[check] = nil }
   }
 
   package func markFailing(_ check: String, _ detail: String) {
-    failures.withLock { $0[check] = detail }
+    failureDetailsByCheck.withLock { $0[check] = detail }
   }
 
   /// Registers a check that is evaluated for each `/readyz` request. `failure` returns the reason why the check fails,
@@ -37,7 +38,7 @@ package final class Readiness: Sendable {
   /// The failing checks, sorted by name. The array is empty when the process is ready.
   package var failingChecks: [Failure] {
     let results = dynamicChecks.withLock { $0 }.compactMapValues { $0() }
-    return failures.withLock { $0 }
+    return failureDetailsByCheck.withLock { $0 }
       .merging(results) { recorded, _ in recorded }
       .map { Failure(check: $0.key, detail: $0.value) }
       .sorted { $0.check < $1.check }

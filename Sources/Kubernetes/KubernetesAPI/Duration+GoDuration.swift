@@ -38,13 +38,14 @@ extension Duration {
       guard fraction > 0 else { return "0s" }
       let (scale, unit): (UInt64, String) =
         fraction >= 1_000_000 ? (1_000_000, "ms") : fraction >= 1000 ? (1000, "µs") : (1, "ns")
-      return sign + Self.decimal(fraction, scale: scale) + unit
+      return sign + Self.decimalString(fraction, scale: scale) + unit
     }
     let (hours, minutes) = (total / 3600, total / 60 % 60)
     var text = sign
     if hours > 0 { text += "\(hours)h" }
     if hours > 0 || minutes > 0 { text += "\(minutes)m" }
-    return text + Self.decimal(total % 60 * 1_000_000_000 + fraction, scale: 1_000_000_000) + "s"
+    return text + Self.decimalString(total % 60 * 1_000_000_000 + fraction, scale: 1_000_000_000)
+      + "s"
   }
 
   private static let nanosecondsPerUnit: [String: Int64] = [
@@ -71,7 +72,7 @@ extension Duration {
   }
 
   /// Formats `value / scale` as a decimal number without trailing zeros. `scale` must be a power of ten.
-  private static func decimal(_ value: UInt64, scale: UInt64) -> String {
+  private static func decimalString(_ value: UInt64, scale: UInt64) -> String {
     let remainder = value % scale
     guard remainder > 0 else { return "\(value / scale)" }
     var digits = String(remainder + scale).dropFirst()

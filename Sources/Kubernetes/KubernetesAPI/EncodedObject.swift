@@ -23,18 +23,18 @@ package enum EncodedObject: Sendable {
 
   /// The magic bytes that precede the `runtime.Unknown` envelope (Kubernetes API concepts, "Protobuf encoding"). Valid
   /// JSON cannot start with them.
-  private static let magic = Array("k8s\0".utf8)
+  private static let protobufMagicBytes = Array("k8s\0".utf8)
 
   /// Parses a response body in either encoding.
   package init(parsing bytes: [UInt8]) throws {
     self =
-      bytes.starts(with: Self.magic)
+      bytes.starts(with: Self.protobufMagicBytes)
       ? try Self(envelope: bytes[...]) : .json(try JSONText(parsing: bytes))
   }
 
   private init(envelope: ArraySlice<UInt8>) throws {
-    guard envelope.starts(with: Self.magic),
-      let contents = try ProtobufMessage(envelope.dropFirst(Self.magic.count))[2]
+    guard envelope.starts(with: Self.protobufMagicBytes),
+      let contents = try ProtobufMessage(envelope.dropFirst(Self.protobufMagicBytes.count))[2]
     else { throw ParsingError.missing("object") }
     self = .protobuf(try contents.message())
   }

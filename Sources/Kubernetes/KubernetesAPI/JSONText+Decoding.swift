@@ -3,7 +3,7 @@ extension JSONText {
   ///
   /// - Throws: `DecodingError`, whose coding path identifies the field.
   package func decode<Value: Decodable>(_ type: Value.Type = Value.self) throws -> Value {
-    try JSONTextDecoder(text: self, root: index).decode(type)
+    try JSONTextDecoder(text: self, rootIndex: index).decode(type)
   }
 }
 
@@ -38,14 +38,14 @@ private struct JSONCodingKey: CodingKey {
 private struct JSONTextDecoder: Decoder {
   let text: JSONText
   /// The token index of the top-level value, to which coding paths are relative.
-  let root: Int32
+  let rootIndex: Int32
 
   var userInfo: [CodingUserInfoKey: Any] { [:] }
 
   /// The path from the top-level value to this value. It is needed only for errors, so it is computed on demand.
   var codingPath: [any CodingKey] {
     var path: [any CodingKey] = []
-    var outer = text.at(root)
+    var outer = text.at(rootIndex)
     while outer.index < text.index,
       let (offset, inner) = outer.contents.enumerated().first(where: { $1.token.next > text.index })
     {
@@ -56,7 +56,7 @@ private struct JSONTextDecoder: Decoder {
     return path
   }
 
-  func decoder(of inner: JSONText) -> Self { Self(text: inner, root: root) }
+  func decoder(of inner: JSONText) -> Self { Self(text: inner, rootIndex: rootIndex) }
 
   func container<Key: CodingKey>(keyedBy type: Key.Type) throws -> KeyedDecodingContainer<Key> {
     KeyedDecodingContainer(JSONKeyedDecodingContainer(members: try JSONMembers(self)))
@@ -160,7 +160,7 @@ private struct JSONMembers {
   private static let linearSearchLimit = 64
 
   let object: JSONTextDecoder
-  private var table: [String: JSONText]?
+  private var lookupTable: [String: JSONText]?
 
   init(_ object: JSONTextDecoder) throws {
     self.object = object
@@ -168,7 +168,7 @@ private struct JSONMembers {
     if object.text.token.next - object.text.index > 2 * Self.linearSearchLimit,
       members.count(where: { _ in true }) > 2 * Self.linearSearchLimit
     {
-      table = valuesByName
+      lookupTable = valuesByName
     }
   }
 
@@ -179,7 +179,9 @@ private struct JSONMembers {
   }
 
   subscript(name: String) -> JSONTextDecoder? {
-    guard let value = table == nil ? object.text[name] : table?[name] else { return nil }
+    guard let value = lookupTable == nil ? object.text[name] : lookupTable?[name] else {
+      return nil
+    }
     return object.decoder(of: value)
   }
 }

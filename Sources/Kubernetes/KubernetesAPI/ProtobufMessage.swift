@@ -32,13 +32,13 @@ package struct ProtobufMessage: Sendable {
   mutating func nextField() throws(ProtobufError) -> ProtobufField? {
     guard !bytes.isEmpty else { return nil }
     var offset = bytes.startIndex
-    let tag = try varint(at: &offset)
+    let tag = try readVarint(at: &offset)
     var field = ProtobufField(number: tag >> 3)
     var length: UInt64 = 0
     switch tag & 7 {
-    case 0: field.varint = try varint(at: &offset)
+    case 0: field.varint = try readVarint(at: &offset)
     case 1: length = 8
-    case 2: length = try varint(at: &offset)
+    case 2: length = try readVarint(at: &offset)
     case 5: length = 4
     case let type: throw .unknownWireType(type)
     }
@@ -66,7 +66,7 @@ package struct ProtobufMessage: Sendable {
     return value
   }
 
-  private func varint(at offset: inout Int) throws(ProtobufError) -> UInt64 {
+  private func readVarint(at offset: inout Int) throws(ProtobufError) -> UInt64 {
     var value: UInt64 = 0
     for index in 0..<10 {
       guard offset < bytes.endIndex else { throw .truncated }

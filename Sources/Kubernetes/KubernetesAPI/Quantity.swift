@@ -34,15 +34,17 @@ package struct Quantity: Sendable, Hashable, Comparable {
     let whole = parts[0]
     let fraction = parts.count == 2 ? parts[1] : ""
     guard let digits = Int128(String(whole + fraction)) else { return nil }
-    guard let (scale, format) = Self.scale(String(rest)) else { return nil }
+    guard let (scale, format) = Self.scaleAndFormat(forSuffix: String(rest)) else { return nil }
     self.format = format
-    guard let nanos = Self.nanos(digits, tens: -fraction.count, scale) else { return nil }
+    guard let nanos = Self.nanos(digits: digits, exponent: -fraction.count, scale: scale) else {
+      return nil
+    }
     self.nanos = isNegative ? -nanos : nanos
   }
 
   private enum Scale { case powerOfTen(Int), powerOfTwo(Int) }
 
-  private static func scale(_ suffix: String) -> (Scale, Format)? {
+  private static func scaleAndFormat(forSuffix suffix: String) -> (Scale, Format)? {
     if let (_, power) = decimalSuffixes.first(where: { $0.0 == suffix }) {
       return (.powerOfTen(power), .decimalSI)
     }
@@ -55,10 +57,10 @@ package struct Quantity: Sendable, Hashable, Comparable {
     return (.powerOfTen(power), .decimalExponent)
   }
 
-  /// Returns `digits` × 10^`tens` × `scale` in nanos, rounded up, or `nil` on overflow.
-  private static func nanos(_ digits: Int128, tens: Int, _ scale: Scale) -> Int128? {
+  /// Returns `digits` × 10^`exponent` × `scaleAndFormat` in nanos, rounded up, or `nil` on overflow.
+  private static func nanos(digits: Int128, exponent: Int, scale: Scale) -> Int128? {
     var value = digits
-    var power = tens + 9
+    var power = exponent + 9
     switch scale {
     case .powerOfTen(let more): power += more
     case .powerOfTwo(let bits):

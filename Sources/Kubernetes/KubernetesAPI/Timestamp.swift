@@ -101,14 +101,14 @@ package struct Timestamp: Sendable, Hashable, Comparable {
       zone = (hours * 3600 + minutes * 60) * (negative ? -1 : 1)
     }
     guard offset == bytes.count else { return nil }
-    let days = Self.days(year: year, month: month, day: day)
+    let days = Self.daysSinceEpoch(year: year, month: month, day: day)
     let seconds = days * 86_400 + hour * 3600 + minute * 60 + second - zone
     microseconds = seconds * 1_000_000 + micros
   }
 
   /// Returns the number of days from 1970-01-01 to a date in the proleptic Gregorian calendar. The calculation uses
   /// 400-year eras that begin on March 1, so that the leap day falls at the end of a year.
-  private static func days(year: Int64, month: Int64, day: Int64) -> Int64 {
+  private static func daysSinceEpoch(year: Int64, month: Int64, day: Int64) -> Int64 {
     let year = month <= 2 ? year - 1 : year
     let (era, yearOfEra) = year.flooredQuotientAndRemainder(dividingBy: 400)
     let dayOfYear = (153 * (month + (month > 2 ? -3 : 9)) + 2) / 5 + day - 1

@@ -75,7 +75,7 @@ package struct APIClient: Sendable {
   func perform<Value>(
     _ request: APIRequest, isIdempotent: Bool? = nil, _ read: (EncodedObject) throws -> Value
   ) async throws -> Value {
-    let response = try await exchange(request, isIdempotent: isIdempotent)
+    let response = try await sendWithTimeout(request, isIdempotent: isIdempotent)
     do {
       return try read(EncodedObject(parsing: Array(buffer: response.body)))
     } catch {
@@ -87,7 +87,8 @@ package struct APIClient: Sendable {
 
   /// Returns the body of an endpoint that may not serve JSON, such as `/healthz` or `/metrics`.
   package func getText(_ path: String) async throws -> String {
-    let response = try await exchange(APIRequest(.get, path, accept: "*/*"), isIdempotent: nil)
+    let response = try await sendWithTimeout(
+      APIRequest(.get, path, accept: "*/*"), isIdempotent: nil)
     return String(buffer: response.body)
   }
 
@@ -98,7 +99,7 @@ package struct APIClient: Sendable {
     try await send(APIRequest(.get, path, accept: accept))
   }
 
-  private func exchange(
+  private func sendWithTimeout(
     _ request: APIRequest, isIdempotent: Bool?
   ) async throws -> APIResponse {
     let isIdempotent = isIdempotent ?? request.method.isIdempotent
@@ -125,7 +126,7 @@ package struct APIClient: Sendable {
     var attempts = 0
     while true {
       attempts += 1
-      try checkWrite(request)
+      try checkWriteAllowed(request)
       let response: APIResponse
       do {
         response = try await transport.send(request, until: alarm)
@@ -143,18 +144,18 @@ package struct APIClient: Sendable {
       guard isIdempotent, attempts < Self.maximumAttempts,
         response.code == 429 || response.code == 503,
         let wait = response.retryAfter, transport.time.now.advanced(by: wait) < alarm.deadline
-      else { throw Self.error(response, request) }
+      else { throw Self.error(from: response, request: request) }
       // While its watch cache is initializing, the server requests a one-second delay, but the cache is usually ready
       // within milliseconds. Retry sooner, and wait for the full delay only before the last attempt.
       let usesShortDelay =
         attempts < Self.maximumAttempts - 1
-        && Self.error(response, request).isWatchCacheInitializing
+        && Self.error(from: response, request: request).isWatchCacheInitializing
       try await transport.time.sleep(
         for: usesShortDelay ? min(wait, .milliseconds(50 * attempts)) : wait)
     }
   }
 
-  private func checkWrite(_ request: APIRequest) throws {
+  private func checkWriteAllowed(_ request: APIRequest) throws {
     guard let writeCheck, request.method != .get else { return }
     do {
       try writeCheck()
@@ -165,7 +166,7 @@ package struct APIClient: Sendable {
   }
 
   /// Returns the error for an unsuccessful response. The body is a `Status` unless the response came from a proxy.
-  static func error(_ response: APIResponse, _ request: APIRequest) -> KubernetesError {
+  static func error(from response: APIResponse, request: APIRequest) -> KubernetesError {
     let body = try? EncodedObject(parsing: Array(buffer: response.body))
     var status = try? body?.status()
     if case .json(let text) = body, text["kind"]?.stringValue != "Status" { status = nil }

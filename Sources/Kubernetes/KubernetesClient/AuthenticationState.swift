@@ -6,7 +6,7 @@ struct AuthenticationState: Sendable {
   /// How long 401 responses must continue without interruption before the failure is reported.
   static let gracePeriod = Duration.seconds(30)
 
-  private var firstRejection: ContinuousClock.Instant?
+  private var firstRejectionTime: ContinuousClock.Instant?
   private(set) var hasFailed = false
 
   mutating func record(status: Int, at now: ContinuousClock.Instant) {
@@ -16,8 +16,8 @@ struct AuthenticationState: Sendable {
       self = Self()
       return
     }
-    let first = firstRejection ?? now
-    firstRejection = first
+    let first = firstRejectionTime ?? now
+    firstRejectionTime = first
     hasFailed = first.duration(to: now) >= Self.gracePeriod
   }
 }

@@ -24,7 +24,7 @@ actor CredentialProvider {
   private let time: TimeSource
   private let runPlugin: ExecPluginRunner
   private let cache = Mutex<(credentials: RequestCredentials, validity: Validity)?>(nil)
-  private var lastTLS: (configuration: TLSConfiguration?, generation: Int) = (nil, 0)
+  private var lastTLSConfiguration: (configuration: TLSConfiguration?, generation: Int) = (nil, 0)
 
   private enum Validity {
     case always
@@ -95,10 +95,11 @@ actor CredentialProvider {
       validity = result.expiration.map { .untilTimestamp($0) } ?? .always
     }
     credentials.tls = try makeTLSConfiguration(chain: chain, key: key)
-    if let tls = credentials.tls, lastTLS.configuration?.bestEffortEquals(tls) != true {
-      lastTLS = (tls, lastTLS.generation + 1)
+    if let tls = credentials.tls, lastTLSConfiguration.configuration?.bestEffortEquals(tls) != true
+    {
+      lastTLSConfiguration = (tls, lastTLSConfiguration.generation + 1)
     }
-    credentials.tlsGeneration = lastTLS.generation
+    credentials.tlsGeneration = lastTLSConfiguration.generation
     cache.withLock { [credentials, validity] in $0 = (credentials, validity) }
     return credentials
   }

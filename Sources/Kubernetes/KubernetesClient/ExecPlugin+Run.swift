@@ -26,7 +26,7 @@ extension ExecPlugin {
     for (name, value) in plugin.environment {
       variables[Environment.Key(stringLiteral: name)] = value
     }
-    variables["KUBERNETES_EXEC_INFO"] = try plugin.execInfo(configuration).jsonText
+    variables["KUBERNETES_EXEC_INFO"] = try plugin.execInfo(for: configuration).jsonText
     let output: String
     do {
       let result = try await Subprocess.run(
@@ -36,24 +36,24 @@ extension ExecPlugin {
         output: .string(limit: maximumOutputSize), error: .discarded)
       guard result.terminationStatus.isSuccess else {
         switch result.terminationStatus {
-        case .exited(let code): throw plugin.failure("exited with status \(code)")
-        case .signaled(let signal): throw plugin.failure("terminated by signal \(signal)")
+        case .exited(let code): throw plugin.credentialsError("exited with status \(code)")
+        case .signaled(let signal): throw plugin.credentialsError("terminated by signal \(signal)")
         }
       }
       output = result.standardOutput
     } catch let error as SubprocessError {
-      throw plugin.failure("failed to start: \(error)")
+      throw plugin.credentialsError("failed to start: \(error)")
     }
     return try plugin.parse(output)
   }
 
-  func failure(_ reason: String) -> KubernetesError {
+  func credentialsError(_ reason: String) -> KubernetesError {
     let hint = installHint.map { "\n\($0)" } ?? ""
     return KubernetesError(.credentials, detail: "exec plugin \(command): \(reason)\(hint)")
   }
 
   /// Returns the `ExecCredential` that is passed to the plugin as input.
-  func execInfo(_ configuration: ClientConfiguration) throws -> JSONValue {
+  func execInfo(for configuration: ClientConfiguration) throws -> JSONValue {
     var spec: JSONValue = ["interactive": false]
     if providesClusterInfo {
       var cluster: JSONValue = ["server": .string(configuration.server)]
@@ -70,11 +70,13 @@ extension ExecPlugin {
   func parse(_ output: String) throws -> ExecCredential {
     // The output contains credentials, so errors must not quote any part of it.
     guard let value = try? JSONValue(parsing: output) else {
-      throw failure("the output is not valid JSON")
+      throw credentialsError("the output is not valid JSON")
     }
     guard value["kind"]?.stringValue == "ExecCredential",
       value["apiVersion"]?.stringValue == apiVersion
-    else { throw failure("the output is not an ExecCredential with apiVersion \(apiVersion)") }
+    else {
+      throw credentialsError("the output is not an ExecCredential with apiVersion \(apiVersion)")
+    }
     let status = value["status"]
     var credential = ExecCredential()
     credential.token = status?["token"]?.stringValue.map { SecretBytes($0) }
@@ -84,10 +86,10 @@ extension ExecPlugin {
     credential.clientKey = status?["clientKeyData"]?.stringValue.map { SecretBytes($0) }
     credential.expiration = status?["expirationTimestamp"]?.stringValue.flatMap { Timestamp($0) }
     if (credential.clientCertificate == nil) != (credential.clientKey == nil) {
-      throw failure("the output must contain both a client certificate and its key")
+      throw credentialsError("the output must contain both a client certificate and its key")
     }
     if credential.token == nil, credential.clientCertificate == nil {
-      throw failure("the output contains neither a token nor a certificate")
+      throw credentialsError("the output contains neither a token nor a certificate")
     }
     return credential
   }

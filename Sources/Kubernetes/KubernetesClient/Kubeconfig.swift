@@ -178,7 +178,7 @@ extension Kubeconfig {
       server: server.hasSuffix("/") ? String(server.dropLast()) : server,
       namespace: context.namespace.flatMap { $0.isEmpty ? nil : $0 } ?? "default",
       tls: .init(
-        certificateAuthority: try Self.source(
+        certificateAuthority: try Self.pemSource(
           data: cluster.certificateAuthorityData, file: cluster.certificateAuthority,
           directory: named.directory, field: "certificate-authority-data"),
         insecureSkipVerify: cluster.insecureSkipTLSVerify ?? false,
@@ -203,15 +203,17 @@ extension Kubeconfig {
       throw .unsupported(
         field: "auth-provider", fix: "use an exec plugin instead")
     }
-    if let exec = user.exec { return .exec(try Self.plugin(exec, directory: named.directory)) }
+    if let exec = user.exec {
+      return .exec(try Self.execPlugin(from: exec, directory: named.directory))
+    }
     if let file = user.tokenFile, !file.isEmpty {
       return .tokenFile(Self.absolutePath(file, directory: named.directory))
     }
     if let token = user.token, !token.isEmpty { return .token(SecretBytes(token)) }
-    let certificate = try Self.source(
+    let certificate = try Self.pemSource(
       data: user.clientCertificateData, file: user.clientCertificate, directory: named.directory,
       field: "client-certificate-data")
-    let key = try Self.source(
+    let key = try Self.pemSource(
       data: user.clientKeyData, file: user.clientKey, directory: named.directory,
       field: "client-key-data"
     )
@@ -225,8 +227,8 @@ extension Kubeconfig {
     }
   }
 
-  private static func plugin(
-    _ exec: Exec, directory: String
+  private static func execPlugin(
+    from exec: Exec, directory: String
   ) throws(ClientConfigurationError) -> ExecPlugin {
     let version = exec.apiVersion ?? ""
     guard
@@ -252,7 +254,7 @@ extension Kubeconfig {
       installHint: exec.installHint, providesClusterInfo: exec.provideClusterInfo ?? false)
   }
 
-  private static func source(
+  private static func pemSource(
     data: String?, file: String?, directory: String, field: String
   ) throws(ClientConfigurationError) -> ClientConfiguration.Source? {
     if let data, !data.isEmpty {

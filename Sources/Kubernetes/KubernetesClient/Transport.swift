@@ -47,13 +47,13 @@ final class Transport: Sendable {
   /// The maximum size of a compressed response after decompression, in bytes. Informers read larger lists uncompressed.
   static let maximumDecompressedSize = 64 * 1024 * 1024
 
-  let server: String
+  let serverURL: String
   let credentials: CredentialProvider
   let time: TimeSource
-  private let authentication = Mutex(AuthenticationState())
+  private let authenticationState = Mutex(AuthenticationState())
   private let userAgent: String
   private let hostHeader: String?
-  private let options: HTTPClient.Configuration
+  private let httpClientConfiguration: HTTPClient.Configuration
   /// The connection pool for the most recent credentials.
   private let currentPool = Mutex<(tlsGeneration: Int, pool: ConnectionPool)?>(nil)
 
@@ -80,19 +80,19 @@ final class Transport: Sendable {
     {
       // Use this name for SNI and certificate verification, but connect to the server's host.
       options.dnsOverride = [name: address.host]
-      server = address.url(host: name)
+      serverURL = address.url(host: name)
       hostHeader = address.authority
     } else {
-      server = configuration.server
+      serverURL = configuration.server
       hostHeader = nil
     }
-    self.options = options
+    self.httpClientConfiguration = options
   }
 
-  var hasAuthenticationFailed: Bool { authentication.withLock { $0.hasFailed } }
+  var hasAuthenticationFailed: Bool { authenticationState.withLock { $0.hasFailed } }
 
-  private func record(_ status: HTTPResponseStatus) {
-    authentication.withLock { $0.record(status: Int(status.code), at: time.now) }
+  private func recordAuthenticationResult(_ status: HTTPResponseStatus) {
+    authenticationState.withLock { $0.record(status: Int(status.code), at: time.now) }
   }
 
   /// Enables TCP keepalive so that the kernel detects a dead connection within 30 seconds, which ends any watch on that
@@ -115,12 +115,12 @@ final class Transport: Sendable {
   /// Sends a request and collects the response, regardless of its status code. Throws `KubernetesError` (`credentials`,
   /// `connection` or `malformedResponse`) or `CancellationError`.
   func send(_ request: APIRequest, until alarm: Alarm) async throws -> APIResponse {
-    let (headers, pool) = try await prepare(request, until: alarm)
+    let (headers, pool) = try await headersAndPool(for: request, until: alarm)
     defer { withExtendedLifetime(pool) {} }
     do {
       // The future-based API avoids an extra task, timer and stream per request.
       let message = try HTTPClient.Request(
-        url: server + request.target, method: HTTPMethod(rawValue: request.method.rawValue),
+        url: serverURL + request.target, method: HTTPMethod(rawValue: request.method.rawValue),
         headers: headers, body: request.body.map { .byteBuffer(ByteBuffer(bytes: $0)) })
       guard !Task.isCancelled, !alarm.hasFired else { throw CancellationError() }
       let task = pool.httpClient.execute(
@@ -131,7 +131,7 @@ final class Transport: Sendable {
       } interrupt: {
         task.cancel()
       }
-      record(response.status)
+      recordAuthenticationResult(response.status)
       return APIResponse(
         code: Int(response.status.code), retryAfter: response.headers.retryAfter,
         body: response.body ?? ByteBuffer())
@@ -148,22 +148,22 @@ final class Transport: Sendable {
   func startStreaming(
     _ request: APIRequest, until alarm: Alarm
   ) async throws -> (HTTPClientResponse, ConnectionPool) {
-    let (headers, pool) = try await prepare(request, until: alarm)
-    var message = HTTPClientRequest(url: server + request.target)
+    let (headers, pool) = try await headersAndPool(for: request, until: alarm)
+    var message = HTTPClientRequest(url: serverURL + request.target)
     message.headers = headers
     do {
       let response = try await alarm.run { [message] in
         try await pool.httpClient.execute(message, deadline: .distantFuture)
       }
-      record(response.status)
+      recordAuthenticationResult(response.status)
       return (response, pool)
     } catch {
       throw try Self.connectionError(error, request)
     }
   }
 
-  private func prepare(
-    _ request: APIRequest, until alarm: Alarm
+  private func headersAndPool(
+    for request: APIRequest, until alarm: Alarm
   ) async throws -> (HTTPHeaders, ConnectionPool) {
     let current: RequestCredentials
     do {
@@ -192,7 +192,7 @@ final class Transport: Sendable {
       if let latest, latest.tlsGeneration == credentials.tlsGeneration {
         return latest.pool
       }
-      let pool = ConnectionPool(options, tls: credentials.tls)
+      let pool = ConnectionPool(httpClientConfiguration, tls: credentials.tls)
       latest = (credentials.tlsGeneration, pool)
       return pool
     }

@@ -22,25 +22,25 @@ struct WatchFramer {
   }
 
   let framing: Framing
-  private let limit: Int
+  private let maximumEventSize: Int
   /// A copy of the received bytes. Retaining the connection's buffer instead would make the TLS handler copy the whole
   /// buffer on every read.
   private var bytes: [UInt8] = []
   /// The offset of the next event.
-  private var start = 0
+  private var eventOffset = 0
   /// The offset at which the search for the next line feed resumes.
   private var searchOffset = 0
 
-  init(_ framing: Framing, limit: Int) {
+  init(_ framing: Framing, maximumEventSize: Int) {
     self.framing = framing
-    self.limit = limit
+    self.maximumEventSize = maximumEventSize
   }
 
   mutating func append(_ received: ByteBuffer) {
     // Free the buffer once it is drained. It can grow large during the initial list, but later events need little
     // space.
-    if start == bytes.count { bytes = [] } else { bytes.removeFirst(start) }
-    (start, searchOffset) = (0, searchOffset - start)
+    if eventOffset == bytes.count { bytes = [] } else { bytes.removeFirst(eventOffset) }
+    (eventOffset, searchOffset) = (0, searchOffset - eventOffset)
     received.withUnsafeReadableBytes { bytes.append(contentsOf: $0) }
   }
 
@@ -48,18 +48,18 @@ struct WatchFramer {
   mutating func next() throws(EventTooLong) -> [UInt8]? {
     switch framing {
     case .lines: try nextLine()
-    case .lengthPrefixed: try nextPrefixed()
+    case .lengthPrefixed: try nextLengthPrefixedEvent()
     }
   }
 
-  private mutating func nextPrefixed() throws(EventTooLong) -> [UInt8]? {
-    let body = start + 4
+  private mutating func nextLengthPrefixedEvent() throws(EventTooLong) -> [UInt8]? {
+    let body = eventOffset + 4
     guard body <= bytes.count else { return nil }
-    let length = bytes[start..<body].reduce(0) { $0 << 8 | Int($1) }
-    guard length <= limit else { throw EventTooLong(limit: limit) }
+    let length = bytes[eventOffset..<body].reduce(0) { $0 << 8 | Int($1) }
+    guard length <= maximumEventSize else { throw EventTooLong(limit: maximumEventSize) }
     guard body + length <= bytes.count else { return nil }
-    (start, searchOffset) = (body + length, body + length)
-    return Array(bytes[body..<start])
+    (eventOffset, searchOffset) = (body + length, body + length)
+    return Array(bytes[body..<eventOffset])
   }
 
   private mutating func nextLine() throws(EventTooLong) -> [UInt8]? {
@@ -71,10 +71,12 @@ struct WatchFramer {
         return UnsafeRawPointer(found) - base
       }
       searchOffset = end ?? bytes.count
-      guard searchOffset - start <= limit else { throw EventTooLong(limit: limit) }
+      guard searchOffset - eventOffset <= maximumEventSize else {
+        throw EventTooLong(limit: maximumEventSize)
+      }
       guard let end else { return nil }
-      defer { (start, searchOffset) = (end + 1, end + 1) }
-      if end > start { return Array(bytes[start..<end]) }
+      defer { (eventOffset, searchOffset) = (end + 1, end + 1) }
+      if end > eventOffset { return Array(bytes[eventOffset..<end]) }
     }
   }
 }

@@ -63,16 +63,16 @@ package struct WatchStream: AsyncSequence {
     let isProtobuf = response.headers["Content-Type"].first?.hasPrefix(
       APIRequest.protobufContentType)
     return Iterator(
-      request: request, pool: pool, base: response.body.makeAsyncIterator(),
+      request: request, pool: pool, bodyIterator: response.body.makeAsyncIterator(),
       framer: WatchFramer(
-        isProtobuf == true ? .lengthPrefixed : .lines, limit: Self.maximumEventSize))
+        isProtobuf == true ? .lengthPrefixed : .lines, maximumEventSize: Self.maximumEventSize))
   }
 
   package struct Iterator: AsyncIteratorProtocol {
     let request: APIRequest
     /// The connection pool, which is retained because releasing it would close the watch's connection.
     let pool: ConnectionPool
-    var base: HTTPClientResponse.Body.AsyncIterator
+    var bodyIterator: HTTPClientResponse.Body.AsyncIterator
     var framer: WatchFramer
 
     package mutating func next() async throws -> WatchEvent? {
@@ -93,7 +93,7 @@ package struct WatchStream: AsyncSequence {
             detail: "malformed watch event: \(error.plainText)", cause: error)
         }
         do {
-          guard let chunk = try await base.next(isolation: actor) else { return nil }
+          guard let chunk = try await bodyIterator.next(isolation: actor) else { return nil }
           framer.append(chunk)
         } catch {
           throw try Transport.connectionError(error, request)
@@ -122,7 +122,8 @@ extension APIClient {
         throw try Transport.connectionError(error, request)
       }
       throw Self.error(
-        APIResponse(code: code, retryAfter: response.headers.retryAfter, body: body), request)
+        from: APIResponse(code: code, retryAfter: response.headers.retryAfter, body: body),
+        request: request)
     }
   }
 

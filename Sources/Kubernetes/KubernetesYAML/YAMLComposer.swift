@@ -31,14 +31,14 @@ private final class YAMLComposer {
   private struct ComposedNode {
     var node: YAMLNode
     /// The number of values in the node, including the node itself.
-    var size: Int
+    var valueCount: Int
     /// The number of nesting levels below the node.
     var height = 0
 
     mutating func add(_ part: Self) {
       // The sum cannot overflow: each part has at most `maximumNodeCount` values, and there are no more parts than
       // input bytes.
-      size &+= part.size
+      valueCount &+= part.valueCount
       height = max(height, part.height + 1)
     }
   }
@@ -82,7 +82,8 @@ private final class YAMLComposer {
     var composed: ComposedNode
     switch event.kind {
     case .scalar(let scalar):
-      composed = ComposedNode(node: YAMLNode(content: .scalar(scalar), line: event.line), size: 1)
+      composed = ComposedNode(
+        node: YAMLNode(content: .scalar(scalar), line: event.line), valueCount: 1)
     case .sequenceStart: composed = try composeSequence(event, depth: depth)
     case .mappingStart: composed = try composeMapping(event, depth: depth)
     case .alias:
@@ -96,14 +97,15 @@ private final class YAMLComposer {
     case .streamEnd, .end, .other:
       throw YAMLError(message: "a value is missing", line: event.line)
     }
-    guard composed.size <= maximumNodeCount else { throw .aliasing }
+    guard composed.valueCount <= maximumNodeCount else { throw .aliasing }
     if let anchor = event.anchor { anchors[anchor] = composed }
     return composed
   }
 
   private func composeSequence(_ start: Event, depth: Int) throws(YAMLError) -> ComposedNode {
     var elements: [YAMLNode] = []
-    var total = ComposedNode(node: YAMLNode(content: .sequence([]), line: start.line), size: 1)
+    var total = ComposedNode(
+      node: YAMLNode(content: .sequence([]), line: start.line), valueCount: 1)
     var event = try nextEvent()
     while event.kind != .end {
       let element = try compose(event, depth: depth + 1)
@@ -118,7 +120,7 @@ private final class YAMLComposer {
   private func composeMapping(_ start: Event, depth: Int) throws(YAMLError) -> ComposedNode {
     var members: [(key: YAMLNode, value: YAMLNode)] = []
     var lines: [String: Int] = [:]
-    var total = ComposedNode(node: YAMLNode(content: .mapping([]), line: start.line), size: 1)
+    var total = ComposedNode(node: YAMLNode(content: .mapping([]), line: start.line), valueCount: 1)
     var event = try nextEvent()
     while event.kind != .end {
       let key = try compose(event, depth: depth + 1)

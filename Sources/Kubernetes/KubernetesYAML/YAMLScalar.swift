@@ -57,7 +57,7 @@ private struct PlainScalar {
         isString = true
         return
       }
-      if let number = Self.number(bytes) {
+      if let number = Self.parseNumber(bytes) {
         value = number
       } else {
         isString = !Self.isSexagesimal(bytes) && !Self.isTimestamp(bytes)
@@ -66,7 +66,7 @@ private struct PlainScalar {
   }
 
   /// Parses a number. Returns `.string` for an integer that overflows, and `nil` if the text is not a number.
-  private static func number(_ bytes: [UInt8]) -> YAMLScalar.Value? {
+  private static func parseNumber(_ bytes: [UInt8]) -> YAMLScalar.Value? {
     let isNegative = bytes.first == UInt8(ascii: "-")
     let unsigned = bytes.dropFirst(isNegative || bytes.first == UInt8(ascii: "+") ? 1 : 0)
     let text = String(decoding: unsigned, as: UTF8.self)

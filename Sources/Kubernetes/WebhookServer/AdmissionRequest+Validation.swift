@@ -14,7 +14,9 @@ extension AdmissionRequest {
     _ type: R.Type, comparesLabels: Bool = true, by validate: (R) async -> AdmissionResponse
   ) async -> AdmissionResponse {
     guard let object else { return .allowed() }
-    if let oldObject, isUnchanged(object, oldObject, comparesLabels) { return .allowed() }
+    if let oldObject, isUnchanged(object, from: oldObject, comparesLabels: comparesLabels) {
+      return .allowed()
+    }
     let decoded: R
     do {
       decoded = try object.decode(R.self)
@@ -26,7 +28,7 @@ extension AdmissionRequest {
     return await validate(decoded)
   }
 
-  private func isUnchanged(_ new: JSONValue, _ old: JSONValue, _ comparesLabels: Bool) -> Bool {
+  private func isUnchanged(_ new: JSONValue, from old: JSONValue, comparesLabels: Bool) -> Bool {
     let labels = ["metadata", "labels"]
     return new["spec"] == old["spec"] && (!comparesLabels || new[path: labels] == old[path: labels])
   }

@@ -13,7 +13,7 @@ enum CertificatePlan: Sendable, Equatable {
 /// each replica keeps any valid certificates that another replica has stored.
 struct CertificatePlanner: Sendable {
   /// The DNS names that clients use to connect to the server.
-  let names: [String]
+  let dnsNames: [String]
   var policy = CertificatePolicy()
 
   /// The longest interval between checks, in seconds.
@@ -34,7 +34,7 @@ struct CertificatePlanner: Sendable {
     let stored = StoredCertificates(data ?? [:])
     let current: WebhookCertificates
     do throws(UnusableCertificateError) {
-      current = try stored.validated(names: names, at: now)
+      current = try stored.validated(names: dnsNames, at: now)
     } catch {
       let reason = data == nil ? "the Secret does not exist" : error.description
       return .write(try renewCertificates(stored, served: served, now: now), reason: reason)
@@ -95,7 +95,7 @@ struct CertificatePlanner: Sendable {
   private func issueCertificates(
     by authority: SigningAuthority, previous: [Certificate], now: Int64
   ) throws -> WebhookCertificates {
-    let leaf = try authority.issue(names: names, now: now, policy: policy)
+    let leaf = try authority.issue(names: dnsNames, now: now, policy: policy)
     return WebhookCertificates(
       authorities: [authority.certificate] + previous.prefix(Self.maximumPreviousAuthorities),
       authorityKey: authority.key, chain: [leaf.certificate], key: leaf.key)

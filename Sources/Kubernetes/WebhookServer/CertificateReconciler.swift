@@ -68,7 +68,8 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
     onDisabled: @escaping @Sendable () -> Void = {}
   ) {
     self.init(
-      secret: secret, planner: CertificatePlanner(names: names), targets: targets, client: client,
+      secret: secret, planner: CertificatePlanner(dnsNames: names), targets: targets,
+      client: client,
       time: time, logger: logger, onReadinessChange: onReadinessChange, onDisabled: onDisabled)
   }
 
@@ -117,12 +118,12 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
 
   /// The interval between retries while the Secret or a target is inaccessible, for example because of missing RBAC
   /// permissions.
-  private static let checkInterval = Duration.seconds(30)
+  private static let accessRetryInterval = Duration.seconds(30)
 
   package func reconcile() async throws -> ReconcileResult {
     if let error = secrets.unavailableError {
       disable(because: error)
-      return .requeue(after: Self.checkInterval)
+      return .requeue(after: Self.accessRetryInterval)
     }
     let secret = secrets.store[secretName]
     let plan = try planner.plan(
@@ -147,7 +148,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
       // Poll while access to a target is forbidden. If the target does not exist, its informer sends no event when
       // access is restored.
       if targets.contains(where: { $0.informer.unavailableError?.isForbidden == true }) {
-        next = min(next, Self.checkInterval)
+        next = min(next, Self.accessRetryInterval)
       }
       return .requeue(after: next)
     }
@@ -235,7 +236,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
         continue
       } catch let error as KubernetesError where error.isForbidden {
         _ = state.withLock { $0.forbiddenTargets.insert(target) }
-        wait = min(wait ?? Self.checkInterval, Self.checkInterval)
+        wait = min(wait ?? Self.accessRetryInterval, Self.accessRetryInterval)
         continue
       }
       state.withLock { state in
@@ -250,7 +251,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
 
   /// Returns a message if missing RBAC permissions prevent the CA bundle from being injected, or `nil` otherwise.
   /// Webhook calls fail without the bundle. The message is also logged whenever it changes.
-  private func updatePermissionError() -> String? {
+  private func checkTargetPermissions() -> String? {
     let forbidden = state.withLock { $0.forbiddenTargets }
     let names = targets.filter { target, informer in
       forbidden.contains(target) || informer.unavailableError?.isForbidden ?? false
@@ -298,15 +299,16 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
       try servedCertificate.replace(certificates)
     }
     reportReadiness(
-      waiting.map(\.target), isServed: servedCertificate.certificates?.chain == certificates.chain)
+      pendingTargets: waiting.map(\.target),
+      isServed: servedCertificate.certificates?.chain == certificates.chain)
     return wait
   }
 
   /// Reports the server as ready once every target trusts the served certificate. After that, it is reported as not
   /// ready only while RBAC permissions are missing. Other problems are repaired automatically, and removing the server
   /// from the Service in the meantime would not help.
-  private func reportReadiness(_ waiting: [InjectionTarget], isServed: Bool) {
-    if let message = updatePermissionError() {
+  private func reportReadiness(pendingTargets waiting: [InjectionTarget], isServed: Bool) {
+    if let message = checkTargetPermissions() {
       state.withLock { $0.isReady = false }
       return onReadinessChange(message)
     }

@@ -7,10 +7,10 @@ import Timekeeping
 package final class ServedCertificate: Sendable {
   private struct CertificateState: Sendable {
     var certificates: WebhookCertificates
-    var serving: ServingCertificate
+    var servingCertificate: ServingCertificate
   }
 
-  private let current = Mutex<CertificateState?>(nil)
+  private let state = Mutex<CertificateState?>(nil)
   private let availabilityLatch = Latch()
 
   package init() {}
@@ -21,18 +21,20 @@ package final class ServedCertificate: Sendable {
   /// The certificate source for the server. Loading from it fails until there is a certificate.
   package var source: CertificateSource {
     .provider { [self] in
-      guard let serving = current.withLock({ $0?.serving }) else {
+      guard let serving = state.withLock({ $0?.servingCertificate }) else {
         throw UnusableCertificateError("no certificate is available yet")
       }
       return serving
     }
   }
 
-  var certificates: WebhookCertificates? { current.withLock { $0?.certificates } }
+  var certificates: WebhookCertificates? { state.withLock { $0?.certificates } }
 
   func replace(_ certificates: WebhookCertificates) throws {
     let serving = try certificates.servingCertificate
-    current.withLock { $0 = CertificateState(certificates: certificates, serving: serving) }
+    state.withLock {
+      $0 = CertificateState(certificates: certificates, servingCertificate: serving)
+    }
     availabilityLatch.open()
   }
 }

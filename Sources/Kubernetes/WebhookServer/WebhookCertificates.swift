@@ -77,19 +77,19 @@ struct StoredCertificates: Sendable {
 
   /// - Parameter data: The Secret's Base64-encoded data.
   init(_ data: [String: String]) {
-    authorities = Self.certificates(data[WebhookCertificates.DataKey.authorities])
+    authorities = Self.decodeCertificates(data[WebhookCertificates.DataKey.authorities])
     if authorities.count > Self.maximumAuthorities { authorities = [] }
-    authorityKey = Self.bytes(data[WebhookCertificates.DataKey.authorityKey])
-    chain = Self.certificates(data[WebhookCertificates.DataKey.chain])
-    key = Self.bytes(data[WebhookCertificates.DataKey.key])
+    authorityKey = Self.decodeKey(data[WebhookCertificates.DataKey.authorityKey])
+    chain = Self.decodeCertificates(data[WebhookCertificates.DataKey.chain])
+    key = Self.decodeKey(data[WebhookCertificates.DataKey.key])
   }
 
-  private static func bytes(_ value: String?) -> SecretBytes? {
+  private static func decodeKey(_ value: String?) -> SecretBytes? {
     guard let bytes = value.flatMap({ decodeBase64($0) }), !bytes.isEmpty else { return nil }
     return SecretBytes(bytes)
   }
 
-  private static func certificates(_ value: String?) -> [Certificate] {
+  private static func decodeCertificates(_ value: String?) -> [Certificate] {
     guard let bytes = value.flatMap({ decodeBase64($0) }) else { return [] }
     return (try? Certificate.all(inPEM: bytes)) ?? []
   }

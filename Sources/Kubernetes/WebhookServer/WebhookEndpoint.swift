@@ -40,7 +40,7 @@ struct WebhookEndpoint: ServiceLifecycle.Service {
   let waitUntilReady: @Sendable () async throws -> Void
   /// Called with the bound port once the socket is open.
   let onListening: @Sendable (Int) async -> Void
-  private let budget = BodyBudget(bytes: 192 << 20)
+  private let bodyBudget = BodyBudget(bytes: 192 << 20)
 
   /// The connection limits. They are high because an API server opens one connection per concurrent request and keeps
   /// idle connections open.
@@ -130,14 +130,14 @@ struct WebhookEndpoint: ServiceLifecycle.Service {
 
   private enum BodyReadError: Error {
     case tooLarge
-    case busy
+    case budgetExhausted
     case timedOut
     case incomplete
 
     var response: Response {
       switch self {
       case .tooLarge: .text(.contentTooLarge, "the request body is too large")
-      case .busy: .text(.serviceUnavailable, "too many requests are in progress")
+      case .budgetExhausted: .text(.serviceUnavailable, "too many requests are in progress")
       case .timedOut: .text(.requestTimeout, "timed out reading the request body")
       case .incomplete: .text(.badRequest, "the request body is incomplete")
       }
@@ -156,7 +156,7 @@ struct WebhookEndpoint: ServiceLifecycle.Service {
     let outcome: Result<Body, BodyReadError>?
     do {
       outcome = try await time.withTimeout(Self.bodyReadTimeout) {
-        await collect(request, limit: limit)
+        await collectBody(of: request, limit: limit)
       }
     } catch {
       throw .incomplete
@@ -165,13 +165,13 @@ struct WebhookEndpoint: ServiceLifecycle.Service {
     return try outcome.get()
   }
 
-  private func collect(_ request: Request, limit: Int) async -> Result<Body, BodyReadError> {
-    var body = Body(reservation: BodyBudget.Reservation(budget))
+  private func collectBody(of request: Request, limit: Int) async -> Result<Body, BodyReadError> {
+    var body = Body(reservation: BodyBudget.Reservation(bodyBudget))
     do {
       for try await part in request.body {
         let size = part.readableBytes
         guard body.bytes.readableBytes + size <= limit else { return .failure(.tooLarge) }
-        guard body.reservation.reserve(size) else { return .failure(.busy) }
+        guard body.reservation.reserve(size) else { return .failure(.budgetExhausted) }
         body.bytes.writeImmutableBuffer(part)
       }
     } catch {

@@ -84,7 +84,7 @@ package struct WebhookService: ServiceLifecycle.Service {
       try await ServiceGroup(running: [reconciler, endpoint], logger: logger).run()
     case .directory(let path):
       let source = CertificateSource.directory(path)
-      try await makeEndpoint(source) { try await waitForFiles(source) }.run()
+      try await makeEndpoint(source) { try await waitForCertificateFiles(source) }.run()
     }
   }
 
@@ -116,7 +116,7 @@ package struct WebhookService: ServiceLifecycle.Service {
   }
 
   /// Waits until the certificate and key can be loaded, because the files in a mounted volume may appear after startup.
-  private func waitForFiles(_ source: CertificateSource) async throws {
+  private func waitForCertificateFiles(_ source: CertificateSource) async throws {
     while true {
       do throws(CertificateError) {
         _ = try source.load()

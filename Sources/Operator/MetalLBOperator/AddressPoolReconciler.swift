@@ -28,12 +28,12 @@ struct AddressPoolReconciler: SingletonReconciler {
   let failures = EventSource<String?>()
 
   private var namespace: String { metalLBs.namespace }
-  private var configKey: ObjectKey { .configuration(in: namespace) }
+  private var configMapKey: ObjectKey { .configuration(in: namespace) }
 
   var informers: [any AnyInformer] { [addressPools, configMaps] + customResources.informers }
 
   var watches: [Watch<Void>] {
-    let (singleton, configKey, trigger) = (metalLBs.singletonKey, configKey, trigger)
+    let (singleton, configKey, trigger) = (metalLBs.singletonKey, configMapKey, trigger)
     return [
       .changes(of: addressPools),
       customResources.watch,
@@ -67,7 +67,7 @@ struct AddressPoolReconciler: SingletonReconciler {
   private func renderPools() async throws {
     let pools = addressPools.store.values
     let localPools = pools.filter { $0.metadata.namespace == namespace && !$0.isBeingDeleted }
-    let configMap = objects.object(configKey) ?? configMaps.store[configKey.name]
+    let configMap = objects.object(configMapKey) ?? configMaps.store[configMapKey.name]
     let legacyChartConfigMap = configMap == nil ? configMaps.store.values.legacyChartConfigMap : nil
     // The operator does not read Secrets here, so BGP passwords stored in Secrets are not compared with the ConfigMap's
     // entries.
@@ -80,12 +80,13 @@ struct AddressPoolReconciler: SingletonReconciler {
       pools: localPools, ipAddressPools: customResources.ipAddressPools.store.values,
       rendered: LegacyDocument.read(configMap?.legacyText ?? "").document.pools)
 
-    if ownership.isManaged {
-      try await write(admission.document, isEmpty: localPools.isEmpty, configMap)
+    if ownership.isManagedByOperator {
+      try await syncConfigMap(admission.document, isEmpty: localPools.isEmpty, existing: configMap)
     }
     for decision in admission.decisions {
       try await report(
-        Acceptance(decision, ownership, configMap: configKey.name, isUsed: metalLBs.current != nil),
+        Acceptance(
+          decision, ownership, configMap: configMapKey.name, isUsed: metalLBs.current != nil),
         on: decision.pool)
     }
     for pool in pools where pool.metadata.namespace != namespace && !pool.isBeingDeleted {
@@ -102,14 +103,14 @@ struct AddressPoolReconciler: SingletonReconciler {
   ///
   /// The ConfigMap is deleted if there is no MetalLB resource. Otherwise, it is kept as an empty document after the
   /// last pool is deleted, because the controller and the speakers treat a missing ConfigMap as a temporary error.
-  private func write(
-    _ document: LegacyDocument, isEmpty: Bool, _ configMap: LiveObject?
+  private func syncConfigMap(
+    _ document: LegacyDocument, isEmpty: Bool, existing configMap: LiveObject?
   ) async throws {
     if let metalLB = metalLBs.current, !isEmpty || configMap?.isBeingDeleted == false {
       try await objects.apply(
         LegacyConfigMap.render(document, for: metalLB, namespace: namespace))
     } else if let configMap, configMap.isRenderedConfigMap, !configMap.isBeingDeleted {
-      try await objects.delete(configMap, configKey)
+      try await objects.delete(configMap, configMapKey)
     }
   }
 

@@ -25,7 +25,7 @@ enum AppliedAnnotations {
   /// - Parameter wasApplied: Whether `object` is the content that this process last applied. This is used as a fallback
   ///   if an admission policy removes the annotations.
   static func isCurrent(_ live: LiveObject, _ object: RenderedObject, wasApplied: Bool) -> Bool {
-    let manager = FieldManager.objects
+    let manager = FieldManager.renderedObjects
     // Objects applied by earlier operator versions have no annotations. Avoid rewriting them just to add the
     // annotations.
     if AppliedState.isCurrent(live.value, desired: object.value, manager: manager) { return true }

@@ -18,28 +18,29 @@ enum AppliedState {
       key, fields, live, desired in
       // The name and namespace are not managed fields.
       key == "metadata"
-        ? membersMatch(of: fields, live, desired, skipping: ["name", "namespace"], matches)
-        : matches(key, fields, live, desired)
+        ? membersMatch(of: fields, live, desired, skipping: ["name", "namespace"], fieldMatches)
+        : fieldMatches(key, fields: fields, live: live, desired: desired)
     }
   }
 
-  private typealias Comparison = (
+  private typealias FieldComparison = (
     _ key: String, _ fields: JSONValue, _ live: JSONValue, _ desired: JSONValue
   ) -> Bool
 
-  private static func matches(
-    _ key: String, _ fields: JSONValue, _ live: JSONValue, _ desired: JSONValue
+  private static func fieldMatches(
+    _ key: String, fields: JSONValue, live: JSONValue, desired: JSONValue
   ) -> Bool {
     // There are no nested fields, so this is a scalar, an empty value, or an atomic value.
     guard fields.objectValue?.isEmpty == false else {
-      return contains(live, desired, isQuantity: false)
+      return equalsIgnoringDefaults(live, desired, isQuantity: false)
     }
     switch desired {
     case .object:
       let isQuantities = key == "limits" || key == "requests"
       return membersMatch(of: fields, live, desired) { key, fields, live, desired in
         isQuantities
-          ? contains(live, desired, isQuantity: true) : matches(key, fields, live, desired)
+          ? equalsIgnoringDefaults(live, desired, isQuantity: true)
+          : fieldMatches(key, fields: fields, live: live, desired: desired)
       }
     case .array(let items): return elementsMatch(of: fields, live.arrayValue ?? [], items)
     case .null, .bool, .integer, .double, .string: return false
@@ -49,7 +50,7 @@ enum AppliedState {
   /// Compares the members of an object. In `managedFields`, each member has its own `f:name` entry.
   private static func membersMatch(
     of fields: JSONValue, _ live: JSONValue, _ desired: JSONValue, skipping: Set<String> = [],
-    _ compare: Comparison
+    _ compare: FieldComparison
   ) -> Bool {
     guard let desiredMembers = desired.objectValue, let owned = fields.objectValue else {
       return false
@@ -82,7 +83,7 @@ enum AppliedState {
         }
         guard let item = desired.first(where: selects), let existing = live.first(where: selects)
         else { return false }
-        return matches("", fields, existing, item)
+        return fieldMatches("", fields: fields, live: existing, desired: item)
       case "v:": return desired.contains(selector) && live.contains(selector)
       default: return false
       }
@@ -98,14 +99,15 @@ enum AppliedState {
 
   /// Returns whether `live` equals `desired`, ignoring server-side defaults. An empty desired object matches any live
   /// value.
-  private static func contains(
+  private static func equalsIgnoringDefaults(
     _ live: JSONValue, _ desired: JSONValue, isQuantity: Bool
   ) -> Bool {
     switch desired {
     case .object(let object):
       let isComplete = object.allSatisfy { key, value in
         live[key].map {
-          contains($0, value, isQuantity: isQuantity || key == "limits" || key == "requests")
+          equalsIgnoringDefaults(
+            $0, value, isQuantity: isQuantity || key == "limits" || key == "requests")
         } ?? false
       }
       // Any other member of the live object, such as a label that was removed from a selector, is a difference.
@@ -114,7 +116,7 @@ enum AppliedState {
           || live.objectValue?.allSatisfy { object[$0] != nil || serverDefaults[$0] == $1 } ?? false)
     case .array(let items):
       guard let live = live.arrayValue, live.count == items.count else { return false }
-      return zip(live, items).allSatisfy { contains($0, $1, isQuantity: isQuantity) }
+      return zip(live, items).allSatisfy { equalsIgnoringDefaults($0, $1, isQuantity: isQuantity) }
     case .null, .bool, .integer, .double, .string:
       return live == desired || (isQuantity && Quantity(live) == Quantity(desired))
     }

@@ -15,7 +15,7 @@ struct ClusterInfo: Sendable, Hashable {
   var clusterOwner: OwnerReference?
   /// A reference to the operator's Deployment, which owns the objects that exist independently of a MetalLB resource.
   /// This is `nil` if the operator does not run as a Deployment.
-  var deployment: OwnerReference?
+  var operatorDeployment: OwnerReference?
   /// OpenShift's cluster-wide TLS settings, or `nil` if there are none or the platform is not OpenShift.
   var tls: OperatorEnvironment.TLSOptions?
 
@@ -28,13 +28,15 @@ struct ClusterInfo: Sendable, Hashable {
     let platform = Platform(apiGroups: groups.compactMap { $0["name"]?.stringValue })
     return ClusterInfo(
       platform: platform, version: KubernetesVersion(try await client.getJSON("/version")),
-      apiServerPorts: try await apiServerPorts(client, environment),
-      clusterOwner: try await clusterOwner(client, environment),
-      deployment: try await deployment(client, environment),
-      tls: platform == .openshift ? try await tls(client) : nil)
+      apiServerPorts: try await readAPIServerPorts(client, environment),
+      clusterOwner: try await readClusterOwner(client, environment),
+      operatorDeployment: try await readOperatorDeployment(client, environment),
+      tls: platform == .openshift ? try await readTLSOptions(client) : nil)
   }
 
-  private static func tls(_ client: APIClient) async throws -> OperatorEnvironment.TLSOptions? {
+  private static func readTLSOptions(_ client: APIClient) async throws -> OperatorEnvironment
+    .TLSOptions?
+  {
     let profile: JSONValue? = try await readIfAccessible {
       try await client.get(TLSProfile.resource, TLSProfile.objectName)
     }
@@ -42,7 +44,7 @@ struct ClusterInfo: Sendable, Hashable {
   }
 
   /// Returns the API server's endpoint ports, which the controller's network policy must allow.
-  private static func apiServerPorts(
+  private static func readAPIServerPorts(
     _ client: APIClient, _ environment: OperatorEnvironment
   ) async throws -> [Int] {
     let slice: EndpointSlice? = try await readIfAccessible {
@@ -56,7 +58,7 @@ struct ClusterInfo: Sendable, Hashable {
   /// If the manifest includes the Namespace, the Namespace is the owner, because uninstalling deletes it. Helm releases
   /// and manifests without a Namespace leave the namespace in place. In that case, the owner is the operator's webhook
   /// configuration, which is also cluster-scoped.
-  static func clusterOwner(
+  static func readClusterOwner(
     _ client: APIClient, _ environment: OperatorEnvironment
   ) async throws -> OwnerReference? {
     let target = InjectionTarget.validatingWebhooks(
@@ -79,7 +81,7 @@ struct ClusterInfo: Sendable, Hashable {
     return namespace?.ownerReference(controller: false, blockOwnerDeletion: false)
   }
 
-  private static func deployment(
+  private static func readOperatorDeployment(
     _ client: APIClient, _ environment: OperatorEnvironment
   ) async throws -> OwnerReference? {
     // Both Deployments exist during an OLM upgrade. Prefer the bundle's Deployment, because OLM deletes the other one

@@ -23,7 +23,7 @@ final class ClusterOwner: Sendable {
   /// Reads the owner again, unless it is the namespace, which outlives the operator.
   func refresh() async throws {
     guard let previous = reference, previous.kind != Namespace.resource.kind else { return }
-    let owner = try await ClusterInfo.clusterOwner(client, environment)
+    let owner = try await ClusterInfo.readClusterOwner(client, environment)
     // During an uninstall, the webhook configuration is deleted first. Do not switch the owner to the namespace then,
     // because the namespace is not deleted and the owned objects would be left behind.
     if owner?.kind == previous.kind { current.withLock { $0 = owner } }

@@ -40,7 +40,7 @@ enum ConfigMapOwner: Sendable, Hashable {
     self = missing.isEmpty ? .adopted : .adoptionPending(missing: missing)
   }
 
-  var isManaged: Bool {
+  var isManagedByOperator: Bool {
     switch self {
     case .ownedByOperator, .adopted: true
     case .ownedByUser, .ownedByChart, .adoptionPending: false

@@ -18,7 +18,7 @@ final class FRRConfigurationCleaner: Sendable {
   /// The operator's namespace.
   private let namespace: String
   /// Whether to delete the objects before the rollout, which is necessary if the new speakers do not delete them.
-  private let sweepsBeforeRollout: Bool
+  private let cleansUpBeforeRollout: Bool
   private let logger: Logger
   private let state: Mutex<State>
 
@@ -33,13 +33,13 @@ final class FRRConfigurationCleaner: Sendable {
   /// - Parameters:
   ///   - namespace: The operator's namespace, which may contain objects from before a restart.
   ///   - external: The namespace of an frr-k8s installation that the operator does not manage.
-  ///   - sweepsBeforeRollout: Whether to delete the objects before the rollout, which is necessary if the new speakers
+  ///   - cleansUpBeforeRollout: Whether to delete the objects before the rollout, which is necessary if the new speakers
   ///     do not delete them.
   init(
-    client: APIClient, namespace: String, external: String?, sweepsBeforeRollout: Bool,
+    client: APIClient, namespace: String, external: String?, cleansUpBeforeRollout: Bool,
     logger: Logger
   ) {
-    self.sweepsBeforeRollout = sweepsBeforeRollout
+    self.cleansUpBeforeRollout = cleansUpBeforeRollout
     self.client = client
     self.namespace = namespace
     self.logger = logger
@@ -60,15 +60,15 @@ final class FRRConfigurationCleaner: Sendable {
   ) async throws {
     recordNamespace(of: speaker)
     if let target { state.withLock { _ = $0.pendingNamespaces.insert(target) } }
-    guard sweepsBeforeRollout, backend == .native || backend == .frr else { return }
-    try await sweepAll(isFinal: false)
+    guard cleansUpBeforeRollout, backend == .native || backend == .frr else { return }
+    try await cleanUpPendingNamespaces(isFinal: false)
   }
 
   /// Deletes the remaining FRRConfigurations of the speakers, unless the backend uses frr-k8s. Call this after the
   /// speaker rollout has completed.
   func finishRollout(for backend: BGPBackend) async throws {
     guard backend == .native || backend == .frr else { return }
-    try await sweepAll(isFinal: true)
+    try await cleanUpPendingNamespaces(isFinal: true)
   }
 
   /// Deletes the speakers' FRRConfigurations. Call this when there is no MetalLB resource.
@@ -76,13 +76,13 @@ final class FRRConfigurationCleaner: Sendable {
   /// - Parameters:
   ///   - speaker: The last known DaemonSet of the speakers.
   ///   - isFinal: Whether the last speaker has exited.
-  func runWithoutBackend(replacing speaker: DaemonSet?, isFinal: Bool) async throws {
+  func cleanUpAfterUninstall(speaker: DaemonSet?, isFinal: Bool) async throws {
     recordNamespace(of: speaker)
     state.withLock { state in
       state.pendingNamespaces.formUnion(state.configuredNamespaces)
       state.configuredNamespaces = []
     }
-    try await sweepAll(isFinal: isFinal)
+    try await cleanUpPendingNamespaces(isFinal: isFinal)
   }
 
   /// Records the namespace in which the speakers create FRRConfigurations, if they use frr-k8s.
@@ -95,14 +95,14 @@ final class FRRConfigurationCleaner: Sendable {
     }
   }
 
-  private func sweepAll(isFinal: Bool) async throws {
+  private func cleanUpPendingNamespaces(isFinal: Bool) async throws {
     for namespace in state.withLock({ $0.pendingNamespaces }).sorted() {
-      try await sweep(namespace)
+      try await deleteSpeakerConfigurations(in: namespace)
       if isFinal { state.withLock { _ = $0.pendingNamespaces.remove(namespace) } }
     }
   }
 
-  private func sweep(_ namespace: String) async throws {
+  private func deleteSpeakerConfigurations(in namespace: String) async throws {
     do {
       let list = try await client.list(FRRConfiguration.self, namespace: namespace)
       for object in list.items where Self.isWrittenBySpeaker(object) {

@@ -60,13 +60,13 @@ final class FRRK8sCRDInstaller: Sendable {
       let live = try await client.get(resource, name)
       let versions = ["spec", "versions"]
       guard live[path: versions] != definition[path: versions],
-        force || ManagedFields(live).fieldsApplied(by: FieldManager.objects) != nil
+        force || ManagedFields(live).fieldsApplied(by: FieldManager.renderedObjects) != nil
       else { return }
     } catch let error as KubernetesError where error.isNotFound {
       // The CRD is created below.
     }
     _ = try await client.apply(
-      definition, resource, fieldManager: FieldManager.objects, force: force)
+      definition, resource, fieldManager: FieldManager.renderedObjects, force: force)
     logger.info("installed frr-k8s CRD", metadata: ["object": "\(name)"])
   }
 }

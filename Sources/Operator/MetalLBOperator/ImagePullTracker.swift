@@ -27,7 +27,7 @@ struct ImagePullTracker: Sendable {
   /// policies can rewrite the images in stored objects.
   ///
   /// - Parameter running: The DaemonSet of the running speakers.
-  func progress(over running: DaemonSet?) async throws -> Progress {
+  func progress(runningSpeakers running: DaemonSet?) async throws -> Progress {
     let (images, namespace) = (settings.environment.images, settings.namespace)
     let image = images.speaker.description
     // Upstream's image cannot be pre-pulled, because it has no idle command for the pull Pods to run.
@@ -41,7 +41,7 @@ struct ImagePullTracker: Sendable {
     else { return .running }
     // Measure from the last apply, because the DaemonSet may be left over from an attempt with another image.
     let begin =
-      ManagedFields(pull.value).lastApplyTime(by: FieldManager.objects)
+      ManagedFields(pull.value).lastApplyTime(by: FieldManager.renderedObjects)
       ?? pull.metadata.creationTimestamp
     let pods = try await client.list(
       Pod.self, namespace: namespace, options: ListOptions(labelSelector: "component=\(name)")
@@ -49,9 +49,9 @@ struct ImagePullTracker: Sendable {
     // Select the container by name, because an admission policy can inject other containers.
     let states = pods.compactMap { $0.status?.containerStatuses?.first { $0.name == name }?.state }
     let elapsed = begin.map { time.wallClock.duration(since: $0) } ?? Self.timeout
-    let progress = Self.progress(states: states, speakers: speakers, elapsed: elapsed)
+    let progress = Self.progress(containerStates: states, speakerCount: speakers, elapsed: elapsed)
     if progress == .finished,
-      Self.progress(states: states, speakers: speakers, elapsed: .zero) != .finished
+      Self.progress(containerStates: states, speakerCount: speakers, elapsed: .zero) != .finished
     {
       onTimeout(
         """
@@ -71,7 +71,7 @@ struct ImagePullTracker: Sendable {
   /// The timeout after which the speakers restart even if some nodes lack the image, because those nodes may be down.
   static let timeout = Duration.seconds(300)
 
-  private static let pullErrors: Set = [
+  private static let pullErrorReasons: Set = [
     "ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull",
     "RegistryUnavailable",
   ]
@@ -79,20 +79,22 @@ struct ImagePullTracker: Sendable {
   /// Derives the progress from the container states of the image pull Pods.
   ///
   /// - Parameters:
-  ///   - states: The states of the containers that use the new image.
-  ///   - speakers: The number of ready speakers.
-  static func progress(states: [JSONValue], speakers: Int, elapsed: Duration) -> Progress {
-    let waiting = states.compactMap { $0["waiting"] }
-    let failed = waiting.filter { pullErrors.contains($0["reason"]?.stringValue ?? "") }
+  ///   - containerStates: The states of the containers that use the new image.
+  ///   - speakerCount: The number of ready speakers.
+  static func progress(containerStates: [JSONValue], speakerCount: Int, elapsed: Duration)
+    -> Progress
+  {
+    let waiting = containerStates.compactMap { $0["waiting"] }
+    let failed = waiting.filter { pullErrorReasons.contains($0["reason"]?.stringValue ?? "") }
     let creating = waiting.filter {
       ["ContainerCreating", "PodInitializing"].contains($0["reason"]?.stringValue ?? "")
     }
     // Count every other state as pulled, because even a container that started and then failed must have the image.
-    let pulled = states.count - failed.count - creating.count
-    if pulled >= speakers { return .finished }
+    let pulled = containerStates.count - failed.count - creating.count
+    if pulled >= speakerCount { return .finished }
     // Report a failure only if at least one Pod has a container state. Otherwise, the cluster does not run the pull
     // Pods at all, and the rollout proceeds after the timeout.
-    if pulled == 0, !states.isEmpty, failed.count >= speakers || elapsed >= timeout {
+    if pulled == 0, !containerStates.isEmpty, failed.count >= speakerCount || elapsed >= timeout {
       let error = failed.first.flatMap { $0["message"]?.stringValue ?? $0["reason"]?.stringValue }
       return .failed(error ?? "no pull has finished within five minutes")
     }

@@ -29,9 +29,9 @@ final class InstallationReconciler: SingletonReconciler {
   private let stalePodRestarter: StalePodRestarter
   private let metrics: OperatorMetrics
   private let time: TimeSource
-  private let deadline: Mutex<ProgressDeadline>
+  private let progressDeadline: Mutex<ProgressDeadline>
   /// The error message from the last attempt to write the ConfigMap `config`, or `nil` if it succeeded.
-  private let configFailure = Mutex<String?>(nil)
+  private let configMapWriteFailure = Mutex<String?>(nil)
 
   init(
     _ clusterInfo: ClusterInfo, options: OperatorOptions, metalLBs: MetalLBObjects,
@@ -52,7 +52,7 @@ final class InstallationReconciler: SingletonReconciler {
       settings: settings, clusterInfo: clusterInfo, objects: objects,
       upstreamCleaner: UpstreamObjectCleaner(
         client: client, platform: clusterInfo.platform, logger: logger),
-      priorities: reporter.priorities,
+      priorityClassResolver: reporter.priorityClassResolver,
       clusterOwner: ClusterOwner(
         clusterInfo.clusterOwner, client: client, environment: environment),
       l2Advertisements: addressPoolReconciler.customResources.l2Advertisements)
@@ -69,10 +69,10 @@ final class InstallationReconciler: SingletonReconciler {
       interval: options.podDiagnosisInterval, time: time)
     frrConfigurationCleaner = FRRConfigurationCleaner(
       client: client, namespace: namespace, external: environment.externalFRRK8sNamespace,
-      sweepsBeforeRollout: environment.images.areUpstreamImages, logger: logger)
+      cleansUpBeforeRollout: environment.images.areUpstreamImages, logger: logger)
     frrK8sCRDInstaller = FRRK8sCRDInstaller(client: client, logger: logger)
     webhookServerSettings = WebhookServerSettings(
-      settings: settings, owner: clusterInfo.deployment, objects: objects, client: client,
+      settings: settings, owner: clusterInfo.operatorDeployment, objects: objects, client: client,
       restartsServers: options.restartsWebhookServers, logger: logger)
     networkOperator = openShift.map {
       NetworkOperatorClient(openShift: $0, client: client, logger: logger)
@@ -83,12 +83,12 @@ final class InstallationReconciler: SingletonReconciler {
     )
     stalePodRestarter = StalePodRestarter(
       settings: settings, objects: objects, client: client, time: time, logger: logger)
-    deadline = Mutex(ProgressDeadline(timeout: options.progressDeadline))
+    progressDeadline = Mutex(ProgressDeadline(timeout: options.progressDeadline))
   }
 
   /// The informers for the installation's objects and for the cluster settings that affect it.
   var informers: [any AnyInformer] {
-    [reporter.speakerReports.states, stalePodRestarter.serviceAccounts]
+    [reporter.speakerReports.configurationStates, stalePodRestarter.serviceAccounts]
       + installer.objects.informers
       + openShiftInformers
   }
@@ -118,10 +118,10 @@ final class InstallationReconciler: SingletonReconciler {
       // hooks.
       .changes(of: installer.l2Advertisements) { $0.isGenerationChange },
       addressPoolReconciler.failures.watch.compactMap { [weak self] failure in
-        self?.configFailure.withLock { exchange(&$0, with: failure) } == failure ? nil : ()
+        self?.configMapWriteFailure.withLock { exchange(&$0, with: failure) } == failure ? nil : ()
       },
       reporter.speakerReports.watch,
-      reporter.scanner.watch,
+      reporter.platformScanner.watch,
     ]
     return watches + openShiftInformers.map { .changes(of: $0) }
   }
@@ -133,13 +133,15 @@ final class InstallationReconciler: SingletonReconciler {
   }
 
   func reconcile() async throws -> ReconcileResult {
-    let restart = try await stalePodRestarter.run()
-    let result = try await reconcile(during: restart)
+    let restart = try await stalePodRestarter.restartStalePods()
+    let result = try await reconcile(restartStatus: restart)
     let needsRetry = !restart.pendingRestarts.isEmpty || restart.problem?.reason == .failedToSync
     return needsRetry ? .requeue(after: StalePodRestarter.pollInterval) : result
   }
 
-  private func reconcile(during restart: StalePodRestarter.Status) async throws -> ReconcileResult {
+  private func reconcile(restartStatus restart: StalePodRestarter.Status) async throws
+    -> ReconcileResult
+  {
     guard let metalLB = metalLBs.current else { return try await removeAll() }
     let spec = metalLB.spec ?? MetalLB.Spec()
     let environment = settings.environment
@@ -155,7 +157,7 @@ final class InstallationReconciler: SingletonReconciler {
       try await webhookServerSettings.apply()
       let running = try await speakers.daemonSet()
       let backend = BGPBackend.effective(for: metalLB, environment: environment, speaker: running)
-      if let blocked = try await takeoverCheck.prepare(metalLB, backend) {
+      if let blocked = try await takeoverCheck.prepareTakeover(for: metalLB, backend: backend) {
         try await reporter.report(metalLB, problem: blocked)
         // Poll, because the operator does not watch another installation's workloads.
         return .requeue(after: podDiagnoser.interval)
@@ -174,17 +176,17 @@ final class InstallationReconciler: SingletonReconciler {
         targetNamespace: environment.frrK8sNamespace(of: spec, backend: backend))
       let pull =
         restart.pausesSpeakerRollout
-        ? .finished : try await imagePullTracker.progress(over: running)
+        ? .finished : try await imagePullTracker.progress(runningSpeakers: running)
       let unknownKinds = try await installer.install(
-        metalLB, backend, over: running, isAwaitingImage: pull != .finished,
+        metalLB, backend: backend, runningSpeakers: running, isAwaitingImage: pull != .finished,
         pausesSpeakerRollout: restart.pausesSpeakerRollout)
-      let rolloutState = try await rolloutState(of: backend, pull).addingPendingSteps(
+      let rolloutState = try await rolloutState(of: backend, imagePull: pull).addingPendingSteps(
         restart.pendingRestarts)
       let missingPods =
-        try await podDiagnoser.rejection(for: backend)
+        try await podDiagnoser.podRejectionProblem(for: backend)
         ?? (rolloutState == .noMatchingNodes ? .noMatchingNodes(spec) : nil)
       let problem =
-        try await problem(with: backend, unknownKinds: unknownKinds, pull)
+        try await installationProblem(backend: backend, unknownKinds: unknownKinds, imagePull: pull)
         ?? installer.nodeFailureProblem(metalLB, backend).map {
           .init(reason: .nodeFailureUnavailable, message: $0)
         }
@@ -219,17 +221,17 @@ final class InstallationReconciler: SingletonReconciler {
     // Skip the cleanup if there is another MetalLB installation, because its speakers may own FRRConfigurations with
     // the same names.
     let isManaged = speaker?.metadata.ownerReferences.contains { $0.kind == "MetalLB" } ?? true
-    guard isManaged, reporter.scanner.platformInfo.otherSpeakerDaemonSet == nil else {
+    guard isManaged, reporter.platformScanner.platformInfo.otherSpeakerDaemonSet == nil else {
       return .done
     }
     let isFinal = try await speakers.haveExited()
-    try await frrConfigurationCleaner.runWithoutBackend(replacing: speaker, isFinal: isFinal)
+    try await frrConfigurationCleaner.cleanUpAfterUninstall(speaker: speaker, isFinal: isFinal)
     return isFinal ? .done : .requeue(after: .seconds(5))
   }
 
   /// Returns the progress of the workloads, including the reasons why Pods are pending.
   private func rolloutState(
-    of backend: BGPBackend, _ pull: ImagePullTracker.Progress
+    of backend: BGPBackend, imagePull pull: ImagePullTracker.Progress
   ) async throws -> RolloutState {
     let rolloutState = try installer.rolloutState(of: backend)
     guard case .waiting(let workloads) = rolloutState else {
@@ -256,7 +258,7 @@ final class InstallationReconciler: SingletonReconciler {
   private func deadlineProblem(of metalLB: MetalLB, _ rolloutState: RolloutState)
     -> MetalLBConditions.Problem?
   {
-    let isExceeded = deadline.withLock {
+    let isExceeded = progressDeadline.withLock {
       $0.isExceeded(by: rolloutState, generation: metalLB.metadata.generation, now: time.now)
     }
     guard isExceeded, case .waiting(let state) = rolloutState else { return nil }
@@ -269,10 +271,10 @@ final class InstallationReconciler: SingletonReconciler {
   }
 
   /// Returns the reason why the installation does not match the MetalLB resource, if any.
-  private func problem(
-    with backend: BGPBackend, unknownKinds: [String], _ pull: ImagePullTracker.Progress
+  private func installationProblem(
+    backend: BGPBackend, unknownKinds: [String], imagePull pull: ImagePullTracker.Progress
   ) async throws -> MetalLBConditions.Problem? {
-    if let failure = configFailure.withLock({ $0 }) {
+    if let failure = configMapWriteFailure.withLock({ $0 }) {
       return .init(reason: .failedToSync, message: failure)
     }
     if case .failed(let reason) = pull { return .init(reason: .imageUnavailable, message: reason) }

@@ -14,7 +14,7 @@ struct LiveWorkload: Sendable, Hashable {
   /// The number of Pods that have the current template.
   var updatedCount: Int
   /// Whether the workload's controller has observed the current spec, so that the counts are up to date.
-  var isObserved: Bool
+  var isGenerationObserved: Bool
   var isRolledOut: Bool
   /// Why a Deployment's controller failed to create a Pod. The status of a DaemonSet has no such information.
   var podCreationFailure: String?
@@ -33,7 +33,7 @@ struct LiveWorkload: Sendable, Hashable {
     desiredCount = status?.desiredNumberScheduled ?? 0
     createdCount = status?.currentNumberScheduled ?? 0
     updatedCount = status?.updatedNumberScheduled ?? 0
-    isObserved = status?.observedGeneration == daemonSet.metadata.generation
+    isGenerationObserved = status?.observedGeneration == daemonSet.metadata.generation
     isRolledOut = RolloutState([.daemonSet(name, daemonSet)]).isRolledOut
   }
 
@@ -45,7 +45,7 @@ struct LiveWorkload: Sendable, Hashable {
     desiredCount = deployment.spec?.replicas ?? 1
     createdCount = status?.updatedReplicas ?? 0
     updatedCount = status?.updatedReplicas ?? 0
-    isObserved = status?.observedGeneration == deployment.metadata.generation
+    isGenerationObserved = status?.observedGeneration == deployment.metadata.generation
     isRolledOut = RolloutState([.deployment(name, deployment)]).isRolledOut
     let condition = status?.conditions?.first {
       $0["type"]?.stringValue == "ReplicaFailure" && $0["status"]?.stringValue == "True"
@@ -56,10 +56,12 @@ struct LiveWorkload: Sendable, Hashable {
   var hasAllPods: Bool { createdCount >= desiredCount }
 
   /// Whether some of a DaemonSet's Pods may still use an earlier template.
-  var hasOutdatedPods: Bool { createdCount > 0 && (!isObserved || updatedCount < createdCount) }
+  var hasOutdatedPods: Bool {
+    createdCount > 0 && (!isGenerationObserved || updatedCount < createdCount)
+  }
 
   /// Whether the default priority class and CPU request were admitted when the workload was rendered.
-  var priority: PriorityAdmission {
+  var priorityAdmission: PriorityAdmission {
     PriorityAdmission(annotations: metadata.annotations, template: template)
   }
 }

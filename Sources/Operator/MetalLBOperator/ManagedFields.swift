@@ -30,11 +30,11 @@ struct ManagedFields {
 
   /// Whether the object still has fields that upstream's operator wrote before it switched to server-side apply. A
   /// forced apply only shares ownership of those fields and never removes them.
-  var hasLegacyManager: Bool { entries.contains(where: Self.isLegacyManager) }
+  var hasLegacyManager: Bool { entries.contains(where: Self.isLegacyManagerEntry) }
 
   /// Whether upstream's legacy operator is the object's only field manager.
   var hasOnlyLegacyManager: Bool {
-    !entries.isEmpty && entries.allSatisfy(Self.isLegacyManager)
+    !entries.isEmpty && entries.allSatisfy(Self.isLegacyManagerEntry)
   }
 
   /// Returns the entries with the legacy operator's fields transferred to `manager`, or `nil` if there are no such
@@ -44,7 +44,7 @@ struct ManagedFields {
   ///   taking over an object from another installation.
   func transferringOwnership(to manager: String, includingInstallers: Bool) -> [JSONValue]? {
     let isReplaced = { entry in
-      Self.isLegacyManager(entry) || includingInstallers && Self.isInstallerEntry(entry)
+      Self.isLegacyManagerEntry(entry) || includingInstallers && Self.isInstallerEntry(entry)
     }
     guard entries.contains(where: isReplaced),
       let index = entries.firstIndex(where: { Self.isApplied($0, by: manager) })
@@ -63,7 +63,7 @@ struct ManagedFields {
       && entry["subresource"] == nil
   }
 
-  private static func isLegacyManager(_ entry: JSONValue) -> Bool {
+  private static func isLegacyManagerEntry(_ entry: JSONValue) -> Bool {
     entry["manager"]?.stringValue == FieldManager.legacyUpstream && entry["operation"] == "Update"
       && entry["subresource"] == nil
   }

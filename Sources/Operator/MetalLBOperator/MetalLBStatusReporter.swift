@@ -7,8 +7,8 @@ import MetalLBAPI
 struct MetalLBStatusReporter: Sendable {
   let statusWriter: StatusWriter
   let recorder: EventRecorder
-  let scanner: PlatformScanner
-  let priorities: PriorityClassResolver
+  let platformScanner: PlatformScanner
+  let priorityClassResolver: PriorityClassResolver
   let speakerReports: SpeakerReports
   let logger: Logger
 
@@ -20,8 +20,8 @@ struct MetalLBStatusReporter: Sendable {
     let conditions = MetalLBConditions(
       rollout: rollout, problem: problem,
       platform: PlatformSupport(
-        scanner.platformInfo, loadBalancerClass: metalLB.spec?.loadBalancerClass,
-        rejections: priorities.rejections,
+        platformScanner.platformInfo, loadBalancerClass: metalLB.spec?.loadBalancerClass,
+        rejections: priorityClassResolver.rejections,
         extensions: metalLB.spec?.extensions, hostRulesFailures: speakerReports.hostRulesFailures,
         contestedServices: speakerReports.contestedServices))
     let change = try await statusWriter.update(

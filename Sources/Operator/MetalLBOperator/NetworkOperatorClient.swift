@@ -30,7 +30,7 @@ struct NetworkOperatorClient: Sendable {
     guard let patch = NetworkOperator.enableFRRPatch(for: network) else { return nil }
     _ = try await client.patch(
       NetworkOperator.networkResource, NetworkOperator.networkName, .merge(patch),
-      options: WriteOptions(fieldManager: FieldManager.objects))
+      options: WriteOptions(fieldManager: FieldManager.renderedObjects))
     logger.info("enabled frr-k8s in the Cluster Network Operator")
     return nil
   }

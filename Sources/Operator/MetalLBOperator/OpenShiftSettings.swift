@@ -19,7 +19,8 @@ struct OpenShiftSettings: Sendable {
         time: time, logger: logger)
     }
     apiServers = informer(TLSProfile.resource, TLSProfile.objectName)
-    clusterOperators = informer(NetworkOperator.resource, NetworkOperator.clusterOperatorName)
+    clusterOperators = informer(
+      NetworkOperator.clusterOperatorResource, NetworkOperator.clusterOperatorName)
     networks = informer(NetworkOperator.networkResource, NetworkOperator.networkName)
   }
 

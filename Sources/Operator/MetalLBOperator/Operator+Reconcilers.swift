@@ -32,8 +32,10 @@ extension Operator {
       ? OpenShiftSettings(client: client, time: time, logger: logger) : nil
     openShift?.onTLSChange { [weak self] in self?.publish(tls: $0) }
     let reporter = MetalLBStatusReporter(
-      statusWriter: StatusWriter(client: client, time: time), recorder: recorder, scanner: scanner,
-      priorities: PriorityClassResolver(objects: objects, client: client, namespace: namespace),
+      statusWriter: StatusWriter(client: client, time: time), recorder: recorder,
+      platformScanner: scanner,
+      priorityClassResolver: PriorityClassResolver(
+        objects: objects, client: client, namespace: namespace),
       speakerReports: SpeakerReports(
         client: client, namespace: namespace, time: time, logger: logger), logger: logger)
 

@@ -40,7 +40,7 @@ package final class Operator: ServiceLifecycle.Service {
   /// consumer.
   package let tlsUpdates: AsyncStream<OperatorEnvironment.TLSOptions>
   private let tlsContinuation: AsyncStream<OperatorEnvironment.TLSOptions>.Continuation
-  private let lastTLS = Mutex<OperatorEnvironment.TLSOptions?>(nil)
+  private let lastPublishedTLSOptions = Mutex<OperatorEnvironment.TLSOptions?>(nil)
 
   package init(
     client: APIClient, options: OperatorOptions,
@@ -83,7 +83,9 @@ package final class Operator: ServiceLifecycle.Service {
   /// - Parameter tls: The cluster-wide TLS settings, or `nil` to use the settings from the environment.
   func publish(tls: OperatorEnvironment.TLSOptions?) {
     let current = (tls ?? options.environment.tls).normalizedForServers
-    guard lastTLS.withLock({ exchange(&$0, with: current) }) != current else { return }
+    guard lastPublishedTLSOptions.withLock({ exchange(&$0, with: current) }) != current else {
+      return
+    }
     tlsContinuation.yield(current)
   }
 
@@ -114,6 +116,6 @@ package final class Operator: ServiceLifecycle.Service {
       lease: NamespacedName(
         namespace: options.environment.namespace, name: OperatorOptions.leaseName),
       identity: options.identity, timing: options.leaseTiming, time: time, logger: logger,
-      owner: { clusterInfo.deployment })
+      owner: { clusterInfo.operatorDeployment })
   }
 }

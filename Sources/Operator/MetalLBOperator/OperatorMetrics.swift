@@ -4,16 +4,16 @@ import Metrics
 /// The metrics of the operator.
 struct OperatorMetrics: Sendable {
   private let factory: any MetricsFactory
-  private let isLeader: Gauge
+  private let leaderGauge: Gauge
 
   init(factory: any MetricsFactory) {
     self.factory = factory
-    isLeader = Gauge(label: "metallb_operator_leader_bool", factory: factory)
-    isLeader.record(0)
+    leaderGauge = Gauge(label: "metallb_operator_leader_bool", factory: factory)
+    leaderGauge.record(0)
   }
 
   /// Records whether this process is the leader.
-  func recordLeadership(_ isLeading: Bool) { isLeader.record(isLeading ? 1 : 0) }
+  func recordLeadership(_ isLeading: Bool) { leaderGauge.record(isLeading ? 1 : 0) }
 
   /// Increments the reconcile counter, labeled by reconciler name and result.
   func recordReconcile(of name: String, succeeded: Bool) {

@@ -20,13 +20,13 @@ final class OwnedObjects: Sendable {
   private let pendingWrites = Mutex(PendingWrites<ObjectKey, LiveObject>())
   private let time: TimeSource
   private let events = EventSource<(key: ObjectKey, repairDelay: Duration?)>()
-  private let history = Mutex<[ObjectKey: ApplyHistory]>([:])
+  private let applyHistory = Mutex<[ObjectKey: ApplyHistory]>([:])
 
   /// The content that this process last applied to an object, and the backoff state for reapplying it.
   private struct ApplyHistory {
     var lastAppliedObject: RenderedObject
     /// The resource version that the last write returned.
-    var version: String?
+    var resourceVersion: String?
     var repairBackoff = BackoffLimiter.repairs
     var conflict: (message: String, expiry: ContinuousClock.Instant)?
   }
@@ -57,7 +57,7 @@ final class OwnedObjects: Sendable {
 
   /// Watches all owned objects.
   ///
-  /// - Parameter handler: Called once ``object(_:)`` reflects a change. It is also called when the repair of an object is
+  /// - Parameter handler: Called once ``object(managedFields:)`` reflects a change. It is also called when the repair of an object is
   ///   postponed, with the delay after which to apply the object again.
   func watch(
     _ handler: @escaping @Sendable (ObjectKey, _ repairDelay: Duration?) -> Void
@@ -68,7 +68,7 @@ final class OwnedObjects: Sendable {
   /// Returns the last known state of an object, or `nil` if it does not exist or lacks the inventory label.
   func object(_ key: ObjectKey) -> LiveObject? {
     let store = informer(of: key.resource)?.store
-    return pendingWrites.withLock { $0.current(key, cached: store?[key.name]) }
+    return pendingWrites.withLock { $0.latestObject(for: key, cached: store?[key.name]) }
   }
 
   func object<R: KubernetesResource>(_ name: String, namespace: String) throws -> R? {
@@ -84,7 +84,7 @@ final class OwnedObjects: Sendable {
   /// A user-facing message for each object that another client keeps changing or deleting.
   var conflicts: [String] {
     let now = time.now
-    return history.withLock { $0.values.compactMap(\.conflict) }
+    return applyHistory.withLock { $0.values.compactMap(\.conflict) }
       .filter { now < $0.expiry }.map(\.message).sorted()
   }
 
@@ -94,7 +94,7 @@ final class OwnedObjects: Sendable {
     let key = ObjectKey(DaemonSet.resource, daemonSet.namespacedName)
     // Fall back to the apply history and then to the stored image, in case an admission policy removed the annotation.
     return daemonSet.metadata.annotations[AppliedImage.annotation]
-      ?? history.withLock { $0[key]?.lastAppliedObject }.flatMap(AppliedAnnotations.image)
+      ?? applyHistory.withLock { $0[key]?.lastAppliedObject }.flatMap(AppliedAnnotations.image)
       ?? daemonSet.spec?.template.spec.containers?.first { $0.name == daemonSet.metadata.name }?
       .image
   }
@@ -103,42 +103,44 @@ final class OwnedObjects: Sendable {
   func apply(_ object: RenderedObject) async throws {
     let key = ObjectKey(object)
     let live = self.object(key)
-    let wasApplied = history.withLock { $0[key]?.lastAppliedObject == object }
+    let wasApplied = applyHistory.withLock { $0[key]?.lastAppliedObject == object }
     if let live, !ManagedFields(live.value).hasLegacyManager,
       AppliedAnnotations.isCurrent(live, object, wasApplied: wasApplied)
     {
       return
     }
-    guard !postponeRepair(of: object, live) else { return }
-    pendingWrites.withLock { $0.begin(key) }
+    guard !postponeRepairIfNeeded(of: object, live: live) else { return }
+    pendingWrites.withLock { $0.beginWrite(of: key) }
     var written: LiveObject
     do {
       written = try await write(object)
       if let entries = ManagedFields(written.value).transferringOwnership(
-        to: FieldManager.objects, includingInstallers: live == nil)
+        to: FieldManager.renderedObjects, includingInstallers: live == nil)
       {
-        try await takeOver(written, key, entries)
+        try await replaceManagedFields(of: written, key: key, with: entries)
         // Now that we own all fields, another apply removes those that are not rendered.
         written = try await write(object)
       }
       // Record the write as pending only if the informer is running, because nothing else would clear it.
       if informer(of: key.resource)?.unavailableError == nil {
-        pendingWrites.withLock { _ = $0.finish(key, written: written) }
+        pendingWrites.withLock { _ = $0.finishWrite(of: key, written: written) }
       } else {
-        pendingWrites.withLock { _ = $0.fail(key) }
+        pendingWrites.withLock { _ = $0.recordFailedWrite(of: key) }
       }
     } catch {
-      pendingWrites.withLock { _ = $0.fail(key) }
+      pendingWrites.withLock { _ = $0.recordFailedWrite(of: key) }
       throw error
     }
     let version = written.metadata.resourceVersion
-    let isChange = history.withLock { history in
-      defer { history[key]?.version = version }
+    let isChange = applyHistory.withLock { history in
+      defer { history[key]?.resourceVersion = version }
       guard let last = history[key], last.lastAppliedObject == object else {
         history[key] = ApplyHistory(lastAppliedObject: object)
         return true
       }
-      guard version != (live?.metadata.resourceVersion ?? last.version) else { return false }
+      guard version != (live?.metadata.resourceVersion ?? last.resourceVersion) else {
+        return false
+      }
       history[key]?.repairBackoff.record(at: time.now)
       return true
     }
@@ -149,13 +151,13 @@ final class OwnedObjects: Sendable {
 
   /// Postpones the write and records a conflict if the same content has been reapplied too often. Returns whether the
   /// write was postponed.
-  private func postponeRepair(of object: RenderedObject, _ live: LiveObject?) -> Bool {
+  private func postponeRepairIfNeeded(of object: RenderedObject, live: LiveObject?) -> Bool {
     let (key, now) = (ObjectKey(object), time.now)
     let manager = live.flatMap {
-      ManagedFields($0.value).lastManager(otherThan: FieldManager.objects)
+      ManagedFields($0.value).lastManager(otherThan: FieldManager.renderedObjects)
     }
     let writer = manager.map { "field manager \($0)" } ?? "another client or an admission policy"
-    let delay = history.withLock { history -> Duration in
+    let delay = applyHistory.withLock { history -> Duration in
       guard let last = history[key], last.lastAppliedObject == object else { return .zero }
       let delay = last.repairBackoff.delay(at: now)
       if delay > .zero {
@@ -185,15 +187,15 @@ final class OwnedObjects: Sendable {
 
   /// Deletes the object with its UID as a precondition. It is not an error if the object is already gone.
   func delete(_ object: LiveObject, _ key: ObjectKey) async throws {
-    history.withLock { $0[key] = nil }
-    pendingWrites.withLock { $0.begin(key) }
+    applyHistory.withLock { $0[key] = nil }
+    pendingWrites.withLock { $0.beginWrite(of: key) }
     do {
       try await client.delete(
         key.resource, key.name.name, namespace: key.name.namespace,
         options: DeleteOptions(propagation: .background, uid: object.metadata.uid))
-      pendingWrites.withLock { $0.finish(key, deleted: object) }
+      pendingWrites.withLock { $0.finishWrite(of: key, deleted: object) }
     } catch {
-      pendingWrites.withLock { _ = $0.fail(key) }
+      pendingWrites.withLock { _ = $0.recordFailedWrite(of: key) }
       // The object is gone or was replaced. The informer will deliver the change.
       if let error = error.asKubernetesError, error.isNotFound || error.isConflict { return }
       throw error
@@ -208,14 +210,15 @@ final class OwnedObjects: Sendable {
   private func write(_ object: RenderedObject) async throws -> LiveObject {
     try LiveObject(
       await client.apply(
-        AppliedAnnotations.annotated(object), object.resource, fieldManager: FieldManager.objects,
+        AppliedAnnotations.annotated(object), object.resource,
+        fieldManager: FieldManager.renderedObjects,
         force: true))
   }
 
   /// Transfers field ownership to our field manager by replacing `managedFields` with `entries`. The patch fails if the
   /// object's resource version has changed.
-  private func takeOver(
-    _ object: LiveObject, _ key: ObjectKey, _ entries: [JSONValue]
+  private func replaceManagedFields(
+    of object: LiveObject, key: ObjectKey, with entries: [JSONValue]
   ) async throws {
     let version = object.metadata.resourceVersion ?? ""
     _ = try await client.patch(
@@ -223,7 +226,7 @@ final class OwnedObjects: Sendable {
       .json([
         ["op": "replace", "path": "/metadata/managedFields", "value": .array(entries)],
         ["op": "replace", "path": "/metadata/resourceVersion", "value": .string(version)],
-      ]), options: WriteOptions(fieldManager: FieldManager.objects))
+      ]), options: WriteOptions(fieldManager: FieldManager.renderedObjects))
     logger.info("took ownership of managed fields", metadata: ["object": "\(key)"])
   }
 }

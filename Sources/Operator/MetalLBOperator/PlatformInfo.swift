@@ -25,7 +25,7 @@ struct PlatformInfo: Sendable, Hashable {
   mutating func add(_ node: Node) {
     nodeCountsByProvider[NodeProvider(node), default: 0] += 1
     if Self.runsServiceLB(node) {
-      serviceLBNode = Self.smallerName(serviceLBNode, node.metadata.name)
+      serviceLBNode = Self.firstInSortOrder(serviceLBNode, node.metadata.name)
     }
   }
 
@@ -38,17 +38,17 @@ struct PlatformInfo: Sendable, Hashable {
     guard let metadata = try? workload["metadata"]?.decode(ObjectMeta.self) else { return }
     let name = "\(kind.kind) \(metadata.namespacedName)"
     if metadata.labels["svccontroller.k3s.cattle.io/svcname"] != nil {
-      serviceLBWorkload = Self.smallerName(serviceLBWorkload, name)
+      serviceLBWorkload = Self.firstInSortOrder(serviceLBWorkload, name)
     }
     let template = workload[path: ["spec", "template"]]
     let containers = template?[path: ["spec", "containers"]]?.arrayValue ?? []
     if containers.contains(where: Self.runsKeepalived) {
-      ipFailoverWorkload = Self.smallerName(ipFailoverWorkload, name)
+      ipFailoverWorkload = Self.firstInSortOrder(ipFailoverWorkload, name)
     }
     let isOwn =
       metadata.namespacedName == NamespacedName(namespace: namespace, name: ComponentName.speaker)
     if kind.kind == "DaemonSet", !isOwn, Self.isSpeaker(template, containers) {
-      otherSpeakerDaemonSet = Self.smallerName(otherSpeakerDaemonSet, name)
+      otherSpeakerDaemonSet = Self.firstInSortOrder(otherSpeakerDaemonSet, name)
     }
   }
 
@@ -111,7 +111,7 @@ struct PlatformInfo: Sendable, Hashable {
   }
 
   /// Returns the name that sorts first, so that the result does not depend on the order in which objects are read.
-  private static func smallerName(_ one: String?, _ other: String) -> String {
+  private static func firstInSortOrder(_ one: String?, _ other: String) -> String {
     one.map { min($0, other) } ?? other
   }
 }

@@ -19,7 +19,7 @@ final class PlatformScanner: ServiceLifecycle.Service {
   private let interval: Duration
   private let time: TimeSource
   private let logger: Logger
-  private let firstScan = Latch()
+  private let firstScanLatch = Latch()
   private let state: Mutex<State>
 
   private struct State {
@@ -49,14 +49,14 @@ final class PlatformScanner: ServiceLifecycle.Service {
   }
 
   /// Waits until the first scan has finished. Throws `CancellationError` if the task is canceled.
-  func waitForFirstScan() async throws { try await firstScan.wait() }
+  func waitForFirstScan() async throws { try await firstScanLatch.wait() }
 
   func run() async throws {
     try? await cancelWhenGracefulShutdown {
       while true {
         let delay =
           try await self.updateFindings() ? self.interval : min(self.interval, .seconds(30))
-        self.firstScan.open()
+        self.firstScanLatch.open()
         try await self.time.sleep(for: delay)
       }
     }

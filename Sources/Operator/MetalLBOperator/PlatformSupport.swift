@@ -45,10 +45,10 @@ extension PlatformSupport {
     contestedServices: [ConfigurationState.ContestedService] = []
   ) {
     let findings =
-      Self.findings(platformInfo, hasClass: loadBalancerClass?.isEmpty == false)
-      + (rejections.isEmpty ? [] : [Self.finding(rejections)])
-      + Self.findings(hostRulesFailures, affecting: extensions)
-      + (contestedServices.isEmpty ? [] : [Self.finding(contestedServices)])
+      Self.platformFindings(platformInfo, hasLoadBalancerClass: loadBalancerClass?.isEmpty == false)
+      + (rejections.isEmpty ? [] : [Self.priorityClassFinding(rejections)])
+      + Self.hostRulesFindings(failures: hostRulesFailures, extensions: extensions)
+      + (contestedServices.isEmpty ? [] : [Self.statusConflictFinding(contestedServices)])
     // The sort is stable, so the first of several equally severe findings wins.
     let ranked = findings.sorted { $0.status > $1.status }
     guard let worst = ranked.first else {
@@ -60,7 +60,7 @@ extension PlatformSupport {
       message: ranked.map(\.message).joined(separator: "; "))
   }
 
-  private static func finding(_ rejections: [String: String]) -> Finding {
+  private static func priorityClassFinding(_ rejections: [String: String]) -> Finding {
     let components = rejections.keys.sorted()
     let fields = components.map { component in
       let name =
@@ -77,8 +77,8 @@ extension PlatformSupport {
         """)
   }
 
-  private static func findings(
-    _ hostRulesFailures: [String], affecting extensions: MetalLB.Extensions?
+  private static func hostRulesFindings(
+    failures hostRulesFailures: [String], extensions: MetalLB.Extensions?
   ) -> [Finding] {
     guard let extensions, extensions.needsNftables, !hostRulesFailures.isEmpty else { return [] }
     var effects: [String] = []
@@ -101,13 +101,17 @@ extension PlatformSupport {
     return [Finding(status: .supported, reason: .hostRulesOff, message: message)]
   }
 
-  private static func finding(_ conflicts: [ConfigurationState.ContestedService]) -> Finding {
+  private static func statusConflictFinding(_ conflicts: [ConfigurationState.ContestedService])
+    -> Finding
+  {
     Finding(
       status: .unsupported, reason: .statusOverwritten,
       message: ConfigurationState.ContestedService.message(for: conflicts))
   }
 
-  private static func findings(_ platformInfo: PlatformInfo, hasClass: Bool) -> [Finding] {
+  private static func platformFindings(_ platformInfo: PlatformInfo, hasLoadBalancerClass: Bool)
+    -> [Finding]
+  {
     var findings: [Finding] = []
     func add(_ status: Status, _ reason: MetalLBReason, _ message: String) {
       findings.append(Finding(status: status, reason: reason, message: message))
@@ -147,7 +151,7 @@ extension PlatformSupport {
         before you use MetalLB
         """)
     }
-    if !hasClass,
+    if !hasLoadBalancerClass,
       let name = platformInfo.serviceLBWorkload ?? platformInfo.serviceLBNode.map({ "Node \($0)" })
     {
       add(

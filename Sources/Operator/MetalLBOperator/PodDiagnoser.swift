@@ -26,7 +26,7 @@ final class PodDiagnoser: Sendable {
 
   private struct Stall {
     var workload: LiveWorkload
-    var start: ContinuousClock.Instant
+    var startTime: ContinuousClock.Instant
     var wasRejected = false
 
     func continues(in other: LiveWorkload) -> Bool {
@@ -48,22 +48,22 @@ final class PodDiagnoser: Sendable {
   }
 
   /// Returns a problem if the API server rejects the Pods of any workload.
-  func rejection(for backend: BGPBackend) async throws -> MetalLBConditions.Problem? {
-    let incomplete = try workloads(backend).filter { !$0.hasAllPods }
+  func podRejectionProblem(for backend: BGPBackend) async throws -> MetalLBConditions.Problem? {
+    let incomplete = try workloads(for: backend).filter { !$0.hasAllPods }
     let now = time.now
     let current = stalls.withLock { stalls in
       let current = incomplete.map { workload in
         stalls[workload.metadata.name].flatMap { $0.continues(in: workload) ? $0 : nil }
-          ?? Stall(workload: workload, start: now)
+          ?? Stall(workload: workload, startTime: now)
       }
       stalls = Dictionary(uniqueKeysWithValues: current.map { ($0.workload.metadata.name, $0) })
       return current
     }
     var messages: [String] = []
     for (workload, stall) in zip(incomplete, current)
-    where workload.isObserved && now - stall.start >= interval {
-      if let reason = try await rejection(of: workload, wasRejected: stall.wasRejected) {
-        messages.append(Self.message(workload, reason))
+    where workload.isGenerationObserved && now - stall.startTime >= interval {
+      if let reason = try await diagnoseRejection(of: workload, wasRejected: stall.wasRejected) {
+        messages.append(Self.rejectionMessage(for: workload, reason: reason))
       }
     }
     guard !messages.isEmpty else { return nil }
@@ -73,8 +73,8 @@ final class PodDiagnoser: Sendable {
   /// Returns, for each workload that is not ready, why one of its Pods cannot be scheduled or started.
   func pendingPodReasons(for backend: BGPBackend) async throws -> [String] {
     var messages: [String] = []
-    for workload in try workloads(backend) where !workload.isRolledOut && workload.createdCount > 0
-    {
+    for workload in try workloads(for: backend)
+    where !workload.isRolledOut && workload.createdCount > 0 {
       let labels = (workload.template?.metadata.labels ?? [:]).map { "\($0.key)=\($0.value)" }
       let options = ListOptions(
         labelSelector: labels.sorted().joined(separator: ","),
@@ -89,15 +89,17 @@ final class PodDiagnoser: Sendable {
     return messages
   }
 
-  private func workloads(_ backend: BGPBackend) throws -> [LiveWorkload] {
+  private func workloads(for backend: BGPBackend) throws -> [LiveWorkload] {
     try LiveWorkload.components(of: backend).compactMap {
       try objects.workload($0, namespace: namespace)
     }
   }
 
-  private func rejection(of workload: LiveWorkload, wasRejected: Bool) async throws -> String? {
+  private func diagnoseRejection(of workload: LiveWorkload, wasRejected: Bool) async throws
+    -> String?
+  {
     guard workload.key.resource == DaemonSet.resource || workload.podCreationFailure != nil,
-      let pod = try pod(of: workload)
+      let pod = try samplePod(of: workload)
     else { return nil }
     let error = try await client.dryRun(pod: pod)
     if error == nil, wasRejected { try await requestRetry(workload) }
@@ -111,7 +113,7 @@ final class PodDiagnoser: Sendable {
   }
 
   /// Returns a Pod with the stored template, including any fields that policies have added to it.
-  private func pod(of workload: LiveWorkload) throws -> JSONValue? {
+  private func samplePod(of workload: LiveWorkload) throws -> JSONValue? {
     guard var pod = objects.object(workload.key)?.value[path: ["spec", "template"]] else {
       return nil
     }
@@ -138,7 +140,7 @@ final class PodDiagnoser: Sendable {
       options: WriteOptions(fieldManager: FieldManager.status))
   }
 
-  private static func message(_ workload: LiveWorkload, _ reason: String) -> String {
+  private static func rejectionMessage(for workload: LiveWorkload, reason: String) -> String {
     var text = """
       \(workload.key.resource.kind) \(workload.metadata.name) lacks \
       \(workload.desiredCount - workload.createdCount) of \(workload.desiredCount) Pods because the API server \

@@ -15,12 +15,12 @@ struct PriorityClassResolver: Sendable {
   /// Sets `input.priorityAdmissions` to the default priority settings that the namespace admits for each workload.
   ///
   /// - Parameter running: The DaemonSet of the running speakers, which may belong to a previous installation.
-  func resolve(_ input: inout RenderingInput, over running: DaemonSet?) async throws {
+  func resolve(_ input: inout RenderingInput, runningSpeakers running: DaemonSet?) async throws {
     for component in LiveWorkload.components(of: input.backend) {
       let live =
         try component == ComponentName.speaker
         ? running.map { LiveWorkload($0) } : objects.workload(component, namespace: namespace)
-      let admission = try await admission(component, live, input)
+      let admission = try await probeAdmission(of: component, live: live, input: input)
       input.priorityAdmissions[component] = admission
     }
   }
@@ -30,15 +30,17 @@ struct PriorityClassResolver: Sendable {
     var messages: [String: String] = [:]
     for component in [ComponentName.speaker, ComponentName.controller] {
       let workload = try? objects.workload(component, namespace: namespace)
-      if case .classRejected(let message)? = workload?.priority { messages[component] = message }
+      if case .classRejected(let message)? = workload?.priorityAdmission {
+        messages[component] = message
+      }
     }
     return messages
   }
 
-  private func admission(
-    _ component: String, _ live: LiveWorkload?, _ input: RenderingInput
+  private func probeAdmission(
+    of component: String, live: LiveWorkload?, input: RenderingInput
   ) async throws -> PriorityAdmission {
-    var current = live?.priority ?? .unknown
+    var current = live?.priorityAdmission ?? .unknown
     if case .classRejected = current {
       guard input.configuredPriorityClass(of: component) != nil else { return current }
       current = .unknown

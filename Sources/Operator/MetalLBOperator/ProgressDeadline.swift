@@ -7,8 +7,8 @@ struct ProgressDeadline: Sendable {
   private var generation: Int64?
   /// The states that the current rollout has been in. Returning to an earlier state, as happens when a Pod crashes,
   /// does not count as progress.
-  private var states: Set<String> = []
-  private var lastProgress: ContinuousClock.Instant?
+  private var seenStates: Set<String> = []
+  private var lastProgressTime: ContinuousClock.Instant?
 
   init(timeout: Duration) { self.timeout = timeout }
 
@@ -19,7 +19,7 @@ struct ProgressDeadline: Sendable {
     if generation != self.generation || rolloutState.isRolledOut { self = Self(timeout: timeout) }
     self.generation = generation
     guard case .waiting(let state) = rolloutState else { return false }
-    if states.insert(state).inserted { lastProgress = now }
-    return (lastProgress ?? now).duration(to: now) >= timeout
+    if seenStates.insert(state).inserted { lastProgressTime = now }
+    return (lastProgressTime ?? now).duration(to: now) >= timeout
   }
 }

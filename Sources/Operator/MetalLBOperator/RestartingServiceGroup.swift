@@ -34,7 +34,7 @@ package struct RestartingServiceGroup<Settings: Sendable>: ServiceLifecycle.Serv
   private func serve(_ settings: Settings) async throws -> Settings? {
     let started = Latch()
     let group = ServiceGroup(
-      running: [StartSignal(started: started)] + (try makeServices(settings)), logger: logger)
+      running: [StartSignal(startLatch: started)] + (try makeServices(settings)), logger: logger)
     return try await withThrowingTaskGroup(of: Settings?.self) { tasks in
       tasks.addTask {
         try await group.run()
@@ -63,10 +63,10 @@ package struct RestartingServiceGroup<Settings: Sendable>: ServiceLifecycle.Serv
 
   /// Signals that its service group has started.
   private struct StartSignal: ServiceLifecycle.Service {
-    let started: Latch
+    let startLatch: Latch
 
     func run() async throws {
-      started.open()
+      startLatch.open()
       try? await gracefulShutdown()
     }
   }

@@ -6,16 +6,16 @@ import Timekeeping
 
 /// The state that the speakers report about their nodes, and the conflicts that the controller reports.
 struct SpeakerReports: Sendable {
-  let states: Informer<ConfigurationState>
+  let configurationStates: Informer<ConfigurationState>
 
   init(client: APIClient, namespace: String, time: TimeSource, logger: Logger) {
-    states = Informer(
+    configurationStates = Informer(
       client: client, namespace: namespace, isOptional: true, time: time, logger: logger)
   }
 
   /// Watches the parts of the reports that appear in the status of the MetalLB resource.
   var watch: Watch<Void> {
-    .changes(of: states) { change in
+    .changes(of: configurationStates) { change in
       change.old?.frrRejection != change.new?.frrRejection
         || change.old?.contestedServices ?? [] != change.new?.contestedServices ?? []
         || change.old?.hostRulesFailure != change.new?.hostRulesFailure
@@ -24,18 +24,18 @@ struct SpeakerReports: Sendable {
 
   /// The Services whose status another controller keeps overwriting.
   var contestedServices: [ConfigurationState.ContestedService] {
-    states.store.values.flatMap(\.contestedServices)
+    configurationStates.store.values.flatMap(\.contestedServices)
   }
 
   /// The reasons why nodes could not install their nftables rules.
   var hostRulesFailures: [String] {
-    ConfigurationState.hostRulesFailures(in: states.store.values)
+    ConfigurationState.hostRulesFailures(in: configurationStates.store.values)
   }
 
   /// The problem to report if FRR rejects the configuration on any node. Such nodes advertise no new routes to their
   /// peers.
   var frrRejection: MetalLBConditions.Problem? {
-    let rejections = ConfigurationState.frrRejections(in: states.store.values)
+    let rejections = ConfigurationState.frrRejections(in: configurationStates.store.values)
     guard !rejections.isEmpty else { return nil }
     return .init(reason: .refusedByFRR, message: rejections.joined(separator: "; "))
   }

@@ -24,8 +24,8 @@ final class StalePodRestarter: Sendable {
 
   private struct Workload {
     var description: String
-    var account: String
-    var selector: String
+    var serviceAccountName: String
+    var labelSelector: String
     /// The desired number of Pods for a DaemonSet, or `nil` for a Deployment.
     var expectedPodCount: Int?
     var isSpeaker = false
@@ -58,12 +58,12 @@ final class StalePodRestarter: Sendable {
 
   /// Deletes the stale Pods that are due for a restart. API errors are returned in the status instead of being thrown,
   /// so that they do not block other changes.
-  func run() async throws -> Status {
+  func restartStalePods() async throws -> Status {
     var status = Status()
     guard serviceAccounts.unavailableError == nil else { return status }
     for workload in try workloads() {
       do {
-        try await restart(workload, &status)
+        try await restartStalePods(of: workload, status: &status)
       } catch let error as KubernetesError {
         status.problem = .init(
           reason: .failedToSync,
@@ -74,15 +74,15 @@ final class StalePodRestarter: Sendable {
     return status
   }
 
-  private func restart(_ workload: Workload, _ status: inout Status) async throws {
+  private func restartStalePods(of workload: Workload, status: inout Status) async throws {
     let namespace = settings.namespace
     let account = serviceAccounts.store[
-      NamespacedName(namespace: namespace, name: workload.account)]
+      NamespacedName(namespace: namespace, name: workload.serviceAccountName)]
     let uid = account?.metadata.uid ?? ""
     guard checkedAccountUIDs.withLock({ $0[workload.description] }) != uid else { return }
     let pods = try await client.list(
-      Pod.self, namespace: namespace, options: ListOptions(labelSelector: workload.selector)
-    ).items.filter { $0.spec?.serviceAccountName == workload.account }
+      Pod.self, namespace: namespace, options: ListOptions(labelSelector: workload.labelSelector)
+    ).items.filter { $0.spec?.serviceAccountName == workload.serviceAccountName }
     guard let account else {
       guard !pods.isEmpty else {
         return checkedAccountUIDs.withLock { $0[workload.description] = uid }
@@ -91,7 +91,7 @@ final class StalePodRestarter: Sendable {
       status.problem = .init(
         reason: .serviceAccountMissing,
         message: """
-          ServiceAccount \(workload.account) does not exist, so the Pods of \
+          ServiceAccount \(workload.serviceAccountName) does not exist, so the Pods of \
           \(workload.description) cannot use the Kubernetes API; apply the installation manifest \
           again
           """)
@@ -104,14 +104,16 @@ final class StalePodRestarter: Sendable {
     }
     status.pendingRestarts.append(
       """
-      \(workload.description): restarting Pods because ServiceAccount \(workload.account) was \
+      \(workload.description): restarting Pods because ServiceAccount \(workload.serviceAccountName) was \
       recreated, \(stale.count) remaining
       """)
     for pod in stale.podsToDelete {
       guard try await client.deleteIfPresent(pod) else { continue }
       logger.info(
         "restarted Pod because its ServiceAccount was recreated",
-        metadata: ["pod": "\(pod.metadata.name)", "serviceAccount": "\(workload.account)"])
+        metadata: [
+          "pod": "\(pod.metadata.name)", "serviceAccount": "\(workload.serviceAccountName)",
+        ])
     }
     if workload.isSpeaker { status.pausesSpeakerRollout = stale.isProgressing }
   }
@@ -123,8 +125,9 @@ final class StalePodRestarter: Sendable {
     let (namespace, names) = (settings.namespace, settings.environment.nameAffixes)
     var workloads = [
       Workload(
-        description: "the webhook server", account: names(ServiceAccountName.webhookServer),
-        selector: WebhookServerPods.selector)
+        description: "the webhook server",
+        serviceAccountName: names(ServiceAccountName.webhookServer),
+        labelSelector: WebhookServerPods.selector)
     ]
     for name in [ComponentName.controller, ComponentName.statusCleaner] {
       let deployment: Deployment? = try objects.object(name, namespace: namespace)
@@ -132,7 +135,8 @@ final class StalePodRestarter: Sendable {
       else { continue }
       workloads.append(
         Workload(
-          description: "Deployment \(name)", account: account, selector: selector(spec.selector)))
+          description: "Deployment \(name)", serviceAccountName: account,
+          labelSelector: selector(spec.selector)))
     }
     for name in [ComponentName.speaker, ComponentName.frrK8s] {
       let daemonSet: DaemonSet? = try objects.object(name, namespace: namespace)
@@ -140,7 +144,8 @@ final class StalePodRestarter: Sendable {
       else { continue }
       workloads.append(
         Workload(
-          description: "DaemonSet \(name)", account: account, selector: selector(spec.selector),
+          description: "DaemonSet \(name)", serviceAccountName: account,
+          labelSelector: selector(spec.selector),
           expectedPodCount: daemonSet?.status?.desiredNumberScheduled ?? 0,
           isSpeaker: name == ComponentName.speaker))
     }

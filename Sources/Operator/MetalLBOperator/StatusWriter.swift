@@ -48,15 +48,15 @@ final class StatusWriter: Sendable {
       ],
       "status": ["conditions": .array(try conditions.map { try JSONValue(encoding: $0) })],
     ]
-    pendingWrites.withLock { $0.begin(uid) }
+    pendingWrites.withLock { $0.beginWrite(of: uid) }
     do {
       let response = try await apply(value, R.resource, observedGeneration: observedGeneration)
       let written = try LiveObject(response)
       let result = try written.conditions
       lastWrites.withLock { $0[uid] = (conditions, result) }
-      pendingWrites.withLock { _ = $0.finish(uid, written: written) }
+      pendingWrites.withLock { _ = $0.finishWrite(of: uid, written: written) }
     } catch {
-      pendingWrites.withLock { _ = $0.fail(uid) }
+      pendingWrites.withLock { _ = $0.recordFailedWrite(of: uid) }
       if let rejection = error as? KubernetesError, rejection.isNotFound { return nil }
       throw error
     }

@@ -15,7 +15,8 @@ struct TakeoverCheck: Sendable {
   /// Prepares to take over the existing workloads, unless replacing them would lose settings.
   ///
   /// - Returns: The reason to leave the workloads unchanged, or `nil` if the operator may proceed.
-  func prepare(_ metalLB: MetalLB, _ backend: BGPBackend) async throws -> MetalLBConditions.Problem?
+  func prepareTakeover(for metalLB: MetalLB, backend: BGPBackend) async throws -> MetalLBConditions
+    .Problem?
   {
     let speaker = try await unmanagedWorkload(DaemonSet.resource, ComponentName.speaker)
     if metalLB.metadata.annotations[WorkloadTakeover.forceAnnotation] != "true" {
@@ -29,7 +30,7 @@ struct TakeoverCheck: Sendable {
         by: RenderingInput(
           metalLB: metalLB, environment: settings.environment, platform: platform, backend: backend)
       )
-      guard takeover.lostSettings.isEmpty else { return Self.problem(takeover) }
+      guard takeover.lostSettings.isEmpty else { return Self.lostSettingsProblem(for: takeover) }
     }
     if let source = speaker?.gossipKeySource {
       try await copyGossipKey(from: source, owner: metalLB)
@@ -37,7 +38,9 @@ struct TakeoverCheck: Sendable {
     return nil
   }
 
-  private static func problem(_ takeover: WorkloadTakeover) -> MetalLBConditions.Problem {
+  private static func lostSettingsProblem(for takeover: WorkloadTakeover)
+    -> MetalLBConditions.Problem
+  {
     let settings = takeover.lostSettings.map(\.description).joined(separator: "; ")
     return .init(
       reason: .takeoverBlocked,

@@ -13,7 +13,7 @@ final class UpstreamObjectCleaner: Sendable {
   private let client: APIClient
   private let platform: Platform
   private let logger: Logger
-  private let isDone = Mutex(false)
+  private let hasCleanedUp = Mutex(false)
 
   init(client: APIClient, platform: Platform, logger: Logger) {
     self.client = client
@@ -22,14 +22,14 @@ final class UpstreamObjectCleaner: Sendable {
   }
 
   func removeObsoleteObjects(namespace: String, keeping kept: Set<ObjectKey>) async throws {
-    guard !isDone.withLock({ $0 }) else { return }
+    guard !hasCleanedUp.withLock({ $0 }) else { return }
     for (kind, names) in Self.upstreamObjectNames(on: platform) {
       for name in names {
         let key = ObjectKey(kind, name, namespace: namespace)
         if !kept.contains(key) { try await remove(key) }
       }
     }
-    isDone.withLock { $0 = true }
+    hasCleanedUp.withLock { $0 = true }
   }
 
   private func remove(_ key: ObjectKey) async throws {

@@ -18,7 +18,7 @@ final class WebhookServerSettings: Sendable {
   private let restartsServers: Bool
   private let logger: Logger
   /// The time of the last settings change that has been handled by deleting the outdated Pods.
-  private let lastHandledChange = Mutex<Timestamp?>(nil)
+  private let lastHandledChangeTime = Mutex<Timestamp?>(nil)
 
   /// - Parameter owner: The owner of the settings ConfigMap. The ConfigMap is garbage collected when its owner is
   ///   deleted.
@@ -41,16 +41,16 @@ final class WebhookServerSettings: Sendable {
       settings.environment.tls, namespace: settings.namespace, owner: owner)
     try await objects.apply(rendered)
     guard restartsServers, let live = objects.object(ObjectKey(rendered)),
-      let changed = Self.lastChange(live), changed != lastHandledChange.withLock({ $0 })
+      let changed = Self.lastChangeTime(of: live), changed != lastHandledChangeTime.withLock({ $0 })
     else { return }
     try await deletePods(olderThan: changed)
-    lastHandledChange.withLock { $0 = changed }
+    lastHandledChangeTime.withLock { $0 = changed }
   }
 
   /// Returns when the settings last changed, or `nil` if they have always been empty, in which case no server needs a
   /// restart.
-  private static func lastChange(_ settings: LiveObject) -> Timestamp? {
-    let changed = ManagedFields(settings.value).lastApplyTime(by: FieldManager.objects)
+  private static func lastChangeTime(of settings: LiveObject) -> Timestamp? {
+    let changed = ManagedFields(settings.value).lastApplyTime(by: FieldManager.renderedObjects)
     let isEmpty = (settings.value["data"]?.objectValue ?? [:]).allSatisfy { $0.value == "" }
     return isEmpty && changed == settings.metadata.creationTimestamp ? nil : changed
   }

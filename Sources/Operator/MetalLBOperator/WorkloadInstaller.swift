@@ -11,7 +11,7 @@ struct WorkloadInstaller: Sendable {
   let clusterInfo: ClusterInfo
   let objects: OwnedObjects
   let upstreamCleaner: UpstreamObjectCleaner
-  let priorities: PriorityClassResolver
+  let priorityClassResolver: PriorityClassResolver
   let clusterOwner: ClusterOwner
   /// The advertisements whose floating IP hooks the network policies must allow.
   let l2Advertisements: Informer<L2Advertisement>
@@ -26,11 +26,12 @@ struct WorkloadInstaller: Sendable {
   ///   - pausesSpeakerRollout: Whether to leave the speakers unchanged because they are being restarted.
   /// - Returns: The Prometheus Operator kinds that were skipped because the cluster has no CRD for them.
   func install(
-    _ metalLB: MetalLB, _ backend: BGPBackend, over running: DaemonSet?, isAwaitingImage: Bool,
+    _ metalLB: MetalLB, backend: BGPBackend, runningSpeakers running: DaemonSet?,
+    isAwaitingImage: Bool,
     pausesSpeakerRollout: Bool
   ) async throws -> [String] {
     var input = renderingInput(metalLB, backend)
-    try await priorities.resolve(&input, over: running)
+    try await priorityClassResolver.resolve(&input, runningSpeakers: running)
     input.capabilitiesInUse = capabilitiesInUse(by: running)
     input.prepullsSpeakerImage = isAwaitingImage
     var rendered = try Workloads.render(input)
@@ -44,7 +45,8 @@ struct WorkloadInstaller: Sendable {
     }
     let speaker = ObjectKey(DaemonSet.resource, ComponentName.speaker, namespace: namespace)
     var defersSpeakers =
-      try isAwaitingFRRK8s(for: backend, over: running) || isAwaitingImage || pausesSpeakerRollout
+      try isAwaitingFRRK8s(for: backend, runningSpeakers: running) || isAwaitingImage
+      || pausesSpeakerRollout
     var failures: [any Error] = []
     var unknownKinds: Set<String> = []
     var hasAdmissionPolicy = true
@@ -73,7 +75,7 @@ struct WorkloadInstaller: Sendable {
           error.asKubernetesError?.isTransient != true
         {
           // A quota or policy forbids the image pull Pods, but the upgrade can proceed without them.
-          defersSpeakers = try isAwaitingFRRK8s(for: backend, over: running)
+          defersSpeakers = try isAwaitingFRRK8s(for: backend, runningSpeakers: running)
           continue
         }
         failures.append(error)
@@ -96,7 +98,7 @@ struct WorkloadInstaller: Sendable {
       kept.insert(ObjectKey(DaemonSet.resource, ComponentName.speakerImage, namespace: namespace))
     }
     let keepsFRRK8s = speakersNeedFRRK8s(
-      after: backend, areRolledOut: !defersSpeakers && speakers?.isRolledOut == true)
+      afterSwitchingTo: backend, areRolledOut: !defersSpeakers && speakers?.isRolledOut == true)
     if keepsFRRK8s {
       input.backend = .frrK8s
       kept.formUnion(try Workloads.render(input).map { ObjectKey($0) })
@@ -138,7 +140,9 @@ struct WorkloadInstaller: Sendable {
   }
 
   /// Returns whether the old speakers must keep running because frr-k8s is not ready to take over their announcements.
-  private func isAwaitingFRRK8s(for backend: BGPBackend, over running: DaemonSet?) throws -> Bool {
+  private func isAwaitingFRRK8s(for backend: BGPBackend, runningSpeakers running: DaemonSet?) throws
+    -> Bool
+  {
     guard backend == .frrK8s, let running, let old = BGPBackend(speaker: running), old != backend
     else { return false }
     let frrK8s: DaemonSet? = try objects.object(ComponentName.frrK8s, namespace: namespace)
@@ -149,7 +153,8 @@ struct WorkloadInstaller: Sendable {
   /// speakers do not stop frr-k8s from announcing, so frr-k8s must be removed first if upstream's images are used.
   ///
   /// - Parameter areRolledOut: Whether the speaker rollout has completed.
-  private func speakersNeedFRRK8s(after backend: BGPBackend, areRolledOut: Bool) -> Bool {
+  private func speakersNeedFRRK8s(afterSwitchingTo backend: BGPBackend, areRolledOut: Bool) -> Bool
+  {
     guard backend != .frrK8s, !settings.environment.images.areUpstreamImages, !areRolledOut else {
       return false
     }

@@ -8,9 +8,9 @@ enum AffinityValidation {
   private static let labelOperators = ["In", "NotIn", "Exists", "DoesNotExist"]
   private static let nodeOperators = labelOperators + ["Gt", "Lt"]
 
-  /// - Parameter field: The path of the field, such as `spec.speakerConfig.affinity`.
+  /// - Parameter fieldPath: The path of the field, such as `spec.speakerConfig.affinity`.
   static func problems(_ affinity: JSONValue?, field: String) -> [MetalLBProblem] {
-    let root = FieldValue(value: affinity, field: field)
+    let root = FieldValue(value: affinity, fieldPath: field)
     let node = root["nodeAffinity"]
     let pods = ["podAffinity", "podAntiAffinity"].map { root[$0] }
     var problems = node[preferredKey].items.flatMap {
@@ -29,18 +29,20 @@ enum AffinityValidation {
   /// A value and the path of its field.
   private struct FieldValue {
     var value: JSONValue?
-    var field: String
+    var fieldPath: String
 
     subscript(name: String) -> FieldValue {
-      FieldValue(value: value?[name], field: "\(field).\(name)")
+      FieldValue(value: value?[name], fieldPath: "\(fieldPath).\(name)")
     }
 
     var items: [FieldValue] {
-      (value?.arrayValue ?? []).enumerated().map { FieldValue(value: $1, field: "\(field)[\($0)]") }
+      (value?.arrayValue ?? []).enumerated().map {
+        FieldValue(value: $1, fieldPath: "\(fieldPath)[\($0)]")
+      }
     }
 
     func problem(_ message: String) -> MetalLBProblem {
-      MetalLBProblem(field: field, message: message)
+      MetalLBProblem(field: fieldPath, message: message)
     }
   }
 

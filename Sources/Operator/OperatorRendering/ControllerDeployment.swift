@@ -63,7 +63,7 @@ enum ControllerDeployment {
       VolumeMount(name: "cert", mountPath: MountPath.webhookCertificates, readOnly: true)
     ]
     if input.platform == .openshift {
-      container.volumeMounts?.append(input.certificateMount)
+      container.volumeMounts?.append(input.metricsCertificateMount)
     }
     return container
   }
@@ -71,11 +71,11 @@ enum ControllerDeployment {
   private static func volumes(_ input: RenderingInput) -> [Volume] {
     // The volume is optional, because the certificate is not needed when webhooks are disabled.
     let certificate = Volume.SecretSource(
-      secretName: ObjectName.webhookCertificate, defaultMode: 0o644, optional: true)
+      secretName: ObjectName.webhookCertificateSecret, defaultMode: 0o644, optional: true)
     var volumes = [Volume(name: "cert", secret: certificate)]
     if input.platform == .openshift {
       volumes.append(
-        input.servingCertificateVolume(secret: ObjectName.controllerServingCertificate))
+        input.servingCertificateVolume(secret: ObjectName.controllerCertificateSecret))
     }
     return volumes
   }

@@ -3,7 +3,7 @@ package import KubernetesAPI
 
 /// The `MetalLB` Grafana dashboard, embedded from `Resources/dashboard.json`.
 package enum Dashboard {
-  package static let text = embedded_dashboard().map { String(cString: $0) } ?? ""
+  package static let jsonText = embedded_dashboard().map { String(cString: $0) } ?? ""
 
   /// Grafana's sidecar loads ConfigMaps with this label.
   private static let sidecarLabel = "grafana_dashboard"
@@ -12,7 +12,7 @@ package enum Dashboard {
     try ConfigMap(
       metadata: ObjectMeta(
         name: "metallb-dashboard", namespace: namespace, labels: [sidecarLabel: "1"]),
-      data: ["metallb.json": text]
+      data: ["metallb.json": jsonText]
     ).jsonValue()
   }
 }

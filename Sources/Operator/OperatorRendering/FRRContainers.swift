@@ -17,7 +17,7 @@ struct FRRContainers {
   /// Whether OpenShift issues a serving certificate for the metrics.
   private var hasServingCertificate: Bool { input.platform == .openshift }
 
-  private var image: String { input.environment.images.effectiveFRR }
+  private var image: String { input.environment.images.effectiveFRRImage }
 
   // MARK: Containers
 
@@ -50,7 +50,7 @@ struct FRRContainers {
     context.capabilities = .init(add: Self.capabilities)
     container.securityContext = context
     container.volumeMounts = [
-      Directory.sockets, Directory.conf, Directory.temporary, Directory.library,
+      Directory.sockets, Directory.conf, Directory.temporary, Directory.persistentState,
     ].map(Directory.mount)
     return container
   }
@@ -84,7 +84,7 @@ struct FRRContainers {
     container.securityContext = context
     container.volumeMounts = [Directory.sockets, Directory.conf, Directory.metrics]
       .map(Directory.mount)
-    if hasServingCertificate { container.volumeMounts?.append(input.certificateMount) }
+    if hasServingCertificate { container.volumeMounts?.append(input.metricsCertificateMount) }
     return container
   }
 
@@ -121,7 +121,7 @@ struct FRRContainers {
     static let metrics = Directory(name: "metrics", path: "/etc/frr_metrics")
     static let status = Directory(name: "frr-status", path: "/etc/frr_status")
     static let temporary = Directory(name: "frr-tmp", path: "/var/tmp/frr")
-    static let library = Directory(name: "frr-lib", path: "/var/lib/frr")
+    static let persistentState = Directory(name: "frr-lib", path: "/var/lib/frr")
     static let log = Directory(name: "frr-log", path: "/var/log/frr")
     static let startupVolumeName = "frr-startup"
 
@@ -138,7 +138,7 @@ struct FRRContainers {
     ]
       + [
         Directory.sockets, Directory.conf, Directory.reloader, Directory.metrics,
-        Directory.temporary, Directory.library, Directory.log,
+        Directory.temporary, Directory.persistentState, Directory.log,
       ].map { Volume.emptyDir(name: $0.name) }
   }
 }

@@ -34,7 +34,7 @@ enum FRRK8sDaemonSet {
     pod.volumes = parts.volumes + [.emptyDir(name: FRRContainers.Directory.status.name)]
     if input.platform == .openshift {
       pod.volumes?.append(
-        input.servingCertificateVolume(secret: ObjectName.frrK8sServingCertificate))
+        input.servingCertificateVolume(secret: ObjectName.frrK8sCertificateSecret))
     }
     pod.apply(configuration)
 
@@ -53,7 +53,7 @@ enum FRRK8sDaemonSet {
   private static func container(_ input: RenderingInput, resources: JSONValue?) -> Container {
     let ports = input.environment.ports
     var container = Container(
-      name: "controller", image: input.environment.images.effectiveFRRK8s)
+      name: "controller", image: input.environment.images.effectiveFRRK8sImage)
     container.command = ["/frr-k8s"]
     container.args =
       [
@@ -75,7 +75,9 @@ enum FRRK8sDaemonSet {
     container.resources = resources
     container.securityContext = .restricted(adding: ["NET_RAW"])
     container.volumeMounts = [FRRContainers.Directory.mount(.reloader)]
-    if input.platform == .openshift { container.volumeMounts?.append(input.certificateMount) }
+    if input.platform == .openshift {
+      container.volumeMounts?.append(input.metricsCertificateMount)
+    }
     return container
   }
 
@@ -89,7 +91,7 @@ enum FRRK8sDaemonSet {
   /// Returns the container that publishes session state as API objects.
   private static func statusContainer(_ input: RenderingInput) -> Container {
     var container = Container(
-      name: "frr-status", image: input.environment.images.effectiveFRR)
+      name: "frr-status", image: input.environment.images.effectiveFRRImage)
     container.command = ["/etc/frr_status/frr-status"]
     container.args = [
       "--node-name=$(NODE_NAME)", "--namespace=$(NAMESPACE)", "--pod-name=$(POD_NAME)",
@@ -108,7 +110,7 @@ enum FRRK8sDaemonSet {
   private static func copyToolContainer(
     _ name: String, _ file: String, to directory: FRRContainers.Directory, _ input: RenderingInput
   ) -> Container {
-    var container = Container(name: name, image: input.environment.images.effectiveFRRK8s)
+    var container = Container(name: name, image: input.environment.images.effectiveFRRK8sImage)
     container.command = ["/bin/sh", "-c", "cp -f \(file) \(directory.path)/"]
     container.volumeMounts = [FRRContainers.Directory.mount(directory)]
     return container

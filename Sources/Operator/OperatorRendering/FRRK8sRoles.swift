@@ -38,7 +38,7 @@ extension Roles {
         ])
       + clusterRole(
         "\(namespace):frr-k8s-proxy", accounts: accounts,
-        PolicyRule.authDelegation)
+        PolicyRule.authDelegationRules)
       + securityContextRoles(accounts)
   }
 

@@ -27,10 +27,14 @@ enum ImageGeneration: Sendable, Hashable, Comparable {
 }
 
 extension OperatorEnvironment.Images {
-  var controllerGeneration: ImageGeneration { generation(controller, ComponentName.controller) }
-  var speakerGeneration: ImageGeneration { generation(speaker, ComponentName.speaker) }
+  var controllerGeneration: ImageGeneration {
+    generation(of: controller, component: ComponentName.controller)
+  }
+  var speakerGeneration: ImageGeneration {
+    generation(of: speaker, component: ComponentName.speaker)
+  }
 
-  private func generation(_ image: ImageReference, _ component: String) -> ImageGeneration {
+  private func generation(of image: ImageReference, component: String) -> ImageGeneration {
     isUpstreamImage(image, for: component) ? ImageGeneration(upstreamTag: image.tag) : .current
   }
 }

@@ -14,7 +14,7 @@ extension Installation {
   /// - Parameter manifest: The applied manifest, or the output of `helm get manifest` for a release.
   package func obsoleteObjects(in manifest: [JSONValue]) throws -> [JSONValue] {
     let used = try usedObjectKeys()
-    let references = manifest.filter { !Self.isPreserved($0) }.map(reference).filter {
+    let references = manifest.filter { !Self.isExemptFromCleanup($0) }.map(reference).filter {
       !used.contains(Self.key(for: $0))
     }
     return references.sorted { Self.deletionOrder(of: $0) < Self.deletionOrder(of: $1) }
@@ -40,7 +40,7 @@ extension Installation {
     return Set((try objects() + workloads).map { Self.key(for: $0.value) } + read.map(Self.key))
   }
 
-  private static func isPreserved(_ object: JSONValue) -> Bool {
+  private static func isExemptFromCleanup(_ object: JSONValue) -> Bool {
     let group = (object["apiVersion"]?.stringValue ?? "").prefix { $0 != "/" }
     let kind = object["kind"]?.stringValue ?? ""
     // PodSecurityPolicies are skipped, because the kind no longer exists in any supported Kubernetes version.

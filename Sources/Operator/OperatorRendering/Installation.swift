@@ -130,11 +130,11 @@ package struct Installation: Sendable {
   }
 
   /// Every image that the installation may run, each with a descriptive name.
-  var allImages: [(name: String, image: String)] {
+  var namedImages: [(name: String, image: String)] {
     [
       ("metallb", image.description), ("controller", images.controller.description),
-      ("speaker", images.speaker.description), ("frr", images.effectiveFRR),
-      ("frr-k8s", images.effectiveFRRK8s),
+      ("speaker", images.speaker.description), ("frr", images.effectiveFRRImage),
+      ("frr-k8s", images.effectiveFRRK8sImage),
     ]
   }
 

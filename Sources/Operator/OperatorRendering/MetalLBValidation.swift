@@ -24,8 +24,9 @@ package enum MetalLBValidation {
         spec.controllerConfig?.affinity, field: "spec.controllerConfig.affinity")
       + AffinityValidation.problems(
         spec.speakerConfig?.affinity, field: "spec.speakerConfig.affinity")
-      + intervalProblems(spec) + backendProblems(spec, environment) + alwaysBlockProblems(spec)
-      + bmpCollectorProblems(spec) + interfaceProblems(spec)
+      + gratuitousARPIntervalProblems(spec) + backendProblems(spec, environment)
+      + alwaysBlockProblems(spec)
+      + bmpCollectorProblems(spec) + excludedInterfaceProblems(spec)
   }
 
   /// Checks tolerations. In `core/v1`, only `NoExecute` evicts Pods, so `tolerationSeconds` is meaningless for other
@@ -45,7 +46,7 @@ package enum MetalLBValidation {
     }
   }
 
-  private static func intervalProblems(_ spec: MetalLB.Spec) -> [MetalLBProblem] {
+  private static func gratuitousARPIntervalProblems(_ spec: MetalLB.Spec) -> [MetalLBProblem] {
     guard let text = spec.speakerGratuitousARPInterval, !text.isEmpty else { return [] }
     if let interval = Duration(goDuration: text), interval >= .zero { return [] }
     return [
@@ -99,7 +100,7 @@ package enum MetalLBValidation {
   }
 
   /// Checks the regular expressions, because a speaker does not start with an invalid expression.
-  private static func interfaceProblems(_ spec: MetalLB.Spec) -> [MetalLBProblem] {
+  private static func excludedInterfaceProblems(_ spec: MetalLB.Spec) -> [MetalLBProblem] {
     (spec.extensions?.excludedInterfaces ?? []).enumerated().compactMap { index, pattern in
       guard (try? Regex(pattern)) == nil else { return nil }
       return MetalLBProblem(

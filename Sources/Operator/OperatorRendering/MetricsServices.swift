@@ -67,9 +67,9 @@ enum MetricsTarget: String, CaseIterable {
 
   fileprivate var certificateSecretName: String {
     switch self {
-    case .controller: ObjectName.controllerServingCertificate
-    case .speaker: ObjectName.speakerServingCertificate
-    case .frrK8s: ObjectName.frrK8sServingCertificate
+    case .controller: ObjectName.controllerCertificateSecret
+    case .speaker: ObjectName.speakerCertificateSecret
+    case .frrK8s: ObjectName.frrK8sCertificateSecret
     }
   }
 

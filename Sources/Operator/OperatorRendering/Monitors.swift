@@ -28,7 +28,7 @@ package enum Monitors {
 
   /// Returns the Secret that holds the token with which PodMonitors authenticate. Kubernetes populates the Secret, and
   /// the installation provides the service account.
-  static func tokenSecret(_ input: RenderingInput) -> Secret? {
+  static func metricsTokenSecret(_ input: RenderingInput) -> Secret? {
     guard input.environment.monitors == .pods else { return nil }
     return Secret(
       metadata: ObjectMeta(

@@ -4,7 +4,7 @@ package import KubernetesAPI
 /// feature if the backend is `frr-k8s-external` and `DEPLOY_FRRK8S_FROM_CNO` is set.
 package enum NetworkOperator {
   /// The kind that reports the network operator's running version.
-  package static let resource = ResourceKind(
+  package static let clusterOperatorResource = ResourceKind(
     group: "config.openshift.io", version: "v1", kind: "ClusterOperator",
     plural: "clusteroperators", isNamespaced: false)
   package static let clusterOperatorName = "network"

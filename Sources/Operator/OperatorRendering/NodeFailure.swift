@@ -31,9 +31,9 @@ package enum NodeFailure {
       metadata: ObjectMeta(name: name), roleRef: RoleReference(kind: "ClusterRole", name: name),
       subjects: [Subject(kind: "ServiceAccount", name: account, namespace: input.namespace)])
     return [
-      object(
-        policy, name,
-        [
+      clusterScopedObject(
+        policy, name: name,
+        spec: [
           "failurePolicy": "Fail",
           "matchConstraints": [
             "resourceRules": [
@@ -56,8 +56,9 @@ package enum NodeFailure {
           "validations": .array(
             validations.map { ["expression": .string($0), "message": .string($1)] }),
         ]),
-      object(
-        policyBinding, name, ["policyName": .string(name), "validationActions": ["Deny"]]),
+      clusterScopedObject(
+        policyBinding, name: name,
+        spec: ["policyName": .string(name), "validationActions": ["Deny"]]),
       try RenderedObject(binding),
     ]
   }
@@ -76,8 +77,8 @@ package enum NodeFailure {
     ]
   }
 
-  private static func object(
-    _ kind: ResourceKind, _ name: String, _ spec: JSONValue
+  private static func clusterScopedObject(
+    _ kind: ResourceKind, name: String, spec: JSONValue
   ) -> RenderedObject {
     RenderedObject(kind, ["metadata": ["name": .string(name)], "spec": spec])
   }
@@ -93,13 +94,13 @@ package enum NodeFailure {
       "MetalLB may only set a Pod's Ready condition to False"
     ),
     (
-      unchangedExpression("status", except: ["conditions"]),
+      expressionForbiddingChanges(to: "status", except: ["conditions"]),
       "MetalLB may only change a Pod's status.conditions"
     ),
     (
       // Exempt the metadata fields that the API server itself updates.
-      unchangedExpression(
-        "metadata",
+      expressionForbiddingChanges(
+        to: "metadata",
         except: [
           "managedFields", "resourceVersion", "generation", "deletionTimestamp",
           "deletionGracePeriodSeconds",
@@ -108,7 +109,8 @@ package enum NodeFailure {
     ),
   ]
 
-  private static func unchangedExpression(_ part: String, except names: [String]) -> String {
+  private static func expressionForbiddingChanges(to part: String, except names: [String]) -> String
+  {
     let names = "[\(names.map { "'\($0)'" }.joined(separator: ", "))]"
     let (new, old) = ("object.\(part)", "oldObject.\(part)")
     return """

@@ -18,14 +18,14 @@ package enum ObjectName {
   package static let memberlistSecret = "metallb-memberlist"
   /// The optional, user-provided ConfigMap with gossip settings.
   package static let memberlistConfigMap = "metallb-memberlist-config"
-  package static let webhookCertificate = "metallb-webhook-cert"
+  package static let webhookCertificateSecret = "metallb-webhook-cert"
   package static let speakerSecurityContextConstraints = "metallb-speaker"
-  package static let controllerServingCertificate = "controller-certs-secret"
-  package static let speakerServingCertificate = "speaker-certs-secret"
-  package static let frrK8sServingCertificate = "frr-k8s-certs-secret"
+  package static let controllerCertificateSecret = "controller-certs-secret"
+  package static let speakerCertificateSecret = "speaker-certs-secret"
+  package static let frrK8sCertificateSecret = "frr-k8s-certs-secret"
   /// The ConfigMap with FRR's startup files.
   package static let frrStartupConfigMap = "frr-startup"
-  package static let frrK8sWebhookCertificate = "frr-k8s-webhook-server-cert"
+  package static let frrK8sWebhookSecret = "frr-k8s-webhook-server-cert"
   package static let frrK8sWebhookService = "frr-k8s-webhook-service"
   package static let frrK8sWebhookConfiguration = "frr-k8s-validating-webhook-configuration"
   /// The Secret with the token that PodMonitors use to scrape metrics.
@@ -46,7 +46,7 @@ package enum ServiceAccountName {
 
 /// The field manager names for server-side apply.
 package enum FieldManager {
-  package static let objects = "metallb-operator"
+  package static let renderedObjects = "metallb-operator"
   package static let status = "metallb-operator-status"
   /// The field manager that upstream's operator used before it switched to server-side apply.
   package static let legacyUpstream = "manager"

@@ -81,8 +81,8 @@ package struct OperatorEnvironment: Sendable, Hashable {
     }
 
     /// The configured FRR image, or the default image if none is configured.
-    var effectiveFRR: String { frr?.description ?? OperatorEnvironment.defaultFRRImage }
-    var effectiveFRRK8s: String { frrK8s?.description ?? "quay.io/metallb/frr-k8s:v0.0.25" }
+    var effectiveFRRImage: String { frr?.description ?? OperatorEnvironment.defaultFRRImage }
+    var effectiveFRRK8sImage: String { frrK8s?.description ?? "quay.io/metallb/frr-k8s:v0.0.25" }
   }
 
   /// The ports that the components listen on. All components except the controller use the host network.

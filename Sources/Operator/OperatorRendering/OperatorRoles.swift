@@ -38,7 +38,7 @@ extension Roles {
         group: CustomResourceDefinitions.resource.group,
         named: CustomResourceDefinitions.frrK8s.map { "\($0.plural).\(frrK8sGroup)" }),
     ]
-    rules += nodeFailureRules + PolicyRule.authDelegation
+    rules += nodeFailureRules + PolicyRule.authDelegationRules
     if platform == .openshift { rules += openShiftRules }
     return rules
   }
@@ -68,7 +68,7 @@ extension Roles {
         named: [ObjectName.speakerSecurityContextConstraints]),
       .allow(["list", "watch"], constraints.plural, group: constraints.group),
       .allow(
-        Verbs.read, TLSProfile.resource.plural, NetworkOperator.resource.plural,
+        Verbs.read, TLSProfile.resource.plural, NetworkOperator.clusterOperatorResource.plural,
         group: TLSProfile.resource.group),
       .allow(Verbs.read, network.plural, group: network.group),
       .allow(

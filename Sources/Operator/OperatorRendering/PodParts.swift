@@ -64,7 +64,9 @@ extension RenderingInput {
   func livenessProbe(
     _ path: String = "/healthz", port: Int? = nil, host: String? = nil, scheme: String? = nil
   ) -> Probe {
-    .http(endpoint(port, path, host, scheme), .liveness, initialDelay: 10, period: 10)
+    .http(
+      probeEndpoint(port: port, path: path, host: host, scheme: scheme), .liveness,
+      initialDelay: 10, period: 10)
   }
 
   /// Returns a readiness probe that starts early and runs often, because nothing is announced or assigned until it
@@ -72,11 +74,13 @@ extension RenderingInput {
   func readinessProbe(
     _ path: String = "/readyz", port: Int? = nil, host: String? = nil, scheme: String? = nil
   ) -> Probe {
-    .http(endpoint(port, path, host, scheme), .readiness, initialDelay: 1, period: 2)
+    .http(
+      probeEndpoint(port: port, path: path, host: host, scheme: scheme), .readiness,
+      initialDelay: 1, period: 2)
   }
 
-  private func endpoint(
-    _ port: Int?, _ path: String, _ host: String?, _ scheme: String?
+  private func probeEndpoint(
+    port: Int?, path: String, host: String?, scheme: String?
   ) -> Probe.HTTPGet {
     .init(path: path, port: .int(port ?? environment.ports.liveness), host: host, scheme: scheme)
   }
@@ -84,10 +88,10 @@ extension RenderingInput {
   /// Returns the volume for the certificate that OpenShift issues for the metrics Service. It is optional, because a
   /// speaker must announce even before it can serve metrics.
   func servingCertificateVolume(secret name: String) -> Volume {
-    Volume(name: certificateMount.name, secret: .init(secretName: name, optional: true))
+    Volume(name: metricsCertificateMount.name, secret: .init(secretName: name, optional: true))
   }
 
-  var certificateMount: VolumeMount {
+  var metricsCertificateMount: VolumeMount {
     VolumeMount(name: "metrics-certs", mountPath: MountPath.metricsCertificates, readOnly: true)
   }
 }

@@ -106,12 +106,12 @@ extension Workloads {
     pod.hostNetwork = nil
     pod.runtimeClassName = nil
     pod.securityContext = .unprivileged(on: input.platform)
-    pod.initContainers = pod.initContainers?.map(unprivileged)
-    pod.containers = pod.containers?.map(unprivileged)
+    pod.initContainers = pod.initContainers?.map(removingPrivileges)
+    pod.containers = pod.containers?.map(removingPrivileges)
     return Pod(metadata: metadata, spec: pod)
   }
 
-  private static func unprivileged(_ container: Container) -> Container {
+  private static func removingPrivileges(from container: Container) -> Container {
     var container = container
     container.securityContext = .restricted()
     // Since Kubernetes 1.34, Pod Security forbids probes that specify a host.

@@ -62,7 +62,7 @@ struct Roles {
   private func authDelegatorRoles() throws -> [RenderedObject] {
     try clusterRole(
       "\(namespace):kube-rbac-proxy", accounts: [ComponentName.controller, ComponentName.speaker],
-      PolicyRule.authDelegation)
+      PolicyRule.authDelegationRules)
   }
 }
 
@@ -74,7 +74,7 @@ extension PolicyRule {
     PolicyRule(apiGroups: [group], resources: resources, resourceNames: names, verbs: verbs)
   }
 
-  static let authDelegation = [
+  static let authDelegationRules = [
     allow(["create"], "tokenreviews", group: "authentication.k8s.io"),
     allow(["create"], "subjectaccessreviews", group: "authorization.k8s.io"),
   ]

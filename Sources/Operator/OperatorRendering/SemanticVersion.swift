@@ -1,13 +1,13 @@
 /// A Semantic Versioning 2.0.0 version: `major.minor.patch`, an optional pre-release, and build metadata, which is
 /// ignored in comparisons.
 package struct SemanticVersion: Sendable, Hashable, Comparable, CustomStringConvertible {
-  private let numbers: [UInt64]
+  private let coreComponents: [UInt64]
   private let prerelease: [Substring]
   /// The original text.
   package let description: String
 
   package init(_ major: UInt64, _ minor: UInt64, _ patch: UInt64) {
-    numbers = [major, minor, patch]
+    coreComponents = [major, minor, patch]
     prerelease = []
     description = "\(major).\(minor).\(patch)"
   }
@@ -24,15 +24,15 @@ package struct SemanticVersion: Sendable, Hashable, Comparable, CustomStringConv
     guard core.endIndex == release.endIndex || identifiers.allSatisfy({ !$0.isEmpty }) else {
       return nil
     }
-    self.numbers = known
+    self.coreComponents = known
     prerelease = core.endIndex == release.endIndex ? [] : identifiers
     description = text
   }
 
   /// Compares two versions by precedence (Semantic Versioning 2.0.0 §11).
   package static func < (left: Self, right: Self) -> Bool {
-    if left.numbers != right.numbers {
-      return left.numbers.lexicographicallyPrecedes(right.numbers)
+    if left.coreComponents != right.coreComponents {
+      return left.coreComponents.lexicographicallyPrecedes(right.coreComponents)
     }
     // A pre-release comes before its release.
     if left.prerelease.isEmpty || right.prerelease.isEmpty {
@@ -42,11 +42,11 @@ package struct SemanticVersion: Sendable, Hashable, Comparable, CustomStringConv
   }
 
   package static func == (left: Self, right: Self) -> Bool {
-    left.numbers == right.numbers && left.prerelease == right.prerelease
+    left.coreComponents == right.coreComponents && left.prerelease == right.prerelease
   }
 
   package func hash(into hasher: inout Hasher) {
-    hasher.combine(numbers)
+    hasher.combine(coreComponents)
     hasher.combine(prerelease)
   }
 

@@ -47,7 +47,7 @@ enum SpeakerDaemonSet {
     container.args =
       input.commonArguments(generation)
       + (input.ignoresExclusionLabel ? ["--ignore-exclude-lb"] : [])
-      + gratuitousARPArguments(input, generation) + externalFRRArguments(input)
+      + gratuitousARPArguments(input, generation) + externalFRRK8sArguments(input)
       + input.tlsArguments(generation)
     container.env = variables(input)
     container.ports = [
@@ -69,7 +69,7 @@ enum SpeakerDaemonSet {
     container.volumeMounts?.append(
       VolumeMount(name: "metallb-excludel2", mountPath: MountPath.excludedInterfaces))
     if input.platform == .openshift {
-      container.volumeMounts?.append(input.certificateMount)
+      container.volumeMounts?.append(input.metricsCertificateMount)
     }
     return container
   }
@@ -84,7 +84,7 @@ enum SpeakerDaemonSet {
     return ["--gratuitous-arp-interval=\(max(1, interval.components.seconds))"]
   }
 
-  private static func externalFRRArguments(_ input: RenderingInput) -> [String] {
+  private static func externalFRRK8sArguments(_ input: RenderingInput) -> [String] {
     guard input.backend == .frrK8sExternal else { return [] }
     let settings = input.spec.frrk8sConfig
     var arguments: [String] = []
@@ -173,7 +173,7 @@ enum SpeakerDaemonSet {
         configMap: .init(name: ObjectName.memberlistConfigMap, optional: true)),
     ]
     if input.platform == .openshift {
-      volumes.append(input.servingCertificateVolume(secret: ObjectName.speakerServingCertificate))
+      volumes.append(input.servingCertificateVolume(secret: ObjectName.speakerCertificateSecret))
     }
     return volumes
   }

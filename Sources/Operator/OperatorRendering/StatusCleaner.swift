@@ -20,7 +20,7 @@ enum StatusCleaner {
     pod.volumes = [
       Volume(
         name: "cert",
-        secret: .init(secretName: ObjectName.frrK8sWebhookCertificate, defaultMode: 0o644))
+        secret: .init(secretName: ObjectName.frrK8sWebhookSecret, defaultMode: 0o644))
     ]
     var configuration = input.spec.speakerConfig
     configuration?.affinity = nil
@@ -47,7 +47,7 @@ enum StatusCleaner {
   private static func container(_ input: RenderingInput) -> Container {
     let port = input.environment.ports.frrK8sWebhook
     var container = Container(
-      name: containerName, image: input.environment.images.effectiveFRRK8s)
+      name: containerName, image: input.environment.images.effectiveFRRK8sImage)
     container.command = ["/statuscleaner"]
     // OpenShift issues the webhook certificate. On other clusters, the status cleaner issues it and then restarts to
     // load it.
@@ -78,7 +78,7 @@ enum StatusCleaner {
   static func secret(_ input: RenderingInput) -> Secret? {
     guard input.platform == .kubernetes else { return nil }
     return Secret(
-      metadata: ObjectMeta(name: ObjectName.frrK8sWebhookCertificate, namespace: input.namespace))
+      metadata: ObjectMeta(name: ObjectName.frrK8sWebhookSecret, namespace: input.namespace))
   }
 
   static func service(_ input: RenderingInput) -> Service {
@@ -89,7 +89,7 @@ enum StatusCleaner {
     ]
     var annotations: [String: String] = [:]
     if input.platform == .openshift {
-      annotations[OpenShiftAnnotation.servingCertificate] = ObjectName.frrK8sWebhookCertificate
+      annotations[OpenShiftAnnotation.servingCertificate] = ObjectName.frrK8sWebhookSecret
     }
     return Service(
       metadata: ObjectMeta(

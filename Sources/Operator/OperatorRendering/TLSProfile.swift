@@ -16,18 +16,19 @@ package enum TLSProfile {
   package static func options(_ object: JSONValue) -> OperatorEnvironment.TLSOptions {
     let profile = object[path: ["spec", "tlsSecurityProfile"]]
     switch profile?["type"]?.stringValue {
-    case "Old": return options(oldCipherSuites, "VersionTLS10")
-    case "Modern": return options(TLSNames.tls13CipherSuites, "VersionTLS13")
+    case "Old": return options(ciphers: oldCipherSuites, minVersion: "VersionTLS10")
+    case "Modern": return options(ciphers: TLSNames.tls13CipherSuites, minVersion: "VersionTLS13")
     case "Custom":
       let custom = profile?["custom"]
       let ciphers = custom?["ciphers"]?.arrayValue?.compactMap(\.stringValue) ?? []
-      return options(ciphers, custom?["minTLSVersion"]?.stringValue ?? "VersionTLS12")
-    default: return options(intermediateCipherSuites, "VersionTLS12")
+      return options(
+        ciphers: ciphers, minVersion: custom?["minTLSVersion"]?.stringValue ?? "VersionTLS12")
+    default: return options(ciphers: intermediateCipherSuites, minVersion: "VersionTLS12")
     }
   }
 
   private static func options(
-    _ ciphers: [String], _ minVersion: String
+    ciphers: [String], minVersion: String
   ) -> OperatorEnvironment.TLSOptions {
     var options = OperatorEnvironment.TLSOptions()
     options.cipherSuites = ciphers.compactMap(TLSNames.ianaName).joined(separator: ",")

@@ -10,7 +10,7 @@ extension Roles {
       (WebhookServerNames.operator, ServiceAccountName.operator), (.controller, account),
     ].flatMap { names, account in
       try clusterRole(
-        "\(namespace):\(names.configuration)", accounts: [account], registrationRules(names))
+        "\(namespace):\(names.configuration)", accounts: [account], caInjectionRules(for: names))
         + role(
           names.service, accounts: [account],
           [
@@ -24,7 +24,7 @@ extension Roles {
         // The webhook checks peer and advertisement selectors against the nodes, and warns about Services that would
         // lose an address.
         [.allow(["list"], "namespaces", "nodes", "services")]
-          + PolicyRule.clusterAddressRules(verbs: ["list"]) + PolicyRule.authDelegation)
+          + PolicyRule.clusterAddressRules(verbs: ["list"]) + PolicyRule.authDelegationRules)
       + role(
         account, accounts: [account],
         [
@@ -37,7 +37,7 @@ extension Roles {
         ])
   }
 
-  private func registrationRules(_ names: WebhookServerNames) -> [PolicyRule] {
+  private func caInjectionRules(for names: WebhookServerNames) -> [PolicyRule] {
     let resource = WebhookRegistrations.configurationResource
     let verbs = ["get", "list", "update", "watch"]
     var rules: [PolicyRule] = [

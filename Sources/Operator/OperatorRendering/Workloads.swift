@@ -53,7 +53,7 @@ package enum Workloads {
 
   private static func secrets(_ input: RenderingInput) -> [Secret] {
     let webhook = input.backend == .frrK8s ? StatusCleaner.secret(input) : nil
-    return [Monitors.tokenSecret(input), webhook].compactMap(\.self)
+    return [Monitors.metricsTokenSecret(input), webhook].compactMap(\.self)
   }
 
   private static func services(_ input: RenderingInput) -> [Service] {

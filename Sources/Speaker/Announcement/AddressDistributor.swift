@@ -13,7 +13,7 @@ struct AddressDistributor: Sendable {
     var hash: UInt64
     /// The maximum number of addresses that the node can still receive. The last slot is available only while
     /// ``remainder`` is positive.
-    var capacity: Int
+    var remainingCapacity: Int
   }
 
   private var quotas: [NodeQuota]
@@ -44,7 +44,8 @@ struct AddressDistributor: Sendable {
     }
     quotas = nodes.sorted().map { name in
       NodeQuota(
-        name: name, hash: name.utf8.stableHash, capacity: level + 1 - loads[name, default: 0])
+        name: name, hash: name.utf8.stableHash,
+        remainingCapacity: level + 1 - loads[name, default: 0])
     }
   }
 
@@ -53,22 +54,23 @@ struct AddressDistributor: Sendable {
   /// - Parameter avoided: Nodes that receive the address only if there are no other nodes.
   mutating func assign(_ address: IPAddress, avoiding avoided: Set<String> = []) -> String? {
     let hash = address.bytes.stableHash
-    var best: (index: Int, choice: Choice)?
+    var best: (index: Int, choice: NodePreference)?
     for (index, quota) in quotas.enumerated() {
-      let hasCapacity = quota.capacity > 1 || quota.capacity == 1 && remainder > 0
-      let choice = Choice(
+      let hasCapacity = quota.remainingCapacity > 1 || quota.remainingCapacity == 1 && remainder > 0
+      let choice = NodePreference(
         isAvoided: !avoided.isEmpty && avoided.contains(quota.name), hasCapacity: hasCapacity,
         // If only avoided nodes have room, choose the node with the fewest addresses.
-        load: hasCapacity ? 0 : -quota.capacity, rank: Self.rank(quota.hash, hash))
+        load: hasCapacity ? 0 : -quota.remainingCapacity,
+        rank: Self.rank(nodeHash: quota.hash, addressHash: hash))
       if best.map({ choice < $0.choice }) ?? true { best = (index, choice) }
     }
     guard let index = best?.index else { return nil }
-    if quotas[index].capacity == 1, remainder > 0 { remainder -= 1 }
-    quotas[index].capacity -= 1
+    if quotas[index].remainingCapacity == 1, remainder > 0 { remainder -= 1 }
+    quotas[index].remainingCapacity -= 1
     return quotas[index].name
   }
 
-  private struct Choice: Comparable {
+  private struct NodePreference: Comparable {
     var isAvoided: Bool
     var hasCapacity: Bool
     var load: Int
@@ -83,11 +85,11 @@ struct AddressDistributor: Sendable {
 
   /// Returns the rank of a node for an address. The lowest rank wins.
   static func rank(of node: String, for address: IPAddress) -> UInt64 {
-    rank(node.utf8.stableHash, address.bytes.stableHash)
+    rank(nodeHash: node.utf8.stableHash, addressHash: address.bytes.stableHash)
   }
 
   /// Mixes two hashes with the SplitMix64 finalizer, so that every output bit depends on every input bit.
-  private static func rank(_ node: UInt64, _ address: UInt64) -> UInt64 {
+  private static func rank(nodeHash node: UInt64, addressHash address: UInt64) -> UInt64 {
     var value = node ^ (address &* 0x9e37_79b9_7f4a_7c15)
     value = (value ^ (value >> 30)) &* 0xbf58_476d_1ce4_e5b9
     value = (value ^ (value >> 27)) &* 0x94d0_49bb_1331_11eb

@@ -37,7 +37,7 @@ extension AddressOwners {
     private var preferredNodes: [PlacementConstraints: [String]] = [:]
     private var addressesByNode: [String: Set<IPAddress>] = [:]
     private var constraintsByAddress: [IPAddress: PlacementConstraints] = [:]
-    private var siblings: [IPAddress: [IPAddress]] = [:]
+    private var siblingAddresses: [IPAddress: [IPAddress]] = [:]
     private var currentOwners: [IPAddress: String] = [:]
     private(set) var originalOwners: [IPAddress: String] = [:]
     private(set) var newOwners: [IPAddress: String] = [:]
@@ -55,7 +55,7 @@ extension AddressOwners {
         currentOwners[address] = owner
         addressesByNode[owner, default: []].insert(address)
         if entry.addressGroups.count > 1 {
-          siblings[address] = entry.groupKeys.filter { $0 != address }
+          siblingAddresses[address] = entry.groupKeys.filter { $0 != address }
         }
       }
       preferredNodes = eligibleByConstraints.mapValues { $0.preferredNodes.sorted() }
@@ -79,10 +79,10 @@ extension AddressOwners {
         for address in (addressesByNode[node] ?? []).sorted() {
           guard let constraints = constraintsByAddress[address],
             let best = leastLoaded[constraints] ?? nil,
-            isNonPreferred(node, constraints)
+            isNonPreferred(node, for: constraints)
               || addressCount(on: node) - addressCount(on: best) >= 2
-              || hasSiblingOnNode(address, node),
-            let target = target(for: address, constraints, from: node)
+              || hasSibling(of: address, on: node),
+            let target = destinationNode(for: address, constraints, from: node)
           else { continue }
           addressesByNode[node]?.remove(address)
           addressesByNode[target, default: []].insert(address)
@@ -96,24 +96,24 @@ extension AddressOwners {
 
     /// Returns whether a node is not among the preferred nodes. Such a node owns an address only because no preferred
     /// node was available when the address was assigned.
-    private func isNonPreferred(_ node: String, _ constraints: PlacementConstraints) -> Bool {
+    private func isNonPreferred(_ node: String, for constraints: PlacementConstraints) -> Bool {
       preferredNodes[constraints]?.contains(node) == false
     }
 
-    private func hasSiblingOnNode(_ address: IPAddress, _ node: String) -> Bool {
-      siblings[address]?.contains { currentOwners[$0] == node } ?? false
+    private func hasSibling(of address: IPAddress, on node: String) -> Bool {
+      siblingAddresses[address]?.contains { currentOwners[$0] == node } ?? false
     }
 
-    private func target(
+    private func destinationNode(
       for address: IPAddress, _ constraints: PlacementConstraints, from node: String
     ) -> String? {
-      let avoided = Set((siblings[address] ?? []).compactMap { currentOwners[$0] })
+      let avoided = Set((siblingAddresses[address] ?? []).compactMap { currentOwners[$0] })
       let free = (preferredNodes[constraints] ?? []).filter { $0 != node && !avoided.contains($0) }
       guard let best = free.min(by: { addressCount(on: $0) < addressCount(on: $1) }) else {
         return nil
       }
       let improvesBalance =
-        isNonPreferred(node, constraints) || hasSiblingOnNode(address, node)
+        isNonPreferred(node, for: constraints) || hasSibling(of: address, on: node)
         || addressCount(on: node) - addressCount(on: best) >= 2
       return improvesBalance ? best : nil
     }

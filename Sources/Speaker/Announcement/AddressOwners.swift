@@ -76,7 +76,7 @@ package struct AddressOwners: Sendable {
     }
   }
 
-  struct Entry: Hashable {
+  struct ServiceEntry: Hashable {
     /// The addresses, in groups that each have a single owner.
     var addressGroups: [[IPAddress]]
     var constraints: PlacementConstraints
@@ -88,10 +88,10 @@ package struct AddressOwners: Sendable {
   /// The name of the local node.
   let localNode: String
   /// The Services whose owners are recorded.
-  private(set) var entries: [NamespacedName: Entry] = [:]
-  /// The Services that use each address in `Entry.groupKeys`. Services that share an address have the same owner.
+  private(set) var entries: [NamespacedName: ServiceEntry] = [:]
+  /// The Services that use each address in `ServiceEntry.groupKeys`. Services that share an address have the same owner.
   private(set) var servicesByAddress: [IPAddress: [NamespacedName]] = [:]
-  private var records: [NamespacedName: [Record]] = [:]
+  private var recordsByService: [NamespacedName: [Record]] = [:]
   /// The addresses that this node has taken over, with their terms. These claims take effect locally even before other
   /// nodes have read this node's record.
   private var acquiredTerms: [IPAddress: Int64] = [:]
@@ -106,7 +106,7 @@ package struct AddressOwners: Sendable {
   /// Whether a Service or a record has changed since the last call to ``assignOwners(_:policy:)``.
   package private(set) var needsAssignment = false
   /// Whether recorded ownership is in effect. It requires support from all members.
-  private var isActive = false
+  private var isRecordingActive = false
 
   package init(localNode: String) { self.localNode = localNode }
 
@@ -120,7 +120,7 @@ package struct AddressOwners: Sendable {
   ) {
     let service = try? snapshot.eligibility.get()
     let new = service.flatMap { $0.recordsOwners(with: extensions) ? $0 : nil }.map { service in
-      Entry(
+      ServiceEntry(
         addressGroups: service.addressGroups,
         constraints: PlacementConstraints(service, snapshot.endpoints))
     }
@@ -146,8 +146,8 @@ package struct AddressOwners: Sendable {
   @discardableResult
   package mutating func setRecords(_ new: [Record], for service: NamespacedName) -> Bool {
     let sorted = new.sorted { $0.node < $1.node }
-    guard records[service] ?? [] != sorted else { return false }
-    records[service] = sorted.isEmpty ? nil : sorted
+    guard recordsByService[service] ?? [] != sorted else { return false }
+    recordsByService[service] = sorted.isEmpty ? nil : sorted
     needsAssignment = true
     return true
   }
@@ -159,7 +159,7 @@ package struct AddressOwners: Sendable {
 
   /// Returns whether recorded ownership is currently in effect for the Service.
   package func recordsOwners(_ service: NamespacedName) -> Bool {
-    isActive && entries[service] != nil
+    isRecordingActive && entries[service] != nil
   }
 
   // MARK: Owners
@@ -200,7 +200,7 @@ package struct AddressOwners: Sendable {
       best = RecordedOwner(node: node, term: term, successor: successor)
     }
     for service in servicesByAddress[address] ?? [] {
-      for record in records[service] ?? [] {
+      for record in recordsByService[service] ?? [] {
         guard let term = record.terms.map({ $0[address] }) ?? 0 else { continue }
         consider(record.node, term, record.successors[address])
       }
@@ -270,10 +270,10 @@ package struct AddressOwners: Sendable {
     needsAssignment = false
     let (previousPendingOwners, previousMovingAddresses) = (pendingOwners, movingAddresses)
     (pendingOwners, movingAddresses) = ([:], [])
-    isActive = cluster.extensions.contains(.balancedOwnership)
-    if !isActive { acquiredTerms = [:] }
+    isRecordingActive = cluster.extensions.contains(.balancedOwnership)
+    if !isRecordingActive { acquiredTerms = [:] }
     seenMembers.formUnion(cluster.members)
-    if isActive, hasSynced { distributeUnownedAddresses(cluster, policy) }
+    if isRecordingActive, hasSynced { distributeUnownedAddresses(cluster, policy) }
     guard pendingOwners != previousPendingOwners || movingAddresses != previousMovingAddresses
     else { return [] }
     let addresses = Set(pendingOwners.keys).union(previousPendingOwners.keys)
@@ -342,7 +342,7 @@ package struct AddressOwners: Sendable {
   ///
   /// At most one address is returned for each node that has no address of the Service. Each owner keeps its address
   /// with the lowest term.
-  private func colocatedAddresses(_ entry: Entry, _ eligible: EligibleNodes) -> [(
+  private func colocatedAddresses(_ entry: ServiceEntry, _ eligible: EligibleNodes) -> [(
     IPAddress, holder: String
   )] {
     let held = entry.groupKeys.compactMap { key in
@@ -377,7 +377,7 @@ package struct AddressOwners: Sendable {
       let candidates = policy.candidates(
         constraints, cluster: cluster, observedOwners: [], rejections: &rejections)
       all = Set(candidates.map(\.node))
-      let preferred = Set(Layer2Election.preferred(candidates))
+      let preferred = Set(Layer2Election.highestScoringNodes(among: candidates))
       let steady = preferred.filter { cluster.tenures[$0, default: .settled] == .settled }
       preferredNodes = steady.isEmpty ? preferred : steady
     }

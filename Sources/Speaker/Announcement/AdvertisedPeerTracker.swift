@@ -2,17 +2,17 @@ package import KubernetesAPI
 
 /// Tracks which peers have received the routes of each Service, for use in status objects.
 ///
-/// A peer whose session is down stays listed for ``timeout``. Otherwise, every router restart would cause two writes
+/// A peer whose session is down stays listed for ``sessionDownGracePeriod``. Otherwise, every router restart would cause two writes
 /// per Service per node.
 package struct AdvertisedPeerTracker: Sendable {
   /// How long a peer stays listed after its session goes down.
-  package static let timeout = Duration.seconds(30)
+  package static let sessionDownGracePeriod = Duration.seconds(30)
 
   private var peersByService: [NamespacedName: Set<String>] = [:]
   /// The peers whose session is down, with the time at which it went down.
   private var downSince: [String: ContinuousClock.Instant] = [:]
   /// The time at which the sessions were started. A Service whose routes no peer has received is not reported until
-  /// ``timeout`` after this time.
+  /// ``sessionDownGracePeriod`` after this time.
   private var start: ContinuousClock.Instant
 
   package init(start: ContinuousClock.Instant) {
@@ -37,13 +37,14 @@ package struct AdvertisedPeerTracker: Sendable {
     _ present: [NamespacedName: Set<String>], of services: Set<NamespacedName>? = nil,
     now: ContinuousClock.Instant
   ) -> [NamespacedName] {
-    let recentlyDown = Set(downSince.filter { now - $0.value < Self.timeout }.keys)
+    let recentlyDown = Set(downSince.filter { now - $0.value < Self.sessionDownGracePeriod }.keys)
     var changed: [NamespacedName] = []
     for service in services ?? Set(peersByService.keys).union(present.keys) {
       let before = peersByService[service]
       let after = present[service].flatMap { names -> Set<String>? in
         let all = names.union((before ?? []).intersection(recentlyDown))
-        return !all.isEmpty || before != nil || now - start >= Self.timeout ? all : nil
+        return !all.isEmpty || before != nil || now - start >= Self.sessionDownGracePeriod
+          ? all : nil
       }
       guard before != after else { continue }
       peersByService[service] = after
@@ -52,8 +53,9 @@ package struct AdvertisedPeerTracker: Sendable {
     return changed.sorted()
   }
 
-  /// Returns whether a ``timeout`` is still running, in which case the listed peers may change without further input.
+  /// Returns whether a ``sessionDownGracePeriod`` is still running, in which case the listed peers may change without further input.
   package func hasPendingTimeout(now: ContinuousClock.Instant) -> Bool {
-    now - start < Self.timeout || downSince.values.contains { now - $0 < Self.timeout }
+    now - start < Self.sessionDownGracePeriod
+      || downSince.values.contains { now - $0 < Self.sessionDownGracePeriod }
   }
 }

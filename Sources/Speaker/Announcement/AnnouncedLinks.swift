@@ -25,7 +25,7 @@ package struct AnnouncedLinks: Sendable, Hashable {
   }
 
   /// This node's address on each announced link.
-  private var links: [Address] = []
+  private var linkAddresses: [Address] = []
 
   package init() {}
 
@@ -54,17 +54,17 @@ package struct AnnouncedLinks: Sendable, Hashable {
     guard !all.contains(where: \.isEmpty),
       !all.joined().contains(where: { $0.address == gossipAddress })
     else { return }
-    links = all.compactMap { addresses in addresses.min { $0.address < $1.address } }
+    linkAddresses = all.compactMap { addresses in addresses.min { $0.address < $1.address } }
   }
 
   /// The addresses that this node publishes for other speakers to probe.
-  package var addresses: [IPAddress] { links.map(\.address) }
+  package var addresses: [IPAddress] { linkAddresses.map(\.address) }
 
   /// Returns the addresses of another node that are directly reachable from this node on an announced link. For any
   /// other address, a firewall or the local kernel might respond in place of a dead node.
   package func probeTargets(among published: [IPAddress]) -> [IPAddress] {
     published.filter { target in
-      links.contains { $0.subnet.contains(target) && $0.address != target }
+      linkAddresses.contains { $0.subnet.contains(target) && $0.address != target }
     }
   }
 }

@@ -105,17 +105,17 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
 
   /// Whether another node announces the Service, too.
   package func isAnnouncedElsewhere(_ snapshot: ServiceSnapshot, cluster: ClusterView) -> Bool {
-    isAnnounced(by: cluster.members.subtracting([node]), snapshot, cluster)
+    isAnnounced(byAnyOf: cluster.members.subtracting([node]), snapshot, cluster)
   }
 
   /// Returns whether this node is the first announcer, which means that no node with a lower name announces the
   /// Service. The first announcer reports conditions that apply to all announcers.
   package func isFirstAnnouncer(of snapshot: ServiceSnapshot, cluster: ClusterView) -> Bool {
-    !isAnnounced(by: cluster.members.filter { $0 < node }, snapshot, cluster)
+    !isAnnounced(byAnyOf: cluster.members.filter { $0 < node }, snapshot, cluster)
   }
 
   private func isAnnounced(
-    by nodes: Set<String>, _ snapshot: ServiceSnapshot, _ cluster: ClusterView
+    byAnyOf nodes: Set<String>, _ snapshot: ServiceSnapshot, _ cluster: ClusterView
   ) -> Bool {
     nodes.contains { name in
       var other = self

@@ -18,7 +18,7 @@ package struct ElectionCache: Sendable {
     var leader: String?
   }
 
-  private struct Group {
+  private struct CandidateGroup {
     let id: Int
     /// A counter that increases whenever a view changes ``preferredNodes``.
     var revision = 0
@@ -33,7 +33,7 @@ package struct ElectionCache: Sendable {
     var changes: [(removed: Set<String>, added: Set<String>)] = []
   }
 
-  private struct Leader {
+  private struct CachedLeader {
     var groupID: Int
     var revision: Int
     var name: String?
@@ -49,10 +49,10 @@ package struct ElectionCache: Sendable {
   /// The number of cached leaders at which the cache is emptied.
   private static let maximumLeaders = 100_000
 
-  private var cluster = ClusterView()
+  private var lastClusterView = ClusterView()
   private var viewGeneration = 0
-  private var groups: [AddressOwners.PlacementConstraints: Group] = [:]
-  private var leaders: [IPAddress: Leader] = [:]
+  private var groups: [AddressOwners.PlacementConstraints: CandidateGroup] = [:]
+  private var leaders: [IPAddress: CachedLeader] = [:]
   private var lastGroupID = 0
   /// The number of candidates ranked so far, which tests use to measure the cost of elections.
   private(set) var comparisonCount = 0
@@ -73,7 +73,8 @@ package struct ElectionCache: Sendable {
     let group = group(for: service, endpoints, cluster, policy)
     return Result(
       candidates: group.candidates, nodes: group.nodes,
-      leader: electsLeader ? leader(of: service.primaryAddress, group, policy.node) : nil)
+      leader: electsLeader
+        ? leader(of: service.primaryAddress, in: group, approximatingFor: policy.node) : nil)
   }
 
   /// Returns the actual leader for a Service, regardless of the cost.
@@ -81,7 +82,9 @@ package struct ElectionCache: Sendable {
     for service: EligibleService, _ endpoints: UsableEndpoints, _ cluster: ClusterView,
     _ policy: Layer2Policy
   ) -> String? {
-    leader(of: service.primaryAddress, group(for: service, endpoints, cluster, policy), nil)
+    leader(
+      of: service.primaryAddress, in: group(for: service, endpoints, cluster, policy),
+      approximatingFor: nil)
   }
 
   /// Returns whether at least one node may announce the Service.
@@ -99,17 +102,18 @@ package struct ElectionCache: Sendable {
     guard group.nodes.contains(policy.node),
       let own = group.candidates.first(where: { $0.node == policy.node })
     else { return false }
-    return Layer2Election.predecessor(
-      of: own, for: service.primaryAddress, among: group.candidates.lazy.filter { $0.node != owner }
+    return Layer2Election.anyNode(
+      outranking: own, for: service.primaryAddress,
+      among: group.candidates.lazy.filter { $0.node != owner }
     ) == nil
   }
 
   private mutating func group(
     for service: EligibleService, _ endpoints: UsableEndpoints, _ cluster: ClusterView,
     _ policy: Layer2Policy
-  ) -> Group {
-    if cluster != self.cluster {
-      self.cluster = cluster
+  ) -> CandidateGroup {
+    if cluster != self.lastClusterView {
+      self.lastClusterView = cluster
       viewGeneration += 1
       // With externalTrafficPolicy: Local, groups change as Pods move, so evict the unused ones.
       if groups.count > Self.maximumLeaders / 10 {
@@ -123,8 +127,8 @@ package struct ElectionCache: Sendable {
     let candidates = policy.candidates(
       constraints, cluster: cluster, observedOwners: [], rejections: &rejections)
     let nodes = Set(candidates.map(\.node))
-    let best = Set(Layer2Election.preferred(candidates))
-    var group: Group
+    let best = Set(Layer2Election.highestScoringNodes(among: candidates))
+    var group: CandidateGroup
     if let old {
       group = old
       group.candidates = candidates
@@ -138,7 +142,7 @@ package struct ElectionCache: Sendable {
       }
     } else {
       lastGroupID += 1
-      group = Group(
+      group = CandidateGroup(
         id: lastGroupID, viewGeneration: viewGeneration, candidates: candidates, nodes: nodes,
         preferredNodes: best)
     }
@@ -152,7 +156,7 @@ package struct ElectionCache: Sendable {
   /// - Parameter node: The name of the local node, which allows an approximate result: any node that ranks ahead of it.
   ///   Pass nil to get the actual leader.
   private mutating func leader(
-    of address: IPAddress, _ group: Group, _ node: String?
+    of address: IPAddress, in group: CandidateGroup, approximatingFor node: String?
   ) -> String? {
     let cached = leaders[address].flatMap { $0.groupID == group.id ? $0 : nil }
     if let cached, cached.revision == group.revision, cached.isExact || node != nil {
@@ -167,12 +171,13 @@ package struct ElectionCache: Sendable {
           group.preferredNodes)
       }
     }
-    var leader = Leader(groupID: group.id, revision: group.revision)
+    var leader = CachedLeader(groupID: group.id, revision: group.revision)
     if let node, contenders.count > Self.approximationThreshold {
       let other =
         contenders.contains(node)
-        ? Layer2Election.predecessor(
-          of: .init(node: node), for: address, among: contenders.lazy.map { .init(node: $0) })
+        ? Layer2Election.anyNode(
+          outranking: .init(node: node), for: address,
+          among: contenders.lazy.map { .init(node: $0) })
         : contenders.first
       leader.name = other ?? node
       leader.isExact = other == nil

@@ -13,10 +13,12 @@ extension EligibleService {
 
 extension [ConfiguredL2Advertisement] {
   /// Whether nodes answer ARP and NDP requests. True if at least one advertisement enables this, or if there are none.
-  var resolveAddresses: Bool { isEmpty || contains(where: \.respondsToAddressResolution) }
+  var respondsToAddressResolution: Bool {
+    isEmpty || contains(where: \.respondsToAddressResolution)
+  }
 
   /// Whether addresses stay on their node while its speaker restarts. True only if all advertisements enable this.
-  var useGracefulRestart: Bool { allSatisfy(\.staysOnRestart) }
+  var usesGracefulRestart: Bool { allSatisfy(\.staysOnRestart) }
 
   /// The union of the advertisements' interfaces.
   var interfaceSelection: NameSelection {

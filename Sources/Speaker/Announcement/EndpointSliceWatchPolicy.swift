@@ -21,20 +21,20 @@ package struct EndpointSliceWatchPolicy: Sendable {
   private static let burstSize = 10
   private static let burstWindow = Duration.seconds(60)
   /// The number of EndpointSlices that a selector must exclude to justify the cost of updating it.
-  private static let minimumSavings = 200
+  private static let minimumExcludedSlices = 200
 
   package private(set) var scope = Scope.all
   private var neededNames: Set<String> = []
   /// The times of the most recent additions, oldest first.
   private var additionTimes: [ContinuousClock.Instant] = []
-  private var lastBurst: ContinuousClock.Instant?
+  private var lastBurstTime: ContinuousClock.Instant?
 
   package init() {}
 
   /// Returns whether a selector with this number of names can be worthwhile.
-  /// - Parameter total: The number of EndpointSlices in the cluster.
-  package static func isWorthwhile(names: Int, total: Int) -> Bool {
-    names <= nameLimit && total - names >= max(names, minimumSavings)
+  /// - Parameter sliceCount: The number of EndpointSlices in the cluster.
+  package static func isSelectorWorthwhile(nameCount: Int, sliceCount: Int) -> Bool {
+    nameCount <= nameLimit && sliceCount - nameCount >= max(nameCount, minimumExcludedSlices)
   }
 
   /// Records that the EndpointSlices of a Service are needed. Returns whether ``scope`` changed.
@@ -43,7 +43,7 @@ package struct EndpointSliceWatchPolicy: Sendable {
     if case .names(let names) = scope, names.contains(name) { return false }
     additionTimes = additionTimes.suffix(Self.burstSize - 1) + [now]
     let isBurst = additionTimes.count == Self.burstSize && now - additionTimes[0] < Self.burstWindow
-    if isBurst { lastBurst = now }
+    if isBurst { lastBurstTime = now }
     guard scope != .all else { return false }
     scope = isBurst || neededNames.count > Self.nameLimit ? .all : .names(neededNames)
     return true
@@ -52,18 +52,18 @@ package struct EndpointSliceWatchPolicy: Sendable {
   /// Chooses the scope at startup and during each periodic reevaluation. Returns whether ``scope`` changed.
   ///
   /// - Parameters:
-  ///   - names: The names of all Services whose EndpointSlices are needed.
-  ///   - total: The number of EndpointSlices in the cluster.
+  ///   - nameCount: The names of all Services whose EndpointSlices are needed.
+  ///   - sliceCount: The number of EndpointSlices in the cluster.
   package mutating func reevaluate(_ names: Set<String>, total: Int, now: ContinuousClock.Instant)
     -> Bool
   {
     neededNames = names
     let old = scope
-    if !Self.isWorthwhile(names: names.count, total: total) {
+    if !Self.isSelectorWorthwhile(nameCount: names.count, sliceCount: total) {
       scope = .all
     } else if case .names(let current) = scope {
       if !current.isSuperset(of: names) || current.count > 2 * names.count { scope = .names(names) }
-    } else if lastBurst.map({ now - $0 >= Self.reevaluationInterval }) ?? true {
+    } else if lastBurstTime.map({ now - $0 >= Self.reevaluationInterval }) ?? true {
       scope = .names(names)
     }
     return scope != old

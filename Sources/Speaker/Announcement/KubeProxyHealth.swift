@@ -13,7 +13,7 @@ package import MetalLBAPI
 ///
 /// A check counts only if it has succeeded before. Nodes without kube-proxy or with a firewall are therefore unaffected.
 ///
-/// This type performs no I/O. The caller runs the probes every ``interval`` and passes in the results.
+/// This type performs no I/O. The caller runs the probes every ``nextProbeDelay`` and passes in the results.
 package struct KubeProxyHealth: Sendable {
   package static let probeInterval = Duration.seconds(5)
   package static let retryInterval = Duration.seconds(1)
@@ -37,18 +37,18 @@ package struct KubeProxyHealth: Sendable {
     var hasFailed = false
     var consecutiveSuccesses = 0
     var consecutiveFailures = 0
-    var firstFailure: ContinuousClock.Instant?
+    var firstFailureTime: ContinuousClock.Instant?
 
     mutating func recordSuccess() {
-      (hasSucceeded, consecutiveFailures, firstFailure) = (true, 0, nil)
+      (hasSucceeded, consecutiveFailures, firstFailureTime) = (true, 0, nil)
       consecutiveSuccesses += 1
       if consecutiveSuccesses >= KubeProxyHealth.successThreshold { hasFailed = false }
     }
 
     /// Returns how long the check has been failing.
     mutating func recordFailure(now: ContinuousClock.Instant) -> Duration {
-      let first = firstFailure ?? now
-      (consecutiveSuccesses, firstFailure) = (0, first)
+      let first = firstFailureTime ?? now
+      (consecutiveSuccesses, firstFailureTime) = (0, first)
       consecutiveFailures += 1
       return now - first
     }
@@ -63,18 +63,18 @@ package struct KubeProxyHealth: Sendable {
   private var catchUpDeadline: ContinuousClock.Instant?
   /// The Services that have changed since kube-proxy last responded, with the number of probes since the change.
   private var probeCountsByChangedService: [NamespacedName: Int] = [:]
-  private var serviceFailures = 0
+  private var failedServiceProbeCount = 0
 
   package init() {}
 
   package var failure: KubeProxyFailure? {
     if rulesCheck.hasFailed { return .rulesMissing }
     guard livenessCheck.hasFailed else { return nil }
-    return serviceFailures >= Self.serviceFailureThreshold ? .rulesOutdated : .notResponding
+    return failedServiceProbeCount >= Self.serviceFailureThreshold ? .rulesOutdated : .notResponding
   }
 
   /// The delay until the next checks.
-  package var interval: Duration {
+  package var nextProbeDelay: Duration {
     rulesCheck.isChanging || livenessCheck.isChanging || failure == .notResponding
       ? Self.retryInterval : Self.probeInterval
   }
@@ -84,7 +84,7 @@ package struct KubeProxyHealth: Sendable {
   /// Records that the endpoints of the `kubernetes` Service have changed, or that an API server is unreachable.
   package mutating func recordAPIServerChange(now: ContinuousClock.Instant) {
     catchUpDeadline = now + Self.catchUpGracePeriod
-    (rulesCheck.consecutiveFailures, rulesCheck.firstFailure) = (0, nil)
+    (rulesCheck.consecutiveFailures, rulesCheck.firstFailureTime) = (0, nil)
   }
 
   /// Whether the caller must probe the API servers directly after a connection to the cluster IP has failed.
@@ -119,7 +119,9 @@ package struct KubeProxyHealth: Sendable {
   package mutating func recordLivenessProbe(_ result: ProbeResult, now: ContinuousClock.Instant) {
     if result == .success {
       livenessCheck.recordSuccess()
-      if !livenessCheck.hasFailed { (probeCountsByChangedService, serviceFailures) = ([:], 0) }
+      if !livenessCheck.hasFailed {
+        (probeCountsByChangedService, failedServiceProbeCount) = ([:], 0)
+      }
     } else if result != .notSent, livenessCheck.hasSucceeded {
       let duration = livenessCheck.recordFailure(now: now)
       if duration >= Self.restartGracePeriod,
@@ -146,7 +148,9 @@ package struct KubeProxyHealth: Sendable {
     guard let attempts = probeCountsByChangedService[service] else { return }
     probeCountsByChangedService[service] =
       attempts + 1 < Self.maximumServiceProbes ? attempts + 1 : nil
-    if result != .success, result != .notSent { serviceFailures += 1 }
-    if probeCountsByChangedService.isEmpty, failure != .rulesOutdated { serviceFailures = 0 }
+    if result != .success, result != .notSent { failedServiceProbeCount += 1 }
+    if probeCountsByChangedService.isEmpty, failure != .rulesOutdated {
+      failedServiceProbeCount = 0
+    }
   }
 }

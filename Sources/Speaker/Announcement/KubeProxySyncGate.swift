@@ -20,7 +20,7 @@ package struct KubeProxySyncGate: Sendable {
   /// The tolerance for a sync that starts immediately after the change that triggered it.
   private static let syncStartTolerance = Duration.milliseconds(1)
 
-  private struct Wait {
+  private struct PendingSync {
     var addresses: Set<IPAddress>
     var start: ContinuousClock.Instant
     /// The wall-clock time of `start`, relative to the Unix epoch.
@@ -30,7 +30,7 @@ package struct KubeProxySyncGate: Sendable {
   private let node: String
   /// The addresses that had usable endpoints when each Service was last evaluated.
   private var servedAddresses: [NamespacedName: [IPAddress]] = [:]
-  private var waits: [NamespacedName: Wait] = [:]
+  private var pendingSyncs: [NamespacedName: PendingSync] = [:]
   private var lastStatus: KubeProxySyncStatus?
   /// The start time of kube-proxy's last sync for each family, relative to the Unix epoch.
   private var lastSyncStart: [AddressFamily: Duration] = [:]
@@ -39,7 +39,7 @@ package struct KubeProxySyncGate: Sendable {
     self.node = node
   }
 
-  package var isEmpty: Bool { waits.isEmpty }
+  package var isEmpty: Bool { pendingSyncs.isEmpty }
 
   /// Returns the addresses of a Service for which kube-proxy has no rules yet.
   ///
@@ -52,7 +52,7 @@ package struct KubeProxySyncGate: Sendable {
     let key = snapshot.key
     guard let service = try? snapshot.eligibility.get(), let info = snapshot.info else {
       servedAddresses[key] = nil
-      waits[key] = nil
+      pendingSyncs[key] = nil
       return []
     }
     let endpoints = snapshot.endpoints
@@ -62,13 +62,14 @@ package struct KubeProxySyncGate: Sendable {
     if !isPreexisting, before != addresses {
       let new = addresses.filter { !before.contains($0) }
       if !new.isEmpty {
-        waits[key] = Wait(
-          addresses: (waits[key]?.addresses ?? []).union(new), start: now, wallClockStart: time)
+        pendingSyncs[key] = PendingSync(
+          addresses: (pendingSyncs[key]?.addresses ?? []).union(new), start: now,
+          wallClockStart: time)
       }
     }
-    guard var wait = waits[key] else { return [] }
+    guard var wait = pendingSyncs[key] else { return [] }
     wait.addresses.formIntersection(addresses)
-    waits[key] = wait.addresses.isEmpty ? nil : wait
+    pendingSyncs[key] = wait.addresses.isEmpty ? nil : wait
     return wait.addresses
   }
 
@@ -81,7 +82,7 @@ package struct KubeProxySyncGate: Sendable {
     _ status: KubeProxySyncStatus?, now: ContinuousClock.Instant, time: Duration
   ) -> [NamespacedName] {
     for (family, rules) in status?.statusByFamily ?? [:] { recordSync(rules, of: family) }
-    let finished = waits.filter { _, wait in
+    let finished = pendingSyncs.filter { _, wait in
       guard now - wait.start < Self.timeout else { return true }
       guard let status else { return lastStatus == nil }
       return Set(wait.addresses.map(\.family)).allSatisfy { family in
@@ -90,7 +91,7 @@ package struct KubeProxySyncGate: Sendable {
       }
     }
     lastStatus = status ?? lastStatus
-    for key in finished.keys { waits[key] = nil }
+    for key in finished.keys { pendingSyncs[key] = nil }
     return finished.keys.sorted()
   }
 
@@ -98,20 +99,20 @@ package struct KubeProxySyncGate: Sendable {
   private mutating func recordSync(
     _ rules: KubeProxySyncStatus.FamilyStatus, of family: AddressFamily
   ) {
-    guard let synced = rules.lastSynced else { return }
+    guard let synced = rules.lastSyncTime else { return }
     var (syncCount, syncDuration) = (rules.syncCount, rules.totalSyncDuration)
     if let before = lastStatus?.statusByFamily[family], before.syncCount <= syncCount {
       syncCount -= before.syncCount
       syncDuration -= before.totalSyncDuration
       // Wait until the sync count increases, because kube-proxy reports the duration only shortly after a sync ends.
-      guard syncCount > 0 || rules.lastQueued == nil else { return }
+      guard syncCount > 0 || rules.lastQueuedTime == nil else { return }
     }
     // After several syncs, their total duration is an upper bound for the duration of the last one.
     lastSyncStart[family] = synced - syncDuration
   }
 
   private func isSynced(
-    _ wait: Wait, _ rules: KubeProxySyncStatus.FamilyStatus, in family: AddressFamily,
+    _ wait: PendingSync, _ rules: KubeProxySyncStatus.FamilyStatus, in family: AddressFamily,
     time: Duration
   ) -> Bool {
     // Wait for at least `watchSkew`, because kube-proxy may receive the change slightly later than this speaker.
@@ -119,7 +120,7 @@ package struct KubeProxySyncGate: Sendable {
       return false
     }
     // If the time of the last change is unknown, only a sync that started after the change proves that the rules exist.
-    guard let queued = rules.lastQueued else { return began >= wait.wallClockStart }
+    guard let queued = rules.lastQueuedTime else { return began >= wait.wallClockStart }
     if began >= wait.wallClockStart + Self.watchSkew { return true }
     let isReceived =
       queued >= wait.wallClockStart - Self.watchSkew

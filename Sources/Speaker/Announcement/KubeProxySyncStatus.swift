@@ -18,9 +18,9 @@ package struct KubeProxySyncStatus: Sendable, Hashable {
   /// The sync state of one address family. Times are relative to the Unix epoch.
   package struct FamilyStatus: Sendable, Hashable {
     /// When the last change was queued, or nil if only `/healthz` is available.
-    package var lastQueued: Duration?
+    package var lastQueuedTime: Duration?
     /// When the last complete sync finished, or nil before the first sync.
-    package var lastSynced: Duration?
+    package var lastSyncTime: Duration?
     /// The number of completed syncs, which together took `totalSyncDuration`.
     package var syncCount = 0
     package var totalSyncDuration = Duration.zero
@@ -42,9 +42,9 @@ package struct KubeProxySyncStatus: Sendable, Hashable {
       for family in families {
         switch name {
         case "last_queued_timestamp_seconds":
-          statusByFamily[family, default: FamilyStatus()].lastQueued = .seconds(value)
+          statusByFamily[family, default: FamilyStatus()].lastQueuedTime = .seconds(value)
         case "last_timestamp_seconds":
-          statusByFamily[family, default: FamilyStatus()].lastSynced = .seconds(value)
+          statusByFamily[family, default: FamilyStatus()].lastSyncTime = .seconds(value)
         case "duration_seconds_sum":
           statusByFamily[family, default: FamilyStatus()].totalSyncDuration = .seconds(value)
         case "duration_seconds_count":
@@ -63,7 +63,7 @@ package struct KubeProxySyncStatus: Sendable, Hashable {
     for (name, family) in [("IPv4", AddressFamily.ipv4), ("IPv6", .ipv6)] {
       guard case .string(let text)? = status[name]?["lastUpdated"], let time = Timestamp(text)
       else { continue }
-      statusByFamily[family] = FamilyStatus(lastSynced: .microseconds(time.microseconds))
+      statusByFamily[family] = FamilyStatus(lastSyncTime: .microseconds(time.microseconds))
     }
     guard !statusByFamily.isEmpty else { return nil }
   }

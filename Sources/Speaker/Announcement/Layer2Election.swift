@@ -22,14 +22,14 @@ package enum Layer2Election {
   /// Returns the leader, or nil if there are no candidates.
   package static func leader(of address: IPAddress, among candidates: [Candidate]) -> String? {
     let suffix = Rank.suffix(of: address)
-    return preferred(candidates).lazy.map { (node: $0, rank: Rank.of($0, suffix)) }
+    return highestScoringNodes(among: candidates).lazy.map { (node: $0, rank: Rank.of($0, suffix)) }
       .min { $0.rank < $1.rank }?.node
   }
 
   /// Returns any candidate that ranks ahead of `own`, or nil if `own` is the leader. This usually computes only a few
   /// digests, whereas ``leader(of:among:)`` computes one per candidate.
-  static func predecessor(
-    of own: Candidate, for address: IPAddress, among candidates: some Sequence<Candidate>
+  static func anyNode(
+    outranking own: Candidate, for address: IPAddress, among candidates: some Sequence<Candidate>
   ) -> String? {
     let suffix = Rank.suffix(of: address)
     let rank = Rank.of(own.node, suffix)
@@ -40,7 +40,7 @@ package enum Layer2Election {
   }
 
   /// The nodes with the highest score.
-  static func preferred(_ candidates: [Candidate]) -> [String] {
+  static func highestScoringNodes(among candidates: [Candidate]) -> [String] {
     let score = candidates.lazy.map(\.score).max()
     return candidates.filter { $0.score == score }.map(\.node)
   }

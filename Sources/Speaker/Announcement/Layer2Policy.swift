@@ -91,12 +91,12 @@ package struct Layer2Policy: Sendable, Hashable {
   private func settings(
     of advertisements: [ConfiguredL2Advertisement], _ cluster: ClusterView
   ) -> AnnouncementSettings {
-    guard advertisements.resolveAddresses else { return .routedOnly }
+    guard advertisements.respondsToAddressResolution else { return .routedOnly }
     return AnnouncementSettings(
       interfaces: interfaces(of: advertisements, node: node, cluster),
       refreshInterval: advertisements.compactMap { $0.refreshInterval ?? refreshInterval }.min(),
-      detectsDuplicates: advertisements.allSatisfy(\.detectsDuplicates),
-      usesGracefulRestart: advertisements.useGracefulRestart)
+      detectsDuplicates: advertisements.allSatisfy(\.detectsDuplicateAddresses),
+      usesGracefulRestart: advertisements.usesGracefulRestart)
   }
 
   /// Returns the nodes that may announce the Service, with their scores.
@@ -111,7 +111,7 @@ package struct Layer2Policy: Sendable, Hashable {
     var names: Set<String> = []
     for name in cluster.members.union(observedOwners) {
       guard let node = cluster.nodes[name] else { continue }
-      if cluster.restartingMembers[name] != nil, !advertisements.useGracefulRestart {
+      if cluster.restartingMembers[name] != nil, !advertisements.usesGracefulRestart {
         rejections?[name] = .noSpeaker
         continue
       }
@@ -124,8 +124,10 @@ package struct Layer2Policy: Sendable, Hashable {
     if !cluster.kubeProxyFailedMembers.isEmpty {
       // A node without a usable interface cannot take over.
       let replacements = names.subtracting(cluster.kubeProxyFailedMembers).filter { name in
-        !cluster.extensions.contains(.interfaceAvailability) || !advertisements.resolveAddresses
-          || !constraints.families.isDisjoint(with: families(of: name, advertisements, cluster))
+        !cluster.extensions.contains(.interfaceAvailability)
+          || !advertisements.respondsToAddressResolution
+          || !constraints.families.isDisjoint(
+            with: announceableFamilies(of: name, advertisements, cluster))
       }
       if !replacements.isEmpty {
         names.prefer(otherwise: .kubeProxyFailed, &rejections) {
@@ -133,13 +135,15 @@ package struct Layer2Policy: Sendable, Hashable {
         }
       }
     }
-    if cluster.extensions.contains(.interfaceAvailability), advertisements.resolveAddresses {
+    if cluster.extensions.contains(.interfaceAvailability),
+      advertisements.respondsToAddressResolution
+    {
       let supportedFamilies = names.reduce(into: [String: Set<AddressFamily>]()) {
         supportedFamilies, name in
         // If a node answers on the link but has no known metadata, assume that it supports both address families.
         supportedFamilies[name] =
           observedOwners.contains(name) && cluster.interfaces[name] == nil
-          ? Set(AddressFamily.allCases) : families(of: name, advertisements, cluster)
+          ? Set(AddressFamily.allCases) : announceableFamilies(of: name, advertisements, cluster)
       }
       let requiredFamilies = constraints.families
       names.prefer(otherwise: .noInterface, &rejections) {
@@ -165,7 +169,7 @@ package struct Layer2Policy: Sendable, Hashable {
     }
     return names.map { name in
       let labels = cluster.nodes[name]?.labels ?? [:]
-      let score = advertisements.reduce(0) { $0 + $1.preference(nodeLabels: labels) }
+      let score = advertisements.reduce(0) { $0 + $1.preferenceWeight(nodeLabels: labels) }
       return Layer2Election.Candidate(node: name, score: score)
     }
   }
@@ -184,7 +188,7 @@ package struct Layer2Policy: Sendable, Hashable {
 
   /// Returns the address families for which a node has an interface. Unless all members publish their families, every
   /// interface is assumed to support both IPv4 and IPv6.
-  private func families(
+  private func announceableFamilies(
     of node: String, _ advertisements: [ConfiguredL2Advertisement], _ cluster: ClusterView
   ) -> Set<AddressFamily> {
     let selection = interfaces(of: advertisements, node: node, cluster)

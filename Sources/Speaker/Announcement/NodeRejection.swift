@@ -68,7 +68,9 @@ package enum NodeRejection: Sendable, Hashable, CaseIterable {
   static let nodeMarkers = allCases.compactMap { rejection in
     rejection.descriptor.nodeMarker.map { (rejection, $0) }
   }
-  package static let capabilities = nodeMarkers.reduce(into: SpeakerMetadata.Capabilities()) {
+  package static let nodeMarkerCapabilities = nodeMarkers.reduce(
+    into: SpeakerMetadata.Capabilities()
+  ) {
     $0.formUnion($1.1.requiredCapabilities)
   }
 }

@@ -30,7 +30,7 @@ package struct OwnerProbeSchedule: Sendable {
     var lastResponders: [IPAddress: MACAddress] = [:]
   }
 
-  private var entries: [NamespacedName: ScheduledProbe] = [:]
+  private var probesByService: [NamespacedName: ScheduledProbe] = [:]
 
   package init() {}
 
@@ -41,8 +41,8 @@ package struct OwnerProbeSchedule: Sendable {
   package mutating func setTarget(
     for service: NamespacedName, to target: ProbeTarget?, now: ContinuousClock.Instant
   ) {
-    guard entries[service]?.target != target else { return }
-    entries[service] = target.map { ScheduledProbe(target: $0, dueTime: now) }
+    guard probesByService[service]?.target != target else { return }
+    probesByService[service] = target.map { ScheduledProbe(target: $0, dueTime: now) }
   }
 
   /// Returns the Services that are due for a check. They all use the same interfaces. No more Services are added once
@@ -50,7 +50,7 @@ package struct OwnerProbeSchedule: Sendable {
   package func dueProbes(
     limit: Int, now: ContinuousClock.Instant
   ) -> [(service: NamespacedName, target: ProbeTarget, hosts: [IPAddress: MACAddress])] {
-    let all = entries.filter { $0.value.dueTime <= now }
+    let all = probesByService.filter { $0.value.dueTime <= now }
       .sorted { ($0.value.dueTime, $0.key) < ($1.value.dueTime, $1.key) }
     guard let interfaces = all.first?.value.target.interfaces else { return [] }
     var count = 0
@@ -61,7 +61,7 @@ package struct OwnerProbeSchedule: Sendable {
   }
 
   /// The time at which the next check is due, or nil if no Service is probed.
-  package var nextDeadline: ContinuousClock.Instant? { entries.values.map(\.dueTime).min() }
+  package var nextDeadline: ContinuousClock.Instant? { probesByService.values.map(\.dueTime).min() }
 
   /// Records which host answered for each address.
   ///
@@ -70,15 +70,16 @@ package struct OwnerProbeSchedule: Sendable {
     _ hosts: [IPAddress: MACAddress], for service: NamespacedName, target: ProbeTarget,
     now: ContinuousClock.Instant
   ) -> [IPAddress] {
-    guard entries[service]?.target == target else { return [] }
+    guard probesByService[service]?.target == target else { return [] }
     let unanswered = target.addresses.filter { hosts[$0] == nil }
-    entries[service]?.lastResponders = hosts
-    entries[service]?.dueTime = now + (unanswered.isEmpty ? Self.interval : Self.retryInterval)
+    probesByService[service]?.lastResponders = hosts
+    probesByService[service]?.dueTime =
+      now + (unanswered.isEmpty ? Self.interval : Self.retryInterval)
     return unanswered
   }
 
   /// Postpones the probe of a Service by ``interval``. Call this if this node has no suitable link to probe on.
   package mutating func postpone(_ service: NamespacedName, now: ContinuousClock.Instant) {
-    entries[service]?.dueTime = now + Self.interval
+    probesByService[service]?.dueTime = now + Self.interval
   }
 }

@@ -28,7 +28,7 @@ package struct PeerMetadataCache: Sendable, Hashable {
     for (node, bytes) in metadata where nodes.contains(node) {
       guard var new = SpeakerMetadata(decoding: bytes) else { continue }
       // Reset the fields that become meaningless once the node is no longer a member.
-      (new.tenure, new.serving, new.handover) = (.settled, ServingStatus(), nil)
+      (new.tenure, new.servingStatus, new.handover) = (.settled, ServingStatus(), nil)
       metadataByNode[node] = new
     }
   }

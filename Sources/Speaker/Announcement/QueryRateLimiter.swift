@@ -2,7 +2,7 @@ package import MetalLBAPI
 
 /// Rate-limits user queries to a speaker.
 ///
-/// At most ``limit`` queries are answered per minute, because answering a query may involve sending frames. A query
+/// At most ``maximumQueriesPerWindow`` queries are answered per minute, because answering a query may involve sending frames. A query
 /// that its client has abandoned is removed after a minute.
 package struct QueryRateLimiter: Sendable {
   package enum Decision: Sendable, Hashable {
@@ -15,7 +15,7 @@ package struct QueryRateLimiter: Sendable {
     case cleanUp
   }
 
-  package static let limit = 30
+  package static let maximumQueriesPerWindow = 30
   package static let window = Duration.seconds(60)
 
   /// The times at which queries were answered within the current window. `rejectionTimes` does the same for rejected
@@ -42,12 +42,14 @@ package struct QueryRateLimiter: Sendable {
     currentQuery = (query.id, now)
     responseTimes.removeAll { now - $0 >= Self.window }
     rejectionTimes.removeAll { now - $0 >= Self.window }
-    if responseTimes.count < Self.limit {
+    if responseTimes.count < Self.maximumQueriesPerWindow {
       responseTimes.append(now)
       return .respond(query)
     }
     // Rejections are also limited, because each one is a write to the API server.
-    guard rejectionTimes.count < Self.limit else { return .ignore(requeueAfter: Self.window) }
+    guard rejectionTimes.count < Self.maximumQueriesPerWindow else {
+      return .ignore(requeueAfter: Self.window)
+    }
     rejectionTimes.append(now)
     return .reject(query)
   }

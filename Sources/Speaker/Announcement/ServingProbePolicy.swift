@@ -69,11 +69,11 @@ package struct ServingProbePolicy: Sendable {
     package let target: Target
   }
 
-  private struct History {
+  private struct ProbeHistory {
     var hasSucceeded = false
     /// The number of consecutive failures since the state of the owner's speaker last changed.
     var consecutiveFailures = 0
-    var firstFailure: ContinuousClock.Instant?
+    var firstFailureTime: ContinuousClock.Instant?
     var lastResult: ProbeResult?
   }
 
@@ -85,13 +85,13 @@ package struct ServingProbePolicy: Sendable {
   /// that must not cause a failover.
   private static let toleratedTimeoutDuration = Duration.seconds(4)
 
-  private var owners: [NamespacedName: String] = [:]
+  private var ownersByService: [NamespacedName: String] = [:]
   /// All targets, keyed by owner.
   private var targets: [String: [NamespacedName: Target]] = [:]
   /// The sample of targets that is actually probed, keyed by owner.
   private var sampledTargets: [String: [Target]] = [:]
-  private var histories: [Probe: History] = [:]
-  private var absences: [String: ServingSummary.Absence] = [:]
+  private var histories: [Probe: ProbeHistory] = [:]
+  private var unavailableSpeakers: [String: ServingSummary.SpeakerUnavailability] = [:]
   /// The owners whose speaker is down or suspected and whose node has failed the probes. An owner is removed when its
   /// speaker returns or stops being a member.
   package private(set) var failedOwners: Set<String> = []
@@ -104,20 +104,20 @@ package struct ServingProbePolicy: Sendable {
   /// Sets or removes the probe target for a Service, and returns the probes to run now.
   ///
   /// - Parameter target: Nil unless this node is next in the election order.
-  package mutating func setTarget(_ target: Target?, of service: NamespacedName) -> [Probe] {
-    let old = owners[service].flatMap { targets[$0]?[service] }
+  package mutating func updateTarget(_ target: Target?, of service: NamespacedName) -> [Probe] {
+    let old = ownersByService[service].flatMap { targets[$0]?[service] }
     guard old != target else { return [] }
-    owners[service] = target?.owner
+    ownersByService[service] = target?.owner
     var added: [Probe] = []
     if let old {
       targets[old.owner]?[service] = nil
       if sampledTargets[old.owner]?.contains(old) == true {
-        removeSample(old)
+        removeFromSample(old)
         let rest = (targets[old.owner] ?? [:]).values.filter {
           sampledTargets[old.owner]?.contains($0) != true
         }
         if let next = rest.max(by: { ($0.priority, $1.service) < ($1.priority, $0.service) }) {
-          added += addSample(next)
+          added += addToSample(next)
         }
       }
     }
@@ -129,36 +129,40 @@ package struct ServingProbePolicy: Sendable {
       else {
         return added
       }
-      removeSample(worst)
+      removeFromSample(worst)
     }
-    return added + addSample(target)
+    return added + addToSample(target)
   }
 
-  private mutating func addSample(_ target: Target) -> [Probe] {
+  private mutating func addToSample(_ target: Target) -> [Probe] {
     sampledTargets[target.owner, default: []].append(target)
-    for probe in target.probes { histories[probe] = History() }
+    for probe in target.probes { histories[probe] = ProbeHistory() }
     return target.probes
   }
 
-  private mutating func removeSample(_ target: Target) {
+  private mutating func removeFromSample(_ target: Target) {
     sampledTargets[target.owner]?.removeAll { $0 == target }
     for probe in target.probes { histories[probe] = nil }
   }
 
   /// Records which members' speakers are down or suspected, and returns the probes to run now.
-  package mutating func setAbsences(_ new: [String: ServingSummary.Absence]) -> [Probe] {
-    let changed = Set(absences.keys).union(new.keys).filter { absences[$0] != new[$0] }
-    absences = new
+  package mutating func updateUnavailableSpeakers(
+    _ new: [String: ServingSummary.SpeakerUnavailability]
+  ) -> [Probe] {
+    let changed = Set(unavailableSpeakers.keys).union(new.keys).filter {
+      unavailableSpeakers[$0] != new[$0]
+    }
+    unavailableSpeakers = new
     failedOwners.formIntersection(new.keys)
     let probes = changed.sorted().flatMap { sampledTargets[$0] ?? [] }.flatMap(\.probes)
     for probe in probes {
-      histories[probe] = History(hasSucceeded: histories[probe]?.hasSucceeded ?? false)
+      histories[probe] = ProbeHistory(hasSucceeded: histories[probe]?.hasSucceeded ?? false)
     }
     return probes.filter(isUrgent)
   }
 
   private func isUrgent(_ probe: Probe) -> Bool {
-    switch absences[probe.target.owner] {
+    switch unavailableSpeakers[probe.target.owner] {
     case nil: false
     case .suspected: probe.kind == .healthCheck
     case .down: true
@@ -172,14 +176,16 @@ package struct ServingProbePolicy: Sendable {
     guard var history = histories[probe] else { return nil }
     let owner = probe.target.owner
     if result == .success {
-      history = History(hasSucceeded: true)
+      history = ProbeHistory(hasSucceeded: true)
     } else {
       history.consecutiveFailures =
         result == history.lastResult ? history.consecutiveFailures + 1 : 1
-      if result != history.lastResult { history.firstFailure = now }
+      if result != history.lastResult { history.firstFailureTime = now }
       // Stop trusting a probe that fails while the owner is healthy. One failure is tolerated, because the owner may
       // have just failed without being reported as down or suspected yet.
-      if absences[owner] == nil, history.lastResult != nil, history.lastResult != .success {
+      if unavailableSpeakers[owner] == nil, history.lastResult != nil,
+        history.lastResult != .success
+      {
         history.hasSucceeded = false
       }
     }
@@ -195,13 +201,13 @@ package struct ServingProbePolicy: Sendable {
   }
 
   private func hasFailed(_ target: Target, now: ContinuousClock.Instant) -> Bool {
-    func history(_ kind: Probe.Kind) -> History? {
+    func history(_ kind: Probe.Kind) -> ProbeHistory? {
       target.probes.first { $0.kind == kind }.flatMap { histories[$0] }
         .flatMap { $0.hasSucceeded ? $0 : nil }
     }
     let (syn, health) = (history(.syn), history(.healthCheck))
     if health?.lastResult == .stalled { return true }
-    guard absences[target.owner] == .down else { return false }
+    guard unavailableSpeakers[target.owner] == .down else { return false }
     guard let syn else {
       return health?.lastResult == .refused && (health?.consecutiveFailures ?? 0) >= 2
     }
@@ -211,7 +217,7 @@ package struct ServingProbePolicy: Sendable {
     case .timedOut:
       return health?.lastResult == .refused
         || (syn.consecutiveFailures > 2
-          && now - (syn.firstFailure ?? now) >= Self.toleratedTimeoutDuration)
+          && now - (syn.firstFailureTime ?? now) >= Self.toleratedTimeoutDuration)
     case .success, .stalled, .notSent, nil: return false
     }
   }

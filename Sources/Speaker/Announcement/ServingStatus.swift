@@ -13,8 +13,8 @@ package struct ServingStatus: Sendable, Hashable {
   /// The hashed names of the nodes that failed this speaker's probes. See ``ServingProbePolicy``.
   private var failedOwnerHashes: [UInt32] = []
 
-  private static let ownerLimit = 4
-  static let maximumSize = 2 + 4 * ownerLimit
+  private static let maximumFailedOwners = 4
+  static let maximumSize = 2 + 4 * maximumFailedOwners
   /// The kube-proxy failures, ordered by their wire codes, which start at 1.
   private static let failuresByCode: [KubeProxyFailure] = [
     .notResponding, .rulesOutdated, .rulesMissing,
@@ -24,7 +24,7 @@ package struct ServingStatus: Sendable, Hashable {
 
   /// Sets the nodes that failed this speaker's probes. At most four are published.
   package mutating func setFailedOwners(_ nodes: Set<String>) {
-    failedOwnerHashes = nodes.sorted().prefix(Self.ownerLimit).map(Self.hash)
+    failedOwnerHashes = nodes.sorted().prefix(Self.maximumFailedOwners).map(Self.hash)
   }
 
   fileprivate func reportsFailure(of node: String) -> Bool {
@@ -62,7 +62,7 @@ package struct ServingStatus: Sendable, Hashable {
 /// The combined ``ServingStatus`` of all members.
 package struct ServingSummary: Sendable, Hashable {
   /// The reason why a member's speaker cannot report the health of its node.
-  package enum Absence: Sendable, Hashable {
+  package enum SpeakerUnavailability: Sendable, Hashable {
     /// The speaker has missed a gossip probe. The cause may be a short network outage.
     case suspected
     /// The speaker is stopping or down, and the node's kernel responds.
@@ -71,8 +71,8 @@ package struct ServingSummary: Sendable, Hashable {
 
   /// The members whose speaker is down or suspected, keyed by node name. Their nodes must be probed. Empty unless all
   /// members support the probes.
-  package private(set) var absences: [String: Absence] = [:]
-  /// The members in ``absences`` that at least one speaker reports as having failed its probes.
+  package private(set) var unavailableSpeakers: [String: SpeakerUnavailability] = [:]
+  /// The members in ``unavailableSpeakers`` that at least one speaker reports as having failed its probes.
   package private(set) var failedOwners: Set<String> = []
   package private(set) var proxyFailures: [String: KubeProxyFailure] = [:]
   /// The member that writes ``proxyFailures`` to the API server, or nil if no member is healthy.
@@ -88,7 +88,7 @@ package struct ServingSummary: Sendable, Hashable {
     _ members: [String: SpeakerMetadata?], absentees: Set<String>, suspects: Set<String>
   ) {
     let statuses = members.compactMapValues { metadata in
-      metadata?.capabilities.contains(.servingChecks) == true ? metadata?.serving : nil
+      metadata?.capabilities.contains(.servingChecks) == true ? metadata?.servingStatus : nil
     }
     proxyFailures = statuses.compactMapValues(\.proxyFailure)
     reporter = statuses.filter { name, status in
@@ -97,12 +97,14 @@ package struct ServingSummary: Sendable, Hashable {
     guard statuses.count == members.count else { return }
     for (name, status) in statuses {
       if absentees.contains(name) || status.isStopping {
-        absences[name] = .down
+        unavailableSpeakers[name] = .down
       } else if suspects.contains(name) {
-        absences[name] = .suspected
+        unavailableSpeakers[name] = .suspected
       }
     }
     failedOwners = Set(
-      absences.keys.filter { name in statuses.values.contains { $0.reportsFailure(of: name) } })
+      unavailableSpeakers.keys.filter { name in
+        statuses.values.contains { $0.reportsFailure(of: name) }
+      })
   }
 }

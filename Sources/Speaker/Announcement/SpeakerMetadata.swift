@@ -30,7 +30,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
   /// The MAC addresses that other nodes use to answer on this speaker's behalf while it restarts. Empty if the speaker
   /// is shutting down permanently.
   package var interfaceMACAddresses = NodeMACAddresses()
-  package var serving = ServingStatus()
+  package var servingStatus = ServingStatus()
   /// The addresses at which other speakers probe this node if gossip cannot reach it. See ``AnnouncedLinks``.
   package var linkAddresses: [IPAddress] = []
   /// The node's handover status, or nil unless connection handover is enabled and works on the node.
@@ -83,7 +83,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
 
     /// The extensions that this version supports.
     package static let supported: Capabilities = [
-      NodeRejection.capabilities,
+      NodeRejection.nodeMarkerCapabilities,
       .interfaceAvailability, .draining, .familyAvailability, .macAddresses,
       .drainConditions, .balancedOwnership, .kernelProbes, .gracefulRestart, .camelCaseValues,
       .servingChecks,
@@ -116,14 +116,14 @@ package struct SpeakerMetadata: Sendable, Hashable {
     let names = interfaces.keys.sorted()
     var listed = [UInt8(truncatingIfNeeded: names.count)]
     for name in names { listed += Self.lengthPrefixed(Array(name.utf8)) }
-    var families = names.map { Self.bits(interfaces[$0, default: []]) }
+    var families = names.map { Self.encodeFamilies(interfaces[$0, default: []]) }
     if !capabilities.contains(.familyAvailability) { families = [] }
     let tenure = capabilities.contains(.balancedOwnership) ? [tenure.rawValue] : []
     let endsWithLinks = capabilities.contains(.gracefulRestart)
     var remainingSize =
       Self.maximumSize - Self.magic.count - 4 - version.count - tenure.count
       - (endsWithLinks ? 1 : 0)
-    let serving = capabilities.contains(.servingChecks) ? serving.encoded : []
+    let serving = capabilities.contains(.servingChecks) ? servingStatus.encoded : []
     // Reserve the maximum size, so that a new status never displaces other fields.
     if !serving.isEmpty { remainingSize -= ServingStatus.maximumSize }
     let handover = handover?.encoded ?? []
@@ -169,7 +169,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
     [UInt8(truncatingIfNeeded: bytes.count)] + bytes.prefix(255)
   }
 
-  private static func bits(_ families: Set<AddressFamily>) -> UInt8 {
+  private static func encodeFamilies(_ families: Set<AddressFamily>) -> UInt8 {
     (families.contains(.ipv4) ? 1 : 0) | (families.contains(.ipv6) ? 2 : 0)
   }
 
@@ -206,7 +206,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
       guard let values = take(names.count) else { return nil }
       families = Array(values)
     }
-    interfaces = Dictionary(zip(names, families.map(Self.families))) { first, _ in first }
+    interfaces = Dictionary(zip(names, families.map(Self.decodeFamilies))) { first, _ in first }
     if features.contains(.macAddresses) {
       guard let addresses = readList(readMACAddress) else { return nil }
       macAddresses = Set(addresses)
@@ -224,7 +224,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
     }
     if features.contains(.servingChecks) {
       guard let status = ServingStatus(consuming: &rest) else { return nil }
-      serving = status
+      servingStatus = status
     }
     if features.contains(.linkAddresses) {
       guard let addresses = readList({ readBytes().flatMap { IPAddress(bytes: $0) } }) else {
@@ -238,7 +238,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
     }
   }
 
-  private static func families(_ bits: UInt8) -> Set<AddressFamily> {
+  private static func decodeFamilies(_ bits: UInt8) -> Set<AddressFamily> {
     var families: Set<AddressFamily> = []
     if bits & 1 != 0 { families.insert(.ipv4) }
     if bits & 2 != 0 { families.insert(.ipv6) }

@@ -33,8 +33,8 @@ package enum SpeakerShutdownReason: Sendable, Hashable {
 
 extension Pod {
   private static let revisionLabel = "controller-revision-hash"
-  private static let templateLabel = "pod-template-generation"
-  private static let templateAnnotation = "deprecated.daemonset.template.generation"
+  private static let templateGenerationLabel = "pod-template-generation"
+  private static let templateGenerationAnnotation = "deprecated.daemonset.template.generation"
 
   /// Whether the Pod is being replaced by an update of its DaemonSet.
   ///
@@ -43,15 +43,16 @@ extension Pod {
   ///   - others: The Pods of the same DaemonSet.
   package func isReplaced(by daemonSet: DaemonSet?, among others: [Pod]) -> Bool {
     let labels = metadata.labels
-    guard let daemonSet, let template = daemonSet.metadata.annotations[Self.templateAnnotation]
+    guard let daemonSet,
+      let template = daemonSet.metadata.annotations[Self.templateGenerationAnnotation]
     else {
       // An update always deletes the Pod. If the Pod is not being deleted, the host or the container is stopping.
       return metadata.deletionTimestamp != nil
     }
-    if labels[Self.templateLabel] == template { return false }
+    if labels[Self.templateGenerationLabel] == template { return false }
     // After a rollback, Pods of the old revision are current again.
     let isCurrent = others.contains {
-      $0.metadata.labels[Self.templateLabel] == template
+      $0.metadata.labels[Self.templateGenerationLabel] == template
         && $0.metadata.labels[Self.revisionLabel] == labels[Self.revisionLabel]
     }
     let status = daemonSet.status

@@ -31,9 +31,9 @@ package struct BFDStateMachine: Sendable {
 
   private struct Entry {
     var session: Session
-    var lastDrop: SessionStatus.Drop?
+    var lastDrop: SessionStatus.DroppedPacket?
     /// The index of the interface on which the peer's last packet arrived.
-    var interface: Int32?
+    var interfaceIndex: Int32?
   }
 
   /// The addresses, interface and TTL of a received packet.
@@ -43,19 +43,19 @@ package struct BFDStateMachine: Sendable {
     /// Whether the packet is single-hop or multihop, as determined by its destination port.
     package var kind: SessionKind
     /// The index of the interface on which the packet arrived.
-    package var interface: Int32
+    package var interfaceIndex: Int32
     /// The TTL or hop limit, or -1 if it is unknown.
     package var timeToLive: Int32
     package var vrf: String?
 
     package init(
-      source: IPAddress, destination: IPAddress, kind: SessionKind, interface: Int32,
+      source: IPAddress, destination: IPAddress, kind: SessionKind, interfaceIndex: Int32,
       timeToLive: Int32, vrf: String? = nil
     ) {
       self.source = source
       self.destination = destination
       self.kind = kind
-      self.interface = interface
+      self.interfaceIndex = interfaceIndex
       self.timeToLive = timeToLive
       self.vrf = vrf
     }
@@ -176,8 +176,8 @@ package struct BFDStateMachine: Sendable {
     do throws(DropReason) {
       let packet = try ControlPacket(decoding: bytes)
       let slot = try slot(of: packet, metadata)
-      try validate(metadata, slot)
-      sessions[slot]?.interface = metadata.interface
+      try validate(metadata, forSlot: slot)
+      sessions[slot]?.interfaceIndex = metadata.interfaceIndex
       sessions[slot]?.session.receive(packet, now: now, using: &generator, into: &actions)
       updateDeadline(of: slot, into: &actions)
     } catch {
@@ -190,26 +190,30 @@ package struct BFDStateMachine: Sendable {
     of packet: ControlPacket, _ metadata: PacketMetadata
   ) throws(DropReason) -> Int {
     if packet.yourDiscr != 0 {
-      guard let slot = slotsByDiscriminator[packet.yourDiscr], matches(slot, metadata) else {
+      guard let slot = slotsByDiscriminator[packet.yourDiscr],
+        session(inSlot: slot, matches: metadata)
+      else {
         throw .noSession
       }
       return slot
     }
     let candidates = slotsByPeer[metadata.source] ?? []
-    guard let slot = candidates.first(where: { matches($0, metadata) }) else { throw .noSession }
+    guard let slot = candidates.first(where: { session(inSlot: $0, matches: metadata) }) else {
+      throw .noSession
+    }
     return slot
   }
 
-  private func matches(_ slot: Int, _ metadata: PacketMetadata) -> Bool {
+  private func session(inSlot slot: Int, matches metadata: PacketMetadata) -> Bool {
     guard let key = sessions[slot]?.session.settings.key, key.peer == metadata.source,
       key.vrf == metadata.vrf, key.local ?? metadata.destination == metadata.destination
     else { return false }
     guard let interface = key.interface else { return true }
-    return interfaceIndices[interface] == metadata.interface
+    return interfaceIndices[interface] == metadata.interfaceIndex
   }
 
   /// Throws, and records the drop, if the session is shutting down or does not accept the packet's TTL or kind.
-  private mutating func validate(_ metadata: PacketMetadata, _ slot: Int) throws(DropReason) {
+  private mutating func validate(_ metadata: PacketMetadata, forSlot slot: Int) throws(DropReason) {
     guard var entry = sessions[slot] else { throw .noSession }
     defer { sessions[slot] = entry }
     let minimumTTL =
@@ -230,23 +234,23 @@ package struct BFDStateMachine: Sendable {
       }
     guard let reason else { return }
     entry.session.counters.packetsDropped += 1
-    entry.lastDrop = SessionStatus.Drop(reason: reason, timeToLive: metadata.timeToLive)
+    entry.lastDrop = SessionStatus.DroppedPacket(reason: reason, timeToLive: metadata.timeToLive)
     throw reason
   }
 
   // MARK: Echoes
 
   /// Records that the peer looped back one of a session's echo packets.
-  package mutating func receivedEcho(session discriminator: UInt32, now: Instant) {
+  package mutating func recordReturnedEcho(session discriminator: UInt32, now: Instant) {
     guard let slot = slotsByDiscriminator[discriminator] else { return }
-    sessions[slot]?.session.receivedEcho(now: now)
+    sessions[slot]?.session.recordReturnedEcho(now: now)
     deadlines.set(slot, due: sessions[slot]?.session.deadline)
   }
 
   /// Records that an ``Action/sendEcho(session:)`` failed.
-  package mutating func echoSendFailed(session discriminator: UInt32) {
+  package mutating func recordEchoSendFailure(session discriminator: UInt32) {
     guard let slot = slotsByDiscriminator[discriminator] else { return }
-    sessions[slot]?.session.echoSendFailed()
+    sessions[slot]?.session.recordEchoSendFailure()
     deadlines.set(slot, due: sessions[slot]?.session.deadline)
   }
 
@@ -268,7 +272,7 @@ package struct BFDStateMachine: Sendable {
   }
 
   /// Returns the index of the interface on which the peer's last packet arrived.
-  package func interface(of discriminator: UInt32) -> Int32? {
-    slotsByDiscriminator[discriminator].flatMap { sessions[$0]?.interface }
+  package func interfaceIndex(of discriminator: UInt32) -> Int32? {
+    slotsByDiscriminator[discriminator].flatMap { sessions[$0]?.interfaceIndex }
   }
 }

@@ -26,16 +26,16 @@ package struct EchoFrame: Hashable, Sendable {
     guard let etherType = frame.readInteger(at: 12, as: UInt16.self) else { return nil }
     let isIPv4 = etherType == 0x0800
     guard isIPv4 || etherType == 0x86dd,
-      let destinationMAC = MACAddress(bytes: frame.array(0..<6)),
-      let sourceMAC = MACAddress(bytes: frame.array(6..<12)),
+      let destinationMAC = MACAddress(bytes: frame.copyBytes(in: 0..<6)),
+      let sourceMAC = MACAddress(bytes: frame.copyBytes(in: 6..<12)),
       // Accept IPv4 with a 20-byte header, or IPv6.
       let version = frame.readInteger(at: 14, as: UInt8.self),
       isIPv4 ? version == 0x45 : version >> 4 == 6,
       let protocolNumber = frame.readInteger(at: isIPv4 ? 23 : 20, as: UInt8.self),
       protocolNumber == 17,
       let timeToLive = frame.readInteger(at: isIPv4 ? 22 : 21, as: UInt8.self),
-      let source = IPAddress(bytes: frame.array(isIPv4 ? 26..<30 : 22..<38)),
-      let destination = IPAddress(bytes: frame.array(isIPv4 ? 30..<34 : 38..<54))
+      let source = IPAddress(bytes: frame.copyBytes(in: isIPv4 ? 26..<30 : 22..<38)),
+      let destination = IPAddress(bytes: frame.copyBytes(in: isIPv4 ? 30..<34 : 38..<54))
     else { return nil }
     let datagram = isIPv4 ? 34 : 54
     switch frame.readInteger(at: datagram + 2, as: UInt16.self) {
@@ -77,7 +77,8 @@ package struct EchoFrame: Hashable, Sendable {
     let checksum = InternetChecksum.of(
       datagram.span.bytes, from: source, to: destination, protocolNumber: 17)
     // Send a computed checksum of 0 as 0xffff, because in UDP 0 means that there is no checksum.
-    datagram.replaceSubrange(6..<8, with: Self.bytes(checksum == 0 ? 0xffff : checksum))
+    datagram.replaceSubrange(
+      6..<8, with: Self.bigEndianBytes(of: checksum == 0 ? 0xffff : checksum))
 
     bytes += destinationMAC.bytes + sourceMAC.bytes
     switch source {
@@ -86,7 +87,7 @@ package struct EchoFrame: Hashable, Sendable {
       var header: [UInt8] = [0x45, 0xc0, 0, 36, 0, 0, 0, 0, timeToLive, 17, 0, 0]
       header += source.bytes + destination.bytes
       let checksum = InternetChecksum.of(header.span.bytes)
-      header.replaceSubrange(10..<12, with: Self.bytes(checksum))
+      header.replaceSubrange(10..<12, with: Self.bigEndianBytes(of: checksum))
       bytes += [0x08, 0x00] + header
     case .v6:
       bytes += [0x86, 0xdd, 0x6c, 0, 0, 0, 0, 16, 17, timeToLive]
@@ -95,7 +96,7 @@ package struct EchoFrame: Hashable, Sendable {
     bytes += datagram
   }
 
-  private static func bytes(_ number: UInt16) -> [UInt8] {
+  private static func bigEndianBytes(of number: UInt16) -> [UInt8] {
     [UInt8(number >> 8), UInt8(truncatingIfNeeded: number)]
   }
 }
@@ -110,7 +111,7 @@ extension RawSpan {
   }
 
   /// Copies a range of bytes. Returns an empty array if it is out of bounds.
-  fileprivate func array(_ range: Range<Int>) -> [UInt8] {
+  fileprivate func copyBytes(in range: Range<Int>) -> [UInt8] {
     guard range.upperBound <= byteCount else { return [] }
     return extracting(range).withUnsafeBytes { Array($0) }
   }

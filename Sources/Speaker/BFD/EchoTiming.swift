@@ -6,7 +6,7 @@ struct EchoTiming: Hashable, Sendable {
   typealias Instant = ContinuousClock.Instant
 
   private(set) var nextTransmission: Instant?
-  private(set) var deadline: Instant?
+  private(set) var detectionDeadline: Instant?
   /// The interval between echo packets in microseconds, or nil if none are sent.
   private var interval: UInt32?
 
@@ -15,7 +15,7 @@ struct EchoTiming: Hashable, Sendable {
     guard interval != self.interval else { return }
     self.interval = interval
     nextTransmission = interval == nil ? nil : now
-    deadline = nil
+    detectionDeadline = nil
   }
 
   mutating func recordTransmission(
@@ -27,11 +27,11 @@ struct EchoTiming: Hashable, Sendable {
   }
 
   mutating func recordReception(now: Instant, multiplier: UInt8) {
-    deadline = interval.map { now + .microseconds(Int64($0) * Int64(multiplier)) }
+    detectionDeadline = interval.map { now + .microseconds(Int64($0) * Int64(multiplier)) }
   }
 
   /// Suspends the detection timer until the next echo returns.
-  mutating func suspend() {
-    deadline = nil
+  mutating func suspendDetection() {
+    detectionDeadline = nil
   }
 }

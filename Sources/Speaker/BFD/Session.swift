@@ -6,7 +6,7 @@
 ///     Init ── AdminDown received, or silence ─────────────────► Down
 ///
 /// The caller passes in packets and the current time, performs the resulting ``Action``s, and calls again at
-/// ``deadline``.
+/// ``detectionDeadline``.
 struct Session: Sendable {
   typealias Instant = ContinuousClock.Instant
 
@@ -56,7 +56,7 @@ struct Session: Sendable {
 
   /// The interval between repeated AdminDown packets, chosen so that all three are sent within 100 ms.
   private static let adminDownInterval = Duration.milliseconds(40)
-  private static let adminDownCount = 3
+  private static let adminDownPacketCount = 3
 
   init(_ settings: SessionSettings, localDiscr: UInt32, now: Instant) {
     self.settings = settings
@@ -70,7 +70,7 @@ struct Session: Sendable {
   /// The time at which ``advance(now:using:into:)`` must be called next.
   var deadline: Instant? {
     var earliest = timing.nextTransmission
-    for other in [detectionDeadline, echoTiming.nextTransmission, echoTiming.deadline] {
+    for other in [detectionDeadline, echoTiming.nextTransmission, echoTiming.detectionDeadline] {
       guard let other else { continue }
       earliest = min(earliest ?? other, other)
     }
@@ -177,7 +177,7 @@ struct Session: Sendable {
       handleTimeout(
         .detectionTimeExpired, .detectionTimeExpired, now: now, using: &generator, into: &actions)
     }
-    if let deadline = echoTiming.deadline, deadline <= now {
+    if let deadline = echoTiming.detectionDeadline, deadline <= now {
       handleTimeout(.echoFailed, .echoFailed, now: now, using: &generator, into: &actions)
     }
     if let next = timing.nextTransmission, next <= now {
@@ -271,15 +271,15 @@ struct Session: Sendable {
   // MARK: Echoes
 
   /// Handles an echo packet that the peer looped back.
-  mutating func receivedEcho(now: Instant) {
+  mutating func recordReturnedEcho(now: Instant) {
     counters.echoPacketsReceived += 1
     echoTiming.recordReception(now: now, multiplier: settings.detectMultiplier)
   }
 
   /// Handles an echo packet that could not be sent, so that the missing echo does not take the session down.
-  mutating func echoSendFailed() {
+  mutating func recordEchoSendFailure() {
     counters.echoPacketsSent -= 1
-    echoTiming.suspend()
+    echoTiming.suspendDetection()
   }
 
   // MARK: Administration
@@ -299,7 +299,7 @@ struct Session: Sendable {
   /// Shuts the session down. A known peer is sent AdminDown several times in case of packet loss.
   mutating func shutDown(now: Instant) {
     guard !isShuttingDown else { return }
-    remainingAdminDownPackets = remote.discr == 0 ? 0 : Self.adminDownCount
+    remainingAdminDownPackets = remote.discr == 0 ? 0 : Self.adminDownPacketCount
     sessionState = .adminDown
     localDiag = .administrativelyDown
     stateChangedAt = now

@@ -25,13 +25,13 @@ package struct SessionStatus: Hashable, Sendable {
   package var detectionTime: Duration?
   package var counters: SessionCounters
   /// The most recently dropped packet from the peer.
-  package var lastDrop: Drop?
+  package var lastDrop: DroppedPacket?
   /// A human-readable reason why this end cannot send or listen.
   package var socketError: String?
   /// The UDP port that the session needs, if another process on this host is using it.
   package var conflictingPort: UInt16?
 
-  package struct Drop: Hashable, Sendable {
+  package struct DroppedPacket: Hashable, Sendable {
     package var reason: DropReason
     /// The TTL or hop limit of the packet.
     package var timeToLive: Int32

@@ -16,7 +16,7 @@ package final class BFDDaemon: Service {
     package var namespace: NetworkNamespace?
     /// Whether to request real-time scheduling for the thread. Without the SYS_NICE capability, it runs at normal
     /// priority.
-    package var isRealTime = false
+    package var usesRealTimeScheduling = false
     /// After a port conflict with another process, how long the port must stay free before the daemon binds it.
     package var portReuseDelay = Duration.seconds(10)
 
@@ -33,7 +33,7 @@ package final class BFDDaemon: Service {
 
   struct State {
     /// The pending settings, or nil once the thread has applied them.
-    var settings: [SessionSettings]?
+    var pendingSettings: [SessionSettings]?
     var shutdownMode: ShutdownMode?
     var statuses: [SessionStatus] = []
     var isRunning = false
@@ -84,7 +84,7 @@ package final class BFDDaemon: Service {
   /// A session with the same key and kind keeps its state, even if its intervals change. Peers of removed sessions are
   /// sent AdminDown, after which most routers also close the BGP session.
   package func setSessions(_ sessions: [SessionSettings]) {
-    state.withLock { $0.settings = sessions }
+    state.withLock { $0.pendingSettings = sessions }
     signal.wake()
   }
 

@@ -30,7 +30,7 @@ final class BFDEventLoop {
   }
 
   func run() throws(LinuxError) {
-    if daemon.configuration.isRealTime { requestRealTimeScheduling() }
+    if daemon.configuration.usesRealTimeScheduling { requestRealTimeScheduling() }
     var buffers = ReceiveBuffers()
     var tokens: [UInt64] = []
     while applyPendingRequests() {
@@ -40,7 +40,7 @@ final class BFDEventLoop {
       // peer.
       let now = ContinuousClock.now
       try poller.wait(timeout: .zero, into: &tokens)
-      for token in tokens { read(token, &buffers) }
+      for token in tokens { handleReadable(token: token, buffers: &buffers) }
       stateMachine.advance(now: now, using: &generator, into: &actions)
       performActions()
       if now >= nextMaintenance { performMaintenance(now: now) }
@@ -60,8 +60,8 @@ final class BFDEventLoop {
   /// Applies pending requests. Returns whether the thread should keep running.
   private func applyPendingRequests() -> Bool {
     let (new, shutdownMode) = daemon.state.withLock { state in
-      defer { state.settings = nil }
-      return (state.settings, state.shutdownMode)
+      defer { state.pendingSettings = nil }
+      return (state.pendingSettings, state.shutdownMode)
     }
     if shutdownMode == .silent || daemon.signal.isStopped { return false }
     let now = ContinuousClock.now
@@ -112,14 +112,14 @@ final class BFDEventLoop {
     var frames = ReceivedFrames()
   }
 
-  private func read(_ token: UInt64, _ buffers: inout ReceiveBuffers) {
+  private func handleReadable(token: UInt64, buffers: inout ReceiveBuffers) {
     if token == Self.signalToken {
       daemon.signal.clear()
-    } else if let listener = controlSockets.listener(token) {
+    } else if let listener = controlSockets.listener(forToken: token) {
       readControlPackets(listener, &buffers.datagrams)
     } else {
       echoSockets.receive(token, &buffers.frames) { session in
-        stateMachine.receivedEcho(session: session, now: ContinuousClock.now)
+        stateMachine.recordReturnedEcho(session: session, now: ContinuousClock.now)
       }
     }
   }
@@ -139,7 +139,8 @@ final class BFDEventLoop {
         guard let origin = received.metadata(at: index) else { continue }
         let metadata = BFDStateMachine.PacketMetadata(
           source: origin.source.address, destination: origin.destination,
-          kind: listener.key.kind, interface: origin.interfaceIndex, timeToLive: origin.timeToLive,
+          kind: listener.key.kind, interfaceIndex: origin.interfaceIndex,
+          timeToLive: origin.timeToLive,
           vrf: listener.key.vrf)
         stateMachine.receive(
           received.bytes(at: index), metadata, now: now, using: &generator, into: &actions)
@@ -159,12 +160,12 @@ final class BFDEventLoop {
           packet, session: session, key: stateMachine.key(of: session), kind: kind)
       case .sendEcho(let session):
         if let key = stateMachine.key(of: session),
-          let interface = stateMachine.interface(of: session),
+          let interface = stateMachine.interfaceIndex(of: session),
           echoSockets.send(session: session, to: key.peer, interface: interface, poller)
         {
           continue
         }
-        stateMachine.echoSendFailed(session: session)
+        stateMachine.recordEchoSendFailure(session: session)
       case .report(let transition):
         transitions.append(transition)
       case .close(let session):
@@ -185,7 +186,7 @@ final class BFDEventLoop {
     var statuses = stateMachine.statuses
     for index in statuses.indices {
       let socketErrors = controlSockets.socketErrors(of: statuses[index].key, statuses[index].kind)
-      statuses[index].counters.controlPacketsSent -= socketErrors.count
+      statuses[index].counters.controlPacketsSent -= socketErrors.sendFailureCount
       statuses[index].socketError = socketErrors.message
       statuses[index].conflictingPort = socketErrors.conflictingPort
     }

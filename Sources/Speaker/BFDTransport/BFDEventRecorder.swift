@@ -14,20 +14,21 @@ enum BFDEvent: Sendable {
 /// Writes logs and metrics outside the real-time thread.
 struct BFDEventRecorder {
   private let logger: Logger
-  private let factory: any MetricsFactory
-  private var series: [SessionKey: SessionSeries] = [:]
+  private let metricsFactory: any MetricsFactory
+  private var seriesBySession: [SessionKey: SessionSeries] = [:]
   private var socketErrorMessages: [SessionKey: String] = [:]
   private var lastDropCounts: [DropReason: Int] = [:]
 
   init(logger: Logger, metricsFactory: any MetricsFactory) {
     self.logger = logger
-    factory = metricsFactory
+    self.metricsFactory = metricsFactory
   }
 
   mutating func handle(_ event: BFDEvent) {
     switch event {
     case .transition(let transition): log(transition)
-    case .statuses(let statuses, let dropped): updateMetrics(statuses, dropped)
+    case .statuses(let statuses, let dropped):
+      updateMetrics(statuses: statuses, dropCounts: dropped)
     case .realTimeUnavailable(let error):
       logger.warning(
         "BFD is running without real-time priority", metadata: ["error": "\(error)"])
@@ -45,11 +46,13 @@ struct BFDEventRecorder {
     }
   }
 
-  private mutating func updateMetrics(_ statuses: [SessionStatus], _ dropped: [DropReason: Int]) {
+  private mutating func updateMetrics(
+    statuses: [SessionStatus], dropCounts dropped: [DropReason: Int]
+  ) {
     for status in statuses {
-      var known = series[status.key] ?? SessionSeries(status.key, factory)
+      var known = seriesBySession[status.key] ?? SessionSeries(status.key, metricsFactory)
       known.record(status)
-      series[status.key] = known
+      seriesBySession[status.key] = known
       guard socketErrorMessages[status.key] != status.socketError else { continue }
       socketErrorMessages[status.key] = status.socketError
       if let error = status.socketError {
@@ -59,9 +62,9 @@ struct BFDEventRecorder {
       }
     }
     let keys = Set(statuses.map(\.key))
-    for (key, old) in series where !keys.contains(key) {
+    for (key, old) in seriesBySession where !keys.contains(key) {
       old.destroy()
-      series[key] = nil
+      seriesBySession[key] = nil
       socketErrorMessages[key] = nil
     }
     for (reason, count) in dropped {
@@ -69,7 +72,7 @@ struct BFDEventRecorder {
       guard delta > 0 else { continue }
       Counter(
         label: "metallb_bfd_packets_dropped_total", dimensions: [("reason", reason.rawValue)],
-        factory: factory
+        factory: metricsFactory
       ).increment(by: delta)
     }
   }

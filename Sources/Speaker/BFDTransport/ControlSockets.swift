@@ -31,7 +31,7 @@ struct ControlSockets {
 
   /// The socket errors of a session.
   struct SocketErrors {
-    var count = 0
+    var sendFailureCount = 0
     /// The reason why the session currently cannot send or listen, or nil if its sockets work.
     var message: String?
     var conflictingPort: UInt16?
@@ -98,7 +98,7 @@ struct ControlSockets {
   }
 
   /// Returns the listener for a token, or nil if it was closed in the same loop iteration.
-  func listener(_ token: UInt64) -> Listener? { listenersByToken[token] }
+  func listener(forToken token: UInt64) -> Listener? { listenersByToken[token] }
 
   // MARK: Sending
 
@@ -143,7 +143,7 @@ private final class Sender {
   private(set) var socketErrors = ControlSockets.SocketErrors()
   private var port = UInt16.random(in: portRange)
   private var socket: SocketBox?
-  private var bytes: [UInt8] = []
+  private var sendBuffer: [UInt8] = []
 
   private final class SocketBox {
     let socket: DatagramSocket
@@ -164,16 +164,16 @@ private final class Sender {
   }
 
   func send(_ packet: ControlPacket, _ kind: SessionKind) {
-    bytes.removeAll(keepingCapacity: true)
-    packet.encode(into: &bytes)
+    sendBuffer.removeAll(keepingCapacity: true)
+    packet.encode(into: &sendBuffer)
     do throws(LinuxError) {
       let socket = if let socket { socket } else { try open() }
       self.socket = socket
       try socket.socket.send(
-        bytes, to: TransportAddress(key.peer, port: kind.port, scopeID: socket.scopeID))
+        sendBuffer, to: TransportAddress(key.peer, port: kind.port, scopeID: socket.scopeID))
       if socketErrors.message != nil { socketErrors.message = nil }
     } catch {
-      socketErrors.count += 1
+      socketErrors.sendFailureCount += 1
       socketErrors.message = "\(error)"
       socket = nil
     }

@@ -6,12 +6,12 @@ import NetworkAddresses
 /// addresses are taken from the peers' Control packets.
 struct EchoSockets {
   private struct Key: Hashable {
-    var interface: Int32
+    var interfaceIndex: Int32
     var family: AddressFamily
 
     /// The poller token, which never collides with the small tokens of ``ControlSockets``.
     var token: UInt64 {
-      1 << 40 | UInt64(UInt32(bitPattern: interface)) << 1 | (family == .ipv6 ? 1 : 0)
+      1 << 40 | UInt64(UInt32(bitPattern: interfaceIndex)) << 1 | (family == .ipv6 ? 1 : 0)
     }
   }
 
@@ -23,7 +23,7 @@ struct EchoSockets {
 
     init(_ key: Key) throws(LinuxError) {
       socket = try PacketSocket(
-        interface: key.interface, filter: .bfd(isIPv6: key.family == .ipv6),
+        interface: key.interfaceIndex, filter: .bfd(isIPv6: key.family == .ipv6),
         receiveBufferSize: 1 << 18)
     }
   }
@@ -34,7 +34,7 @@ struct EchoSockets {
   mutating func send(
     session: UInt32, to peer: IPAddress, interface: Int32, _ poller: borrowing Poller
   ) -> Bool {
-    let key = Key(interface: interface, family: peer.family)
+    let key = Key(interfaceIndex: interface, family: peer.family)
     do throws(LinuxError) {
       let link = if let link = links[key] { link } else { try open(key, poller) }
       link.wasRecentlyUsed = true

@@ -10,7 +10,7 @@ struct AdjRIBOut: Sendable {
 
   /// The state of one prefix for this peer.
   private struct PrefixState: Sendable {
-    /// The ID of the advertised attributes plus 1. It is 0 if the peer has no route, and ``needsResend`` if the route
+    /// The ID of the advertised attributes plus 1. It is 0 if the peer has no route, and ``resendMarker`` if the route
     /// must be resent.
     var advertisedID: UInt32 = 0
     var isDirty = false
@@ -25,9 +25,9 @@ struct AdjRIBOut: Sendable {
   /// Whether each peer selection includes this peer, indexed by selection ID.
   private var matchingSelections: [Bool] = []
   /// The families whose routes should be advertised to the peer but have no next hop.
-  private(set) var unreachableFamilies: Set<AddressFamily> = []
+  private(set) var familiesMissingNextHop: Set<AddressFamily> = []
 
-  private static let needsResend = UInt32.max
+  private static let resendMarker = UInt32.max
 
   var pendingCount: Int { dirtySlots.count - nextDirtyIndex }
 
@@ -41,7 +41,7 @@ struct AdjRIBOut: Sendable {
   func attributes(of slot: Slot) -> RouteTable.AttributesID? {
     guard Int(slot) < prefixStates.count else { return nil }
     let sent = prefixStates[Int(slot)].advertisedID
-    return sent == 0 || sent == Self.needsResend ? nil : sent - 1
+    return sent == 0 || sent == Self.resendMarker ? nil : sent - 1
   }
 
   /// Returns whether the prefix in the slot is advertised or dirty, in which case the slot must not be freed.
@@ -52,7 +52,7 @@ struct AdjRIBOut: Sendable {
 
   var usedAttributes: Set<RouteTable.AttributesID> {
     Set(
-      prefixStates.lazy.map(\.advertisedID).filter { $0 != 0 && $0 != Self.needsResend }.map {
+      prefixStates.lazy.map(\.advertisedID).filter { $0 != 0 && $0 != Self.resendMarker }.map {
         $0 - 1
       })
   }
@@ -77,7 +77,7 @@ struct AdjRIBOut: Sendable {
   mutating func markForResend(_ family: AddressFamily, in table: RouteTable) {
     for slot in prefixStates.indices where prefixStates[slot].advertisedID != 0 {
       guard table.prefix(of: Slot(slot))?.family == family else { continue }
-      prefixStates[slot].advertisedID = Self.needsResend
+      prefixStates[slot].advertisedID = Self.resendMarker
       markDirty(Slot(slot))
     }
   }
@@ -101,10 +101,10 @@ struct AdjRIBOut: Sendable {
       var slots: [Slot] = []
     }
 
-    fileprivate(set) var announced: [Group] = []
-    fileprivate(set) var withdrawn: [AddressFamily: [CIDRBlock]] = [:]
+    fileprivate(set) var announcedGroups: [Group] = []
+    fileprivate(set) var withdrawnPrefixes: [AddressFamily: [CIDRBlock]] = [:]
     /// The approximate encoded size of the batch in bytes.
-    fileprivate var size = 0
+    fileprivate var estimatedSize = 0
     private var groupIndices: [UInt64: Int] = [:]
     /// The group of the previous prefix, cached because the next prefix usually belongs to the same group.
     private var lastGroup: (key: UInt64, index: Int)?
@@ -119,25 +119,25 @@ struct AdjRIBOut: Sendable {
       } else if let known = groupIndices[key] {
         groupIndex = known
       } else {
-        groupIndex = announced.count
-        announced.append(Group(attributes: attributes, family: prefix.family))
+        groupIndex = announcedGroups.count
+        announcedGroups.append(Group(attributes: attributes, family: prefix.family))
         groupIndices[key] = groupIndex
         // Account for the header and attributes of an additional message.
-        size += 80
+        estimatedSize += 80
       }
       lastGroup = (key, groupIndex)
-      announced[groupIndex].prefixes.append(prefix)
-      announced[groupIndex].slots.append(slot)
-      size += 1 + prefix.prefixLength / 8
+      announcedGroups[groupIndex].prefixes.append(prefix)
+      announcedGroups[groupIndex].slots.append(slot)
+      estimatedSize += 1 + prefix.prefixLength / 8
     }
 
     fileprivate mutating func withdraw(_ prefix: CIDRBlock) {
-      withdrawn[prefix.family, default: []].append(prefix)
-      size += 1 + prefix.prefixLength / 8
+      withdrawnPrefixes[prefix.family, default: []].append(prefix)
+      estimatedSize += 1 + prefix.prefixLength / 8
     }
   }
 
-  /// Dequeues dirty prefixes until their messages need about `size` bytes. Prefixes that are up to date do not count.
+  /// Dequeues dirty prefixes until their messages need about `estimatedSize` bytes. Prefixes that are up to date do not count.
   ///
   /// - Parameters:
   ///   - name: The name of the peer.
@@ -151,7 +151,7 @@ struct AdjRIBOut: Sendable {
     }
     let (hasIPv4, hasIPv6) = (families.contains(.ipv4), families.contains(.ipv6))
     var batch = Batch()
-    while nextDirtyIndex < dirtySlots.count, batch.size < size {
+    while nextDirtyIndex < dirtySlots.count, batch.estimatedSize < size {
       let slot = dirtySlots[nextDirtyIndex]
       nextDirtyIndex += 1
       prefixStates[Int(slot)].isDirty = false
@@ -167,10 +167,10 @@ struct AdjRIBOut: Sendable {
         batch.announce(prefix, slot, attributes)
         continue
       }
-      if !hasNextHop, !unreachableFamilies.contains(prefix.family),
+      if !hasNextHop, !familiesMissingNextHop.contains(prefix.family),
         table.desiredAttributes(for: slot, matchingSelections: matchingSelections) != nil
       {
-        unreachableFamilies.insert(prefix.family)
+        familiesMissingNextHop.insert(prefix.family)
       }
       guard sent != 0 else { continue }
       announcedCount -= 1
@@ -193,7 +193,7 @@ struct AdjRIBOut: Sendable {
       }
       batch.announce(prefix, slot, attributes)
     }
-    return batch.announced
+    return batch.announcedGroups
   }
 
   /// Records that the routes of a group are not advertised, because they could not be encoded.

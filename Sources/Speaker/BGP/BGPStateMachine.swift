@@ -222,7 +222,7 @@ package struct BGPStateMachine: Sendable {
     // The peer was removed while the connection was being opened.
     guard peers.contains(where: { $0.id == connection.peer }) else { return [.close(connection)] }
     return withPeer(connection.peer, now: now) { peer, _, context in
-      peer.connected(connection, addresses, &context)
+      peer.handleConnected(connection, addresses, &context)
     }
   }
 
@@ -270,8 +270,8 @@ package struct BGPStateMachine: Sendable {
   ) -> [Action] {
     withPeer(connection.peer, now: now) { peer, _, _ in
       guard let index = peer.index(of: connection) else { return }
-      peer.connections[index].unsentBytes -= count
-      peer.connections[index].lastSent = now
+      peer.connections[index].unsentByteCount -= count
+      peer.connections[index].lastSendTime = now
     }
   }
 
@@ -281,7 +281,7 @@ package struct BGPStateMachine: Sendable {
     now: ContinuousClock.Instant
   ) -> [Action] {
     withPeer(connection.peer, now: now) { peer, _, context in
-      peer.closed(connection, error, &context)
+      peer.handleClosed(connection, error, &context)
     }
   }
 

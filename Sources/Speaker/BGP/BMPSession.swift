@@ -14,7 +14,7 @@ package struct BMPSession: Sendable, Hashable {
 extension Peer {
   /// The session as reported to a BMP station, or nil if it is not Established.
   var bmpSession: BMPSession? {
-    guard let index = establishedIndex, let negotiated = connections[index].negotiated,
+    guard let index = establishedIndex, let negotiated = connections[index].negotiatedParameters,
       let addresses = connections[index].addresses
     else { return nil }
     return BMPSession(
@@ -28,7 +28,8 @@ extension Peer {
 
   /// Returns encoded UPDATEs for all routes advertised to the peer.
   func announcedUpdates(_ table: RouteTable) -> [UInt8] {
-    guard let index = establishedIndex, let export, let negotiated = connections[index].negotiated
+    guard let index = establishedIndex, let export,
+      let negotiated = connections[index].negotiatedParameters
     else {
       return []
     }

@@ -37,11 +37,11 @@ struct Connection: Sendable {
   /// The sent and received OPEN messages, kept for BMP stations.
   var sentOpen: [UInt8] = []
   var receivedOpen: [UInt8] = []
-  var lastReceived: ContinuousClock.Instant
+  var lastReceiveTime: ContinuousClock.Instant
   /// The number of bytes that the kernel has not accepted yet.
-  var unsentBytes = 0
+  var unsentByteCount = 0
   /// When the kernel last accepted bytes, or when the send queue was last empty.
-  var lastSent: ContinuousClock.Instant
+  var lastSendTime: ContinuousClock.Instant
 
   init(
     _ id: ConnectionID, isOutgoing: Bool, _ state: State, _ addresses: ConnectionAddresses?,
@@ -52,12 +52,12 @@ struct Connection: Sendable {
     self.state = state
     createdAt = now
     self.addresses = addresses
-    lastReceived = now
-    lastSent = now
+    lastReceiveTime = now
+    lastSendTime = now
   }
 
   /// The negotiated parameters, available once the peer's OPEN has been accepted.
-  var negotiated: NegotiatedParameters? {
+  var negotiatedParameters: NegotiatedParameters? {
     switch state {
     case .connecting, .openDelayed, .openSent: nil
     case .openConfirm(let negotiated), .established(let negotiated): negotiated
@@ -74,7 +74,7 @@ struct Connection: Sendable {
   var isEstablished: Bool { if case .established = state { true } else { false } }
 
   /// The message format. Extended messages are not allowed until they have been negotiated.
-  var format: MessageFormat { negotiated?.format ?? MessageFormat() }
+  var format: MessageFormat { negotiatedParameters?.format ?? MessageFormat() }
 
   /// The session state that the peer has if this is its only connection.
   var sessionState: SessionState {

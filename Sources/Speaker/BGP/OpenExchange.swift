@@ -49,7 +49,7 @@ extension PeerSettings {
       holdTime: min(holdTime, .seconds(Int(open.holdTime))),
       // RFC 4760 §8: a peer that lists no family implicitly supports IPv4.
       families: families.intersection(
-        peerFamilies.isEmpty ? [.ipv4] : Set(peerFamilies.compactMap(\.unicast))),
+        peerFamilies.isEmpty ? [.ipv4] : Set(peerFamilies.compactMap(\.unicastFamily))),
       hasExtendedNextHop: isOverIPv6 && families.contains(.ipv4)
         && capabilities.contains(.extendedNextHop),
       retainsRoutes: restartTime != nil && capabilities.contains(where: \.isGracefulRestart),

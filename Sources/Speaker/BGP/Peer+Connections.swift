@@ -34,7 +34,7 @@ extension Peer {
   }
 
   /// Handles an outgoing connection that was established.
-  mutating func connected(
+  mutating func handleConnected(
     _ connection: ConnectionID, _ addresses: ConnectionAddresses, _ context: inout BGPEventContext
   ) {
     // The state machine may have abandoned the attempt in the meantime.
@@ -78,14 +78,14 @@ extension Peer {
     status.counters.sent.opens += 1
     send(bytes, on: index, &context)
     connections[index].state = .openSent
-    connections[index].lastReceived = context.now
+    connections[index].lastReceiveTime = context.now
     context.setTimer(.hold(connections[index].id), after: Timeouts.open)
   }
 
   // MARK: Closing
 
   /// Handles a connection that closed or failed.
-  mutating func closed(
+  mutating func handleClosed(
     _ connection: ConnectionID, _ error: SessionFailure.ConnectionError?,
     _ context: inout BGPEventContext
   ) {
@@ -166,8 +166,8 @@ extension Peer {
   /// Records a failed attempt, and reports it unless it repeats the last reported failure.
   mutating func recordFailedAttempt(_ failure: SessionFailure, _ context: inout BGPEventContext) {
     recordFailure(failure, &context)
-    guard reportedFailure != failure else { return }
-    reportedFailure = failure
+    guard lastReportedFailure != failure else { return }
+    lastReportedFailure = failure
     report(.failed(failure), &context)
   }
 

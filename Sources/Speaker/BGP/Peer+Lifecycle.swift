@@ -11,7 +11,7 @@ extension Peer {
   mutating func rename(to name: String, _ table: RouteTable) {
     settings.name = name
     // Report the current state again under the new name.
-    reportedFailure = nil
+    lastReportedFailure = nil
     guard establishedIndex != nil else { return }
     hasUnreportedUpdates = true
     rib.reevaluateSelections(in: table)
@@ -23,7 +23,9 @@ extension Peer {
     settings = new
     guard old != new, isRunning else { return }
     if let index = establishedIndex {
-      guard new.requiresSessionReset(from: old, connections[index].negotiated) else { return }
+      guard new.requiresSessionReset(from: old, connections[index].negotiatedParameters) else {
+        return
+      }
       closeForRestart(
         at: index, reason: .settingsChanged, fallback: .cease(.otherConfigurationChange), &context)
     }
@@ -58,7 +60,7 @@ extension Peer {
     at index: Int, reason failure: SessionFailure, fallback notification: NotificationMessage,
     _ context: inout BGPEventContext
   ) {
-    let retainsRoutes = connections[index].negotiated?.retainsRoutes == true
+    let retainsRoutes = connections[index].negotiatedParameters?.retainsRoutes == true
     closeConnection(
       at: index, reason: failure, sending: retainsRoutes ? nil : notification, &context)
   }

@@ -16,7 +16,7 @@ extension Peer {
     _ context: inout BGPEventContext
   ) {
     guard let index = index(of: connection), connections[index].state != .connecting else { return }
-    connections[index].lastReceived = context.now
+    connections[index].lastReceiveTime = context.now
     connections[index].stream.append(bytes)
     // Look up the index each time, because handling a message may close the connection.
     while let index = self.index(of: connection) {
@@ -50,7 +50,7 @@ extension Peer {
     case (.established, .keepalive): break
     case (.established, .update(let update)): countRoutes(in: update)
     case (.established, .routeRefresh(let request)):
-      guard request.subtype == 0, let family = request.family.unicast else { return }
+      guard request.subtype == 0, let family = request.family.unicastFamily else { return }
       rib.markForResend(family, in: table)
     case (.established, _): rejectUnexpectedMessage(in: .established, on: index, &context)
     }
@@ -151,7 +151,7 @@ extension Peer {
       closeCollidingConnection(other.id, &context)
     }
     context.setTimer(.sendHold(connection.id), after: sendHoldTime(negotiated))
-    reportedFailure = nil
+    lastReportedFailure = nil
     if let addresses = connection.addresses {
       let export = RouteExport(negotiated, localAS: settings.localAS, addresses: addresses)
       status.familiesWithoutNextHop = negotiated.families.subtracting(export.families)
@@ -185,26 +185,29 @@ extension Peer {
     case .openSent: (limit, failure) = (Timeouts.open, .noOpen)
     case .openConfirm(let negotiated): (limit, failure) = (negotiated.holdTime, .noResponse)
     case .established(let negotiated):
-      let hasReceivedMessage = connections[index].lastReceived != connections[index].establishedAt
+      let hasReceivedMessage =
+        connections[index].lastReceiveTime != connections[index].establishedAt
       (limit, failure) = (negotiated.holdTime, hasReceivedMessage ? .holdTimerExpired : .noResponse)
     }
-    // Received messages update `lastReceived` without restarting the timer, so the hold time may not have expired yet.
-    let left = limit - (context.now - connections[index].lastReceived)
+    // Received messages update `lastReceiveTime` without restarting the timer, so the hold time may not have expired yet.
+    let left = limit - (context.now - connections[index].lastReceiveTime)
     guard left <= .zero else { return context.setTimer(.hold(connection), after: left) }
     closeConnection(at: index, reason: failure, &context)
   }
 
   mutating func keepaliveTimerFired(_ connection: ConnectionID, _ context: inout BGPEventContext) {
-    guard let index = index(of: connection), let negotiated = connections[index].negotiated else {
+    guard let index = index(of: connection),
+      let negotiated = connections[index].negotiatedParameters
+    else {
       return
     }
     if !connections[index].isEstablished,
-      context.now - connections[index].lastReceived >= Timeouts.openConfirm
+      context.now - connections[index].lastReceiveTime >= Timeouts.openConfirm
     {
       recordFailedAttempt(.noResponse, &context)
     }
     // When the send queue is full, the pending data serves as a KEEPALIVE.
-    if connections[index].unsentBytes < Self.maximumUnsentBytes {
+    if connections[index].unsentByteCount < Self.maximumUnsentBytes {
       sendKeepalive(on: index, &context)
     }
     setKeepaliveTimer(connection, negotiated, &context)
@@ -222,14 +225,16 @@ extension Peer {
   }
 
   mutating func sendHoldTimerFired(_ connection: ConnectionID, _ context: inout BGPEventContext) {
-    guard let index = index(of: connection), let negotiated = connections[index].negotiated else {
+    guard let index = index(of: connection),
+      let negotiated = connections[index].negotiatedParameters
+    else {
       return
     }
     let limit = sendHoldTime(negotiated)
-    guard connections[index].unsentBytes > 0 else {
+    guard connections[index].unsentByteCount > 0 else {
       return context.setTimer(.sendHold(connection), after: limit)
     }
-    let left = limit - (context.now - connections[index].lastSent)
+    let left = limit - (context.now - connections[index].lastSendTime)
     guard left <= .zero else { return context.setTimer(.sendHold(connection), after: left) }
     closeConnection(at: index, reason: .sendHoldTimerExpired, &context)
   }

@@ -13,12 +13,13 @@ extension Peer {
   /// - Parameter isComplete: Whether the routes of every source are known, so that End-of-RIB can follow.
   mutating func flush(_ table: inout RouteTable, isComplete: Bool, _ context: inout BGPEventContext)
   {
-    guard let index = establishedIndex, let export, let negotiated = connections[index].negotiated
+    guard let index = establishedIndex, let export,
+      let negotiated = connections[index].negotiatedParameters
     else {
       return
     }
     while rib.pendingCount > 0 {
-      guard connections[index].unsentBytes < Self.maximumUnsentBytes else { return }
+      guard connections[index].unsentByteCount < Self.maximumUnsentBytes else { return }
       let batch = rib.takeBatch(
         from: &table, for: settings.name, families: export.families, size: Self.batchSize)
       write(batch, UpdatePacker(negotiated.format), export, table, on: index, &context)
@@ -64,7 +65,7 @@ extension Peer {
 
   /// Reports each family whose routes are withheld for lack of a next hop, once per family.
   private mutating func reportMissingNextHops(_ context: inout BGPEventContext) {
-    let missing = status.familiesWithoutNextHop.intersection(rib.unreachableFamilies)
+    let missing = status.familiesWithoutNextHop.intersection(rib.familiesMissingNextHop)
     guard missing != status.withheldFamilies else { return }
     for family in AddressFamily.allCases
     where missing.contains(family) && !status.withheldFamilies.contains(family) {
@@ -78,7 +79,7 @@ extension Peer {
     _ batch: AdjRIBOut.Batch, _ packer: consuming UpdatePacker, _ export: RouteExport,
     _ table: RouteTable, on index: Int, _ context: inout BGPEventContext
   ) {
-    for group in batch.announced where !export.write(group, of: table, to: &packer) {
+    for group in batch.announcedGroups where !export.write(group, of: table, to: &packer) {
       // The attributes do not fit in a message, for example with hundreds of communities. Withdraw the route, because
       // the peer may have an older version of it.
       packer.withdraw(
@@ -86,7 +87,7 @@ extension Peer {
       rib.markNotAdvertised(group)
     }
     for family in AddressFamily.allCases {
-      guard let prefixes = batch.withdrawn[family] else { continue }
+      guard let prefixes = batch.withdrawnPrefixes[family] else { continue }
       packer.withdraw(prefixes, of: family, usesNLRIField: export.usesNLRIField(for: family))
     }
     send(packer, on: index, &context)

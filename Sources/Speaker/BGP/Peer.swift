@@ -44,7 +44,7 @@ struct Peer: Sendable {
   /// Whether the peer may still have routes that the previous speaker process advertised.
   var isRestarting = true
   /// The last reported failure, which is not reported again.
-  var reportedFailure: SessionFailure?
+  var lastReportedFailure: SessionFailure?
   var status: PeerStatus
 
   init(_ id: PeerID, _ settings: PeerSettings, now: ContinuousClock.Instant) {
@@ -76,8 +76,8 @@ struct Peer: Sendable {
     }
     status.name = settings.name
     status.port = settings.port
-    status.announcedPrefixes = rib.announcedCount
-    status.pendingPrefixes = establishedIndex == nil ? 0 : rib.pendingCount
+    status.announcedPrefixCount = rib.announcedCount
+    status.pendingPrefixCount = establishedIndex == nil ? 0 : rib.pendingCount
     if let address = connections.first(where: { $0.addresses != nil })?.addresses?.remote {
       status.address = address
     } else if case .address(let address, _) = settings.endpoint {
@@ -92,8 +92,8 @@ struct Peer: Sendable {
   // MARK: Sending
 
   mutating func send(_ bytes: [UInt8], on index: Int, _ context: inout BGPEventContext) {
-    if connections[index].unsentBytes == 0 { connections[index].lastSent = context.now }
-    connections[index].unsentBytes += bytes.count
+    if connections[index].unsentByteCount == 0 { connections[index].lastSendTime = context.now }
+    connections[index].unsentByteCount += bytes.count
     context.append(.send(bytes, on: connections[index].id))
   }
 

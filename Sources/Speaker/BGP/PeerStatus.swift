@@ -13,9 +13,9 @@ package struct PeerStatus: Sendable, Hashable {
   /// The negotiated parameters, while the session is Established.
   package var negotiated: NegotiatedParameters?
   /// The number of prefixes advertised to the peer.
-  package var announcedPrefixes = 0
+  package var announcedPrefixCount = 0
   /// The number of prefixes whose announcement or withdrawal has not been written yet.
-  package var pendingPrefixes = 0
+  package var pendingPrefixCount = 0
   /// Negotiated families whose routes cannot be advertised because this node has no next hop for them.
   package var familiesWithoutNextHop: Set<AddressFamily> = []
   /// The subset of ``familiesWithoutNextHop`` for which routes are actually being withheld.

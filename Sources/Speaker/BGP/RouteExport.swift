@@ -33,21 +33,21 @@ package struct ConnectionAddresses: Sendable, Hashable {
 struct RouteExport: Sendable, Hashable {
   let localAS: ASNumber
   let isInternal: Bool
-  private var ipv4: NextHop?
-  private var ipv6: NextHop?
+  private var nextHopForIPv4: NextHop?
+  private var nextHopForIPv6: NextHop?
 
   /// GRACEFUL_SHUTDOWN (RFC 8326 §2).
   private static let gracefulShutdown = BGPCommunity.standard(65535, 0)
   /// The bandwidth per endpoint in bytes per second. It equals 1 Mbit/s, which routers display as a readable number.
-  private static let bytesPerEndpoint: Float = 125_000
+  private static let bandwidthPerEndpoint: Float = 125_000
 
   init(_ negotiated: NegotiatedParameters, localAS: ASNumber, addresses: ConnectionAddresses) {
     self.localAS = localAS
     isInternal = negotiated.isInternal
     for family in negotiated.families {
       switch family {
-      case .ipv4: ipv4 = Self.ipv4NextHop(addresses, negotiated)
-      case .ipv6: ipv6 = Self.ipv6NextHop(addresses)
+      case .ipv4: nextHopForIPv4 = Self.ipv4NextHop(addresses, negotiated)
+      case .ipv6: nextHopForIPv6 = Self.ipv6NextHop(addresses)
       }
     }
   }
@@ -77,8 +77,8 @@ struct RouteExport: Sendable, Hashable {
 
   func nextHop(for family: AddressFamily) -> NextHop? {
     switch family {
-    case .ipv4: ipv4
-    case .ipv6: ipv6
+    case .ipv4: nextHopForIPv4
+    case .ipv6: nextHopForIPv6
     }
   }
 
@@ -115,7 +115,7 @@ struct RouteExport: Sendable, Hashable {
     var extendedCommunities = attributes.extendedCommunities
     if let bandwidth = attributes.linkBandwidth {
       extendedCommunities.append(
-        .linkBandwidth(Float(bandwidth) * Self.bytesPerEndpoint, of: localAS))
+        .linkBandwidth(Float(bandwidth) * Self.bandwidthPerEndpoint, of: localAS))
     }
     // RFC 4271 §5.1.2: the path is empty within an AS. The peer would treat our ASN as a loop.
     let pathLength = isInternal ? 0 : 1 + attributes.asPathPrepend + (attributes.isDraining ? 1 : 0)

@@ -45,10 +45,10 @@ struct RouteTable: Sendable {
   private var prefixes: OrderedSet<CIDRBlock> = []
   /// The free slots. The list may include slots that have since been reused by their previous prefix.
   private var freeSlots: [Int] = []
-  private var unclaimedCount = 0
+  private var unclaimedSlotCount = 0
   /// The routes of each source, in arbitrary order. A `Dictionary` would need twice the memory because of empty
   /// buckets.
-  private var sources: OrderedDictionary<RouteSource, [SourceRoute]> = [:]
+  private var routesBySource: OrderedDictionary<RouteSource, [SourceRoute]> = [:]
   private var attributes = InternedValues<AnnouncementAttributes>()
   private(set) var selections = InternedValues<NameSelection>()
   /// Whether all routes are advertised with a lower preference, so that routers prefer other nodes.
@@ -59,12 +59,12 @@ struct RouteTable: Sendable {
 
   func prefix(of slot: Slot) -> CIDRBlock? { entries[Int(slot)] == nil ? nil : prefixes[Int(slot)] }
   func attributes(_ id: AttributesID) -> AnnouncementAttributes? { attributes[id] }
-  func slots(of source: RouteSource) -> [Slot] { sources[source]?.map(\.slot) ?? [] }
+  func slots(of source: RouteSource) -> [Slot] { routesBySource[source]?.map(\.slot) ?? [] }
 
   /// The sorted sources that announce each prefix, keyed by slot.
   var sourcesBySlot: [Slot: [RouteSource]] {
     var found: [Slot: [RouteSource]] = [:]
-    for (source, routes) in sources.sorted(by: { $0.key < $1.key }) {
+    for (source, routes) in routesBySource.sorted(by: { $0.key < $1.key }) {
       for slot in Set(routes.map(\.slot)) { found[slot, default: []].append(source) }
     }
     return found
@@ -76,21 +76,21 @@ struct RouteTable: Sendable {
   mutating func setRoutes(
     _ announcements: [RouteAnnouncement], of source: RouteSource
   ) -> [Slot] {
-    let old = sources[source] ?? []
+    let old = routesBySource[source] ?? []
     let new = announcements.map { announcement in
       SourceRoute(
-        slot: slot(for: announcement.prefix),
+        slot: findOrAllocateSlot(for: announcement.prefix),
         claim: Claim(
           attributes: attributes.intern(announcement.attributes),
           selection: selections.intern(announcement.peers)))
     }
     guard old != new else { return [] }
-    if new.isEmpty, let index = sources.index(forKey: source) {
+    if new.isEmpty, let index = routesBySource.index(forKey: source) {
       // Only the last element can be removed in constant time.
-      sources.swapAt(index, sources.count - 1)
-      sources.removeLast()
+      routesBySource.swapAt(index, routesBySource.count - 1)
+      routesBySource.removeLast()
     } else {
-      sources[source] = new
+      routesBySource[source] = new
     }
     var changed: [Slot] = []
     // Most changes affect only a few of the source's routes.
@@ -111,7 +111,7 @@ struct RouteTable: Sendable {
     return changed
   }
 
-  private mutating func slot(for prefix: CIDRBlock) -> Slot {
+  private mutating func findOrAllocateSlot(for prefix: CIDRBlock) -> Slot {
     var (isNew, index) = prefixes.append(prefix)
     if isNew, let free = takeFreeSlot() {
       prefixes.swapAt(free, index)
@@ -122,7 +122,7 @@ struct RouteTable: Sendable {
     }
     if entries[index] == nil {
       entries[index] = Entry()
-      unclaimedCount += 1
+      unclaimedSlotCount += 1
     }
     return Slot(index)
   }
@@ -135,13 +135,13 @@ struct RouteTable: Sendable {
   }
 
   private mutating func add(_ route: SourceRoute) {
-    if entries[Int(route.slot)]?.firstClaim == nil { unclaimedCount -= 1 }
+    if entries[Int(route.slot)]?.firstClaim == nil { unclaimedSlotCount -= 1 }
     entries[Int(route.slot)]?.add(route.claim)
   }
 
   private mutating func remove(_ route: SourceRoute) {
     entries[Int(route.slot)]?.remove(route.claim)
-    if entries[Int(route.slot)]?.firstClaim == nil { unclaimedCount += 1 }
+    if entries[Int(route.slot)]?.firstClaim == nil { unclaimedSlotCount += 1 }
   }
 
   // MARK: Routes for a peer
@@ -173,10 +173,10 @@ struct RouteTable: Sendable {
 
   /// Whether enough prefixes and attributes may be unused to justify a scan.
   var needsGarbageCollection: Bool {
-    unclaimedCount > max(4096, entries.count / 2)
-      || attributes.count > max(4096, 2 * lastAttributeCount)
+    unclaimedSlotCount > max(4096, entries.count / 2)
+      || attributes.count > max(4096, 2 * attributeCountAfterLastCollection)
   }
-  private var lastAttributeCount = 0
+  private var attributeCountAfterLastCollection = 0
 
   /// Removes the prefixes and attributes that neither a source nor a peer uses any more.
   mutating func collectGarbage(ribs peers: [AdjRIBOut]) {
@@ -193,8 +193,8 @@ struct RouteTable: Sendable {
       }
     }
     freeSlots = entries.indices.filter { entries[$0] == nil }
-    unclaimedCount = entries.count - freeSlots.count - live
+    unclaimedSlotCount = entries.count - freeSlots.count - live
     attributes.removeAll(except: used)
-    lastAttributeCount = attributes.count
+    attributeCountAfterLastCollection = attributes.count
   }
 }

@@ -27,7 +27,7 @@ package struct OpenMessage: Sendable, Hashable {
   }
 
   private static let version: UInt8 = 4
-  private static let capabilitiesParameter: UInt8 = 2
+  private static let capabilitiesParameterType: UInt8 = 2
   /// The value in the optional parameters' length field and first type field that indicates two-byte parameter lengths
   /// (RFC 9072 §2).
   private static let extendedLengthMarker: UInt8 = 255
@@ -72,7 +72,7 @@ extension OpenMessage {
       guard let length = isExtended ? reader.readUInt16() : reader.readUInt8().map(UInt16.init),
         let value = reader.readBytes(count: Int(length))
       else { throw .malformedOpen }
-      guard type == Self.capabilitiesParameter else { throw .unsupportedOptionalParameter }
+      guard type == Self.capabilitiesParameterType else { throw .unsupportedOptionalParameter }
       var values = ByteReader(value)
       while !values.isAtEnd {
         guard let capability = Capability(reading: &values) else { throw .malformedOpen }
@@ -95,7 +95,7 @@ extension OpenMessage {
       if encoded.count > 253 { encoded.removeLast(encoded.count - length) }
     }
     let parameters =
-      encoded.isEmpty ? [] : [Self.capabilitiesParameter, UInt8(encoded.count)] + encoded
+      encoded.isEmpty ? [] : [Self.capabilitiesParameterType, UInt8(encoded.count)] + encoded
     MessageHeader.encode(.open, bodyLength: 10 + parameters.count, into: &bytes)
     bytes.append(Self.version)
     bytes.append(bigEndian: twoOctetASNumber)

@@ -102,7 +102,7 @@ package struct ReceivedUpdate: Sendable, Hashable {
     guard let family = reader.readRouteFamily(), let length = reader.readUInt8(),
       let address = reader.readBytes(count: Int(length)), reader.readUInt8() != nil
     else { return false }
-    guard let family = family.unicast else { return true }
+    guard let family = family.unicastFamily else { return true }
     guard let nextHop = NextHop(decoding: address),
       let prefixes = PrefixList(family, decoding: reader.readRemainingBytes())
     else { return false }
@@ -114,7 +114,7 @@ package struct ReceivedUpdate: Sendable, Hashable {
   private mutating func decodeMPUnreachNLRI(_ value: ArraySlice<UInt8>) -> Bool {
     var reader = ByteReader(value)
     guard let family = reader.readRouteFamily() else { return false }
-    guard let family = family.unicast else { return true }
+    guard let family = family.unicastFamily else { return true }
     message.unreachable = PrefixList(family, decoding: reader.readRemainingBytes())
     return message.unreachable != nil
   }

@@ -16,7 +16,7 @@ package struct RouteFamily: Sendable, Hashable {
   }
 
   /// The IP version if this is IPv4 or IPv6 unicast, and nil otherwise.
-  package var unicast: AddressFamily? {
+  package var unicastFamily: AddressFamily? {
     AddressFamily.allCases.first { RouteFamily($0) == self }
   }
 }

@@ -8,7 +8,7 @@ package struct UpdatePacker: Sendable {
   package private(set) var messageCount = 0
 
   /// The length of an UPDATE with no routes or attributes.
-  private static let emptyLength = MessageHeader.length + 4
+  private static let emptyUpdateLength = MessageHeader.length + 4
   /// The length of an attribute header with a two-byte length field.
   private static let extendedHeaderLength = 4
 
@@ -26,7 +26,7 @@ package struct UpdatePacker: Sendable {
     _ prefixes: [CIDRBlock], of family: AddressFamily, attributes: PathAttributes, nextHop: NextHop
   ) -> Bool {
     var attributes = attributes
-    var availableLength = format.maximumLength - Self.emptyLength
+    var availableLength = format.maximumLength - Self.emptyUpdateLength
     let usesNLRIField: Bool
     switch nextHop {
     case .ipv4(let address):
@@ -57,7 +57,8 @@ package struct UpdatePacker: Sendable {
     _ prefixes: [CIDRBlock], of family: AddressFamily, usesNLRIField: Bool
   ) {
     let availableLength =
-      format.maximumLength - Self.emptyLength - (usesNLRIField ? 0 : Self.extendedHeaderLength + 3)
+      format.maximumLength - Self.emptyUpdateLength
+      - (usesNLRIField ? 0 : Self.extendedHeaderLength + 3)
     pack(prefixes, family, attributes: [], availableLength: availableLength) { message, list in
       if usesNLRIField { message.withdrawn = list } else { message.unreachable = list }
     }

@@ -35,7 +35,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
   /// The changes that the event loop has not applied yet.
   private struct DesiredState {
     var peers: [PeerSettings]?
-    var ownership: NodeAndPoolAddresses?
+    var nodeAndPoolAddresses: NodeAndPoolAddresses?
     var routes: [(source: RouteSource, announcements: [RouteAnnouncement])] = []
     var hasAllRoutes = false
     var pathChanges: [(peer: String, change: PathChange)] = []
@@ -51,7 +51,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
   private static let startupBatchDelay = TimeAmount.milliseconds(20)
 
   /// The peer events, for a single consumer. A slow consumer loses the oldest events, but ``peers`` is always current.
-  package let reports: AsyncStream<PeerReport>
+  package let peerReports: AsyncStream<PeerReport>
   private let reportContinuation: AsyncStream<PeerReport>.Continuation
   private let configuration: Configuration
   private let metrics: any MetricsFactory
@@ -65,7 +65,8 @@ package final class BGPDaemon: ServiceLifecycle.Service {
     self.configuration = configuration
     self.metrics = metrics
     self.logger = logger
-    (reports, reportContinuation) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1024))
+    (peerReports, reportContinuation) = AsyncStream.makeStream(
+      bufferingPolicy: .bufferingNewest(1024))
   }
 
   /// All peers, sorted by name. Session states are current, but counters may be up to 250 ms old.
@@ -80,8 +81,8 @@ package final class BGPDaemon: ServiceLifecycle.Service {
   }
 
   /// Sets the node's addresses and the pool ranges, which are used to select next hops.
-  package func setNodeAndPoolAddresses(_ ownership: NodeAndPoolAddresses) {
-    updateDesiredState { $0.ownership = ownership }
+  package func setNodeAndPoolAddresses(_ nodeAndPoolAddresses: NodeAndPoolAddresses) {
+    updateDesiredState { $0.nodeAndPoolAddresses = nodeAndPoolAddresses }
   }
 
   /// Replaces all routes of a source; an empty list withdraws them.
@@ -137,7 +138,9 @@ package final class BGPDaemon: ServiceLifecycle.Service {
       }
       return desiredState
     }
-    if let ownership = new.ownership { loop.setNodeAndPoolAddresses(ownership) }
+    if let nodeAndPoolAddresses = new.nodeAndPoolAddresses {
+      loop.setNodeAndPoolAddresses(nodeAndPoolAddresses)
+    }
     if let peers = new.peers { loop.setPeers(peers) }
     if !new.routes.isEmpty { loop.dispatch { $0.setRoutes(new.routes, now: $1) } }
     if new.hasAllRoutes { loop.dispatch { $0.completeInitialRoutes(now: $1) } }
@@ -179,7 +182,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
     let discovery = try RouterDiscoveryDaemon(namespace: configuration.namespace)
     let addresses = try InterfaceWatcher(namespace: configuration.namespace)
     let loop = BGPEventLoop(
-      eventLoop: group.next(), discovery: discovery, metrics: metrics, logger: logger
+      eventLoop: group.next(), routerDiscovery: discovery, metrics: metrics, logger: logger
     ) { [self] peers, events in
       statuses.withLock { $0 = peers }
       for report in events { reportContinuation.yield(report) }

@@ -7,9 +7,9 @@ import NetworkAddresses
 /// Tracks this node's addresses, from which next hops are selected.
 extension BGPEventLoop {
   /// Sets the node's addresses and the pool ranges, and reselects the next hops if they changed.
-  func setNodeAndPoolAddresses(_ ownership: NodeAndPoolAddresses) {
-    guard ownership != self.ownership else { return }
-    self.ownership = ownership
+  func setNodeAndPoolAddresses(_ nodeAndPoolAddresses: NodeAndPoolAddresses) {
+    guard nodeAndPoolAddresses != self.nodeAndPoolAddresses else { return }
+    self.nodeAndPoolAddresses = nodeAndPoolAddresses
     updateNextHops()
   }
 
@@ -69,7 +69,7 @@ extension BGPEventLoop {
         from: local, to: remote,
         over: PeerLink(
           from: local, to: remote, device: settings?.connection.device, interfaces),
-        among: LocalAddress.all(of: interfaces), ownership,
+        among: LocalAddress.all(of: interfaces), nodeAndPoolAddresses,
         isSourceAddressConfigured: settings?.connection.sourceAddress == local), since: old)
   }
 }

@@ -40,7 +40,7 @@ struct BMPConnection {
   var channel: (any Channel)?
   var sessions: [ConnectionID: BMPSession] = [:]
   /// The number of bytes that the kernel has not accepted yet.
-  var unsentBytes = 0
+  var unsentByteCount = 0
   var failureCount = 0
 }
 
@@ -53,13 +53,13 @@ extension BGPEventLoop {
   private static let maximumBMPBacklog = 32 << 20
   private static let stationBackoff = Backoff(initial: .seconds(1), cap: .seconds(60), jitter: 0.5)
 
-  func startMonitoring(to station: BMPStation) {
-    bmp = BMPConnection(station: station)
+  func startBMPExport(to station: BMPStation) {
+    bmpConnection = BMPConnection(station: station)
     connectToStation()
   }
 
   private func connectToStation() {
-    guard let station = bmp?.station, !isClosed else { return }
+    guard let station = bmpConnection?.station, !isClosed else { return }
     let target: SocketAddress
     do {
       target = try SocketAddress(ipAddress: "\(station.address)", port: Int(station.port))
@@ -84,11 +84,11 @@ extension BGPEventLoop {
   }
 
   private func stationConnected(_ channel: any Channel) {
-    guard let station = bmp?.station, !isClosed, channel.isActive else {
+    guard let station = bmpConnection?.station, !isClosed, channel.isActive else {
       return channel.close(promise: nil)
     }
-    bmp?.channel = channel
-    bmp?.failureCount = 0
+    bmpConnection?.channel = channel
+    bmpConnection?.failureCount = 0
     log.warn("connected to the BMP collector")
     var bytes: [UInt8] = []
     let version = station.version.isEmpty ? "" : " \(station.version)"
@@ -98,7 +98,7 @@ extension BGPEventLoop {
     for peer in stateMachine.statuses {
       guard let session = stateMachine.bmpSession(of: peer.name) else { continue }
       let updates = stateMachine.announcedUpdates(to: peer.name)
-      bmp?.sessions[session.connection] = session
+      bmpConnection?.sessions[session.connection] = session
       peerUpMessage(for: session).encode(into: &bytes)
       BMPMessage.encodeRouteMonitoring(
         for: session.peer.withCurrentTime, messages: updates, into: &bytes)
@@ -107,18 +107,18 @@ extension BGPEventLoop {
   }
 
   private func scheduleStationRetry(_ error: (any Error)?) {
-    guard var bmp, !isClosed else { return }
-    if bmp.failureCount == 0 {
+    guard var bmpConnection, !isClosed else { return }
+    if bmpConnection.failureCount == 0 {
       log.warn("cannot reach the BMP collector; retrying", error: error)
     }
-    bmp.failureCount += 1
-    bmp.channel = nil
-    bmp.sessions = [:]
-    bmp.unsentBytes = 0
-    self.bmp = bmp
+    bmpConnection.failureCount += 1
+    bmpConnection.channel = nil
+    bmpConnection.sessions = [:]
+    bmpConnection.unsentByteCount = 0
+    self.bmpConnection = bmpConnection
     var generator = SystemRandomNumberGenerator()
     let delay = Self.stationBackoff.delay(
-      afterFailures: bmp.failureCount, using: &generator)
+      afterFailures: bmpConnection.failureCount, using: &generator)
     eventLoop.scheduleTask(in: TimeAmount(delay)) {
       self.assumeIsolated { $0.connectToStation() }
     }
@@ -126,15 +126,15 @@ extension BGPEventLoop {
 
   /// Handles the loss of the connection to the station.
   func stationClosed(_ channel: any Channel) {
-    guard bmp?.channel === channel else { return }
+    guard bmpConnection?.channel === channel else { return }
     scheduleStationRetry(nil)
   }
 
-  func stopMonitoring() {
-    guard let channel = bmp?.channel else { return }
+  func stopBMPExport() {
+    guard let channel = bmpConnection?.channel else { return }
     var bytes: [UInt8] = []
     BMPMessage.termination.encode(into: &bytes)
-    bmp = nil
+    bmpConnection = nil
     channel.writeAndFlush(ByteBuffer(bytes: bytes)).whenComplete { _ in
       channel.close(promise: nil)
     }
@@ -144,7 +144,9 @@ extension BGPEventLoop {
 
   /// Sends the BMP station a copy of the UPDATEs that were written to a peer.
   func mirrorToStation(_ messages: [UInt8], on connection: ConnectionID) {
-    guard bmp?.channel != nil, let session = bmp?.sessions[connection] else { return }
+    guard bmpConnection?.channel != nil, let session = bmpConnection?.sessions[connection] else {
+      return
+    }
     var bytes: [UInt8] = []
     BMPMessage.encodeRouteMonitoring(
       for: session.peer.withCurrentTime, messages: messages, into: &bytes)
@@ -152,17 +154,20 @@ extension BGPEventLoop {
   }
 
   func reportToStation(_ report: PeerReport) {
-    guard bmp?.channel != nil else { return }
+    guard bmpConnection?.channel != nil else { return }
     let message: BMPMessage
     switch report.event {
     case .established:
       guard let session = stateMachine.bmpSession(of: report.peer) else { return }
-      bmp?.sessions[session.connection] = session
+      bmpConnection?.sessions[session.connection] = session
       message = peerUpMessage(for: session)
     case .lost(let failure):
       // The peer may have been renamed since the session started, so look for the connection that has closed.
-      guard let closed = bmp?.sessions.keys.first(where: { stateMachine.addresses(of: $0) == nil }),
-        let session = bmp?.sessions.removeValue(forKey: closed)
+      guard
+        let closed = bmpConnection?.sessions.keys.first(where: {
+          stateMachine.addresses(of: $0) == nil
+        }),
+        let session = bmpConnection?.sessions.removeValue(forKey: closed)
       else { return }
       message = .peerDown(session.peer.withCurrentTime, BMPMessage.PeerDownReason(failure))
     case .failed, .noNextHop, .synchronized, .cannotAccept: return
@@ -184,16 +189,16 @@ extension BGPEventLoop {
   }
 
   private func sendToStation(_ bytes: [UInt8]) {
-    guard let channel = bmp?.channel else { return }
-    guard (bmp?.unsentBytes ?? 0) < Self.maximumBMPBacklog else {
+    guard let channel = bmpConnection?.channel else { return }
+    guard (bmpConnection?.unsentByteCount ?? 0) < Self.maximumBMPBacklog else {
       log.warn("the BMP collector is reading too slowly; reconnecting")
       return channel.close(promise: nil)
     }
-    bmp?.unsentBytes += bytes.count
+    bmpConnection?.unsentByteCount += bytes.count
     channel.writeAndFlush(ByteBuffer(bytes: bytes)).whenSuccess {
       self.assumeIsolated { loop in
-        guard loop.bmp?.channel === channel else { return }
-        loop.bmp?.unsentBytes -= bytes.count
+        guard loop.bmpConnection?.channel === channel else { return }
+        loop.bmpConnection?.unsentByteCount -= bytes.count
       }
     }
   }

@@ -32,14 +32,15 @@ extension BGPEventLoop {
       .connect(to: target.address).whenComplete { result in
         self.assumeIsolated { loop in
           switch result {
-          case .success(let channel): loop.connected(id, channel, settings)
+          case .success(let channel): loop.handleConnected(id, channel, settings)
           case .failure(let error): loop.connectionClosed(id, .init(error, settings))
           }
         }
       }
   }
 
-  private func connected(_ id: ConnectionID, _ channel: any Channel, _ settings: PeerSettings) {
+  private func handleConnected(_ id: ConnectionID, _ channel: any Channel, _ settings: PeerSettings)
+  {
     guard let addresses = addresses(of: channel, settings) else {
       return channel.close(promise: nil)
     }

@@ -47,7 +47,7 @@ extension BGPEventLoop {
     lockRetryTask = nil
     acceptsFromAllVRFs = (try? KernelParameter.readInteger("net/ipv4/tcp_l3mdev_accept")) == 1
     updateListeners()
-    if bmp == nil, let station = configuration.bmpStation { startMonitoring(to: station) }
+    if bmpConnection == nil, let station = configuration.bmpStation { startBMPExport(to: station) }
     dispatch { $0.start(now: $1) }
   }
 
@@ -116,13 +116,13 @@ extension BGPEventLoop {
           // Fall back to IPv4 if the kernel does not support IPv6.
           case .failure(let error as IOError) where error.errnoCode == EAFNOSUPPORT && host == "::":
             loop.listen(on: device, at: "0.0.0.0")
-          case .failure(let error): loop.failedToListen(on: device, error, port: port)
+          case .failure(let error): loop.handleListenFailure(on: device, error, port: port)
           }
         }
       }
   }
 
-  private func failedToListen(on device: String?, _ error: any Error, port: UInt16) {
+  private func handleListenFailure(on device: String?, _ error: any Error, port: UInt16) {
     guard listeners[device] != nil, !isClosed else { return }
     listeners[device]?.close()
     let isAddressInUse = (error as? IOError)?.errnoCode == EADDRINUSE
@@ -156,7 +156,7 @@ extension BGPEventLoop {
           keys[peers] = peer.connection.password
         }
       }
-      do { try listeners[device]?.setKeys(keys) } catch {
+      do { try listeners[device]?.setMD5Keys(keys) } catch {
         log.warn(Self.md5KeyErrorMessage, error: error)
       }
     }
@@ -164,15 +164,15 @@ extension BGPEventLoop {
 
   /// Tracks the routers on unnumbered links until the calling task is canceled.
   func discoverRouters() async {
-    await withTaskGroup { [discovery, log] tasks in
+    await withTaskGroup { [routerDiscovery, log] tasks in
       tasks.addTask {
         do {
-          try await discovery.run()
+          try await routerDiscovery.run()
         } catch {
           log.warn("cannot discover routers on unnumbered links", error: error)
         }
       }
-      for await links in discovery.changes {
+      for await links in routerDiscovery.changes {
         self.unnumberedLinks = links
         updateMD5Keys()
         dispatch { $0.networkChanged(now: $1) }

@@ -41,23 +41,23 @@ actor BGPEventLoop {
   /// Whether the kernel delivers connections from all VRFs to a single listener (`net.ipv4.tcp_l3mdev_accept`).
   var acceptsFromAllVRFs = false
   private(set) var peers: [PeerSettings] = []
-  var ownership = NodeAndPoolAddresses()
-  let discovery: RouterDiscoveryDaemon
+  var nodeAndPoolAddresses = NodeAndPoolAddresses()
+  let routerDiscovery: RouterDiscoveryDaemon
   /// The routers at the other ends of unnumbered links, by interface.
   var unnumberedLinks: [String: RouterDiscoveryDaemon.LinkState] = [:]
   private(set) var isClosed = false
-  var bmp: BMPConnection?
+  var bmpConnection: BMPConnection?
 
   /// The maximum age of published counters. Session events are published immediately.
   private static let publishingInterval = TimeAmount.milliseconds(250)
 
   init(
-    eventLoop: any EventLoop, discovery: RouterDiscoveryDaemon, metrics: any MetricsFactory,
+    eventLoop: any EventLoop, routerDiscovery: RouterDiscoveryDaemon, metrics: any MetricsFactory,
     logger: Logger,
     observer: @escaping Observer
   ) {
     self.eventLoop = eventLoop
-    self.discovery = discovery
+    self.routerDiscovery = routerDiscovery
     self.observer = observer
     self.metrics = BGPMetrics(factory: metrics)
     log = BGPEventLogger(logger: logger)
@@ -88,7 +88,7 @@ actor BGPEventLoop {
     timers = [:]
     lockRetryTask?.cancel()
     publishTask?.cancel()
-    stopMonitoring()
+    stopBMPExport()
     for device in listeners.keys { listeners[device]?.close() }
     for channel in connections.removeAll() { channel.close(promise: nil) }
     lock = nil
@@ -109,7 +109,7 @@ actor BGPEventLoop {
   func setPeers(_ peers: [PeerSettings]) {
     self.peers = peers
     updateListeners()
-    discovery.setInterfaces(
+    routerDiscovery.setInterfaces(
       Set(
         peers.compactMap { peer in
           if case .interface(let name) = peer.endpoint { name } else { nil }
@@ -138,7 +138,7 @@ actor BGPEventLoop {
     }
     pendingActions = []
     isPerformingActions = false
-    if pendingReports.isEmpty { schedulePublish() } else { publish() }
+    if pendingReports.isEmpty { schedulePublish() } else { publishStatuses() }
     completeShutdownIfDone()
   }
 
@@ -176,17 +176,17 @@ actor BGPEventLoop {
   private func schedulePublish() {
     guard publishTask == nil else { return }
     publishTask = eventLoop.scheduleTask(in: Self.publishingInterval) {
-      self.assumeIsolated { $0.publish() }
+      self.assumeIsolated { $0.publishStatuses() }
     }
   }
 
   /// Publishes events that do not originate in the state machine.
   func report(_ events: [PeerReport]) {
     pendingReports += events
-    publish()
+    publishStatuses()
   }
 
-  private func publish() {
+  private func publishStatuses() {
     publishTask?.cancel()
     publishTask = nil
     let events = pendingReports

@@ -11,24 +11,24 @@ struct BGPListener {
   /// The reason why listening failed. Listening is not retried, because a retry could take the port from another
   /// process while that process restarts.
   var listenError: String?
-  private var keys: [TCPMD5Signature.Peers: BGPPassword] = [:]
+  private var md5Keys: [TCPMD5Signature.Peers: BGPPassword] = [:]
 
   mutating func attach(_ channel: any Channel) throws {
     self.channel = channel
-    let desiredKeys = keys
-    keys = [:]
-    try setKeys(desiredKeys)
+    let desiredKeys = md5Keys
+    md5Keys = [:]
+    try setMD5Keys(desiredKeys)
   }
 
   /// Updates the keys of the socket. If the kernel rejects a key, the other keys are still applied.
-  mutating func setKeys(_ desiredKeys: [TCPMD5Signature.Peers: BGPPassword]) throws {
+  mutating func setMD5Keys(_ desiredKeys: [TCPMD5Signature.Peers: BGPPassword]) throws {
     guard let channel else {
-      keys = desiredKeys
+      md5Keys = desiredKeys
       return
     }
     var failure: (any Error)?
-    let old = keys
-    keys = desiredKeys
+    let old = md5Keys
+    md5Keys = desiredKeys
     try channel.withDescriptor { descriptor in
       for peers in old.keys where desiredKeys[peers] == nil {
         do { try TCPMD5Signature.removeKey(for: peers, on: descriptor) } catch { failure = error }

@@ -27,7 +27,9 @@ struct BGPMetrics {
       labels[status.name] = status.address.map { "\(TransportAddress($0, port: status.port))" }
     }
     // Delete before creating, because the new series of a renamed peer has the same label as its old series.
-    for (name, series) in seriesByPeer where labels[name] != series.peerLabel { remove(name) }
+    for (name, series) in seriesByPeer where labels[name] != series.peerLabel {
+      removeSeries(ofPeer: name)
+    }
     for status in statuses {
       guard let label = labels[status.name] else { continue }
       if seriesByPeer[status.name] == nil {
@@ -39,10 +41,10 @@ struct BGPMetrics {
 
   private func makeSeries(_ status: PeerStatus, label peer: String) -> Series {
     let dimensions = [("peer", peer)]
-    let gauges = Self.gauges(status).map { name, _ in
+    let gauges = Self.gaugeValues(of: status).map { name, _ in
       Gauge(label: "metallb_bgp_\(name)", dimensions: dimensions, factory: factory)
     }
-    let counters = Self.counters(status.counters).map { name, _ in
+    let counters = Self.counterValues(of: status.counters).map { name, _ in
       Counter(label: "metallb_bgp_\(name)", dimensions: dimensions, factory: factory)
     }
     return Series(
@@ -50,16 +52,16 @@ struct BGPMetrics {
       lastValues: Array(repeating: 0, count: counters.count))
   }
 
-  private static func gauges(_ status: PeerStatus) -> [(name: String, value: Int)] {
+  private static func gaugeValues(of status: PeerStatus) -> [(name: String, value: Int)] {
     [
       ("session_up", status.state == .established ? 1 : 0),
-      ("announced_prefixes_total", status.announcedPrefixes),
+      ("announced_prefixes_total", status.announcedPrefixCount),
       // As in upstream, this metric counts all prefixes that should be announced, including those already sent.
-      ("pending_prefixes_total", status.announcedPrefixes + status.pendingPrefixes),
+      ("pending_prefixes_total", status.announcedPrefixCount + status.pendingPrefixCount),
     ]
   }
 
-  private static func counters(_ counters: MessageCounters) -> [(name: String, value: Int)] {
+  private static func counterValues(of counters: MessageCounters) -> [(name: String, value: Int)] {
     let (sent, received) = (counters.sent, counters.received)
     return [
       ("opens_sent", sent.opens), ("opens_received", received.opens),
@@ -72,14 +74,16 @@ struct BGPMetrics {
 
   private mutating func record(_ status: PeerStatus) {
     guard let series = seriesByPeer[status.name] else { return }
-    for (gauge, (_, value)) in zip(series.gauges, Self.gauges(status)) { gauge.record(value) }
-    for (index, (_, value)) in Self.counters(status.counters).enumerated() {
+    for (gauge, (_, value)) in zip(series.gauges, Self.gaugeValues(of: status)) {
+      gauge.record(value)
+    }
+    for (index, (_, value)) in Self.counterValues(of: status.counters).enumerated() {
       series.counters[index].increment(by: value - series.lastValues[index])
       seriesByPeer[status.name]?.lastValues[index] = value
     }
   }
 
-  private mutating func remove(_ name: String) {
+  private mutating func removeSeries(ofPeer name: String) {
     guard let series = seriesByPeer.removeValue(forKey: name) else { return }
     for gauge in series.gauges { gauge.destroy() }
     for counter in series.counters { counter.destroy() }

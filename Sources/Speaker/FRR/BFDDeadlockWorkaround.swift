@@ -10,8 +10,8 @@ import MetalLBAPI
 /// waiting ─────────────────────▶ BFD disabled ───────────────────────────▶ waiting
 /// ```
 package struct BFDDeadlockWorkaround: Sendable {
-  static let disableDelay: Int64 = 5
-  static let connectTimeout: Int64 = 10
+  static let disableDelaySeconds: Int64 = 5
+  static let connectTimeoutSeconds: Int64 = 10
 
   private enum Phase {
     case waiting(since: Int64)
@@ -43,13 +43,13 @@ package struct BFDDeadlockWorkaround: Sendable {
     }
     var next: [[String]: Phase] = [:]
     var commands: [[String]] = []
-    for neighbor in Self.neighbors(in: text) {
+    for neighbor in Self.bfdNeighbors(in: text) {
       let key = [neighbor.vrf, neighbor.name]
       guard let session = sessionsByKey[key] else { continue }
       let isUp = session.state == .established
       switch phases[key] ?? .waiting(since: now) {
       case .bfdDisabled(let since):
-        guard isUp || now - since >= Self.connectTimeout else {
+        guard isUp || now - since >= Self.connectTimeoutSeconds else {
           next[key] = .bfdDisabled(since: since)
           continue
         }
@@ -58,7 +58,7 @@ package struct BFDDeadlockWorkaround: Sendable {
       case .waiting(let since):
         if isUp || session.isPathUp == true {
           next[key] = .waiting(since: now)
-        } else if now - since < Self.disableDelay {
+        } else if now - since < Self.disableDelaySeconds {
           next[key] = .waiting(since: since)
         } else {
           let vrf = neighbor.vrf.isEmpty ? "" : "vrf \(neighbor.vrf) "
@@ -83,7 +83,7 @@ package struct BFDDeadlockWorkaround: Sendable {
   }
 
   /// Returns the neighbors that have BFD enabled.
-  private static func neighbors(in text: String) -> [Neighbor] {
+  private static func bfdNeighbors(in text: String) -> [Neighbor] {
     var neighbors: [Neighbor] = []
     var router = ""
     for line in text.split(separator: "\n") {

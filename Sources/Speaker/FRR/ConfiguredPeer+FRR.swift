@@ -54,28 +54,30 @@ extension ConfiguredPeer {
   func frrConflict(with others: [ConfiguredPeer]) -> FieldError? {
     for other in others where other.vrf == vrf {
       if other.endpoint == endpoint {
-        return conflict(
-          "spec.peerAddress",
-          "\(other.source) already connects to \(frrName): remove one of the peers"
+        return conflictError(
+          field: "spec.peerAddress",
+          message: "\(other.source) already connects to \(frrName): remove one of the peers"
         )
       }
       if other.myASN != myASN {
-        return conflict(
-          "spec.myASN",
-          "\(myASN) differs from \(other.myASN) in \(other.source), but FRR supports only one ASN per node and VRF: use the same value"
+        return conflictError(
+          field: "spec.myASN",
+          message:
+            "\(myASN) differs from \(other.myASN) in \(other.source), but FRR supports only one ASN per node and VRF: use the same value"
         )
       }
       if let id = routerID, let otherID = other.routerID, id != otherID {
-        return conflict(
-          "spec.routerID",
-          "\(id) differs from \(otherID) in \(other.source), but FRR supports only one router ID per node and VRF: use the same value"
+        return conflictError(
+          field: "spec.routerID",
+          message:
+            "\(id) differs from \(otherID) in \(other.source), but FRR supports only one router ID per node and VRF: use the same value"
         )
       }
     }
     return nil
   }
 
-  private func conflict(_ field: String, _ text: String) -> FieldError {
+  private func conflictError(field: String, message text: String) -> FieldError {
     FieldError(.conflictingPeers, field: field, text)
   }
 }

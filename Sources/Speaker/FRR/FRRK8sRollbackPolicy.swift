@@ -23,10 +23,10 @@ package struct FRRK8sRollbackPolicy: Sendable {
 
   private struct Trial {
     var spec: Spec
-    var start: ContinuousClock.Instant
+    var startTime: ContinuousClock.Instant
     /// Whether frr-k8s reported no error before this spec replaced the previous one, so that the spec is the likely
     /// cause of a new error.
-    var isOnlySuspect: Bool
+    var startedWithoutError: Bool
   }
 
   private struct Rollback {
@@ -51,25 +51,26 @@ package struct FRRK8sRollbackPolicy: Sendable {
   ) -> (spec: Spec, errorMessage: String?) {
     if errorMessage == nil, let current {
       let isOnTrial =
-        trial.map { $0.spec == current && now - $0.start < Self.trialPeriod } ?? false
+        trial.map { $0.spec == current && now - $0.startTime < Self.trialPeriod } ?? false
       if !isOnTrial { (lastGoodSpec, trial) = (current, nil) }
     }
     if let rollback, let lastGoodSpec, rollback.spec == desired {
       if let errorMessage, now - rollback.time >= Self.rollbackTimeout {
         // The error persisted after the rollback, so another object is causing it.
         self.rollback = nil
-        trial = Trial(spec: desired, start: now, isOnlySuspect: false)
+        trial = Trial(spec: desired, startTime: now, startedWithoutError: false)
         return (desired, errorMessage)
       }
       if now - rollback.time < Self.retryDelay { return (lastGoodSpec, rollback.errorMessage) }
     }
     rollback = nil
     guard current == desired else {
-      trial = Trial(spec: desired, start: now, isOnlySuspect: errorMessage == nil && current != nil)
+      trial = Trial(
+        spec: desired, startTime: now, startedWithoutError: errorMessage == nil && current != nil)
       return (desired, errorMessage)
     }
     guard let errorMessage, let lastGoodSpec, lastGoodSpec != desired, let trial,
-      trial.isOnlySuspect
+      trial.startedWithoutError
     else {
       return (desired, errorMessage)
     }

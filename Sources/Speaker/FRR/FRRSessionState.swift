@@ -46,7 +46,7 @@ extension FRRSessions {
         neighbor: session.neighbor, vrf: session.vrf == "default" ? "" : session.vrf,
         state: session.state)
       state.establishedAt = session.isUp ? session.establishedAt : nil
-      state.lastReset = session.lastReset
+      state.lastReset = session.lastResetReason
       state.isPathUp = paths[[session.address ?? session.neighbor, session.vrf]]
       return state
     }.sorted { ($0.vrf, $0.neighbor) < ($1.vrf, $1.neighbor) }

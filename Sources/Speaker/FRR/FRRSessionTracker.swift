@@ -6,7 +6,7 @@ import NetworkAddresses
 /// Tracks the sessions that FRR runs for a speaker, and derives events from successive reports.
 package struct FRRSessionTracker: Sendable {
   /// How long a session may fail to come up before an event is reported.
-  package static let reportDelay = Duration.seconds(10)
+  package static let failureReportDelay = Duration.seconds(10)
 
   fileprivate struct Entry {
     var status: PeerStatus
@@ -99,7 +99,8 @@ extension FRRSessionTracker.Entry {
       reportedFailure = failure
       return .lost(failure)
     }
-    guard reportedFailure != failure, now - failingSince >= FRRSessionTracker.reportDelay else {
+    guard reportedFailure != failure, now - failingSince >= FRRSessionTracker.failureReportDelay
+    else {
       return before.map { $0.status.isPathUp != status.isPathUp } == true ? .synchronized : nil
     }
     reportedFailure = failure

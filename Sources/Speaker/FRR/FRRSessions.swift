@@ -16,10 +16,10 @@ package struct FRRSessions: Sendable, Hashable {
     /// When the session was established, in seconds since the Unix epoch.
     package var establishedAt: Int64?
     /// Why there is no session, or why the last one ended.
-    package var lastReset: String?
+    package var lastResetReason: String?
     package var isUp: Bool { state == .established }
     /// The number of prefixes advertised to the peer, across all families.
-    package var announcedPrefixes: Int64
+    package var announcedPrefixCount: Int64
     /// The message counters, keyed by metric name without the `metallb_bgp_` prefix.
     package var messageCounters: [String: Int64]
   }
@@ -79,14 +79,14 @@ package struct FRRSessions: Sendable, Hashable {
       peer: isAddress ? "\(text):\(port)" : name, vrf: vrf, neighbor: name,
       address: address == "Unknown" ? nil : address, state: .init(rawValue: state),
       establishedAt: neighbor["bgpTimerUpEstablishedEpoch"]?.integerValue,
-      lastReset: lastReset(neighbor),
-      announcedPrefixes: families.reduce(0) { sum, family in
+      lastResetReason: lastResetReason(of: neighbor),
+      announcedPrefixCount: families.reduce(0) { sum, family in
         sum + (family.value["sentPrefixCounter"]?.integerValue ?? 0)
       },
       messageCounters: bgpCounterNames.mapValues { statistics?[$0]?.integerValue ?? 0 })
   }
 
-  private static func lastReset(_ neighbor: JSONValue) -> String? {
+  private static func lastResetReason(of neighbor: JSONValue) -> String? {
     guard let reset = neighbor["lastResetDueTo"]?.stringValue, !reset.isEmpty else { return nil }
     let notification = neighbor["lastNotificationReason"]?.stringValue
     return notification.map { "\(reset): \($0)" } ?? reset

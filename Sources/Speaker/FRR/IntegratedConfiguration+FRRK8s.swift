@@ -32,7 +32,7 @@ extension IntegratedConfiguration {
 extension BGPInstance {
   fileprivate func frrK8sRouter(_ passwords: FRRK8sPasswordSource) -> FRRConfiguration.Router {
     var router = FRRConfiguration.Router(asn: asn)
-    router.id = id?.description
+    router.id = routerID?.description
     router.vrf = vrf.isEmpty ? nil : vrf
     router.neighbors = neighbors.map { neighbor in
       var result = neighbor.peer.frrK8sNeighbor(passwords)

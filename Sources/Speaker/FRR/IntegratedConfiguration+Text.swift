@@ -9,7 +9,7 @@ extension IntegratedConfiguration {
 
   /// The contents of `frr.conf`. Equal configurations produce identical text. Blocks are separated by `!` lines.
   package var text: String {
-    var blocks = [header]
+    var blocks = [headerLines]
     blocks += Set(routers.flatMap(\.tags)).sorted().map { tag in
       ["route-map \(BGPInstance.routeMapName(for: tag)) permit 1", " set tag \(tag)", "exit"]
     }
@@ -25,7 +25,7 @@ extension IntegratedConfiguration {
     return text
   }
 
-  private var header: [String] {
+  private var headerLines: [String] {
     var lines = [
       Self.headerComment, "log stdout \(logLevel.rawValue)", "log timestamp precision 3",
     ]
@@ -52,7 +52,7 @@ extension BGPInstance {
 
   fileprivate var lines: [String] {
     var lines = ["router bgp \(asn)\(vrf.isEmpty ? "" : " vrf \(vrf)")"]
-    if let id { lines.append(" bgp router-id \(id)") }
+    if let routerID { lines.append(" bgp router-id \(routerID)") }
     lines += [
       " no bgp ebgp-requires-policy", " no bgp default ipv4-unicast",
       " no bgp network import-check",

@@ -111,7 +111,7 @@ struct BGPInstance: Sendable, Hashable {
   /// The VRF, or an empty string for the default VRF.
   let vrf: String
   let asn: UInt32
-  let id: IPv4Address?
+  let routerID: IPv4Address?
   /// The neighbors, sorted by `frrIdentifier`.
   let neighbors: [Neighbor]
   /// The routes that are advertised to at least one neighbor, sorted by prefix.
@@ -123,7 +123,7 @@ struct BGPInstance: Sendable, Hashable {
   ) {
     self.vrf = vrf
     asn = peers.first?.myASN ?? 0
-    id = peers.lazy.compactMap(\.routerID).first ?? identifier
+    routerID = peers.lazy.compactMap(\.routerID).first ?? identifier
     neighbors = peers.sorted { $0.frrIdentifier < $1.frrIdentifier }.map { peer in
       let filters = tagsByClass.compactMap { routeClass, tag in
         routeClass.attributes(for: peer.name).map { Filter(tag: tag, attributes: $0) }

@@ -31,7 +31,7 @@ package struct RouteChanges: Sendable, Hashable {
       guard before == lines else { return nil }
     }
     for (before, after) in zip(old.families, new.families) {
-      let lines = after.lines(since: before)
+      let lines = after.networkCommands(since: before)
       guard !lines.isEmpty else { continue }
       commands +=
         ["\(after.routerLine)", "\(after.addressFamilyLine)"] + lines + [
@@ -52,7 +52,7 @@ package struct RouteChanges: Sendable, Hashable {
       /// The text that follows the prefix on each `network` line, keyed by prefix.
       var routes: [Substring: Substring] = [:]
 
-      func lines(since old: Family) -> [String] {
+      func networkCommands(since old: Family) -> [String] {
         let removed = old.routes.keys.filter { routes[$0] == nil }.sorted()
         let changed = routes.filter { old.routes[$0.key] != $0.value }.sorted { $0.key < $1.key }
         return removed.map { "  no network \($0)" }

@@ -8,7 +8,7 @@ internal import Glibc
 /// by a NUL byte. The response consists of text, three NUL bytes, and a status byte that is zero on success.
 struct DaemonSocket: Sendable {
   /// The timeout for one command, in seconds.
-  private static let timeout = 5
+  private static let timeoutSeconds = 5
   /// The maximum output of one command, in bytes.
   private static let maximumResponseSize = 64 << 20
   /// The queue for blocking I/O, which keeps it off Swift's cooperative thread pool.
@@ -56,7 +56,7 @@ struct DaemonSocket: Sendable {
     withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: bytes) }
     let result = socket(AF_UNIX, Int32(bitPattern: SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
     guard result >= 0 else { throw POSIXError.last }
-    var timeout = timeval(tv_sec: Self.timeout, tv_usec: 0)
+    var timeout = timeval(tv_sec: Self.timeoutSeconds, tv_usec: 0)
     for option in [SO_RCVTIMEO, SO_SNDTIMEO] {
       setsockopt(result, SOL_SOCKET, option, &timeout, socklen_t(MemoryLayout<timeval>.size))
     }

@@ -32,7 +32,7 @@ package struct FRRExporter: Sendable {
       Gauge(label: "metallb_bgp_session_up", dimensions: labels, factory: registry)
         .record(session.isUp ? 1 : 0)
       Gauge(label: "metallb_bgp_announced_prefixes_total", dimensions: labels, factory: registry)
-        .record(session.announcedPrefixes)
+        .record(session.announcedPrefixCount)
       for (name, value) in session.messageCounters {
         Counter(label: "metallb_bgp_\(name)", dimensions: labels, factory: registry)
           .increment(by: value)

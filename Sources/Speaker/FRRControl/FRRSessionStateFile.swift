@@ -67,7 +67,8 @@ package struct FRRSessionStateFile: Sendable {
     from directory: String, now: Int64
   ) -> [FRRSessionState]? {
     let path = "\(directory)/.sessions"
-    guard let time = FileStamp(path)?.seconds, now - Int64(time) <= 3 * maximumWriteInterval,
+    guard let time = FileStamp(path)?.modificationSeconds,
+      now - Int64(time) <= 3 * maximumWriteInterval,
       let text = try? String(contentsOf: URL(filePath: path), encoding: .utf8)
     else { return nil }
     return try? JSONValue(parsing: text).decode([FRRSessionState].self)

@@ -4,14 +4,14 @@ internal import Glibc
 struct FileStamp: Equatable {
   private let inode: UInt
   /// The modification time in seconds since the Unix epoch.
-  let seconds: Int
-  private let nanoseconds: Int
+  let modificationSeconds: Int
+  private let modificationNanoseconds: Int
 
   /// Reads the stamp of a file. Returns nil if the file does not exist.
   init?(_ path: String) {
     var status = stat()
     guard stat(path, &status) == 0 else { return nil }
     inode = UInt(status.st_ino)
-    (seconds, nanoseconds) = (status.st_mtim.tv_sec, status.st_mtim.tv_nsec)
+    (modificationSeconds, modificationNanoseconds) = (status.st_mtim.tv_sec, status.st_mtim.tv_nsec)
   }
 }

@@ -20,7 +20,7 @@ package import NetworkAddresses
 /// | searches for older connections after a port or ping is enabled | immediately, after 1 s and after 4 s |
 package struct HostRules: Sendable {
   package static let elementLifetime = Duration.seconds(60)
-  package static let exceptionLifetime = Duration.seconds(90)
+  package static let exemptionLifetime = Duration.seconds(90)
   package static let idleTimeout = Duration.seconds(2)
   /// The interval at which to call ``nextChange(now:)`` when nothing else has changed.
   package static let updateInterval = Duration.milliseconds(500)
@@ -31,7 +31,7 @@ package struct HostRules: Sendable {
   private static let conntrackScanInterval = Duration.seconds(1)
   /// Limits each call to renewing about 1/`renewalDivisor` of the addresses, so that no single call takes long.
   private static let renewalDivisor = 40
-  private static let minimumRenewals = 100
+  private static let minimumRenewalBatchSize = 100
 
   private struct ServiceRecord {
     var service: HostedService
@@ -57,12 +57,12 @@ package struct HostRules: Sendable {
   /// The elements currently in the nftables table, keyed by address.
   private var entries: [IPAddress: Entry] = [:]
   /// A lower bound on the renewal times in ``entries``.
-  private var oldestRenewal: ContinuousClock.Instant?
+  private var oldestRenewalTime: ContinuousClock.Instant?
   /// Whether the kernel's table matches ``entries``.
   private var isTableInSync = false
   /// When to scan the conntrack table for connections that started before their element was added, in ascending order.
   private var conntrackScanTimes: [ContinuousClock.Instant] = []
-  private var lastConntrackScan: ContinuousClock.Instant?
+  private var lastConntrackScanTime: ContinuousClock.Instant?
 
   package init() {}
 
@@ -104,10 +104,10 @@ package struct HostRules: Sendable {
   /// reply.
   package mutating func takeDueConntrackScan(now: ContinuousClock.Instant) -> Bool {
     guard let next = conntrackScanTimes.first, now >= next,
-      lastConntrackScan.map({ now - $0 >= Self.conntrackScanInterval }) ?? true
+      lastConntrackScanTime.map({ now - $0 >= Self.conntrackScanInterval }) ?? true
     else { return false }
     conntrackScanTimes.removeAll { $0 <= now }
-    lastConntrackScan = now
+    lastConntrackScanTime = now
     return true
   }
 
@@ -140,16 +140,16 @@ package struct HostRules: Sendable {
       change.added.formUnion(new.subtracting(old?.elements ?? []))
       // Unchanged elements keep their existing timeout.
       entries[address] = new.isEmpty ? nil : Entry(elements: new, renewedAt: old?.renewedAt ?? now)
-      oldestRenewal = oldestRenewal ?? now
+      oldestRenewalTime = oldestRenewalTime ?? now
     }
     renew(into: &change, now: now)
     return change
   }
 
   private mutating func renew(into change: inout HostRuleChange, now: ContinuousClock.Instant) {
-    guard let oldestRenewal, now - oldestRenewal >= Self.renewalInterval else { return }
+    guard let oldestRenewalTime, now - oldestRenewalTime >= Self.renewalInterval else { return }
     let due = entries.filter { now - $0.value.renewedAt >= Self.renewalInterval }
-    let limit = max(Self.minimumRenewals, entries.count / Self.renewalDivisor)
+    let limit = max(Self.minimumRenewalBatchSize, entries.count / Self.renewalDivisor)
     // Skip changed addresses, because a transaction can remove an element only once.
     for (address, entry) in due where !changedAddresses.contains(address) {
       guard change.added.count < limit * 4 else { break }
@@ -157,7 +157,7 @@ package struct HostRules: Sendable {
       change.added.formUnion(entry.elements)
       entries[address]?.renewedAt = now
     }
-    self.oldestRenewal = entries.values.map(\.renewedAt).min()
+    self.oldestRenewalTime = entries.values.map(\.renewedAt).min()
   }
 
   private mutating func rewriteTable(now: ContinuousClock.Instant) -> HostRuleChange {
@@ -169,7 +169,7 @@ package struct HostRules: Sendable {
       entries[address] = Entry(elements: elements, renewedAt: now)
       change.added.formUnion(elements)
     }
-    (isTableInSync, oldestRenewal) = (true, now)
+    (isTableInSync, oldestRenewalTime) = (true, now)
     return change
   }
 

@@ -43,7 +43,7 @@ package enum AddressEvent: Hashable, Sendable {
 }
 
 /// The per-address options that control conflict probing and periodic gratuitous frames.
-package struct AnnouncementOptions: Hashable, Sendable {
+package struct AddressOptions: Hashable, Sendable {
   /// Whether to probe for a conflicting host before announcing the address.
   package var probesFirst: Bool
   /// The interval between gratuitous frames after the initial burst, or nil to send none.

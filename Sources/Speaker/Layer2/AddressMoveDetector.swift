@@ -9,17 +9,18 @@ package struct AddressMoveDetector: Sendable {
   package struct Move: Hashable, Sendable {
     package var address: IPv4Address
     /// The MAC address of the previous owner, or nil if no announcement was seen before.
-    package var from: MACAddress?
-    package var to: MACAddress
+    package var previousOwner: MACAddress?
+    package var newOwner: MACAddress
     /// The time from the first unanswered request to the announcement, or nil if no client was waiting.
     package var outage: Duration?
 
     package init(
-      address: IPv4Address, from: MACAddress?, to: MACAddress, outage: Duration? = nil
+      address: IPv4Address, previousOwner: MACAddress?, newOwner: MACAddress,
+      outage: Duration? = nil
     ) {
       self.address = address
-      self.from = from
-      self.to = to
+      self.previousOwner = previousOwner
+      self.newOwner = newOwner
       self.outage = outage
     }
   }
@@ -53,7 +54,7 @@ package struct AddressMoveDetector: Sendable {
     if owners.count >= Self.maximumEntries { owners = [:] }
     let before = owners.updateValue(client, forKey: address)
     guard before != client || outage != nil else { return nil }
-    return Move(address: address, from: before, to: client, outage: outage)
+    return Move(address: address, previousOwner: before, newOwner: client, outage: outage)
   }
 
   private mutating func recordRequest(

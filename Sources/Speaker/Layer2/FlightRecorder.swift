@@ -119,15 +119,17 @@ private struct FrameAddresses {
     guard frame.count >= 42 else { return }
     switch (frame[12], frame[13]) {
     case (0x08, 0x06):
-      first = .v4(IPv4Address(rawValue: Self.number(frame[28..<32])))
-      second = .v4(IPv4Address(rawValue: Self.number(frame[38..<42])))
+      first = .v4(IPv4Address(rawValue: Self.bigEndianInteger(frame[28..<32])))
+      second = .v4(IPv4Address(rawValue: Self.bigEndianInteger(frame[38..<42])))
     case (0x86, 0xdd) where frame.count >= 78:
-      first = .v6(IPv6Address(rawValue: Self.number(frame[62..<78])))
+      first = .v6(IPv6Address(rawValue: Self.bigEndianInteger(frame[62..<78])))
     default: break
     }
   }
 
-  private static func number<Number: FixedWidthInteger>(_ bytes: ArraySlice<UInt8>) -> Number {
+  private static func bigEndianInteger<Number: FixedWidthInteger>(_ bytes: ArraySlice<UInt8>)
+    -> Number
+  {
     bytes.reduce(0) { $0 << 8 | Number($1) }
   }
 }

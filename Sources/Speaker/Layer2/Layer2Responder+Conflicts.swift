@@ -23,7 +23,7 @@ extension Layer2Responder {
   private static let inUseReportInterval = Duration.seconds(30)
   package static let watchInterval = Duration.seconds(1)
   package static let defendInterval = Duration.seconds(10)
-  package static let reportInterval = Duration.seconds(1)
+  package static let claimReportInterval = Duration.seconds(1)
 
   /// Sets the hosts that may legitimately reply for the same addresses. Further MAC addresses are learned from their
   /// frames.
@@ -53,15 +53,17 @@ extension Layer2Responder {
     _ address: IPAddress, until deadline: ContinuousClock.Instant, now: ContinuousClock.Instant
   ) {
     guard var entry = entries[address], entry.stage == .announced else { return }
-    if let claim = entry.lastClaim, now - claim.time < Self.reportInterval, !isBursting(address) {
+    if let claim = entry.lastClaim, now - claim.time < Self.claimReportInterval,
+      !isBursting(address)
+    {
       // The next owner has already announced the address.
-      replace(address, with: nil, now: nil)
+      replaceEntry(for: address, with: nil, now: nil)
       pendingEvents.append(.handedOver(address, to: claim.by))
       return
     }
     entry.stage = .handingOver
     entry.handover = (deadline, nil)
-    replace(address, with: entry, now: now)
+    replaceEntry(for: address, with: entry, now: now)
     setTimer(address, due: deadline)
   }
 
@@ -71,7 +73,8 @@ extension Layer2Responder {
     _ address: IPAddress, on selection: NameSelection, now: ContinuousClock.Instant
   ) {
     guard entries[address]?.stage != .watched else { return }
-    replace(address, with: Entry(selection: selection, stage: .watched), now: now)
+    replaceEntry(
+      for: address, with: Entry(interfaceSelection: selection, stage: .watched), now: now)
     setTimer(address, due: now + Self.watchInterval)
   }
 
@@ -81,8 +84,8 @@ extension Layer2Responder {
   /// §2.4 (c)).
   package mutating func defend(_ address: IPAddress, now: ContinuousClock.Instant) {
     guard var entry = entries[address], entry.stage == .announced else { return }
-    if let last = entry.lastDefense, now - last < Self.defendInterval { return }
-    entry.lastDefense = now
+    if let last = entry.lastDefenseTime, now - last < Self.defendInterval { return }
+    entry.lastDefenseTime = now
     entries[address] = entry
     repeatBurst(address, entry, now: now)
   }
@@ -96,7 +99,9 @@ extension Layer2Responder {
   ) {
     peerTable.learn(sender, for: address)
     proxyDetector.recordReply(from: sender, for: address)
-    guard let entry = entries[address], interface.isSelected(by: entry.selection) else { return }
+    guard let entry = entries[address], interface.isSelected(by: entry.interfaceSelection) else {
+      return
+    }
     let peer = peerTable[sender]
     // Speakers that reply on behalf of this node use its previous MAC address until they learn the new one.
     guard peer != nil || !previousMACAddresses.contains(sender) else { return }
@@ -113,18 +118,18 @@ extension Layer2Responder {
         by: sender, peer: peer, stage: .watching, address: address, on: interface, now: now)
     case .handingOver:
       guard peer == nil else {
-        replace(address, with: nil, now: nil)
+        replaceEntry(for: address, with: nil, now: nil)
         return pendingEvents.append(.handedOver(address, to: sender))
       }
       // An unknown host may be the next owner. If it is not, the real next owner announces the address soon.
       guard let handover = entry.handover, handover.claimant == nil else { return }
-      let end = min(handover.end, now + Self.reportInterval)
+      let end = min(handover.end, now + Self.claimReportInterval)
       entries[address]?.handover = (end, sender)
       setTimer(address, due: end)
-    case .assisting:
+    case .respondingForOwner:
       // Stop replying for the owner only after gossip has reported its return, because its frames can be forged. Any
       // sender counts, because the owner's MAC address may have changed.
-      guard entry.handover == nil else { return replace(address, with: nil, now: nil) }
+      guard entry.handover == nil else { return replaceEntry(for: address, with: nil, now: nil) }
       entries[address]?.lastClaim = (now, sender)
     case .probing, .confirmingConflict, .inUse:
       // A peer's reply is not a conflict, because the peer is about to release the address.
@@ -163,7 +168,7 @@ extension Layer2Responder {
       case .probing:
         needsRecheck = true
         entry.stage = .confirmingConflict
-      case .confirmingConflict, .inUse, .handingOver, .watched, .assisting: break
+      case .confirmingConflict, .inUse, .handingOver, .watched, .respondingForOwner: break
       }
     }
     entries[address] = entry
@@ -210,13 +215,15 @@ extension Layer2Responder {
     by sender: MACAddress, peer: String?, stage: AddressClaim.Stage, address: IPAddress,
     on interface: ResponderInterface, now: ContinuousClock.Instant
   ) {
-    let last = peer == nil ? entries[address]?.lastReport.other : entries[address]?.lastReport.peer
-    let interval = stage == .probing ? Self.inUseReportInterval : Self.reportInterval
+    let last =
+      peer == nil
+      ? entries[address]?.lastClaimReportTimes.other : entries[address]?.lastClaimReportTimes.peer
+    let interval = stage == .probing ? Self.inUseReportInterval : Self.claimReportInterval
     if let last, now - last < interval { return }
     if peer == nil {
-      entries[address]?.lastReport.other = now
+      entries[address]?.lastClaimReportTimes.other = now
     } else {
-      entries[address]?.lastReport.peer = now
+      entries[address]?.lastClaimReportTimes.peer = now
     }
     pendingEvents.append(
       .claimed(
@@ -229,7 +236,7 @@ extension Layer2Responder {
 
   mutating func setTimer(_ address: IPAddress, due: ContinuousClock.Instant) {
     lastGeneration += 1
-    entries[address]?.generation = lastGeneration
+    entries[address]?.timerGeneration = lastGeneration
     timers.insert(.step(address, generation: lastGeneration), due: due)
   }
 
@@ -251,7 +258,7 @@ extension Layer2Responder {
         entries[address]?.unknownClaimants.recordQuerySent(for: host, now: now)
         continue
       case .step(let address, let generation):
-        guard let entry = entries[address], entry.generation == generation else { continue }
+        guard let entry = entries[address], entry.timerGeneration == generation else { continue }
         probed = handleTimeout(address, entry, now: now)
       }
       for _ in probed { probeLimiter.record(at: now) }
@@ -274,33 +281,35 @@ extension Layer2Responder {
       }
       return targets(of: address, entry)
     case .handingOver:
-      replace(address, with: nil, now: nil)
+      replaceEntry(for: address, with: nil, now: nil)
       pendingEvents.append(.handedOver(address, to: entry.handover?.claimant))
       return []
-    case .assisting:
-      replace(address, with: nil, now: nil)
+    case .respondingForOwner:
+      replaceEntry(for: address, with: nil, now: nil)
       return []
     case .watched:
       setTimer(address, due: now + Self.watchInterval)
       return targets(of: address, entry)
     case .confirmingConflict, .inUse:
-      return probe(address, entry, sent: 0, now: now)
+      return advanceProbing(address, entry, sent: 0, now: now)
     case .probing(let sent):
-      guard sent >= entry.requiredProbes else { return probe(address, entry, sent: sent, now: now) }
+      guard sent >= entry.requiredProbeCount else {
+        return advanceProbing(address, entry, sent: sent, now: now)
+      }
       entry.stage = .announced
-      replace(address, with: entry, now: now)
+      replaceEntry(for: address, with: entry, now: now)
       pendingEvents.append(.announcedAfterProbing(address))
       return []
     }
   }
 
-  private mutating func probe(
+  private mutating func advanceProbing(
     _ address: IPAddress, _ entry: Entry, sent: Int, now: ContinuousClock.Instant
   ) -> [Target] {
-    let claimants = claimants(of: address, entry)
+    let claimants = claimantTargets(of: address, entry)
     let targets = claimants.isEmpty ? targets(of: address, entry) : claimants
     // If there is no interface to probe on, no reply can arrive, so finish probing immediately.
-    entries[address]?.stage = .probing(sent: targets.isEmpty ? entry.requiredProbes : sent + 1)
+    entries[address]?.stage = .probing(sent: targets.isEmpty ? entry.requiredProbeCount : sent + 1)
     setTimer(address, due: targets.isEmpty ? now : now + Self.probeInterval)
     return targets
   }
@@ -309,7 +318,7 @@ extension Layer2Responder {
   ///
   /// A broadcast probe cannot confirm a claim, because an EVPN leaf replies from its cache for minutes after the host has
   /// released the address.
-  private func claimants(of address: IPAddress, _ entry: Entry) -> [Target] {
+  private func claimantTargets(of address: IPAddress, _ entry: Entry) -> [Target] {
     targets(of: address, entry).flatMap { target -> [Target] in
       guard let interface = interfaces[target.interface] else { return [] }
       return entry.unknownClaimants.hosts(on: interface.index)
@@ -319,7 +328,7 @@ extension Layer2Responder {
   }
 
   private func targets(of address: IPAddress, _ entry: Entry) -> [Target] {
-    interfaces.values.filter { $0.announces(address, entry.selection) }
+    interfaces.values.filter { $0.announces(address, entry.interfaceSelection) }
       .map { Target(address: address, interface: $0.index) }.sorted { $0.interface < $1.interface }
   }
 
@@ -338,7 +347,8 @@ extension Layer2Responder {
       switch entries[target.address]?.stage {
       case nil, .probing(sent: 2): sender = interface.ipv4Address
       case .probing: source = nil
-      case .announced, .confirmingConflict, .inUse, .handingOver, .watched, .assisting: break
+      case .announced, .confirmingConflict, .inUse, .handingOver, .watched, .respondingForOwner:
+        break
       }
     }
     return AddressProbeFrame(
@@ -349,7 +359,7 @@ extension Layer2Responder {
 
 extension Layer2Responder.Entry {
   /// The number of consecutive probes that must go unanswered before the address is announced.
-  fileprivate var requiredProbes: Int {
+  fileprivate var requiredProbeCount: Int {
     wasInUse ? Layer2Responder.releaseProbeCount : Layer2Responder.probeCount
   }
 }
@@ -367,8 +377,8 @@ extension Layer2Responder {
     var limiter =
       peerQueryBackoffs[interface]
       ?? BackoffLimiter(
-        burst: 8, burstInterval: Self.peerQueryInterval,
-        intervals: Self.peerQueryInterval ... .seconds(30), resetAfter: .seconds(60))
+        burstSize: 8, burstInterval: Self.peerQueryInterval,
+        backoffRange: Self.peerQueryInterval ... .seconds(30), resetAfter: .seconds(60))
     if let scheduled = limiter.lastEventTime, scheduled > now { return (scheduled, false) }
     let due = now + limiter.delay(at: now)
     limiter.record(at: due)

@@ -50,12 +50,14 @@ extension Layer2Responder {
     let address = IPAddress.v4(packet.targetProtocolAddress)
     // The owner is back and is announcing the address with a gratuitous request. A reply could contain the owner's
     // previous MAC address.
-    if packet.senderProtocolAddress == packet.targetProtocolAddress, assists(address) {
+    if packet.senderProtocolAddress == packet.targetProtocolAddress,
+      isRespondingForOwner(of: address)
+    {
       return .ignored(.notAnnounced)
     }
     let owner: MACAddress
     do throws(FrameIgnoreReason) {
-      owner = try self.authorizeReply(for: address, to: requester, on: interface, now: now)
+      owner = try self.replyMACAddress(for: address, to: requester, on: interface, now: now)
     } catch {
       return .ignored(error)
     }
@@ -102,7 +104,7 @@ extension Layer2Responder {
     guard requester != .zero, !requester.isMulticast else { return .ignored(.invalidSender) }
     let owner: MACAddress
     do throws(FrameIgnoreReason) {
-      owner = try self.authorizeReply(for: address, to: requester, on: interface, now: now)
+      owner = try self.replyMACAddress(for: address, to: requester, on: interface, now: now)
     } catch {
       return .ignored(error)
     }
@@ -139,7 +141,7 @@ extension Layer2Responder {
 
   /// Returns the MAC address to put in a reply: the interface's address, or the owner's if this node replies on its
   /// behalf. Throws if the request must not be answered. A reply counts toward the requester's rate limit.
-  private mutating func authorizeReply(
+  private mutating func replyMACAddress(
     for address: IPAddress, to requester: MACAddress, on interface: ResponderInterface,
     now: ContinuousClock.Instant
   ) throws(FrameIgnoreReason) -> MACAddress {
@@ -147,12 +149,12 @@ extension Layer2Responder {
     let owner: MACAddress?
     switch entry.stage {
     case .announced, .handingOver: owner = interface.macAddress
-    case .assisting: owner = entry.ownerMACAddresses.address(onLinkOf: interface.name)
+    case .respondingForOwner: owner = entry.ownerMACAddresses.address(onLinkOf: interface.name)
     case .probing, .confirmingConflict, .inUse: throw .probedAddress
     case .watched: throw .notAnnounced
     }
-    guard interface.isSelected(by: entry.selection) else { throw .otherInterface }
-    guard replyLimiter?.allows(requester, now: now) ?? true else { throw .rateLimited }
+    guard interface.isSelected(by: entry.interfaceSelection) else { throw .otherInterface }
+    guard replyLimiter?.tryAcquire(for: requester, now: now) ?? true else { throw .rateLimited }
     guard let owner else { throw .notAnnounced }
     return owner
   }

@@ -18,7 +18,7 @@ import Timekeeping
 /// ```
 ///
 /// `withdraw` removes an address in any state. This node replies for addresses that are announced or being handed over,
-/// and for those of nodes whose speaker is temporarily down (see ``assist(_:on:as:)``).
+/// and for those of nodes whose speaker is temporarily down (see ``respond(for:on:onBehalfOf:)``).
 ///
 /// A burst starts when an address becomes announced on an interface: when this node acquires the address, or when the
 /// interface appears, regains its carrier or changes its MAC address. Repeating `announce` sends nothing.
@@ -44,14 +44,16 @@ package struct Layer2Responder: Sendable {
   }
 
   struct Entry {
-    var selection: NameSelection
-    var options = AnnouncementOptions()
+    var interfaceSelection: NameSelection
+    var options = AddressOptions()
     var stage: Stage
     /// Identifies the current timer. Timers with another generation are stale.
-    var generation: UInt64 = 0
+    var timerGeneration: UInt64 = 0
     /// When a claim was last reported, separately for peers and for other hosts.
-    var lastReport: (peer: ContinuousClock.Instant?, other: ContinuousClock.Instant?) = (nil, nil)
-    var lastDefense: ContinuousClock.Instant?
+    var lastClaimReportTimes: (peer: ContinuousClock.Instant?, other: ContinuousClock.Instant?) = (
+      nil, nil
+    )
+    var lastDefenseTime: ContinuousClock.Instant?
     /// The last claim by a peer while the address was announced, or by any host while this node was replying on behalf
     /// of the owner.
     var lastClaim: (time: ContinuousClock.Instant, by: MACAddress)?
@@ -66,7 +68,7 @@ package struct Layer2Responder: Sendable {
     var ownerMACAddresses = NodeMACAddresses()
 
     var isOwned: Bool { stage == .announced || stage == .handingOver }
-    var sendsReplies: Bool { isOwned || stage == .assisting }
+    var sendsReplies: Bool { isOwned || stage == .respondingForOwner }
   }
 
   enum Stage: Hashable {
@@ -79,10 +81,10 @@ package struct Layer2Responder: Sendable {
     case handingOver
     case watched
     /// This node replies on behalf of the owner.
-    case assisting
+    case respondingForOwner
   }
 
-  /// The state of each address. Add and remove entries only through ``replace(_:with:now:)``.
+  /// The state of each address. Add and remove entries only through ``replaceEntry(for:with:now:)``.
   var entries: [IPAddress: Entry] = [:]
   private var ipv6EntryCount = 0
   var interfaces: [Int32: ResponderInterface] = [:]
@@ -100,9 +102,9 @@ package struct Layer2Responder: Sendable {
   var lastGeneration: UInt64 = 0
   var probeLimiter = RateLimiter(burst: 64, interval: .microseconds(200))
   /// The gratuitous frame schedules, one per interface because each link has its own rate limit.
-  private var schedules: [Int32: GratuitousSchedule<IPAddress>] = [:]
+  private var gratuitousSchedules: [Int32: GratuitousSchedule<IPAddress>] = [:]
   private let timing: GratuitousSchedule<IPAddress>.Timing
-  private var groups = SolicitedNodeGroups()
+  private var solicitedNodeGroups = SolicitedNodeGroups()
 
   enum Timer {
     /// Advances an address to the next step of its stage, such as sending the next probe or ending a handover.
@@ -132,26 +134,27 @@ package struct Layer2Responder: Sendable {
   /// A burst starts on each interface on which the address was not announced before. Without `probesFirst`, an address
   /// that is being probed is announced immediately.
   package mutating func announce(
-    _ address: IPAddress, on selection: NameSelection, options: AnnouncementOptions = .init(),
+    _ address: IPAddress, on selection: NameSelection, options: AddressOptions = .init(),
     now: ContinuousClock.Instant
   ) {
     guard let old = entries[address] else {
       if options.probesFirst {
-        let entry = Entry(selection: selection, options: options, stage: .probing(sent: 0))
-        replace(address, with: entry, now: nil)
+        let entry = Entry(interfaceSelection: selection, options: options, stage: .probing(sent: 0))
+        replaceEntry(for: address, with: entry, now: nil)
         setTimer(address, due: now)
       } else {
-        replace(
-          address, with: Entry(selection: selection, options: options, stage: .announced), now: now)
+        replaceEntry(
+          for: address,
+          with: Entry(interfaceSelection: selection, options: options, stage: .announced), now: now)
       }
       return
     }
     var new = old
-    new.selection = selection
+    new.interfaceSelection = selection
     new.options = options
     switch old.stage {
     case .announced:
-      guard old.selection != selection || old.options != options else { return }
+      guard old.interfaceSelection != selection || old.options != options else { return }
     case .probing, .confirmingConflict, .inUse:
       guard !options.probesFirst else {
         entries[address] = new
@@ -159,35 +162,37 @@ package struct Layer2Responder: Sendable {
       }
       new.stage = .announced
       pendingEvents.append(.announcedAfterProbing(address))
-    case .handingOver, .watched, .assisting:
-      new = Entry(selection: selection, options: options, stage: .announced)
+    case .handingOver, .watched, .respondingForOwner:
+      new = Entry(interfaceSelection: selection, options: options, stage: .announced)
     }
-    replace(address, with: new, now: now)
+    replaceEntry(for: address, with: new, now: now)
   }
 
   /// Stops replying for an address and cancels its bursts.
   package mutating func withdraw(_ address: IPAddress) {
-    replace(address, with: nil, now: nil)
+    replaceEntry(for: address, with: nil, now: nil)
   }
 
   /// Replaces the entry of an address and updates the bursts and multicast groups on each interface. No burst starts if
   /// `now` is nil.
-  mutating func replace(
-    _ address: IPAddress, with entry: Entry?, now: ContinuousClock.Instant?
+  mutating func replaceEntry(
+    for address: IPAddress, with entry: Entry?, now: ContinuousClock.Instant?
   ) {
     let old = entries[address]
     entries[address] = entry
     if address.family == .ipv6 { ipv6EntryCount += (entry == nil ? 0 : 1) - (old == nil ? 0 : 1) }
     for interface in interfaces.values where interface.supports(address.family) {
-      let before = old.map { $0.sendsReplies && interface.isSelected(by: $0.selection) } ?? false
-      let after = entry.map { $0.sendsReplies && interface.isSelected(by: $0.selection) } ?? false
+      let before =
+        old.map { $0.sendsReplies && interface.isSelected(by: $0.interfaceSelection) } ?? false
+      let after =
+        entry.map { $0.sendsReplies && interface.isSelected(by: $0.interfaceSelection) } ?? false
       switch (before, after) {
       case (true, false): stopResponding(for: address, on: interface)
       case (false, true): startResponding(for: address, on: interface)
       case (true, true), (false, false): break
       }
       guard let entry, entry.stage == .announced, after else {
-        schedules[interface.index]?.stop(address)
+        gratuitousSchedules[interface.index]?.stop(address)
         continue
       }
       guard let now else { continue }
@@ -195,7 +200,7 @@ package struct Layer2Responder: Sendable {
       if !before || old?.stage != .announced {
         startBurst(address, entry, on: interface, now: now)
       } else if old?.options.refreshInterval != interval {
-        schedules[interface.index]?.setRefreshInterval(interval, of: address, now: now)
+        gratuitousSchedules[interface.index]?.setRefreshInterval(interval, of: address, now: now)
       }
     }
   }
@@ -205,13 +210,13 @@ package struct Layer2Responder: Sendable {
   /// Updates an interface that appeared or changed.
   package mutating func update(_ interface: ResponderInterface, now: ContinuousClock.Instant) {
     let old = interfaces.updateValue(interface, forKey: interface.index)
-    if old == nil { schedules[interface.index] = GratuitousSchedule(timing: timing) }
+    if old == nil { gratuitousSchedules[interface.index] = GratuitousSchedule(timing: timing) }
     guard old != interface else { return }
     if let old, old.macAddress != interface.macAddress { recordPreviousMACAddress(old) }
     let isAnnouncementValid = old.map { $0.announcementsRemainValid(after: interface) } ?? false
     for (address, entry) in entries where entry.sendsReplies {
-      let before = old.map { $0.announces(address, entry.selection) } ?? false
-      let after = interface.announces(address, entry.selection)
+      let before = old.map { $0.announces(address, entry.interfaceSelection) } ?? false
+      let after = interface.announces(address, entry.interfaceSelection)
       if before && !after, let old { stopResponding(for: address, on: old) }
       if after && !before { startResponding(for: address, on: interface) }
       if after && !(before && isAnnouncementValid) && entry.stage == .announced {
@@ -221,7 +226,9 @@ package struct Layer2Responder: Sendable {
     // Linux flushes its neighbor cache when the carrier drops, and retries only once per second. Until then, this node
     // cannot respond to the probes of its peers. Their replies to a query refill the cache immediately.
     if old?.hasCarrier == false, interface.hasCarrier,
-      entries.values.contains(where: { $0.sendsReplies && interface.isSelected(by: $0.selection) })
+      entries.values.contains(where: {
+        $0.sendsReplies && interface.isSelected(by: $0.interfaceSelection)
+      })
     {
       _ = schedulePeerQuery(on: interface.index, now: now)
     }
@@ -233,10 +240,10 @@ package struct Layer2Responder: Sendable {
     recordPreviousMACAddress(interface)
     peerQueryBackoffs[index] = nil
     for (address, entry) in entries
-    where entry.sendsReplies && interface.announces(address, entry.selection) {
+    where entry.sendsReplies && interface.announces(address, entry.interfaceSelection) {
       stopResponding(for: address, on: interface)
     }
-    schedules[index] = nil
+    gratuitousSchedules[index] = nil
   }
 
   private mutating func recordPreviousMACAddress(_ interface: ResponderInterface) {
@@ -252,17 +259,17 @@ package struct Layer2Responder: Sendable {
   }
 
   private mutating func startResponding(for address: IPAddress, on interface: ResponderInterface) {
-    if case .v6(let address) = address { groups.join(address, on: interface.index) }
+    if case .v6(let address) = address { solicitedNodeGroups.join(address, on: interface.index) }
   }
 
   private mutating func stopResponding(for address: IPAddress, on interface: ResponderInterface) {
-    schedules[interface.index]?.stop(address)
-    if case .v6(let address) = address { groups.leave(address, on: interface.index) }
+    gratuitousSchedules[interface.index]?.stop(address)
+    if case .v6(let address) = address { solicitedNodeGroups.leave(address, on: interface.index) }
   }
 
   /// Returns the multicast group joins and leaves that have accumulated since the last call, in order.
   package mutating func takeGroupChanges() -> [SolicitedNodeGroups.Change] {
-    groups.takeChanges()
+    solicitedNodeGroups.takeChanges()
   }
 
   // MARK: Gratuitous frames
@@ -271,8 +278,8 @@ package struct Layer2Responder: Sendable {
   package mutating func takeDueRounds(now: ContinuousClock.Instant) -> [Target] {
     // Sort the keys, so that simulations are deterministic.
     var targets: [Target] = []
-    for interface in schedules.keys.sorted() {
-      let addresses = schedules[interface]?.takeDueRounds(now: now) ?? []
+    for interface in gratuitousSchedules.keys.sorted() {
+      let addresses = gratuitousSchedules[interface]?.takeDueRounds(now: now) ?? []
       targets += addresses.map { Target(address: $0, interface: interface) }
     }
     return targets
@@ -281,20 +288,22 @@ package struct Layer2Responder: Sendable {
   /// Returns when ``takeDueRounds(now:)`` or ``takeDueProbes(now:)`` must be called next, or nil if nothing is scheduled.
   package mutating func nextDeadline(now: ContinuousClock.Instant) -> ContinuousClock.Instant? {
     var times = [nextTimerDeadline]
-    for interface in schedules.keys { times.append(schedules[interface]?.nextDeadline(now: now)) }
+    for interface in gratuitousSchedules.keys {
+      times.append(gratuitousSchedules[interface]?.nextDeadline(now: now))
+    }
     return times.compactMap(\.self).min()
   }
 
   /// Returns whether a burst of gratuitous frames is in progress for an address.
   func isBursting(_ address: IPAddress) -> Bool {
-    schedules.values.contains { $0.isBursting(address) }
+    gratuitousSchedules.values.contains { $0.isBursting(address) }
   }
 
   private mutating func startBurst(
     _ address: IPAddress, _ entry: Entry, on interface: ResponderInterface,
     now: ContinuousClock.Instant
   ) {
-    schedules[interface.index]?
+    gratuitousSchedules[interface.index]?
       .start(address, refreshInterval: entry.options.refreshInterval, now: now)
   }
 
@@ -302,7 +311,8 @@ package struct Layer2Responder: Sendable {
   mutating func repeatBurst(
     _ address: IPAddress, _ entry: Entry, now: ContinuousClock.Instant
   ) {
-    for interface in interfaces.values where interface.announces(address, entry.selection) {
+    for interface in interfaces.values where interface.announces(address, entry.interfaceSelection)
+    {
       startBurst(address, entry, on: interface, now: now)
     }
   }
@@ -321,7 +331,7 @@ package struct Layer2Responder: Sendable {
   package func gratuitousFrames(for target: Target) -> [[UInt8]] {
     guard let interface = interfaces[target.interface],
       let entry = entries[target.address], entry.stage == .announced,
-      interface.isSelected(by: entry.selection)
+      interface.isSelected(by: entry.interfaceSelection)
     else { return [] }
     let owner = interface.macAddress
     switch target.address {

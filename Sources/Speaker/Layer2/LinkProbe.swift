@@ -26,7 +26,7 @@ package struct LinkProbe: Sendable {
       self.ipv6Address = ipv6Address
     }
 
-    package func source(_ family: AddressFamily) -> IPAddress? {
+    package func sourceAddress(for family: AddressFamily) -> IPAddress? {
       switch family {
       case .ipv4: ipv4Address.map { .v4($0) }
       case .ipv6: (ipv6Address ?? interface.linkLocalAddress).map { .v6($0) }
@@ -86,7 +86,7 @@ package struct LinkProbe: Sendable {
   /// Whether the SYNs are sent directly to a given node, without address resolution.
   private let skipsAddressResolution: Bool
   private let initialSequenceNumber: UInt32
-  private let start: ContinuousClock.Instant
+  private let startTime: ContinuousClock.Instant
   private var requestsSent = 0
   private var lastRequestTime: ContinuousClock.Instant
   /// The replies in order of arrival, with one entry per host, address and interface.
@@ -98,9 +98,9 @@ package struct LinkProbe: Sendable {
     var address: IPAddress
     var port: UInt16
     var link: Link
-    var host: MACAddress
+    var hostMACAddress: MACAddress
     var synCount = 0
-    var lastSent: ContinuousClock.Instant
+    var lastSendTime: ContinuousClock.Instant
     var outcome: Connection.Outcome?
   }
 
@@ -128,16 +128,16 @@ package struct LinkProbe: Sendable {
     // Use the upper dynamic ports (RFC 6335 §6), because the kernel's ephemeral range ends at 60999.
     sourcePort = UInt16.random(in: 61_000...65_535, using: &generator)
     initialSequenceNumber = UInt32.random(in: .min ... .max, using: &generator)
-    start = now
+    startTime = now
     lastRequestTime = now
     skipsAddressResolution = node != nil
     guard let node else { return }
     requestsSent = Self.requestCount
     for link in links {
       guard let host = node.address(onLinkOf: link.interface.name) else { continue }
-      for address in addresses where link.source(address.family) != nil {
+      for address in addresses where link.sourceAddress(for: address.family) != nil {
         portChecks += ports.map {
-          PortCheck(address: address, port: $0, link: link, host: host, lastSent: now)
+          PortCheck(address: address, port: $0, link: link, hostMACAddress: host, lastSendTime: now)
         }
       }
     }
@@ -149,13 +149,13 @@ package struct LinkProbe: Sendable {
   package var nextDeadline: ContinuousClock.Instant? {
     var times: [ContinuousClock.Instant] = []
     if requestsSent < Self.requestCount {
-      times.append(start + Self.requestInterval * requestsSent)
+      times.append(startTime + Self.requestInterval * requestsSent)
     } else if !isResolutionFinished {
-      times.append(start + Self.replyTimeout)
+      times.append(startTime + Self.replyTimeout)
     }
     for check in portChecks where check.outcome == nil {
       times.append(
-        check.synCount == 0 ? check.lastSent : check.lastSent + Self.retransmissionInterval)
+        check.synCount == 0 ? check.lastSendTime : check.lastSendTime + Self.retransmissionInterval)
     }
     return isFinished ? nil : times.min()
   }
@@ -167,7 +167,7 @@ package struct LinkProbe: Sendable {
   /// Returns the frames that are due to be sent.
   package mutating func takeFrames(now: ContinuousClock.Instant) -> [Frame] {
     var frames: [Frame] = []
-    if requestsSent < Self.requestCount, now >= start + Self.requestInterval * requestsSent {
+    if requestsSent < Self.requestCount, now >= startTime + Self.requestInterval * requestsSent {
       requestsSent += 1
       lastRequestTime = now
       for link in links {
@@ -178,17 +178,17 @@ package struct LinkProbe: Sendable {
       }
     }
     isResolutionFinished =
-      skipsAddressResolution || now >= start + Self.replyTimeout
+      skipsAddressResolution || now >= startTime + Self.replyTimeout
       || stopsAtFirstReply && addresses.allSatisfy { hasReply($0) }
     for index in portChecks.indices where portChecks[index].outcome == nil {
-      let isDue = now >= portChecks[index].lastSent + Self.retransmissionInterval
+      let isDue = now >= portChecks[index].lastSendTime + Self.retransmissionInterval
       guard portChecks[index].synCount == 0 || isDue else { continue }
       guard portChecks[index].synCount < Self.maximumSYNCount else {
         portChecks[index].outcome = .timedOut
         continue
       }
       portChecks[index].synCount += 1
-      portChecks[index].lastSent = now
+      portChecks[index].lastSendTime = now
       frames += makeSegment(for: portChecks[index], flags: .syn, sequence: initialSequenceNumber)
     }
     isFinished =
@@ -213,12 +213,12 @@ package struct LinkProbe: Sendable {
   private func makeSegment(
     for check: PortCheck, flags: TCPSegment.Flags, sequence: UInt32
   ) -> [Frame] {
-    guard let source = check.link.source(check.address.family) else { return [] }
+    guard let source = check.link.sourceAddress(for: check.address.family) else { return [] }
     var bytes: [UInt8] = []
     TCPSegment(
       source: source, destination: check.address, sourcePort: sourcePort,
       destinationPort: check.port, sequence: sequence, flags: flags
-    ).encodeFrame(from: check.link.interface.macAddress, to: check.host, into: &bytes)
+    ).encodeFrame(from: check.link.interface.macAddress, to: check.hostMACAddress, into: &bytes)
     return [
       Frame(
         interface: check.link.interface.index, family: check.address.family, bytes: bytes)
@@ -256,9 +256,9 @@ package struct LinkProbe: Sendable {
         address: address, interface: link.interface.index, macAddress: host,
         delay: now - lastRequestTime))
     let isChecked = portChecks.contains { $0.address == address }
-    guard !isChecked, link.source(address.family) != nil else { return }
+    guard !isChecked, link.sourceAddress(for: address.family) != nil else { return }
     portChecks += ports.map {
-      PortCheck(address: address, port: $0, link: link, host: host, lastSent: now)
+      PortCheck(address: address, port: $0, link: link, hostMACAddress: host, lastSendTime: now)
     }
   }
 
@@ -271,10 +271,10 @@ package struct LinkProbe: Sendable {
       response.acknowledgement == initialSequenceNumber &+ 1,
       let index = portChecks.firstIndex(where: {
         $0.address == response.source && $0.port == response.sourcePort && $0.outcome == nil
-          && $0.link.source(response.source.family) == response.destination
+          && $0.link.sourceAddress(for: response.source.family) == response.destination
       })
     else { return [] }
-    let delay = now - portChecks[index].lastSent
+    let delay = now - portChecks[index].lastSendTime
     if response.flags.contains(.rst) {
       portChecks[index].outcome = .refused(after: delay)
       return []

@@ -12,7 +12,7 @@ import NetworkAddresses
 /// If a reply is lost, the detector therefore errs on the safe side and treats the address as in use.
 struct ProxyARPDetector: Sendable {
   /// How long the result of a probe is kept.
-  private static let lifetime = Duration.seconds(60)
+  private static let resultLifetime = Duration.seconds(60)
   /// The maximum number of results. While the table is full, further hosts are not recognized as proxies.
   private static let maximumResults = 16_384
 
@@ -36,10 +36,10 @@ struct ProxyARPDetector: Sendable {
     }
     let addresses = Self.testAddresses(for: address, on: interface)
     let isRecent = addresses.allSatisfy {
-      (results[Probe(host: host, address: $0)]?.expiry ?? now) - now > Self.lifetime / 2
+      (results[Probe(host: host, address: $0)]?.expiry ?? now) - now > Self.resultLifetime / 2
     }
     guard !isRecent, results.count < Self.maximumResults else { return [] }
-    let expiry = now + Self.lifetime
+    let expiry = now + Self.resultLifetime
     for probe in addresses.map({ Probe(host: host, address: $0) }) {
       results[probe, default: (false, expiry)].expiry = expiry
       expiries.insert(probe, due: expiry)

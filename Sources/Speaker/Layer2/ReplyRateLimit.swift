@@ -32,7 +32,7 @@ struct ReplyRateLimiter: Sendable {
   }
 
   /// Returns whether the requester may get a reply now, and if so counts the reply.
-  mutating func allows(_ requester: MACAddress, now: ContinuousClock.Instant) -> Bool {
+  mutating func tryAcquire(for requester: MACAddress, now: ContinuousClock.Instant) -> Bool {
     if slots.isEmpty { slots = Array(repeating: (.zero, initialLimiter), count: Self.slotCount) }
     let index = Int(UInt(bitPattern: requester.hashValue) % UInt(Self.slotCount))
     if slots[index].requester != requester { slots[index] = (requester, initialLimiter) }

@@ -7,7 +7,7 @@ package struct InterfaceStatus: Hashable, Sendable {
   package var index: Int32
   package var name: String
   /// The name of the bridge, bond or VRF that the interface belongs to.
-  package var master: String?
+  package var masterName: String?
   package var usability: Usability
 
   package enum Usability: Hashable, Sendable {
@@ -15,10 +15,10 @@ package struct InterfaceStatus: Hashable, Sendable {
     case unusable(UnusableInterface)
   }
 
-  package init(index: Int32, name: String, master: String? = nil, usability: Usability) {
+  package init(index: Int32, name: String, masterName: String? = nil, usability: Usability) {
     self.index = index
     self.name = name
-    self.master = master
+    self.masterName = masterName
     self.usability = usability
   }
 

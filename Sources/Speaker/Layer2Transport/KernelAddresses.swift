@@ -10,10 +10,10 @@ package import NetworkAddresses
 /// only for addresses of the interface that receives the request.
 package struct KernelAddresses: Sendable, Hashable {
   /// The name of the interface that each address is assigned to.
-  private var interfaceNames: [IPv4Address: String] = [:]
+  private var interfaceNamesByAddress: [IPv4Address: String] = [:]
   /// The effective `arp_ignore` of each link: the larger of the per-interface value and the `all` value (see the
   /// kernel's ip-sysctl documentation).
-  private var arpIgnore: [String: Int] = [:]
+  private var arpIgnoreByLink: [String: Int] = [:]
   /// The networks of each interface, keyed by interface name.
   package private(set) var networks: [String: [CIDRBlock]] = [:]
   /// The node's own addresses, excluding loopback addresses, link-local addresses and those added by service proxies.
@@ -25,11 +25,11 @@ package struct KernelAddresses: Sendable, Hashable {
   /// Whether the kernel replies to ARP requests for the addresses of all Services.
   package var repliesForServices: Bool {
     Self.serviceProxyInterfaces.contains { networks[$0] != nil }
-      && arpIgnore.values.contains { $0 == 0 || $0 == 3 }
+      && arpIgnoreByLink.values.contains { $0 == 0 || $0 == 3 }
   }
 
   /// A link on which the kernel replies for an address, and the interface that the address is assigned to.
-  package struct Exposure: Sendable, Hashable {
+  package struct ARPExposure: Sendable, Hashable {
     package var interface: String
     package var link: String
     package var arpIgnore: Int
@@ -37,9 +37,9 @@ package struct KernelAddresses: Sendable, Hashable {
 
   package init() {}
 
-  package init(interfaceNames: [IPv4Address: String], arpIgnore: [String: Int]) {
-    self.interfaceNames = interfaceNames
-    self.arpIgnore = arpIgnore
+  package init(interfaceNamesByAddress: [IPv4Address: String], arpIgnoreByLink: [String: Int]) {
+    self.interfaceNamesByAddress = interfaceNamesByAddress
+    self.arpIgnoreByLink = arpIgnoreByLink
   }
 
   /// Reads the settings of the calling thread's network namespace. If a link's settings cannot be read, the kernel is
@@ -54,13 +54,13 @@ package struct KernelAddresses: Sendable, Hashable {
         CIDRBlock($0.address, prefixLength: $0.prefixLength)
       }
       for case .v4(let address) in interface.addresses.lazy.map(\.address) {
-        interfaceNames[address] = interface.name
+        interfaceNamesByAddress[address] = interface.name
       }
     }
     configuredAddresses = Self.configuredAddresses(on: interfaces)
     guard let all = Self.readARPIgnore("all") else { return }
     for link in links {
-      if let own = Self.readARPIgnore(link) { arpIgnore[link] = max(all, own) }
+      if let own = Self.readARPIgnore(link) { arpIgnoreByLink[link] = max(all, own) }
     }
   }
 
@@ -75,11 +75,11 @@ package struct KernelAddresses: Sendable, Hashable {
   }
 
   /// Returns the first link on which the kernel itself replies for an address, or nil if there is none.
-  package func exposure(of address: IPAddress) -> Exposure? {
-    guard case .v4(let address) = address, let interface = interfaceNames[address] else {
+  package func arpExposure(of address: IPAddress) -> ARPExposure? {
+    guard case .v4(let address) = address, let interface = interfaceNamesByAddress[address] else {
       return nil
     }
-    let exposed = arpIgnore.filter { link, value in
+    let exposed = arpIgnoreByLink.filter { link, value in
       switch value {
       // The kernel replies for any local address. With 3, it excludes addresses with host scope.
       case 0, 3: true
@@ -89,6 +89,6 @@ package struct KernelAddresses: Sendable, Hashable {
       }
     }
     return exposed.min { $0.key < $1.key }
-      .map { Exposure(interface: interface, link: $0.key, arpIgnore: $0.value) }
+      .map { ARPExposure(interface: interface, link: $0.key, arpIgnore: $0.value) }
   }
 }

@@ -19,7 +19,7 @@ package final class Layer2Daemon: Sendable {
     package var excludedInterfaces = InterfaceExclusion.defaultPatterns
     /// The network namespace of the links. Defaults to the namespace of the process.
     package var namespace: NetworkNamespace?
-    package var timing = GratuitousSchedule<IPAddress>.Timing()
+    package var gratuitousTiming = GratuitousSchedule<IPAddress>.Timing()
     /// The rate limit per requester, or nil to reply to every request.
     package var requesterLimit: ReplyRateLimit? = ReplyRateLimit()
     /// The interval at which interfaces are read again, in case a notification was lost.
@@ -31,7 +31,7 @@ package final class Layer2Daemon: Sendable {
   struct State {
     var responder: Layer2Responder
     var kernelAddresses = KernelAddresses()
-    var recorder = FlightRecorder()
+    var flightRecorder = FlightRecorder()
   }
 
   /// The state shared with the event loop thread, which holds this lock while it sends frames.
@@ -50,7 +50,7 @@ package final class Layer2Daemon: Sendable {
   /// The stream supports one consumer, keeps only the newest state, and finishes when ``run()`` returns.
   package let interfaceChanges: AsyncStream<[InterfaceStatus]>
 
-  let linkProbes = LinkProbeQueue()
+  let linkProbeQueue = LinkProbeQueue()
   let frameCounters = SentFrameCounters()
   let eventContinuation: AsyncStream<AddressEvent>.Continuation
 
@@ -75,7 +75,7 @@ package final class Layer2Daemon: Sendable {
     state = Mutex(
       State(
         responder: Layer2Responder(
-          timing: configuration.timing, requesterLimit: configuration.requesterLimit)))
+          timing: configuration.gratuitousTiming, requesterLimit: configuration.requesterLimit)))
     (interfaceChanges, interfaceContinuation) = AsyncStream.makeStream(
       bufferingPolicy: .bufferingNewest(1))
     (events, eventContinuation) = AsyncStream.makeStream(
@@ -87,14 +87,14 @@ package final class Layer2Daemon: Sendable {
   /// Repeating the call has no effect. If the selection changes, gratuitous frames are sent only on the added
   /// interfaces. Changed options take effect immediately.
   package func announce(
-    _ address: IPAddress, interfaces: NameSelection, options: AnnouncementOptions = .init()
+    _ address: IPAddress, interfaces: NameSelection, options: AddressOptions = .init()
   ) {
     state.withLock { state in
       let now = ContinuousClock.now
       let wasOwned = state.responder.owns(address)
       state.responder.announce(address, on: interfaces, options: options, now: now)
       if !wasOwned, state.responder.owns(address) {
-        state.recorder.startRecording(address, now: now)
+        state.flightRecorder.startRecording(address, now: now)
       }
     }
     signal.wake()
@@ -120,15 +120,17 @@ package final class Layer2Daemon: Sendable {
   }
 
   /// Replies for an address on behalf of a node whose speaker is temporarily down, using that node's MAC address.
-  package func assist(
-    _ address: IPAddress, interfaces: NameSelection, as owner: NodeMACAddresses
+  package func respond(
+    for address: IPAddress, interfaces: NameSelection, onBehalfOf owner: NodeMACAddresses
   ) {
-    updateResponder { $0.assist(address, on: interfaces, as: owner) }
+    updateResponder { $0.respond(for: address, on: interfaces, onBehalfOf: owner) }
   }
 
   /// Stops replying on the owner's behalf once the owner announces the address itself or the duration elapses.
-  package func endAssistance(_ address: IPAddress, within duration: Duration) {
-    updateResponder { $0.endAssistance(address, until: ContinuousClock.now + duration) }
+  package func stopRespondingForOwner(of address: IPAddress, within duration: Duration) {
+    updateResponder {
+      $0.stopRespondingForOwner(of: address, deadline: ContinuousClock.now + duration)
+    }
   }
 
   /// Repeats the gratuitous frames of an announced address, after another host has claimed it.
@@ -146,7 +148,7 @@ package final class Layer2Daemon: Sendable {
   /// Link probes run one at a time, take up to about a second each, and do not delay announcements.
   package func probeLinks(_ request: LinkProbeRequest) async -> LinkProbeResult {
     await withCheckedContinuation { continuation in
-      guard linkProbes.enqueue(request, continuation) else {
+      guard linkProbeQueue.enqueue(request, continuation) else {
         continuation.resume(returning: LinkProbeResult())
         return
       }
@@ -155,13 +157,15 @@ package final class Layer2Daemon: Sendable {
   }
 
   /// Returns the number of frames sent for the addresses since startup.
-  package func sentFrames(for addresses: [IPAddress]) -> SentFrameCount {
+  package func sentFrameCount(for addresses: [IPAddress]) -> SentFrameCount {
     frameCounters.total(for: addresses)
   }
 
   /// Returns the frames recorded when the addresses last moved to this node, at most 64 per address.
   package func recordedFrames(for addresses: [IPAddress]) -> [LinkFrame] {
-    let frames = state.withLock { state in addresses.flatMap { state.recorder.frames(about: $0) } }
+    let frames = state.withLock { state in
+      addresses.flatMap { state.flightRecorder.frames(about: $0) }
+    }
     let interfaces = interfaces
     return frames.sorted { $0.time < $1.time }.map { frame in
       let name = interfaces.first { $0.index == frame.interface }?.name
@@ -187,7 +191,7 @@ package final class Layer2Daemon: Sendable {
   ///   permitted. Later errors do not stop the daemon; see ``Layer2EventLoop``.
   package func run() async throws {
     defer {
-      linkProbes.close()
+      linkProbeQueue.close()
       interfaceContinuation.finish()
       eventContinuation.finish()
     }

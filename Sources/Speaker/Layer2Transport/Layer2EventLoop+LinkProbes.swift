@@ -25,9 +25,11 @@ extension Layer2EventLoop {
   }
 
   private func startNextLinkProbe(now: ContinuousClock.Instant) {
-    guard let (request, continuation) = daemon.linkProbes.dequeue() else { return }
+    guard let (request, continuation) = daemon.linkProbeQueue.dequeue() else { return }
     let links = daemon.interfaces.compactMap(\.responderInterface)
-      .filter { $0.hasCarrier && $0.isSelected(by: request.interfaces) }.map { link(of: $0) }
+      .filter { $0.hasCarrier && $0.isSelected(by: request.interfaces) }.map {
+        makeProbeLink(for: $0)
+      }
     guard !links.isEmpty, !request.addresses.isEmpty else {
       continuation.resume(returning: LinkProbeResult())
       return
@@ -40,7 +42,8 @@ extension Layer2EventLoop {
         using: &generator), continuation)
     if !request.ports.isEmpty {
       for link in links {
-        for family in Set(request.addresses.map(\.family)) where link.source(family) != nil {
+        for family in Set(request.addresses.map(\.family))
+        where link.sourceAddress(for: family) != nil {
           running.listen(on: link.interface, family, poller)
         }
       }
@@ -48,8 +51,9 @@ extension Layer2EventLoop {
     activeLinkProbe = running
   }
 
-  private func link(of interface: ResponderInterface) -> LinkProbe.Link {
-    let addresses = monitor.interfaces.first { $0.index == interface.index }?.addresses ?? []
+  private func makeProbeLink(for interface: ResponderInterface) -> LinkProbe.Link {
+    let addresses =
+      interfaceMonitor.interfaces.first { $0.index == interface.index }?.addresses ?? []
     var link = LinkProbe.Link(interface: interface)
     for candidate in addresses where candidate.isUsable {
       switch candidate.address {

@@ -13,20 +13,20 @@ import Synchronization
 final class Layer2EventLoop {
   let daemon: Layer2Daemon
   private let logger: Logger
-  private let exclusion: InterfaceExclusion
+  private let interfaceExclusion: InterfaceExclusion
   let poller: Poller
-  private(set) var monitor: InterfaceMonitor
-  private var memberships = GroupMemberships()
+  private(set) var interfaceMonitor: InterfaceMonitor
+  private var multicastMemberships = GroupMemberships()
   private var sockets: [SocketKey: SocketBox] = [:]
   /// The link probe in progress. Only one runs at a time.
   var activeLinkProbe: ActiveLinkProbe?
   private var metrics: Layer2Metrics
   private var nextResynchronization: ContinuousClock.Instant
   private var nextNeighborTableRead: ContinuousClock.Instant
-  private var isRunning = false
+  private var hasFinishedStartup = false
   private var isMonitoringInterfaces = true
   private var retryTracker = RetryTracker()
-  private var unjoinedGroups: Set<MulticastMembership> = []
+  private var groupsAwaitingJoin: Set<MulticastMembership> = []
 
   private static let neighborTableReadInterval = Duration.seconds(5)
 
@@ -40,21 +40,21 @@ final class Layer2EventLoop {
   init(_ daemon: Layer2Daemon) throws {
     self.daemon = daemon
     logger = daemon.logger
-    exclusion = try InterfaceExclusion(daemon.configuration.excludedInterfaces)
+    interfaceExclusion = try InterfaceExclusion(daemon.configuration.excludedInterfaces)
     metrics = Layer2Metrics(factory: daemon.metricsFactory, sentFrameCounters: daemon.frameCounters)
     poller = try Poller()
-    monitor = try InterfaceMonitor()
+    interfaceMonitor = try InterfaceMonitor()
     nextResynchronization = ContinuousClock.now
     nextNeighborTableRead = ContinuousClock.now
     try poller.add(daemon.signal.descriptor, token: Self.signalToken)
-    try poller.add(monitor.descriptor, token: Self.monitorToken)
+    try poller.add(interfaceMonitor.descriptor, token: Self.monitorToken)
   }
 
   func run() throws {
     var buffers = FrameBuffers()
     var tokens: [UInt64] = []
     try resynchronize()
-    isRunning = true
+    hasFinishedStartup = true
     while !daemon.signal.isStopped {
       if ContinuousClock.now >= nextResynchronization { withMonitorRecovery(resynchronize) }
       applyGroupChanges()
@@ -92,7 +92,7 @@ final class Layer2EventLoop {
     } catch {
       recordFailure(error, "cannot watch network interfaces")
       // A failed socket may stay readable forever.
-      poller.remove(monitor.descriptor)
+      poller.remove(interfaceMonitor.descriptor)
       isMonitoringInterfaces = false
     }
   }
@@ -111,36 +111,36 @@ final class Layer2EventLoop {
   // MARK: Interfaces
 
   private func processNotifications() throws(LinuxError) {
-    try apply(try monitor.processNotifications())
+    try apply(try interfaceMonitor.processNotifications())
   }
 
   private func resynchronize() throws(LinuxError) {
     nextResynchronization = ContinuousClock.now + daemon.configuration.resynchronizationInterval
     retryTracker.beginAttempt()
     if !isMonitoringInterfaces {
-      try monitor.reopen()
-      try poller.add(monitor.descriptor, token: Self.monitorToken)
+      try interfaceMonitor.reopen()
+      try poller.add(interfaceMonitor.descriptor, token: Self.monitorToken)
       isMonitoringInterfaces = true
     }
     let isFirst = daemon.interfaces.isEmpty
-    let changes = try monitor.resynchronize()
+    let changes = try interfaceMonitor.resynchronize()
     // An earlier failure may have dropped changes, so reapply the state of every interface.
     let removedIndexes = Set(daemon.interfaces.map(\.index)).subtracting(
-      monitor.interfaces.map(\.index))
+      interfaceMonitor.interfaces.map(\.index))
     try apply(
-      changes + monitor.interfaces.map { .updated($0) }
+      changes + interfaceMonitor.interfaces.map { .updated($0) }
         + removedIndexes.map { .removed(index: $0) },
       forcePublish: isFirst)
     // Retry opening any missing sockets.
     for status in daemon.interfaces { try openSockets(for: status) }
     let links = daemon.interfaces.filter { $0.responderInterface != nil }.map(\.name)
-    let kernelAddresses = KernelAddresses(monitor.interfaces, links: links)
+    let kernelAddresses = KernelAddresses(interfaceMonitor.interfaces, links: links)
     let isChanged = daemon.state.withLock { state in
       defer { state.kernelAddresses = kernelAddresses }
       return state.kernelAddresses.repliesForServices != kernelAddresses.repliesForServices
     }
     if isChanged { daemon.interfaceContinuation.yield(daemon.interfaces) }
-    for group in unjoinedGroups { join(group) }
+    for group in groupsAwaitingJoin { join(group) }
     retryTracker.endAttempt()
   }
 
@@ -150,21 +150,22 @@ final class Layer2EventLoop {
     var isChanged = forcePublish
     for change in changes {
       switch change {
-      case .updated(let interface) where !exclusion.excludes(interface.name):
+      case .updated(let interface) where !interfaceExclusion.excludes(interface.name):
         let master = interface.master.flatMap { index in
-          monitor.interfaces.first { $0.index == index }?.name
+          interfaceMonitor.interfaces.first { $0.index == index }?.name
         }
         let status = InterfaceStatus(
-          index: interface.index, name: interface.name, master: master, usability: .of(interface))
-        isChanged = try update(status) || isChanged
+          index: interface.index, name: interface.name, masterName: master,
+          usability: .of(interface))
+        isChanged = try updateInterface(status) || isChanged
       case .updated(let interface):
-        isChanged = remove(interface.index) || isChanged
+        isChanged = removeInterface(at: interface.index) || isChanged
       case .removed(let index):
-        isChanged = remove(index) || isChanged
+        isChanged = removeInterface(at: index) || isChanged
       }
     }
     if !changes.isEmpty {
-      let interfaces = monitor.interfaces
+      let interfaces = interfaceMonitor.interfaces
       let own = Set(interfaces.compactMap(\.macAddress)).subtracting([.zero])
       let configured = KernelAddresses.configuredAddresses(on: interfaces)
       daemon.state.withLock { state in
@@ -177,7 +178,7 @@ final class Layer2EventLoop {
   }
 
   /// Applies an interface's status to the sockets and the responder. Returns whether the status changed.
-  private func update(_ status: InterfaceStatus) throws(LinuxError) -> Bool {
+  private func updateInterface(_ status: InterfaceStatus) throws(LinuxError) -> Bool {
     // Open the sockets first, because hosts send requests in response to gratuitous frames.
     try openSockets(for: status)
     daemon.state.withLock { state in
@@ -194,7 +195,7 @@ final class Layer2EventLoop {
     return true
   }
 
-  private func remove(_ index: Int32) -> Bool {
+  private func removeInterface(at index: Int32) -> Bool {
     daemon.state.withLock { $0.responder.removeInterface(index) }
     let old = publish(nil, at: index)
     for family in AddressFamily.allCases { close(SocketKey(interface: index, family: family)) }
@@ -249,7 +250,7 @@ final class Layer2EventLoop {
         try poller.add(box.socket.descriptor, token: key.token)
         sockets[key] = box
       } catch {
-        guard isRunning || !error.isPermissionDenied else { throw error }
+        guard hasFinishedStartup || !error.isPermissionDenied else { throw error }
         recordFailure(
           error, "cannot listen on interface",
           ["interface": "\(interface.name)", "family": "\(family)"])
@@ -276,18 +277,18 @@ final class Layer2EventLoop {
       switch change {
       case .join(let group): join(group)
       case .leave(let group):
-        unjoinedGroups.remove(group)
-        memberships.leave(group)
+        groupsAwaitingJoin.remove(group)
+        multicastMemberships.leave(group)
       }
     }
   }
 
   private func join(_ group: MulticastMembership) {
     do throws(LinuxError) {
-      try memberships.join(group)
-      unjoinedGroups.remove(group)
+      try multicastMemberships.join(group)
+      groupsAwaitingJoin.remove(group)
     } catch {
-      unjoinedGroups.insert(group)
+      groupsAwaitingJoin.insert(group)
       recordFailure(error, "cannot join multicast group")
     }
   }
@@ -328,10 +329,10 @@ final class Layer2EventLoop {
         let start = outgoing.bytes.count
         let outcome = state.responder.handleFrame(
           received.frame(at: index), receivedOn: interface, now: now, into: &outgoing.bytes)
-        if state.recorder.shouldRecord(outcome, now: now) {
-          state.recorder.record(Array(received.frame(at: index)), on: interface, now: now)
+        if state.flightRecorder.shouldRecord(outcome, now: now) {
+          state.flightRecorder.record(Array(received.frame(at: index)), on: interface, now: now)
           if outgoing.bytes.count > start {
-            state.recorder.record(Array(outgoing.bytes[start...]), on: interface, now: now)
+            state.flightRecorder.record(Array(outgoing.bytes[start...]), on: interface, now: now)
           }
         }
         outgoing.endFrame()
@@ -386,8 +387,8 @@ final class Layer2EventLoop {
         for frame in state.responder.gratuitousFrames(for: target) {
           buffers.outgoing.bytes += frame
           buffers.outgoing.endFrame()
-          if state.recorder.isRecording(now: now) {
-            state.recorder.record(frame, on: target.interface, now: now)
+          if state.flightRecorder.isRecording(now: now) {
+            state.flightRecorder.record(frame, on: target.interface, now: now)
           }
         }
         metrics.countGratuitous(target.address, frames: send(buffers.outgoing, on: box))
@@ -400,7 +401,7 @@ final class Layer2EventLoop {
     let now = ContinuousClock.now
     let targets = daemon.state.withLock { $0.responder.takeDueProbes(now: now) }
     guard !targets.isEmpty else { return }
-    learnNeighbors()
+    readNeighborTableIfDue()
     daemon.state.withLock { state in
       for target in targets {
         guard let frame = state.responder.probeFrame(for: target) else { continue }
@@ -420,13 +421,13 @@ final class Layer2EventLoop {
         daemon.eventContinuation.yield(event)
         continue
       }
-      learnNeighbors()
+      readNeighborTableIfDue()
       claim.peer = daemon.state.withLock { $0.responder.peerName(for: claim.macAddress) }
       daemon.eventContinuation.yield(.claimed(claim))
     }
   }
 
-  private func learnNeighbors() {
+  private func readNeighborTableIfDue() {
     let now = ContinuousClock.now
     guard daemon.state.withLock({ $0.responder.hasPeerAddresses }), now >= nextNeighborTableRead
     else {

@@ -10,7 +10,7 @@ struct Layer2Metrics {
     var requestsReceived: Counter?
     var responsesSent: Counter?
     var gratuitousSent: Counter?
-    let tally: SentFrameCounters.Tally
+    let frameTally: SentFrameCounters.Tally
   }
 
   private let factory: any MetricsFactory
@@ -39,7 +39,7 @@ struct Layer2Metrics {
       counters.requestsReceived.add(1, to: "metallb_layer2_requests_received", address, factory)
       guard didReply else { return }
       counters.responsesSent.add(1, to: "metallb_layer2_responses_sent", address, factory)
-      counters.tally.replies.add(1, ordering: .relaxed)
+      counters.frameTally.replies.add(1, ordering: .relaxed)
     }
   }
 
@@ -47,7 +47,7 @@ struct Layer2Metrics {
     let factory = factory
     updateCounters(address) { counters in
       counters.gratuitousSent.add(frames, to: "metallb_layer2_gratuitous_sent", address, factory)
-      counters.tally.gratuitousFrames.add(frames, ordering: .relaxed)
+      counters.frameTally.gratuitousFrames.add(frames, ordering: .relaxed)
     }
   }
 
@@ -66,7 +66,7 @@ struct Layer2Metrics {
 
   private mutating func updateCounters(_ address: IPAddress, _ body: (inout Counters) -> Void) {
     let sent = sentFrameCounters
-    body(&counters[address, default: Counters(tally: sent.tally(for: address))])
+    body(&counters[address, default: Counters(frameTally: sent.tally(for: address))])
   }
 }
 

@@ -10,7 +10,7 @@ struct Awareness: Hashable, Sendable {
     maximumScore = max(0, maxMultiplier - 1)
   }
 
-  mutating func apply(_ delta: Int) {
+  mutating func adjustScore(by delta: Int) {
     score = min(max(0, score + delta), maximumScore)
   }
 

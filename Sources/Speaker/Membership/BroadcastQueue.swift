@@ -5,45 +5,45 @@ struct BroadcastQueue: Sendable {
   /// The sort key for transmission. Broadcasts with the fewest transmissions go first. Ties favor longer messages,
   /// which fill datagrams better, and then newer ones.
   private struct Rank: Comparable {
-    var transmissions = 0
+    var transmissionCount = 0
     var length: Int
     /// A sequence number that increases with each broadcast.
     var sequenceNumber: UInt64
 
     static func < (left: Rank, right: Rank) -> Bool {
-      (left.transmissions, right.length, right.sequenceNumber)
-        < (right.transmissions, left.length, left.sequenceNumber)
+      (left.transmissionCount, right.length, right.sequenceNumber)
+        < (right.transmissionCount, left.length, left.sequenceNumber)
     }
   }
 
   private struct Broadcast {
     var rank: Rank
-    var name: String
+    var memberName: String
     var message: [UInt8]
   }
 
   /// The queued broadcasts, sorted by rank.
   private var broadcasts: [Broadcast] = []
-  private var ranks: [String: Rank] = [:]
+  private var ranksByMember: [String: Rank] = [:]
   private var lastSequenceNumber: UInt64 = 0
 
   var isEmpty: Bool { broadcasts.isEmpty }
   var count: Int { broadcasts.count }
 
   /// Returns whether a broadcast about a member is still queued.
-  func contains(_ name: String) -> Bool { ranks[name] != nil }
+  func contains(_ name: String) -> Bool { ranksByMember[name] != nil }
 
   mutating func add(_ message: [UInt8], about name: String) {
-    if let rank = ranks[name] { broadcasts.remove(at: insertionIndex(of: rank)) }
+    if let rank = ranksByMember[name] { broadcasts.remove(at: insertionIndex(of: rank)) }
     lastSequenceNumber += 1
     insert(
       Broadcast(
-        rank: Rank(length: message.count, sequenceNumber: lastSequenceNumber), name: name,
+        rank: Rank(length: message.count, sequenceNumber: lastSequenceNumber), memberName: name,
         message: message))
   }
 
   private mutating func insert(_ broadcast: Broadcast) {
-    ranks[broadcast.name] = broadcast.rank
+    ranksByMember[broadcast.memberName] = broadcast.rank
     broadcasts.insert(broadcast, at: insertionIndex(of: broadcast.rank))
   }
 
@@ -64,12 +64,12 @@ struct BroadcastQueue: Sendable {
         continue
       }
       let broadcast = broadcasts.remove(at: index)
-      ranks[broadcast.name] = nil
+      ranksByMember[broadcast.memberName] = nil
       free -= broadcast.message.count + overhead
       taken.append(broadcast)
     }
-    for var broadcast in taken where broadcast.rank.transmissions + 1 < transmitLimit {
-      broadcast.rank.transmissions += 1
+    for var broadcast in taken where broadcast.rank.transmissionCount + 1 < transmitLimit {
+      broadcast.rank.transmissionCount += 1
       insert(broadcast)
     }
     return taken.map(\.message)

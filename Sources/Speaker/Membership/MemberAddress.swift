@@ -4,12 +4,12 @@
 /// forms compare equal, and each is forwarded as it was received.
 package struct MemberAddress: Sendable {
   /// The IP address. An IPv4 address is stored in IPv4-mapped form.
-  private let number: UInt128
+  private let ipValue: UInt128
   private let isFourByteForm: Bool
   package var port: UInt16
 
   private static let ipv4MappedPrefix = UInt128(0xffff) << 32
-  private var isIPv4: Bool { number >> 32 == 0xffff }
+  private var isIPv4: Bool { ipValue >> 32 == 0xffff }
 
   /// Returns whether both addresses are in the same IP family, so that one can send to the other.
   package func isOfSameFamily(as other: MemberAddress) -> Bool { isIPv4 == other.isIPv4 }
@@ -19,7 +19,7 @@ package struct MemberAddress: Sendable {
     guard bytes.count == 4 || bytes.count == 16 else { return nil }
     let number = bytes.reduce(0 as UInt128) { $0 << 8 | UInt128($1) }
     isFourByteForm = bytes.count == 4
-    self.number = isFourByteForm ? Self.ipv4MappedPrefix | number : number
+    self.ipValue = isFourByteForm ? Self.ipv4MappedPrefix | number : number
     self.port = port
   }
 
@@ -27,9 +27,9 @@ package struct MemberAddress: Sendable {
   package var bytes: [UInt8] {
     var bytes: [UInt8] = []
     if isFourByteForm {
-      bytes.append(network: UInt32(truncatingIfNeeded: number))
+      bytes.append(network: UInt32(truncatingIfNeeded: ipValue))
     } else {
-      bytes.append(network: number)
+      bytes.append(network: ipValue)
     }
     return bytes
   }
@@ -43,11 +43,11 @@ package struct MemberAddress: Sendable {
 
 extension MemberAddress: Hashable {
   package static func == (left: MemberAddress, right: MemberAddress) -> Bool {
-    left.number == right.number && left.port == right.port
+    left.ipValue == right.ipValue && left.port == right.port
   }
 
   package func hash(into hasher: inout Hasher) {
-    hasher.combine(number)
+    hasher.combine(ipValue)
     hasher.combine(port)
   }
 }

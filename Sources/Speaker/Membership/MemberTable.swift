@@ -3,8 +3,8 @@ struct MemberTable: Sendable {
   struct Record: Sendable {
     var member: Member
     /// The metadata as received, which is passed on unchanged.
-    var metadata: [UInt8]?
-    var versions: ProtocolVersions?
+    var wireMetadata: [UInt8]?
+    var wireVersions: ProtocolVersions?
     /// When the state last changed.
     var stateChangeTime: ContinuousClock.Instant
     /// The active suspicion while the state is `suspect`.
@@ -13,7 +13,7 @@ struct MemberTable: Sendable {
 
   private var records: [String: Record] = [:]
   private var probeOrder: [String] = []
-  private var cursor = 0
+  private var nextProbeIndex = 0
 
   var count: Int { probeOrder.count }
 
@@ -39,17 +39,17 @@ struct MemberTable: Sendable {
   /// Returns the next member to probe, visiting each present member once per round.
   ///
   /// At the end of a round, members that have been gone for longer than `retention` are removed.
-  mutating func nextToProbe(
+  mutating func takeNextProbeTarget(
     except localName: String, now: ContinuousClock.Instant, retention: Duration
   ) -> Record? {
     for _ in 0...probeOrder.count {
-      if cursor >= probeOrder.count {
+      if nextProbeIndex >= probeOrder.count {
         removeExpired(now: now, retention: retention)
-        cursor = 0
+        nextProbeIndex = 0
       }
-      guard cursor < probeOrder.count else { return nil }
-      let name = probeOrder[cursor]
-      cursor += 1
+      guard nextProbeIndex < probeOrder.count else { return nil }
+      let name = probeOrder[nextProbeIndex]
+      nextProbeIndex += 1
       if name != localName, let record = records[name], record.member.state.isPresent {
         return record
       }

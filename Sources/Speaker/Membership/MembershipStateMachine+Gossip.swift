@@ -94,7 +94,7 @@ extension MembershipStateMachine {
     _ context: inout EventContext<some RandomNumberGenerator>
   ) {
     let payload = messages.count == 1 ? messages[0] : CompoundMessage.encode(messages)
-    let datagram = format.datagram(
+    let datagram = format.encodeDatagram(
       payload, withChecksum: receiver?.versions.supportsChecksum ?? false,
       using: &context.generator)
     context.append(.send(datagram, to: address))
@@ -103,7 +103,7 @@ extension MembershipStateMachine {
   private mutating func takeBroadcasts(reservingBytes length: Int) -> [[UInt8]] {
     guard !broadcastQueue.isEmpty else { return [] }
     let free =
-      parameters.maximumDatagramSize - length - CompoundMessage.frameOverhead
+      parameters.maximumDatagramSize - length - CompoundMessage.headerOverhead
       - format.datagramOverhead
     return broadcastQueue.take(
       limit: free, overhead: CompoundMessage.partOverhead,

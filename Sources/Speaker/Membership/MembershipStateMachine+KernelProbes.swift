@@ -60,7 +60,8 @@ extension MembershipStateMachine {
         case .resendSuspicion(let member): resendSuspicion(to: member, &context)
         case .ping(let member):
           let ping = Ping(
-            sequenceNumber: relays.nextSequenceNumber(), node: member.name, origin: origin)
+            sequenceNumber: relayedPings.nextSequenceNumber(), node: member.name, origin: pingOrigin
+          )
           send([Message.ping(ping).encoded], to: member.address, knownAs: member, &context)
         case .raiseSuspicion(let name): raiseSuspicion(name, &context)
         case .nodeHealthChanged(let member):
@@ -79,7 +80,7 @@ extension MembershipStateMachine {
   ) {
     var message = [MessageType.ack.rawValue]
     message.append(mapOf: 0)
-    let datagram = format.datagram(message, withChecksum: false, using: &context.generator)
+    let datagram = format.encodeDatagram(message, withChecksum: false, using: &context.generator)
     context.append(.send(datagram, to: address))
   }
 
@@ -105,7 +106,7 @@ extension MembershipStateMachine {
     // If the member was already suspect, the other members have already been notified. Otherwise all of them are
     // notified directly, because gossip would delay the detection in a large cluster.
     if member.state == .alive { sendToMembers(.suspect(accusation), limit: table.count, &context) }
-    let sequenceNumber = relays.nextSequenceNumber()
+    let sequenceNumber = relayedPings.nextSequenceNumber()
     failureDetector.recordIndirectPing(sequenceNumber, for: name)
     requestIndirectPings(of: member, sequenceNumber, &context)
   }

@@ -19,20 +19,21 @@ extension MembershipStateMachine {
   /// finishes.
   mutating func handleProbeTick(_ context: inout EventContext<some RandomNumberGenerator>) {
     periodicTimers.scheduleNext(.probe, parameters.probeInterval, &context)
-    if probe == nil { startProbe(&context) } else { isProbeDue = true }
+    if activeProbe == nil { startProbe(&context) } else { isProbeDue = true }
   }
 
   private mutating func startProbe(_ context: inout EventContext<some RandomNumberGenerator>) {
     isProbeDue = false
     guard
-      let target = table.nextToProbe(
+      let target = table.takeNextProbeTarget(
         except: name, now: context.now, retention: parameters.gossipToTheDeadTime)?.member
     else { return }
     let interval = awareness.scale(parameters.probeInterval)
-    let sequenceNumber = relays.nextSequenceNumber()
-    probe = Probe(target: target, sequenceNumber: sequenceNumber, deadline: context.now + interval)
+    let sequenceNumber = relayedPings.nextSequenceNumber()
+    activeProbe = Probe(
+      target: target, sequenceNumber: sequenceNumber, deadline: context.now + interval)
     let ping = Message.ping(
-      Ping(sequenceNumber: sequenceNumber, node: target.name, origin: origin))
+      Ping(sequenceNumber: sequenceNumber, node: target.name, origin: pingOrigin))
     if target.state == .suspect {
       // Include the suspicion so that the target can refute it.
       let suspect = Message.suspect(
@@ -49,16 +50,18 @@ extension MembershipStateMachine {
 
   /// Falls back to indirect pings and a TCP ping after the direct ping has timed out.
   mutating func startIndirectProbe(_ context: inout EventContext<some RandomNumberGenerator>) {
-    guard var probe, probe.expectedNacks == nil else { return }
-    let target = probe.target
-    probe.expectedNacks = requestIndirectPings(of: target, probe.sequenceNumber, &context)
-    self.probe = probe
+    guard var activeProbe, activeProbe.expectedNacks == nil else { return }
+    let target = activeProbe.target
+    activeProbe.expectedNacks = requestIndirectPings(
+      of: target, activeProbe.sequenceNumber, &context)
+    self.activeProbe = activeProbe
     guard parameters.usesTCPPings, target.versions.supportsTCPPing else { return }
-    let ping = Ping(sequenceNumber: probe.sequenceNumber, node: target.name, origin: origin)
+    let ping = Ping(
+      sequenceNumber: activeProbe.sequenceNumber, node: target.name, origin: pingOrigin)
     let stream = openStream(
-      .ping(sequenceNumber: probe.sequenceNumber), to: target.address, .ping(ping),
-      timeout: probe.deadline - context.now, &context)
-    self.probe?.stream = stream
+      .ping(sequenceNumber: activeProbe.sequenceNumber), to: target.address, .ping(ping),
+      timeout: activeProbe.deadline - context.now, &context)
+    self.activeProbe?.stream = stream
   }
 
   /// Asks some other members to ping the target. Returns how many of them will send a nack if the target does not
@@ -74,7 +77,7 @@ extension MembershipStateMachine {
     for helper in helpers {
       let ping = IndirectPing(
         sequenceNumber: sequenceNumber, target: target.address, node: target.name,
-        wantsNack: helper.member.versions.supportsNack, origin: origin)
+        wantsNack: helper.member.versions.supportsNack, origin: pingOrigin)
       send(.indirectPing(ping), to: helper.member.address, &context)
     }
     return helpers.count { $0.member.versions.supportsNack }
@@ -83,39 +86,44 @@ extension MembershipStateMachine {
   mutating func handleAck(
     _ sequenceNumber: UInt32, _ context: inout EventContext<some RandomNumberGenerator>
   ) {
-    if let relay = relays.remove(sequenceNumber) {
+    if let relay = relayedPings.remove(sequenceNumber) {
       context.cancelTimer(.relay(sequenceNumber))
       send(.ack(sequenceNumber: relay.sequenceNumber), to: relay.requester, &context)
       return
     }
     // Any other ack is a response for the failure detector, a late response, or a heartbeat.
-    guard let probe, probe.sequenceNumber == sequenceNumber else {
+    guard let activeProbe, activeProbe.sequenceNumber == sequenceNumber else {
       return failureDetector.handleAck(sequenceNumber, now: context.now)
     }
     // Improve the local health score only if the ack arrived before indirect pings were requested.
-    if probe.expectedNacks == nil { awareness.apply(-1) }
+    if activeProbe.expectedNacks == nil { awareness.adjustScore(by: -1) }
     finishProbe(&context)
   }
 
   mutating func handleNack(_ sequenceNumber: UInt32) {
-    guard probe?.sequenceNumber == sequenceNumber, probe?.expectedNacks != nil else { return }
-    probe?.receivedNacks += 1
+    guard activeProbe?.sequenceNumber == sequenceNumber, activeProbe?.expectedNacks != nil else {
+      return
+    }
+    activeProbe?.receivedNacks += 1
   }
 
   /// Handles the end of a probe that received no ack over UDP.
   mutating func failProbe(_ context: inout EventContext<some RandomNumberGenerator>) {
-    guard let probe else { return }
-    guard probe.deadline <= context.now else {
-      return context.setTimer(.probeDeadline, at: probe.deadline)
+    guard let activeProbe else { return }
+    guard activeProbe.deadline <= context.now else {
+      return context.setTimer(.probeDeadline, at: activeProbe.deadline)
     }
     defer { finishProbe(&context) }
-    if probe.receivedTCPAck { return context.report(.reachableOnlyOverTCP(probe.target)) }
+    if activeProbe.receivedTCPAck {
+      return context.report(.reachableOnlyOverTCP(activeProbe.target))
+    }
     // If the members that were asked to ping the target did not even send a nack, the problem is probably on this node.
-    let expected = probe.expectedNacks ?? 0
-    awareness.apply(expected > 0 ? max(0, expected - probe.receivedNacks) : 1)
+    let expected = activeProbe.expectedNacks ?? 0
+    awareness.adjustScore(by: expected > 0 ? max(0, expected - activeProbe.receivedNacks) : 1)
     handleSuspect(
       Accusation(
-        incarnation: probe.target.incarnation, node: probe.target.name, accuser: name), &context)
+        incarnation: activeProbe.target.incarnation, node: activeProbe.target.name, accuser: name),
+      &context)
   }
 
   private mutating func finishProbe(_ context: inout EventContext<some RandomNumberGenerator>) {
@@ -124,11 +132,11 @@ extension MembershipStateMachine {
   }
 
   mutating func cancelProbe(_ context: inout EventContext<some RandomNumberGenerator>) {
-    guard let probe else { return }
-    if probe.expectedNacks == nil { context.cancelTimer(.probeTimeout) }
+    guard let activeProbe else { return }
+    if activeProbe.expectedNacks == nil { context.cancelTimer(.probeTimeout) }
     context.cancelTimer(.probeDeadline)
-    if let stream = probe.stream { close(stream, &context) }
-    self.probe = nil
+    if let stream = activeProbe.stream { close(stream, &context) }
+    self.activeProbe = nil
   }
 
   // MARK: Pings from other members
@@ -148,27 +156,27 @@ extension MembershipStateMachine {
     _ request: IndirectPing, from sender: MemberAddress,
     _ context: inout EventContext<some RandomNumberGenerator>
   ) {
-    guard !relays.isFull else {
+    guard !relayedPings.isFull else {
       return context.report(.ignored(.tooBusy, from: sender))
     }
     var target = request.target
     if target.port == 0 { target.port = localMember.address.port }
-    let sequenceNumber = relays.add(
+    let sequenceNumber = relayedPings.add(
       RelayedPings.Relay(
         sequenceNumber: request.sequenceNumber, requester: request.origin?.address ?? sender,
         wantsNack: request.wantsNack))
     context.setTimer(.relay(sequenceNumber), after: parameters.probeTimeout)
     send(
-      .ping(Ping(sequenceNumber: sequenceNumber, node: request.node, origin: origin)),
+      .ping(Ping(sequenceNumber: sequenceNumber, node: request.node, origin: pingOrigin)),
       to: target, &context)
   }
 
   mutating func relayTimedOut(
     _ sequenceNumber: UInt32, _ context: inout EventContext<some RandomNumberGenerator>
   ) {
-    guard let relay = relays.remove(sequenceNumber), relay.wantsNack else { return }
+    guard let relay = relayedPings.remove(sequenceNumber), relay.wantsNack else { return }
     send(.nack(sequenceNumber: relay.sequenceNumber), to: relay.requester, &context)
   }
 
-  var origin: PingOrigin { PingOrigin(address: localMember.address, node: name) }
+  var pingOrigin: PingOrigin { PingOrigin(address: localMember.address, node: name) }
 }

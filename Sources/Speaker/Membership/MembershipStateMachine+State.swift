@@ -8,8 +8,8 @@ extension MembershipStateMachine {
     if table[name] == nil {
       table.insert(
         MemberTable.Record(
-          member: localMember.member, metadata: localMember.wireMetadata,
-          versions: localMember.versions, stateChangeTime: context.now),
+          member: localMember.member, wireMetadata: localMember.wireMetadata,
+          wireVersions: localMember.versions, stateChangeTime: context.now),
         using: &context.generator)
     }
     broadcastSelf()
@@ -20,7 +20,7 @@ extension MembershipStateMachine {
   private mutating func broadcastSelf() {
     table[name]?.member.incarnation = localMember.incarnation
     table[name]?.member.metadata = localMember.metadata
-    table[name]?.metadata = localMember.wireMetadata
+    table[name]?.wireMetadata = localMember.wireMetadata
     broadcastQueue.add(Message.alive(localMember.aliveMessage).encoded, about: name)
   }
 
@@ -30,7 +30,7 @@ extension MembershipStateMachine {
   ) {
     localMember.incrementIncarnation(above: accusedIncarnation)
     // A member that has to refute a message may have been too slow to respond.
-    awareness.apply(1)
+    awareness.adjustScore(by: 1)
     broadcastSelf()
     context.report(.refuted(incarnation: localMember.incarnation))
     if failureDetector.isEnabled { sendToMembers(.alive(localMember.aliveMessage), &context) }
@@ -65,7 +65,7 @@ extension MembershipStateMachine {
     if let versions = alive.versions, !versions.isValid {
       return context.report(.ignored(.invalidVersions(alive.node), from: nil))
     }
-    guard alive.node != name else { return handleAliveSelf(alive, from: source, &context) }
+    guard alive.node != name else { return handleAliveAboutSelf(alive, from: source, &context) }
     guard alive.address.isOfSameFamily(as: localMember.address) else {
       return context.report(.ignored(.otherFamily(alive.node), from: nil))
     }
@@ -131,9 +131,9 @@ extension MembershipStateMachine {
     record.member.incarnation = alive.incarnation
     record.member.address = alive.address
     record.member.metadata = alive.metadata ?? []
-    record.metadata = alive.metadata
+    record.wireMetadata = alive.metadata
     if let versions = alive.versions {
-      record.versions = versions
+      record.wireVersions = versions
       record.member.versions = versions
     }
     if before.state != .alive {
@@ -154,7 +154,7 @@ extension MembershipStateMachine {
   private func canReclaim(
     _ known: MemberTable.Record, at address: MemberAddress, now: ContinuousClock.Instant
   ) -> Bool {
-    if let expectedAddress = peers.addressesByName[known.member.name] {
+    if let expectedAddress = seedPeers.addressesByName[known.member.name] {
       return expectedAddress == address
     }
     return switch known.member.state {
@@ -167,7 +167,7 @@ extension MembershipStateMachine {
   }
 
   /// Handles a forwarded `alive` message about this member, which may originate from a previous process.
-  private mutating func handleAliveSelf(
+  private mutating func handleAliveAboutSelf(
     _ alive: Alive, from source: MemberAddress?,
     _ context: inout EventContext<some RandomNumberGenerator>
   ) {
@@ -227,7 +227,7 @@ extension MembershipStateMachine {
         [Message.alive(localMember.aliveMessage).encoded], to: source, knownAs: nil, &context)
     }
     guard let record = accusedRecord(for: accusation, from: source, &context) else { return }
-    if record.suspicion != nil { return confirm(accusation, &context) }
+    if record.suspicion != nil { return confirmSuspicion(accusation, &context) }
     guard record.member.state == .alive else { return }
     guard accusation.node != name else {
       if phase == .running { refute(accusedIncarnation: accusation.incarnation, &context) }
@@ -254,7 +254,7 @@ extension MembershipStateMachine {
     }
   }
 
-  private mutating func confirm(
+  private mutating func confirmSuspicion(
     _ accusation: Accusation, _ context: inout EventContext<some RandomNumberGenerator>
   ) {
     guard table[accusation.node]?.suspicion?.confirm(by: accusation.accuser) == true,
@@ -329,7 +329,7 @@ extension MembershipStateMachine {
     let departed = rows.filter { $0.state == .left && table[$0.alive.node] == nil }
     if !departed.isEmpty {
       let metadata = departed.map { ($0.alive.node, $0.alive.metadata ?? []) }
-      earlierDepartures = Dictionary(metadata) { _, last in last }
+      metadataOfDepartedMembers = Dictionary(metadata) { _, last in last }
     }
     for row in rows {
       let (node, incarnation) = (row.alive.node, row.alive.incarnation)
@@ -356,7 +356,8 @@ extension MembershipStateMachine {
     let rows = table.allRecords.map { record in
       let alive = Alive(
         incarnation: record.member.incarnation, node: record.member.name,
-        address: record.member.address, metadata: record.metadata, versions: record.versions)
+        address: record.member.address, metadata: record.wireMetadata, versions: record.wireVersions
+      )
       return PushPull.Row(alive: alive, state: record.member.state)
     }
     return .pushPull(PushPull(isJoin: isJoin, rows: rows))

@@ -34,13 +34,13 @@ extension MembershipStateMachine {
     let addresses = Set(addresses)
     return perform(now: now, using: &generator) { machine, context in
       let localAddress = machine.localMember.address
-      machine.peers.addresses = addresses.subtracting([localAddress]).filter {
+      machine.seedPeers.addresses = addresses.subtracting([localAddress]).filter {
         $0.isOfSameFamily(as: localAddress)
       }
-      machine.peers.addressesByName = names
+      machine.seedPeers.addressesByName = names
       guard machine.phase == .running else { return }
-      let nonMembers = machine.nonMembers(among: machine.peers.addresses)
-      for address in machine.peers.addresses where !nonMembers.contains(address) {
+      let nonMembers = machine.nonMembers(among: machine.seedPeers.addresses)
+      for address in machine.seedPeers.addresses where !nonMembers.contains(address) {
         context.report(.peerJoined(address))
       }
       machine.joinPeers(&context)
@@ -54,16 +54,16 @@ extension MembershipStateMachine {
 
   /// Starts a round of join attempts with all peers that are not members, a few at a time.
   private mutating func joinPeers(_ context: inout EventContext<some RandomNumberGenerator>) {
-    peers.beginRound(nonMembers(among: peers.addresses))
+    seedPeers.beginRound(nonMembers(among: seedPeers.addresses))
     joinNextPeers(&context)
   }
 
   /// Continues the round, skipping peers that have become members in the meantime.
   private mutating func joinNextPeers(_ context: inout EventContext<some RandomNumberGenerator>) {
-    guard !peers.untriedPeers.isEmpty, phase == .running else { return }
-    let nonMembers = nonMembers(among: peers.untriedPeers)
+    guard !seedPeers.untriedPeers.isEmpty, phase == .running else { return }
+    let nonMembers = nonMembers(among: seedPeers.untriedPeers)
     var joining = streams.joiningPeers
-    while joining.count < Limits.maximumConcurrentJoins, let address = peers.takeNext() {
+    while joining.count < Limits.maximumConcurrentJoins, let address = seedPeers.takeNext() {
       guard !joining.contains(address) else { continue }
       if nonMembers.contains(address) {
         joining.insert(address)
@@ -116,7 +116,7 @@ extension MembershipStateMachine {
     _ context: inout EventContext<some RandomNumberGenerator>
   ) -> StreamID {
     let id = addStream(role, timeout: timeout, &context)
-    let bytes = format.streamMessage(message.encoded, using: &context.generator)
+    let bytes = format.encodeStreamMessage(message.encoded, using: &context.generator)
     context.append(.openStream(id, to: address, sending: format.labelHeader + bytes))
     return id
   }
@@ -174,7 +174,7 @@ extension MembershipStateMachine {
     perform(now: now, using: &generator) { machine, context in
       guard let stream = machine.streams.remove(id) else { return }
       context.cancelTimer(.stream(id))
-      machine.reportFailure(.closed, stream.role, &context)
+      machine.reportJoinFailure(.closed, role: stream.role, &context)
     }
   }
 
@@ -183,7 +183,7 @@ extension MembershipStateMachine {
   ) {
     guard let stream = streams.remove(id) else { return }
     context.append(.closeStream(id))
-    reportFailure(.timedOut, stream.role, &context)
+    reportJoinFailure(.timedOut, role: stream.role, &context)
   }
 
   // MARK: Messages
@@ -195,7 +195,7 @@ extension MembershipStateMachine {
     switch (role, message) {
     case (.inbound, .pushPull(let table)):
       // Respond before merging, so that the response does not echo the rows that the peer just sent.
-      finish(id, pushPullMessage(isJoin: table.isJoin), &context)
+      finishStream(id, sending: pushPullMessage(isJoin: table.isJoin), &context)
       if let conflict = versionConflict(with: table.rows) {
         context.report(.ignored(.invalidVersions(conflict.name), from: nil))
       } else {
@@ -206,7 +206,7 @@ extension MembershipStateMachine {
         context.report(.ignored(.wrongRecipient(ping.node), from: nil))
         return close(id, &context)
       }
-      finish(id, .ack(sequenceNumber: ping.sequenceNumber), &context)
+      finishStream(id, sending: .ack(sequenceNumber: ping.sequenceNumber), &context)
     case (.inbound, .user), (.inbound, .ack), (.inbound, .error):
       context.report(.ignored(.userMessage, from: nil))
       close(id, &context)
@@ -215,7 +215,7 @@ extension MembershipStateMachine {
       if let conflict = versionConflict(with: table.rows) {
         let failure = StreamFailure.incompatible(
           member: conflict.name, conflict.versions)
-        return reportFailure(failure, role, &context)
+        return reportJoinFailure(failure, role: role, &context)
       }
       merge(table.rows, from: address, &context)
       if isJoin {
@@ -224,13 +224,13 @@ extension MembershipStateMachine {
       }
     case (.pushPull, .error(let text)):
       close(id, &context)
-      reportFailure(.rejected(text), role, &context)
+      reportJoinFailure(.rejected(text), role: role, &context)
     case (.pushPull, .ping), (.pushPull, .ack), (.pushPull, .user):
       close(id, &context)
-      reportFailure(.unexpectedMessage, role, &context)
+      reportJoinFailure(.unexpectedMessage, role: role, &context)
     case (.ping(let sequenceNumber), .ack(let ackedNumber)):
-      if ackedNumber == sequenceNumber, probe?.sequenceNumber == sequenceNumber {
-        probe?.receivedTCPAck = true
+      if ackedNumber == sequenceNumber, activeProbe?.sequenceNumber == sequenceNumber {
+        activeProbe?.receivedTCPAck = true
       }
       close(id, &context)
     case (.ping, .ping), (.ping, .pushPull), (.ping, .user), (.ping, .error), (.finishing, _):
@@ -241,9 +241,9 @@ extension MembershipStateMachine {
   private func versionConflict(
     with rows: [PushPull.Row]
   ) -> (name: String, versions: ProtocolVersions)? {
-    ProtocolVersions.conflict(
+    ProtocolVersions.firstIncompatibleMember(
       among: rows.map { ($0.alive.node, $0.state == .alive, $0.alive.versions) }
-        + table.allRecords.map { ($0.member.name, $0.member.state == .alive, $0.versions) })
+        + table.allRecords.map { ($0.member.name, $0.member.state == .alive, $0.wireVersions) })
   }
 
   private mutating func handleDecodingError(
@@ -255,21 +255,21 @@ extension MembershipStateMachine {
       context.report(.ignored(.undecodable(error), from: nil))
       // Members of another cluster get no response.
       if error == .labelMismatch { return close(id, &context) }
-      finish(id, .error("\(error)"), &context)
+      finishStream(id, sending: .error("\(error)"), &context)
     case .pushPull, .ping:
       close(id, &context)
-      reportFailure(.undecodable(error), role, &context)
+      reportJoinFailure(.undecodable(error), role: role, &context)
     case .finishing: break
     }
   }
 
-  private mutating func finish(
-    _ id: StreamID, _ message: StreamMessage,
+  private mutating func finishStream(
+    _ id: StreamID, sending message: StreamMessage,
     _ context: inout EventContext<some RandomNumberGenerator>
   ) {
     guard let format = streams[id]?.format else { return }
     streams.finish(id)
-    let bytes = format.streamMessage(message.encoded, using: &context.generator)
+    let bytes = format.encodeStreamMessage(message.encoded, using: &context.generator)
     context.append(.finishStream(id, sending: bytes))
   }
 
@@ -280,8 +280,8 @@ extension MembershipStateMachine {
   }
 
   /// Reports a failed join. Other failed exchanges are not reported, because they are repeated with another member.
-  private mutating func reportFailure(
-    _ failure: StreamFailure, _ role: Stream.Role,
+  private mutating func reportJoinFailure(
+    _ failure: StreamFailure, role: Stream.Role,
     _ context: inout EventContext<some RandomNumberGenerator>
   ) {
     switch role {

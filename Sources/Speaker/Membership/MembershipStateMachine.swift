@@ -77,17 +77,17 @@ package struct MembershipStateMachine: Sendable {
   var table = MemberTable()
   var broadcastQueue = BroadcastQueue()
   var awareness: Awareness
-  var probe: Probe?
+  var activeProbe: Probe?
   /// Whether a probe tick occurred during the current probe.
   var isProbeDue = false
   var periodicTimers = PeriodicTimers()
-  var relays = RelayedPings()
+  var relayedPings = RelayedPings()
   var streams = OpenStreams()
-  var peers = SeedPeers()
+  var seedPeers = SeedPeers()
   var failureDetector: NodeFailureDetector
   /// The final metadata of members that left before this member joined, keyed by member name. It is learned from
   /// push/pull exchanges.
-  package internal(set) var earlierDepartures: [String: [UInt8]] = [:]
+  package internal(set) var metadataOfDepartedMembers: [String: [UInt8]] = [:]
   private var lastEventTime: ContinuousClock.Instant?
 
   package init(_ configuration: Configuration) throws(ConfigurationError) {
@@ -229,7 +229,7 @@ package struct MembershipStateMachine: Sendable {
     let stall = context.now - lastEventTime
     guard stall > max(parameters.probeInterval, parameters.gossipInterval) * 2 else { return }
     context.report(.stalled(stall))
-    awareness.apply(1)
+    awareness.adjustScore(by: 1)
     cancelProbe(&context)
     restartSuspicions(&context)
     startPushPull(&context)

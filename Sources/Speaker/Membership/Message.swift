@@ -130,7 +130,7 @@ enum CompressedMessage {
 enum CompoundMessage {
   /// The overhead in bytes per part and per compound message.
   static let partOverhead = 2
-  static let frameOverhead = 2
+  static let headerOverhead = 2
 
   /// Encodes at most 255 parts of at most 65,535 bytes each.
   static func encode(_ parts: [[UInt8]]) -> [UInt8] {

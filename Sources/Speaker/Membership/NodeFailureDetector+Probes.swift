@@ -10,11 +10,11 @@ extension NodeFailureDetector {
     if let probe = node.probe {
       guard probe.isRoutine, !isRoutine else { return }
       nodes[name]?.probe?.isRoutine = false
-      if probe.attempts > 1 { escalateProbe(of: name, now: now) }
+      if probe.attemptCount > 1 { escalateProbe(of: name, now: now) }
       return
     }
     lastProbeNumber &+= 1
-    namesByProbe[lastProbeNumber] = name
+    namesByProbeNumber[lastProbeNumber] = name
     nodes[name]?.nextProbeTime = nil
     nodes[name]?.probe = KernelProbeState(
       number: lastProbeNumber, startTime: now, deadline: now + Self.attemptInterval,
@@ -32,14 +32,14 @@ extension NodeFailureDetector {
   mutating func handleProbeResult(
     _ result: KernelProbeResult, for number: UInt32, onLink address: MemberAddress
   ) {
-    guard result != .notSent, let name = namesByProbe[number] else { return }
+    guard result != .notSent, let name = namesByProbeNumber[number] else { return }
     nodes[name]?.probe?.respondingLinks.insert(address)
   }
 
   mutating func handleProbeResult(
     _ result: KernelProbeResult, for number: UInt32, now: ContinuousClock.Instant
   ) {
-    guard let name = namesByProbe[number], let node = nodes[name], let probe = node.probe
+    guard let name = namesByProbeNumber[number], let node = nodes[name], let probe = node.probe
     else { return }
     guard result != .notSent else {
       // Another attempt may still succeed.
@@ -47,18 +47,18 @@ extension NodeFailureDetector {
       return
     }
     needsTimerUpdate = true
-    namesByProbe[number] = nil
+    namesByProbeNumber[number] = nil
     nodes[name]?.probe = nil
-    nodes[name]?.lastProbeResponse = now
-    nodes[name]?.didTimeOut = false
+    nodes[name]?.lastProbeResponseTime = now
+    nodes[name]?.didLastProbeTimeOut = false
     nodes[name]?.unreachableSince = nil
     switch (node.state, result) {
     case (.present, .accepted):
       nodes[name]?.isProbeReliable = true
       nodes[name]?.falseAlarmCount = 0
-      if !probe.isRoutine { nodes[name]?.lastHeartbeat = now }
+      if !probe.isRoutine { nodes[name]?.lastHeartbeatTime = now }
       if node.isSuspected {
-        nodes[name]?.nextProbeTime = now + Self.retryInterval
+        nodes[name]?.nextProbeTime = now + Self.probeRetryInterval
       } else if !probe.isRoutine {
         recordMissedHeartbeat(of: node)
       }
@@ -66,13 +66,13 @@ extension NodeFailureDetector {
       pendingCommands.append(.raiseSuspicion(name))
       recordSpeakerDown(on: name, isCrash: true, now: now)
     case (.present, _):
-      if !probe.isRoutine { nodes[name]?.lastHeartbeat = now }
+      if !probe.isRoutine { nodes[name]?.lastHeartbeatTime = now }
     case (.partitioned, .refused): recordSpeakerDown(on: name, isCrash: true, now: now)
     // The partition ends when the speaker refutes the suspicion.
-    case (.partitioned, _): nodes[name]?.nextProbeTime = now + Self.minimumAbsenceProbeInterval
+    case (.partitioned, _): nodes[name]?.nextProbeTime = now + Self.minimumDownMemberProbeInterval
     case (.speakerDown, _):
       nodes[name]?.isProbeReliable = true
-      let next = now + absenceProbeInterval
+      let next = now + downMemberProbeInterval
       nodes[name]?.nextProbeTime = next
     case (.dead, _):
       // The node has rebooted or was briefly unreachable. Other nodes keep its addresses until its speaker responds.
@@ -95,22 +95,24 @@ extension NodeFailureDetector {
 
   mutating func continueProbe(_ name: String, now: ContinuousClock.Instant) {
     guard var probe = nodes[name]?.probe, let node = nodes[name] else { return }
-    if now - probe.deadline > Self.stallThreshold { (probe.attempts, probe.startTime) = (0, now) }
+    if now - probe.deadline > Self.stallThreshold {
+      (probe.attemptCount, probe.startTime) = (0, now)
+    }
     // If at most two more attempts are needed to declare the node dead, add them to this probe. Starting a new probe
     // would delay the decision.
     let isExtended = node.unreachableSince.map(conclusiveAttemptTime).map { conclusiveTime in
-      probe.lastAttempt < conclusiveTime && conclusiveTime <= now + Self.attemptInterval * 2
+      probe.lastAttemptTime < conclusiveTime && conclusiveTime <= now + Self.attemptInterval * 2
     }
-    guard probe.attempts < Self.attemptsPerProbe || isExtended == true else {
-      namesByProbe[probe.number] = nil
+    guard probe.attemptCount < Self.attemptsPerProbe || isExtended == true else {
+      namesByProbeNumber[probe.number] = nil
       nodes[name]?.probe = nil
       return handleProbeTimeout(of: name, probe, now: now)
     }
-    probe.attempts += 1
+    probe.attemptCount += 1
     probe.deadline = now + Self.attemptInterval
     nodes[name]?.probe = probe
     pendingCommands.append(.probeKernel(probe.number, node.member.address))
-    guard probe.attempts > 1, !probe.isRoutine else { return }
+    guard probe.attemptCount > 1, !probe.isRoutine else { return }
     let links = linkAddresses[name, default: []].subtracting(probe.respondingLinks)
     // Sort to keep simulations deterministic.
     pendingCommands += links.sorted { "\($0)" < "\($1)" }.map { .probeLink(probe.number, $0) }
@@ -132,8 +134,10 @@ extension NodeFailureDetector {
     // Probe two other nodes to confirm that the local node is not the isolated one. Several nodes may have failed
     // together, so choose those that are most likely to be up.
     let referenceNodes = presentNodes(except: name).sorted { left, right in
-      guard left.didTimeOut == right.didTimeOut else { return right.didTimeOut }
-      return (left.lastContact, left.member.name) > (right.lastContact, right.member.name)
+      guard left.didLastProbeTimeOut == right.didLastProbeTimeOut else {
+        return right.didLastProbeTimeOut
+      }
+      return (left.lastContactTime, left.member.name) > (right.lastContactTime, right.member.name)
     }
     for referenceNode in referenceNodes.prefix(2) {
       startProbe(of: referenceNode.member.name, isRoutine: true, now: now)
@@ -144,19 +148,19 @@ extension NodeFailureDetector {
     of name: String, _ probe: KernelProbeState, now: ContinuousClock.Instant
   ) {
     guard let node = nodes[name] else { return }
-    nodes[name]?.didTimeOut = true
+    nodes[name]?.didLastProbeTimeOut = true
     guard !probe.isRoutine else { return }
-    nodes[name]?.nextProbeTime = now + Self.retryInterval
+    nodes[name]?.nextProbeTime = now + Self.probeRetryInterval
     if case .speakerDown = node.state, !node.isProbeReliable {
       // Probes of this node are unreliable, so a later node failure would go undetected.
       return transition(name, to: .speakerGone(since: now), now: now)
     }
-    guard node.lastHeartbeat < probe.startTime, node.isProbeReliable else { return }
+    guard node.lastHeartbeatTime < probe.startTime, node.isProbeReliable else { return }
     if case .dead = node.state { return }
     if node.state.health?.isPresent != false, let links = linkAddresses[name],
       !links.isEmpty, links.isSubset(of: probe.respondingLinks)
     {
-      let next = now + absenceProbeInterval
+      let next = now + downMemberProbeInterval
       nodes[name]?.nextProbeTime = next
       nodes[name]?.unreachableSince = nil
       return transition(name, to: .partitioned, now: now)
@@ -171,7 +175,7 @@ extension NodeFailureDetector {
       let counts =
         isConclusive && hasContactWithPeers(except: name, since: now - Self.isolationTimeout)
       nodes[name]?.unreachableSince = counts ? start : nil
-      guard counts, probe.lastAttempt >= conclusiveAttemptTime(unreachableSince: start),
+      guard counts, probe.lastAttemptTime >= conclusiveAttemptTime(unreachableSince: start),
         hasContactWithPeers(except: name, since: probe.startTime)
       else {
         nodes[name]?.nextProbeTime = now
@@ -182,7 +186,8 @@ extension NodeFailureDetector {
     nodes[name]?.unreachableSince = nil
     // Estimate when the node fell silent: its ring successor missed a heartbeat shortly before the first probe started.
     let missed = start - Self.heartbeatInterval - Self.heartbeatTolerance - Self.attemptInterval
-    let contactTimes = [node.lastHeartbeat, node.lastProbeResponse, missed].compactMap(\.self)
+    let contactTimes = [node.lastHeartbeatTime, node.lastProbeResponseTime, missed].compactMap(
+      \.self)
     transition(name, to: .dead(since: contactTimes.max() ?? missed, detectedAt: now), now: now)
   }
 
@@ -195,6 +200,6 @@ extension NodeFailureDetector {
     -> Bool
   {
     let others = presentNodes(except: name)
-    return others.isEmpty || others.contains { $0.lastContact >= start }
+    return others.isEmpty || others.contains { $0.lastContactTime >= start }
   }
 }

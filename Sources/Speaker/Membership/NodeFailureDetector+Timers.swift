@@ -4,7 +4,8 @@ extension NodeFailureDetector {
   var nextDeadline: ContinuousClock.Instant? {
     guard isEnabled else { return nil }
     return
-      ([nextHeartbeat, nextRoutineProbe, heartbeatDeadline] + nodes.values.map(Self.nextDeadline))
+      ([nextHeartbeatTime, nextRoutineProbeTime, heartbeatDeadline]
+      + nodes.values.map(Self.nextDeadline))
       .compactMap(\.self).min()
   }
 
@@ -25,14 +26,14 @@ extension NodeFailureDetector {
       node.isProbeReliable,
       node.probe?.isRoutine != false, node.nextProbeTime == nil
     else { return nil }
-    return max(node.lastHeartbeat, watchedMember.since) + Self.heartbeatInterval
+    return max(node.lastHeartbeatTime, watchedMember.since) + Self.heartbeatInterval
       + Self.heartbeatTolerance
   }
 
   mutating func advance(now: ContinuousClock.Instant) {
     guard isEnabled else { return }
     needsTimerUpdate = true
-    if let nextHeartbeat, nextHeartbeat <= now {
+    if let nextHeartbeatTime, nextHeartbeatTime <= now {
       sendHeartbeat(now: now)
       resendSuspicions()
     }
@@ -45,7 +46,7 @@ extension NodeFailureDetector {
     {
       advance(name, now: now)
     }
-    if let nextRoutineProbe, nextRoutineProbe <= now { startRoutineProbe(now: now) }
+    if let nextRoutineProbeTime, nextRoutineProbeTime <= now { startRoutineProbe(now: now) }
   }
 
   private mutating func advance(_ name: String, now: ContinuousClock.Instant) {
@@ -69,8 +70,8 @@ extension NodeFailureDetector {
 
   /// Sends a heartbeat to this member's ring successor, and selects the predecessor whose heartbeats it monitors.
   private mutating func sendHeartbeat(now: ContinuousClock.Instant) {
-    let regular = (nextHeartbeat ?? now) + Self.heartbeatInterval
-    nextHeartbeat = regular > now ? regular : now + Self.heartbeatInterval
+    let regular = (nextHeartbeatTime ?? now) + Self.heartbeatInterval
+    nextHeartbeatTime = regular > now ? regular : now + Self.heartbeatInterval
     let ring = nodes.filter { $0.value.state == .present }.keys
     let after = ring.filter { $0 > localName }.min() ?? ring.min()
     if let address = after.flatMap({ nodes[$0]?.member.address }) {
@@ -92,7 +93,7 @@ extension NodeFailureDetector {
   }
 
   mutating func scheduleRoutineProbe(now: ContinuousClock.Instant) {
-    nextRoutineProbe = min(nextRoutineProbe ?? now, now + Self.initialRoutineProbeInterval)
+    nextRoutineProbeTime = min(nextRoutineProbeTime ?? now, now + Self.initialRoutineProbeInterval)
     needsTimerUpdate = true
   }
 
@@ -100,18 +101,18 @@ extension NodeFailureDetector {
   private mutating func startRoutineProbe(now: ContinuousClock.Instant) {
     let idle = nodes.filter { $0.value.state == .present && $0.value.probe == nil }
     let next = idle.min { left, right in
-      switch (left.value.lastRoutineProbe, right.value.lastRoutineProbe) {
+      switch (left.value.lastRoutineProbeTime, right.value.lastRoutineProbeTime) {
       case (let left?, let right?) where left != right: left < right
       case (nil, _?): true
       case (_?, nil): false
       case (_?, _?), (nil, nil): left.key < right.key
       }
     }
-    let isFirst = next.map { $0.value.lastRoutineProbe == nil } ?? false
-    nextRoutineProbe =
+    let isFirst = next.map { $0.value.lastRoutineProbeTime == nil } ?? false
+    nextRoutineProbeTime =
       now + (isFirst ? Self.initialRoutineProbeInterval : Self.routineProbeInterval)
     guard let name = next?.key else { return }
-    nodes[name]?.lastRoutineProbe = now
+    nodes[name]?.lastRoutineProbeTime = now
     startProbe(of: name, isRoutine: true, now: now)
   }
 }

@@ -37,7 +37,7 @@ struct NodeFailureDetector: Sendable {
   struct KernelProbeState: Sendable {
     var number: UInt32
     var startTime: ContinuousClock.Instant
-    var attempts = 1
+    var attemptCount = 1
     /// When the latest attempt times out.
     var deadline: ContinuousClock.Instant
     /// Whether this is a background probe that tests if the kernel responds, rather than a reaction to a suspected
@@ -52,7 +52,7 @@ struct NodeFailureDetector: Sendable {
     var respondingLinks: Set<MemberAddress> = []
 
     /// When the latest attempt was made.
-    var lastAttempt: ContinuousClock.Instant { deadline - NodeFailureDetector.attemptInterval }
+    var lastAttemptTime: ContinuousClock.Instant { deadline - NodeFailureDetector.attemptInterval }
   }
 
   enum Command: Hashable, Sendable {
@@ -95,15 +95,15 @@ struct NodeFailureDetector: Sendable {
     /// Whether the member is present according to gossip.
     var isGossipMember = true
     var isSuspected = false
-    var lastHeartbeat: ContinuousClock.Instant
-    var lastProbeResponse: ContinuousClock.Instant?
+    var lastHeartbeatTime: ContinuousClock.Instant
+    var lastProbeResponseTime: ContinuousClock.Instant?
     var probe: KernelProbeState?
     /// When to probe the node's kernel again.
     var nextProbeTime: ContinuousClock.Instant?
-    var lastRoutineProbe: ContinuousClock.Instant?
+    var lastRoutineProbeTime: ContinuousClock.Instant?
     /// Whether a probe timeout can be trusted, because the node's kernel accepted a probe while the member was healthy.
     var isProbeReliable = false
-    var didTimeOut = false
+    var didLastProbeTimeOut = false
     /// The number of consecutive heartbeats that the member missed while its kernel accepted connections.
     var missedHeartbeats = 0
     /// When the current series of timed-out probes began. Set while the detector waits for `unreachableTimeout` to
@@ -115,8 +115,8 @@ struct NodeFailureDetector: Sendable {
     var crashTimes: [ContinuousClock.Instant] = []
 
     /// The time of the last datagram or response to a probe.
-    var lastContact: ContinuousClock.Instant {
-      max(lastHeartbeat, lastProbeResponse ?? lastHeartbeat)
+    var lastContactTime: ContinuousClock.Instant {
+      max(lastHeartbeatTime, lastProbeResponseTime ?? lastHeartbeatTime)
     }
   }
 
@@ -132,15 +132,15 @@ struct NodeFailureDetector: Sendable {
   /// The number of crashes within ``crashLoopWindow`` after which a speaker is considered gone.
   static let crashLoopThreshold = 3
   static let crashLoopWindow = Duration.seconds(300)
-  static let minimumAbsenceProbeInterval = Duration.milliseconds(200)
+  static let minimumDownMemberProbeInterval = Duration.milliseconds(200)
   /// The probe interval added per cluster member. It caps the combined rate at which all members probe one node.
-  private static let absenceProbeIntervalPerMember = Duration.milliseconds(20)
-  static let retryInterval = Duration.seconds(1)
+  private static let probeIntervalPerClusterMember = Duration.milliseconds(20)
+  static let probeRetryInterval = Duration.seconds(1)
   static let routineProbeInterval = Duration.seconds(30)
   /// The interval between routine probes while some kernels have never been probed.
   static let initialRoutineProbeInterval = Duration.milliseconds(100)
   /// How long to wait after a false alarm before the next routine probe, so that a short outage has time to end.
-  private static let recheckDelay = Duration.seconds(5)
+  private static let falseAlarmRecheckDelay = Duration.seconds(5)
   /// The time without contact with any other member after which the local node is considered isolated.
   static let isolationTimeout = Duration.seconds(1)
   /// How long the entry for a dead node or a permanently stopped speaker is kept.
@@ -153,10 +153,10 @@ struct NodeFailureDetector: Sendable {
   private(set) var isEnabled = false
   var nodes: [String: Node] = [:]
   private var namesByAddress: [MemberAddress: String] = [:]
-  var namesByProbe: [UInt32: String] = [:]
+  var namesByProbeNumber: [UInt32: String] = [:]
   var lastProbeNumber: UInt32 = 0
-  var nextHeartbeat: ContinuousClock.Instant?
-  var nextRoutineProbe: ContinuousClock.Instant?
+  var nextHeartbeatTime: ContinuousClock.Instant?
+  var nextRoutineProbeTime: ContinuousClock.Instant?
   /// The preceding member in the ring, whose heartbeats this member monitors.
   var watchedMember: (name: String, since: ContinuousClock.Instant)?
   var pendingCommands: [Command] = []
@@ -198,8 +198,8 @@ struct NodeFailureDetector: Sendable {
   mutating func start(members: some Sequence<Member>, now: ContinuousClock.Instant) {
     guard !isEnabled else { return }
     (isEnabled, needsTimerUpdate) = (true, true)
-    nextHeartbeat = now
-    nextRoutineProbe = now
+    nextHeartbeatTime = now
+    nextRoutineProbeTime = now
     for member in members where member.state.isPresent { handleAlive(member, now: now) }
   }
 
@@ -219,7 +219,7 @@ struct NodeFailureDetector: Sendable {
   mutating func handleAlive(_ member: Member, now: ContinuousClock.Instant) {
     guard isEnabled, member.name != localName else { return }
     if nodes[member.name] == nil { scheduleRoutineProbe(now: now) }
-    var node = nodes[member.name] ?? Node(member: member, lastHeartbeat: now)
+    var node = nodes[member.name] ?? Node(member: member, lastHeartbeatTime: now)
     namesByAddress[node.member.address] = nil
     namesByAddress[member.address] = member.name
     if node.member.address != member.address { node.isProbeReliable = false }
@@ -239,7 +239,7 @@ struct NodeFailureDetector: Sendable {
     // briefly after its leave message.
     case .speakerDown where !node.isGossipMember: return
     case .speakerDown(let since):
-      if now - since < Self.retryInterval {
+      if now - since < Self.probeRetryInterval {
         // No process restarts this fast. A firewall must be refusing connections, and the speaker never stopped.
         nodes[name]?.crashTimes.removeLast()
         recordFalseAlarm(for: name, now: now)
@@ -253,15 +253,15 @@ struct NodeFailureDetector: Sendable {
   }
 
   private mutating func recordHeartbeat(from name: String, now: ContinuousClock.Instant) {
-    nodes[name]?.lastHeartbeat = now
+    nodes[name]?.lastHeartbeatTime = now
     nodes[name]?.unreachableSince = nil
     nodes[name]?.missedHeartbeats = 0
     guard let node = nodes[name] else { return }
     if node.state == .present, !node.isSuspected { nodes[name]?.nextProbeTime = nil }
-    guard node.didTimeOut else { return }
-    nodes[name]?.didTimeOut = false
+    guard node.didLastProbeTimeOut else { return }
+    nodes[name]?.didLastProbeTimeOut = false
     // Reset the current probe, so that attempts lost in the same outage do not cause a second false alarm.
-    nodes[name]?.probe?.attempts = 0
+    nodes[name]?.probe?.attemptCount = 0
     recordFalseAlarm(for: name, now: now)
   }
 
@@ -272,14 +272,14 @@ struct NodeFailureDetector: Sendable {
     guard let count = nodes[name]?.falseAlarmCount else { return }
     if count > 1 { nodes[name]?.isProbeReliable = false }
     guard count <= 2 else { return }
-    nodes[name]?.lastRoutineProbe = nil
-    nextRoutineProbe = min(nextRoutineProbe ?? now, now + Self.recheckDelay)
+    nodes[name]?.lastRoutineProbeTime = nil
+    nextRoutineProbeTime = min(nextRoutineProbeTime ?? now, now + Self.falseAlarmRecheckDelay)
     needsTimerUpdate = true
   }
 
   /// Handles the ack to an indirect ping.
   mutating func handleAck(_ sequenceNumber: UInt32, now: ContinuousClock.Instant) {
-    for name in namesByProbe.values
+    for name in namesByProbeNumber.values
     where nodes[name]?.probe?.indirectPingSequenceNumber == sequenceNumber {
       return recordHeartbeat(from: name, now: now)
     }
@@ -299,7 +299,7 @@ struct NodeFailureDetector: Sendable {
     let isGraceful = member.state == .left
     // A leave message proves that the node is up, and the next probe shows whether its kernel responds. The age of the
     // last response is irrelevant, because this process may have stalled.
-    guard isGraceful || (node.isProbeReliable && !node.didTimeOut) else {
+    guard isGraceful || (node.isProbeReliable && !node.didLastProbeTimeOut) else {
       return removeNode(member.name)
     }
     // A speaker that is declared dead while its port is open is starved of CPU time and has not crashed.
@@ -309,7 +309,7 @@ struct NodeFailureDetector: Sendable {
   mutating func removeNode(_ name: String) {
     guard let node = nodes.removeValue(forKey: name) else { return }
     if namesByAddress[node.member.address] == name { namesByAddress[node.member.address] = nil }
-    if let probe = node.probe { namesByProbe[probe.number] = nil }
+    if let probe = node.probe { namesByProbeNumber[probe.number] = nil }
     if node.state.health != nil { pendingCommands.append(.nodeHealthChanged(node.member)) }
   }
 
@@ -325,8 +325,8 @@ struct NodeFailureDetector: Sendable {
       name, to: isCrashLooping ? .speakerGone(since: now) : .speakerDown(since: now), now: now)
   }
 
-  var absenceProbeInterval: Duration {
-    max(Self.minimumAbsenceProbeInterval, Self.absenceProbeIntervalPerMember * nodes.count)
+  var downMemberProbeInterval: Duration {
+    max(Self.minimumDownMemberProbeInterval, Self.probeIntervalPerClusterMember * nodes.count)
   }
 
   mutating func transition(_ name: String, to state: State, now: ContinuousClock.Instant) {
@@ -335,7 +335,7 @@ struct NodeFailureDetector: Sendable {
     needsTimerUpdate = true
     if state == .present {
       nodes[name]?.nextProbeTime = nil
-      nodes[name]?.lastRoutineProbe = nil
+      nodes[name]?.lastRoutineProbeTime = nil
       scheduleRoutineProbe(now: now)
     }
     if node.state.health != state.health {

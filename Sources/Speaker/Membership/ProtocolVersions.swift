@@ -48,7 +48,7 @@ extension ProtocolVersions {
   ///
   /// Every member must use versions that all alive members of both tables support. A member that did not specify
   /// versions counts as using version 0.
-  static func conflict(
+  static func firstIncompatibleMember(
     among members: [(name: String, isAlive: Bool, versions: ProtocolVersions?)]
   ) -> (name: String, versions: ProtocolVersions)? {
     var (protocolMin, protocolMax): (UInt8, UInt8) = (0, .max)

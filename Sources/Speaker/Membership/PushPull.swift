@@ -69,7 +69,7 @@ struct PushPullReader {
   }
 
   private var header: Header?
-  private var rowsRead = 0
+  private var decodedRowCount = 0
   private var rows: [PushPull.Row] = []
 
   /// Decodes all complete items at the start of `bytes` and sets `consumed` to their length. Returns the table once it
@@ -81,9 +81,9 @@ struct PushPullReader {
       if header == nil { header = try readHeader(&reader) }
       guard let header else { return nil }
       consumed = reader.offset
-      while rowsRead < header.rowCount {
+      while decodedRowCount < header.rowCount {
         if let row = try PushPull.Row(reading: &reader) { rows.append(row) }
-        rowsRead += 1
+        decodedRowCount += 1
         consumed = reader.offset
       }
       let userState = try reader.readBytes(count: header.userStateLength)
@@ -91,7 +91,8 @@ struct PushPullReader {
       return PushPull(isJoin: header.isJoin, rows: rows, userState: userState)
     } catch .truncated {
       // An incomplete row is parsed again whenever more bytes arrive, so limit its size.
-      guard rowsRead == header?.rowCount || bytes.byteCount - consumed <= Limits.maximumRowSize
+      guard
+        decodedRowCount == header?.rowCount || bytes.byteCount - consumed <= Limits.maximumRowSize
       else {
         throw .tooLarge(limit: Limits.maximumRowSize)
       }

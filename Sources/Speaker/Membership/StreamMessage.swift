@@ -102,7 +102,7 @@ struct StreamDecoder {
   private mutating func readLabel() throws(WireError) -> Bool {
     guard !buffer.isEmpty else { return false }
     do throws(WireError) {
-      let length = try format.checkLabelHeader(of: buffer)
+      let length = try format.validateLabelHeader(of: buffer)
       buffer.removeFirst(length)
       return true
     } catch .truncated {

@@ -19,21 +19,21 @@ struct Suspicion: Hashable, Sendable {
     accusers = [accuser]
   }
 
-  private var confirmations: Int { accusers.count - 1 }
+  private var confirmationCount: Int { accusers.count - 1 }
 
   /// The time at which the member is declared dead.
   var deadline: ContinuousClock.Instant {
     guard requiredConfirmations > 0 else { return startTime + minimumTimeout }
     return startTime
       + remainingSuspicionTime(
-        confirmations: confirmations, expected: requiredConfirmations, elapsed: .zero,
+        confirmations: confirmationCount, expected: requiredConfirmations, elapsed: .zero,
         minimum: minimumTimeout,
         maximum: maximumTimeout)
   }
 
   /// Adds a confirmation. Returns false if there are already enough confirmations or the accuser is a duplicate.
   mutating func confirm(by accuser: String) -> Bool {
-    guard confirmations < requiredConfirmations else { return false }
+    guard confirmationCount < requiredConfirmations else { return false }
     return accusers.insert(accuser).inserted
   }
 

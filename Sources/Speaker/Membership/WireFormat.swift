@@ -28,7 +28,7 @@ struct WireFormat: Sendable {
   }
 
   /// Checks the label at the start of a datagram or stream, and returns the length of its header in bytes.
-  func checkLabelHeader(of bytes: [UInt8]) throws(WireError) -> Int {
+  func validateLabelHeader(of bytes: [UInt8]) throws(WireError) -> Int {
     guard bytes.first == MessageType.label.rawValue else {
       guard label.isEmpty else { throw .labelMismatch }
       return 0
@@ -44,7 +44,7 @@ struct WireFormat: Sendable {
   // MARK: Datagrams
 
   /// Frames a single or compound message as a datagram. Request a checksum only if the receiver supports it.
-  func datagram(
+  func encodeDatagram(
     _ message: [UInt8], withChecksum: Bool, using generator: inout some RandomNumberGenerator
   ) -> [UInt8] {
     var bytes = message
@@ -67,7 +67,7 @@ struct WireFormat: Sendable {
 
   /// Checks and removes the label, and decrypts the rest.
   func open(datagram: [UInt8]) throws(WireError) -> ArraySlice<UInt8> {
-    let bytes = datagram.dropFirst(try checkLabelHeader(of: datagram))
+    let bytes = datagram.dropFirst(try validateLabelHeader(of: datagram))
     guard let cipher else { return bytes }
     do throws(WireError) {
       return try cipher.open(bytes, authenticating: label)[...]
@@ -95,7 +95,7 @@ struct WireFormat: Sendable {
 
   /// Wraps one message for a stream. The connecting side first sends ``labelHeader``. Both sides authenticate the
   /// label.
-  func streamMessage(
+  func encodeStreamMessage(
     _ message: [UInt8], using generator: inout some RandomNumberGenerator
   ) -> [UInt8] {
     let bytes = isCompressionEnabled ? CompressedMessage.encode(message) : message

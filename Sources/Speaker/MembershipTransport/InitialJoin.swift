@@ -10,7 +10,7 @@ struct InitialJoin {
   private static let timeoutAfterFirstResponse = Duration.milliseconds(500)
   private static let totalTimeout = Duration.seconds(3)
 
-  enum Step: Hashable {
+  enum NextStep: Hashable {
     case wait
     /// Call ``timedOut()`` after this delay.
     case waitAtMost(Duration)
@@ -30,14 +30,14 @@ struct InitialJoin {
   }
 
   /// Starts waiting for the initial set of peers. Later calls have no effect.
-  mutating func begin(_ peers: Set<MemberAddress>) -> Step {
+  mutating func begin(_ peers: Set<MemberAddress>) -> NextStep {
     guard case .waitingForPeers = state else { return .wait }
     guard !peers.isEmpty else { return finish() }
     state = .joining(missing: peers, hasResponse: false)
     return .waitAtMost(Self.totalTimeout)
   }
 
-  mutating func peerResponded(_ peer: MemberAddress) -> Step {
+  mutating func peerResponded(_ peer: MemberAddress) -> NextStep {
     guard case .joining(var missing, let hadResponse) = state else { return .wait }
     missing.remove(peer)
     guard !missing.isEmpty else { return finish() }
@@ -45,7 +45,7 @@ struct InitialJoin {
     return hadResponse ? .wait : .waitAtMost(Self.timeoutAfterFirstResponse)
   }
 
-  mutating func peerFailed(_ peer: MemberAddress) -> Step {
+  mutating func peerFailed(_ peer: MemberAddress) -> NextStep {
     guard case .joining(var missing, let hasResponse) = state else { return .wait }
     missing.remove(peer)
     guard !missing.isEmpty else { return finish() }
@@ -53,12 +53,12 @@ struct InitialJoin {
     return .wait
   }
 
-  mutating func timedOut() -> Step {
+  mutating func timedOut() -> NextStep {
     guard case .joining = state else { return .wait }
     return finish()
   }
 
-  private mutating func finish() -> Step {
+  private mutating func finish() -> NextStep {
     state = .complete
     return .complete
   }

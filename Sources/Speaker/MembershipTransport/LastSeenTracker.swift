@@ -35,7 +35,8 @@ struct LastSeenTracker {
   }
 
   /// Returns the last sign of life of each departed member by name, and discards the entries of removed members.
-  mutating func lastSeen(of members: [Member]) -> [String: ContinuousClock.Instant] {
+  mutating func pruneAndEstimateLastSeen(of members: [Member]) -> [String: ContinuousClock.Instant]
+  {
     let addresses = Set(members.map(\.address))
     lastDatagramTimes = lastDatagramTimes.filter { addresses.contains($0.key) }
     let names = Set(members.map(\.name))

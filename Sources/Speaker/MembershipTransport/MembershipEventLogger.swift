@@ -9,7 +9,7 @@ struct MembershipEventLogger {
   static let suppressionInterval = Duration.seconds(60)
   /// The maximum number of rate-limit keys. Only an attack exceeds this limit. Messages that would need another key are
   /// not logged.
-  private static let maximumKeys = 256
+  private static let maximumRateLimitKeys = 256
 
   private struct RateLimitState {
     var limiter = RateLimiter(burst: 1, interval: MembershipEventLogger.suppressionInterval)
@@ -95,11 +95,11 @@ struct MembershipEventLogger {
     case .peerFailed(let address, let failure):
       logJoinFailure(address, failure, now: now)
     case .ignored(let reason, let sender):
-      var metadata: Logger.Metadata = ["reason": "\(reason.text)"]
+      var metadata: Logger.Metadata = ["reason": "\(reason.logDescription)"]
       metadata["address"] = sender.map { "\($0)" }
       logRateLimited(
         reason.isExpected ? .debug : .warning, "ignored a message from a peer", metadata,
-        key: "ignored \(reason.label)", now: now)
+        key: "ignored \(reason.metricLabel)", now: now)
     case .hasLeft: logger.info("left the memberlist cluster")
     }
   }
@@ -148,7 +148,7 @@ struct MembershipEventLogger {
     _ level: Logger.Level, _ message: Logger.Message, _ metadata: Logger.Metadata, key: String,
     now: ContinuousClock.Instant
   ) {
-    guard rateLimits[key] != nil || rateLimits.count < Self.maximumKeys else { return }
+    guard rateLimits[key] != nil || rateLimits.count < Self.maximumRateLimitKeys else { return }
     var state = rateLimits[key] ?? RateLimitState()
     defer { rateLimits[key] = state }
     guard state.limiter.tryAcquire(at: now) else {
@@ -167,7 +167,7 @@ struct MembershipEventLogger {
 }
 
 extension MembershipStateMachine.MessageIgnoreReason {
-  fileprivate var text: String {
+  fileprivate var logDescription: String {
     switch self {
     case .undecodable(let error): "\(error)"
     case .wrongRecipient(let name): "the ping was addressed to \(name)"

@@ -7,7 +7,7 @@ extension MembershipEventLoop {
   struct PendingKernelProbe {
     let id: KernelProbeID
     let probe: KernelProbe
-    let start = ContinuousClock.now
+    let startTime = ContinuousClock.now
   }
 
   /// The timeout after which the socket is closed. The state machine times out the probe much earlier.
@@ -28,7 +28,7 @@ extension MembershipEventLoop {
     var results: [(KernelProbeID, KernelProbeResult)] = []
     pendingKernelProbes.removeAll { pending in
       switch pending.probe.outcome {
-      case .pending: return now - pending.start >= Self.kernelProbeTimeout
+      case .pending: return now - pending.startTime >= Self.kernelProbeTimeout
       case .unreachable: break
       case .accepted: results.append((pending.id, .accepted))
       case .refused: results.append((pending.id, .refused))

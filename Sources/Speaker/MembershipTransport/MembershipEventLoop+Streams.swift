@@ -48,7 +48,7 @@ extension MembershipEventLoop {
     }
   }
 
-  func streamRead(_ bytes: [UInt8], on id: StreamID) {
+  func handleStreamData(_ bytes: [UInt8], on id: StreamID) {
     guard streams.recordReceivedBytes(bytes.count, on: id) else {
       metrics.recordRejectedStream()
       close(id)
@@ -93,7 +93,7 @@ final class StreamHandler: ChannelInboundHandler {
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     let bytes = Array(unwrapInboundIn(data).readableBytesView)
     let stream = stream
-    loop.assumeIsolated { $0.streamRead(bytes, on: stream) }
+    loop.assumeIsolated { $0.handleStreamData(bytes, on: stream) }
   }
 
   func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {

@@ -26,7 +26,7 @@ actor MembershipEventLoop {
   private var generator = SystemRandomNumberGenerator()
   private var sockets: MembershipSockets?
   /// The advertised address, which is kept while the sockets are closed.
-  private var address: MemberAddress?
+  private var advertisedAddress: MemberAddress?
   private var reopenTimer: Scheduled<Void>?
   private var timers: [MembershipStateMachine.Timer: Scheduled<Void>] = [:]
   private var initialJoin = InitialJoin()
@@ -34,7 +34,7 @@ actor MembershipEventLoop {
   /// The events that have not been passed to the observer yet.
   private var pendingEvents: [MembershipStateMachine.Event] = []
   /// The suspected members in the last published view.
-  private var suspects: Set<String> = []
+  private var publishedSuspects: Set<String> = []
   private var peers: Set<MemberAddress>?
   /// The peers that are unreachable because they use the other IP family.
   private var unreachablePeers: Set<MemberAddress> = []
@@ -81,7 +81,7 @@ actor MembershipEventLoop {
       throw .invalidConfiguration(error)
     }
     self.sockets = sockets
-    address = sockets.advertisedMemberAddress
+    advertisedAddress = sockets.advertisedMemberAddress
     eventLogger.logStarted(at: sockets.advertisedMemberAddress)
     perform(stateMachine?.start(now: .now, using: &generator))
   }
@@ -98,8 +98,10 @@ actor MembershipEventLoop {
   /// Reopens the sockets with backoff whenever they are lost, until ``close()`` is called.
   func maintainSockets(_ configuration: MembershipConfiguration) async {
     var configuration = configuration
-    configuration.port = address?.port ?? configuration.port
-    configuration.advertisedAddress = address.flatMap { IPAddress(bytes: $0.unmappedBytes) }
+    configuration.port = advertisedAddress?.port ?? configuration.port
+    configuration.advertisedAddress = advertisedAddress.flatMap {
+      IPAddress(bytes: $0.unmappedBytes)
+    }
     let backoff = Backoff(initial: .milliseconds(100), cap: .seconds(5))
     var failures = 0
     while !isClosed {
@@ -183,19 +185,21 @@ actor MembershipEventLoop {
 
   private func setPeers(_ peers: Set<MemberAddress>, names: [String: MemberAddress]) {
     // Skip unchanged peers, because the state machine already retries the missing ones.
-    guard let address, stateMachine != nil, peers != self.peers || names != self.addressesByName
+    guard let advertisedAddress, stateMachine != nil,
+      peers != self.peers || names != self.addressesByName
     else {
       return
     }
     self.peers = peers
     self.addressesByName = names
-    let unreachable = peers.filter { !$0.isOfSameFamily(as: address) }
+    let unreachable = peers.filter { !$0.isOfSameFamily(as: advertisedAddress) }
     if !unreachable.isSubset(of: unreachablePeers) { eventLogger.logUnreachablePeers(unreachable) }
     let isNew = unreachable != unreachablePeers
     unreachablePeers = unreachable
     metrics.recordUnreachablePeers(unreachable.count)
     // Begin the initial join before setting the peers, because existing members are reported as joined immediately.
-    advanceInitialJoin(initialJoin.begin(peers.subtracting(unreachable).subtracting([address])))
+    advanceInitialJoin(
+      initialJoin.begin(peers.subtracting(unreachable).subtracting([advertisedAddress])))
     perform(stateMachine?.setPeers(peers, names: names, now: .now, using: &generator))
     if isNew { publishView() }
   }
@@ -258,7 +262,7 @@ actor MembershipEventLoop {
   private func perform(_ actions: [MembershipStateMachine.Action]?) {
     for action in actions ?? [] { perform(action) }
     // The state machine reports no event when a member refutes a suspicion, but the suspicion is part of the view.
-    let isRefuted = suspects.contains { stateMachine?.isAlive($0) == true }
+    let isRefuted = publishedSuspects.contains { stateMachine?.isAlive($0) == true }
     guard !pendingEvents.isEmpty || isRefuted else { return }
     publishView()
   }
@@ -312,7 +316,7 @@ actor MembershipEventLoop {
 
   // MARK: Initial join
 
-  private func advanceInitialJoin(_ step: InitialJoin.Step) {
+  private func advanceInitialJoin(_ step: InitialJoin.NextStep) {
     switch step {
     case .wait: break
     case .waitAtMost(let delay):
@@ -333,14 +337,16 @@ actor MembershipEventLoop {
     var view = MembershipView()
     view.members = stateMachine.members.sorted { $0.name < $1.name }
     view.nodeHealth = stateMachine.nodeHealth
-    view.earlierDepartures = stateMachine.earlierDepartures
-    view.lastSeen = lastSeenTracker.lastSeen(of: view.members).merging(view.deadNodes) {
+    view.metadataOfDepartedMembers = stateMachine.metadataOfDepartedMembers
+    view.lastSeen = lastSeenTracker.pruneAndEstimateLastSeen(of: view.members).merging(
+      view.deadNodes
+    ) {
       max($0, $1)
     }
     view.unreachablePeers = unreachablePeers
     view.isInitialJoinComplete = initialJoin.isComplete
     view.healthScore = stateMachine.healthScore
-    suspects = view.suspects
+    publishedSuspects = view.suspects
     metrics.record(view)
     observer(view, events)
   }

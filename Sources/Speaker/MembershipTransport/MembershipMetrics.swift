@@ -9,7 +9,7 @@ package struct MembershipMetrics: Sendable {
   private let unreachablePeers: Gauge
   private let datagramsReceived: Counter
   private let datagramsSent: Counter
-  private let datagramsUnsent: Counter
+  private let datagramSendFailures: Counter
   private let bytesReceived: Counter
   private let bytesSent: Counter
   private let streamsRejected: Counter
@@ -30,7 +30,7 @@ package struct MembershipMetrics: Sendable {
     unreachablePeers = Gauge(label: "metallb_memberlist_peers_out_of_reach", factory: factory)
     datagramsReceived = counter("datagrams_received")
     datagramsSent = counter("datagrams_sent")
-    datagramsUnsent = counter("datagrams_unsent")
+    datagramSendFailures = counter("datagrams_unsent")
     bytesReceived = counter("datagram_bytes_received")
     bytesSent = counter("datagram_bytes_sent")
     streamsRejected = counter("streams_refused")
@@ -57,7 +57,7 @@ package struct MembershipMetrics: Sendable {
     bytesSent.increment(by: bytes)
   }
 
-  func recordSendFailure() { datagramsUnsent.increment() }
+  func recordSendFailure() { datagramSendFailures.increment() }
   func recordRejectedStream() { streamsRejected.increment() }
   func recordJoinFailure() { joinFailures.increment() }
   func recordSocketLoss() { socketLosses.increment() }
@@ -67,7 +67,7 @@ package struct MembershipMetrics: Sendable {
   /// Counts an ignored message by reason.
   func recordIgnored(_ reason: MembershipStateMachine.MessageIgnoreReason) {
     Counter(
-      label: "metallb_memberlist_ignored_total", dimensions: [("reason", reason.label)],
+      label: "metallb_memberlist_ignored_total", dimensions: [("reason", reason.metricLabel)],
       factory: factory
     ).increment()
   }
@@ -75,9 +75,9 @@ package struct MembershipMetrics: Sendable {
 
 extension MembershipStateMachine.MessageIgnoreReason {
   /// The value of the metric's `reason` label, from a fixed set.
-  var label: String {
+  var metricLabel: String {
     switch self {
-    case .undecodable(let error): error.label
+    case .undecodable(let error): error.metricLabel
     case .wrongRecipient: "notForUs"
     case .invalidVersions: "impossibleVersions"
     case .invalidIncarnation: "impossibleIncarnation"
@@ -90,7 +90,7 @@ extension MembershipStateMachine.MessageIgnoreReason {
 }
 
 extension WireError {
-  fileprivate var label: String {
+  fileprivate var metricLabel: String {
     switch self {
     case .truncated: "truncated"
     case .malformed: "malformed"

@@ -23,13 +23,13 @@ struct StreamTable {
   }
 
   private var entries: [StreamID: Entry] = [:]
-  private var connectionCounts: [[UInt8]: Int] = [:]
+  private var connectionCountsByHost: [[UInt8]: Int] = [:]
   private var inboundByteCount = 0
 
   var count: Int { entries.count }
 
   func canAccept(from host: [UInt8]) -> Bool {
-    connectionCounts[host, default: 0] < Self.maximumConnectionsPerHost
+    connectionCountsByHost[host, default: 0] < Self.maximumConnectionsPerHost
   }
 
   /// Adds a connection.
@@ -37,7 +37,7 @@ struct StreamTable {
   /// - Parameter host: The host that opened the connection, or nil for an outbound connection.
   mutating func add(_ id: StreamID, _ channel: any Channel, from host: [UInt8]?) {
     entries[id] = Entry(channel: channel, host: host)
-    if let host { connectionCounts[host, default: 0] += 1 }
+    if let host { connectionCountsByHost[host, default: 0] += 1 }
   }
 
   /// Counts received bytes. Returns false if the limit is exceeded, in which case the caller must close the connection.
@@ -68,8 +68,8 @@ struct StreamTable {
     guard let entry = entries.removeValue(forKey: id) else { return nil }
     if let host = entry.host {
       inboundByteCount -= entry.bytesReceived
-      let left = connectionCounts[host, default: 1] - 1
-      connectionCounts[host] = left > 0 ? left : nil
+      let left = connectionCountsByHost[host, default: 1] - 1
+      connectionCountsByHost[host] = left > 0 ? left : nil
     }
     return entry.channel
   }

@@ -25,7 +25,7 @@ protocol Advertiser: Reconciler {
 
   /// The advertiser's background services, such as its daemon and informers. They start before any Service is
   /// reconciled, and stop in reverse order after ``finishShutdown(within:cause:)``.
-  var services: [any ServiceLifecycle.Service] { get }
+  var backgroundServices: [any ServiceLifecycle.Service] { get }
 
   /// Returns once addresses can be announced. Throws `CancellationError`.
   func waitUntilBackendIsReady() async throws
@@ -55,7 +55,7 @@ protocol Advertiser: Reconciler {
 
   /// The parts of a valid configuration that are not applied on this node. Call
   /// ``SpeakerViewStore/scheduleConfigurationCheck()`` when these problems or the warnings change.
-  var problems: [ConfigurationProblem] { get }
+  var configurationProblems: [ConfigurationProblem] { get }
 
   /// Adds this protocol's information to the response to a user's query. This may send packets.
   ///
@@ -81,7 +81,7 @@ extension Advertiser {
   func waitUntilBackendIsReady() async throws {}
   func prepare(for change: Change<KubernetesAPI.Service>) {}
   func performDeferredChecks(for service: ServiceSnapshot, in view: SpeakerView) {}
-  var problems: [ConfigurationProblem] { [] }
+  var configurationProblems: [ConfigurationProblem] { [] }
 }
 
 /// The outcome of reconciling a Service: either this node announces it, or the reason why it does not.

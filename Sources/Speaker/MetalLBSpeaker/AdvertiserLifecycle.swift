@@ -49,7 +49,7 @@ struct AdvertiserLifecycle: ServiceLifecycle.Service {
     coordinator.stop()
     // Publish `isStopping` before determining the cause, which takes seconds if the API server is unreachable. The node
     // may be powering off in the meantime.
-    gossip.updateMetadata { $0.serving.isStopping = true }
+    gossip.updateMetadata { $0.servingStatus.isStopping = true }
     let cause = await shutdownInspector.determineCause(viewReconciler.store.current)
     let timeout =
       viewReconciler.store.current?.hasOtherMembers == true ? Self.handoverTimeout : .zero

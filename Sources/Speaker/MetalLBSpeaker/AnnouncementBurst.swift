@@ -22,7 +22,7 @@ struct AnnouncementBurst: Sendable {
     )
   }
 
-  func pausesBacklogs(now: ContinuousClock.Instant) -> Bool {
+  func shouldPauseBacklogs(now: ContinuousClock.Instant) -> Bool {
     guard let (first, last) = changeTimes else { return false }
     return now - last < Self.pauseDuration && Int((now - first) / Self.timeSlice).isMultiple(of: 2)
   }

@@ -17,7 +17,7 @@ final class AnnouncementCoordinator: Sendable {
     /// The names of the protocols whose initial sync is complete.
     var syncedProtocols: Set<String> = []
     /// The last result for each Service, grouped by protocol name.
-    var results: [String: [NamespacedName: AnnouncementResult]] = [:]
+    var resultsByProtocol: [String: [NamespacedName: AnnouncementResult]] = [:]
     var burst = AnnouncementBurst()
     var isStopped = false
     var changeHandlers: [@Sendable (NamespacedName) -> Void] = []
@@ -76,7 +76,7 @@ final class AnnouncementCoordinator: Sendable {
 
   /// Returns whether this node announces a Service over any protocol.
   func isAnnounced(_ service: NamespacedName) -> Bool {
-    state.withLock { $0.results.values.contains { $0[service] == .announced } }
+    state.withLock { $0.resultsByProtocol.values.contains { $0[service] == .announced } }
   }
 
   /// Whether every advertiser has reconciled every Service in the initial list.
@@ -86,13 +86,13 @@ final class AnnouncementCoordinator: Sendable {
   func waitForInitialSync() async throws { try await initialSyncLatch.wait() }
 
   /// Whether Services are waiting to be reconciled.
-  var isBusy: Bool {
+  var hasPendingServices: Bool {
     let (active, synced) = state.withLock { ($0.activeAdvertisers, $0.syncedProtocols) }
     return active.count > synced.count || active.contains { $0.hasQueuedKeys }
   }
 
   /// Whether backlogs of status writes and events must wait for announcements. See ``AnnouncementBurst``.
-  var pausesBacklogs: Bool { state.withLock(\.burst).pausesBacklogs(now: time.now) }
+  var shouldPauseBacklogs: Bool { state.withLock(\.burst).shouldPauseBacklogs(now: time.now) }
 
   // MARK: Queuing
 
@@ -147,13 +147,13 @@ final class AnnouncementCoordinator: Sendable {
     _ service: NamespacedName, with advertiser: some Advertiser, isInitial: Bool = false
   ) {
     guard !state.withLock(\.isStopped), let view = viewStore.current else { return }
-    metrics.updates.increment()
+    metrics.reconcileCounter.increment()
     var snapshot = informers.snapshot(of: service, in: view)
     snapshot.pendingAddresses = kubeProxy.addressesWithoutRules(of: snapshot, isInitial: isInitial)
     let result = advertiser.reconcile(snapshot, in: view)
     let (name, new) = (advertiser.protocolName, snapshot.info == nil ? nil : result)
     let handlers = state.withLock { state in
-      let old = exchange(&state.results[name, default: [:]][service], with: new)
+      let old = exchange(&state.resultsByProtocol[name, default: [:]][service], with: new)
       if !isInitial, (old == .announced) != (result == .announced) {
         state.burst.recordChange(now: time.now)
       }

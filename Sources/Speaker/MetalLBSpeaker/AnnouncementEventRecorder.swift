@@ -34,7 +34,7 @@ struct AnnouncementEventRecorder: Sendable {
   func recordNodeAssigned(on service: KubernetesAPI.Service?) {
     record(
       .normal, .nodeAssigned,
-      "announcing from \(AnnouncementEvent.source(node: node, protocolName: protocolName))",
+      "announcing from \(AnnouncementEvent.sourcePhrase(node: node, protocolName: protocolName))",
       on: service)
   }
 

@@ -44,7 +44,9 @@ final class EndpointSliceFilter: ServiceLifecycle.Service {
   private func updateFilterPeriodically() async throws {
     var total = await countSlices() ?? 0
     // A small cluster is never filtered, so the EndpointSlice informer can start without waiting for the Services.
-    if !EndpointSliceWatchPolicy.isWorthwhile(names: 0, total: total) { filterChosen.open() }
+    if !EndpointSliceWatchPolicy.isSelectorWorthwhile(nameCount: 0, sliceCount: total) {
+      filterChosen.open()
+    }
     try await services.waitForSync()
     while true {
       policy.withLock { [total] selection in

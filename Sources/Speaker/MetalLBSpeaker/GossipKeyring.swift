@@ -23,7 +23,7 @@ struct GossipKeyring {
   /// The key for encryption.
   private var primaryKey: GossipKey?
   /// The time at which the first key in the files replaces `primaryKey`.
-  private var switchTime: ContinuousClock.Instant?
+  private var primaryKeySwitchTime: ContinuousClock.Instant?
   private var retiredKeys: [(key: GossipKey, until: ContinuousClock.Instant)] = []
 
   /// - Parameter fileKeys: The initial keys, with the encryption key first.
@@ -44,27 +44,27 @@ struct GossipKeyring {
 
   /// Updates the keyring with the keys currently in the files. Call this periodically.
   mutating func update(_ read: [GossipKey], now: ContinuousClock.Instant) {
-    if read != fileKeys { replace(with: read, now: now) }
-    if let switchTime, switchTime <= now { switchPrimaryKey() }
+    if read != fileKeys { replaceFileKeys(with: read, now: now) }
+    if let primaryKeySwitchTime, primaryKeySwitchTime <= now { switchPrimaryKey() }
     retiredKeys.removeAll { $0.until <= now }
   }
 
-  private mutating func replace(with read: [GossipKey], now: ContinuousClock.Instant) {
+  private mutating func replaceFileKeys(with read: [GossipKey], now: ContinuousClock.Instant) {
     let known = keys
     // Keys that are already retired keep their deadline.
     let used = ([primaryKey].compactMap(\.self) + fileKeys).filter { !read.contains($0) }
     retiredKeys += used.map { ($0, now.advanced(by: Self.retentionPeriod)) }
     fileKeys = read
-    guard let first = read.first, first != primaryKey else { return switchTime = nil }
+    guard let first = read.first, first != primaryKey else { return primaryKeySwitchTime = nil }
     if known.contains(first) {
       switchPrimaryKey()
     } else {
-      switchTime = now.advanced(by: Self.propagationDelay)
+      primaryKeySwitchTime = now.advanced(by: Self.propagationDelay)
     }
   }
 
   private mutating func switchPrimaryKey() {
     primaryKey = fileKeys.first
-    switchTime = nil
+    primaryKeySwitchTime = nil
   }
 }

@@ -33,7 +33,7 @@ enum GossipKeys {
   static func read(_ source: Source) -> [GossipKey]? {
     switch source {
     case .unencrypted: return []
-    case .secret(let secret): return keys(of: [secret])
+    case .secret(let secret): return deriveKeys(from: [secret])
     case .directory(let path):
       let directory = URL(filePath: path)
       guard let first = readSecret(in: directory, named: fileName) else { return nil }
@@ -44,11 +44,11 @@ enum GossipKeys {
         else { return nil }
         return (number, secret)
       }
-      return keys(of: [first] + others.sorted { $0.0 < $1.0 }.map(\.1))
+      return deriveKeys(from: [first] + others.sorted { $0.0 < $1.0 }.map(\.1))
     }
   }
 
-  private static func keys(of secrets: [[UInt8]]) -> [GossipKey] {
+  private static func deriveKeys(from secrets: [[UInt8]]) -> [GossipKey] {
     secrets.map { GossipKey(secret: $0) } + secrets.map { GossipKey(digestOf: $0) }
   }
 

@@ -114,15 +114,15 @@ final class KubeProxyProber: Sendable {
     isAnnounced: (NamespacedName) -> Bool
   ) async -> (hasChanged: Bool, interval: Duration) {
     healthChecksStarted.open()
-    await checkRules()
+    await probeAPIServiceClusterIP()
     await checkLiveness(isAnnounced: isAnnounced)
     return state.withLock { state in
       let old = exchange(&state.failure, with: state.health.failure)
-      return (old != state.failure, state.health.interval)
+      return (old != state.failure, state.health.nextProbeDelay)
     }
   }
 
-  private func checkRules() async {
+  private func probeAPIServiceClusterIP() async {
     guard let probe = informers.apiService.store[Self.apiService]?.clusterIPProbe else { return }
     let result = await runProbe(probe)
     var direct: [ProbeResult] = []

@@ -21,7 +21,7 @@ struct KubeProxyStartup: Sendable {
   static let healthPort: UInt16 = 10256
   static let recentBootThreshold = Duration.seconds(300)
   static let timeout = Duration.seconds(8)
-  static let rulesDelay = Duration.seconds(2)
+  static let ruleProgrammingDelay = Duration.seconds(2)
   private static let pollInterval = Duration.milliseconds(200)
   /// The number of other nodes to probe.
   private static let sampleSize = 3
@@ -30,10 +30,12 @@ struct KubeProxyStartup: Sendable {
   var logger: Logger
   /// The time since the node booted, or nil if it is unknown.
   var uptime: Duration? = .sinceBoot
-  var connections: @Sendable () -> KernelConnections = { .current }
+  var readConnections: @Sendable () -> KernelConnections = { .current }
   var runProbe: TCPProbe.Runner = { await $0.run() }
 
-  private var isKubeProxyRunning: Bool { connections().listeningPorts.contains(Self.healthPort) }
+  private var isKubeProxyRunning: Bool {
+    readConnections().listeningPorts.contains(Self.healthPort)
+  }
 
   /// Returns when the speaker may join.
   ///
@@ -50,7 +52,7 @@ struct KubeProxyStartup: Sendable {
       guard time.now < deadline else { return }
       try await time.sleep(for: Self.pollInterval)
     }
-    try await time.sleep(for: Self.rulesDelay)
+    try await time.sleep(for: Self.ruleProgrammingDelay)
   }
 }
 

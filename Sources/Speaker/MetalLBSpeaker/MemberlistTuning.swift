@@ -45,24 +45,24 @@ enum MemberlistTuning {
     let reader = Reader(object: object)
     var parameters = base
     parameters.streamTimeout = try reader.duration("TCPTimeout")
-    parameters.indirectChecks = try reader.number("IndirectChecks")
-    parameters.retransmitMultiplier = try reader.number("RetransmitMult")
-    parameters.suspicionMultiplier = try reader.number("SuspicionMult")
-    parameters.suspicionMaxTimeoutMultiplier = try reader.number("SuspicionMaxTimeoutMult")
+    parameters.indirectChecks = try reader.integer("IndirectChecks")
+    parameters.retransmitMultiplier = try reader.integer("RetransmitMult")
+    parameters.suspicionMultiplier = try reader.integer("SuspicionMult")
+    parameters.suspicionMaxTimeoutMultiplier = try reader.integer("SuspicionMaxTimeoutMult")
     parameters.pushPullInterval = try reader.duration("PushPullInterval")
     parameters.probeTimeout = try reader.duration("ProbeTimeout")
     parameters.probeInterval = try reader.duration("ProbeInterval")
     parameters.usesTCPPings = try !reader.bool("DisableTcpPings")
-    parameters.awarenessMaxMultiplier = try reader.number("AwarenessMaxMultiplier")
-    parameters.gossipNodes = try reader.number("GossipNodes")
+    parameters.awarenessMaxMultiplier = try reader.integer("AwarenessMaxMultiplier")
+    parameters.gossipNodes = try reader.integer("GossipNodes")
     parameters.gossipInterval = try reader.duration("GossipInterval")
     parameters.gossipToTheDeadTime = try reader.duration("GossipToTheDeadTime")
     parameters.verifiesIncoming = try reader.bool("GossipVerifyIncoming")
     parameters.verifiesOutgoing = try reader.bool("GossipVerifyOutgoing")
     parameters.isCompressionEnabled = try reader.bool("EnableCompression")
-    parameters.maximumDatagramSize = try reader.number("UDPBufferSize")
+    parameters.maximumDatagramSize = try reader.integer("UDPBufferSize")
     // These two fields tune queues that this implementation does not have.
-    _ = try reader.number("HandoffQueueDepth")
+    _ = try reader.integer("HandoffQueueDepth")
     _ = try reader.duration("QueueCheckInterval")
     return parameters
   }
@@ -81,7 +81,7 @@ enum MemberlistTuning {
       return duration
     }
 
-    func number(_ name: String) throws(InvalidFileError) -> Int {
+    func integer(_ name: String) throws(InvalidFileError) -> Int {
       guard let value = object[name], !value.isNull else { return 0 }
       // No field has a sensible value outside of this range.
       guard let number = value.integerValue, 0...1_000_000 ~= number else {

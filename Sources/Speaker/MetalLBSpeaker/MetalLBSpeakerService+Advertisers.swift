@@ -46,9 +46,9 @@ extension MetalLBSpeakerService {
     if let frrReconciler { manager.add(frrReconciler, name: "frr") }
     guard let backend = backends.bgp ?? frrReconciler else { return nil }
     return BGPReconciler(
-      manager: manager, backend: backend, bfd: backends.bfd, options: options, client: client,
+      manager: manager, backend: backend, bfdDaemon: backends.bfd, options: options, client: client,
       informers: informers, view: viewStore, coordinator: coordinator, statuses: statuses,
       events: events,
-      pod: pod, connections: backends.connections)
+      pod: pod, connections: backends.readConnections)
   }
 }

@@ -89,7 +89,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     let gossip = try SpeakerGossip(
       options: options, informers: informers, metrics: metricsFactory, time: time, logger: logger)
     let pod = CurrentPod(options.podName, namespace: options.namespace, client: client)
-    manager.add(services: [recorder] + informers.all + [gossip])
+    manager.add(services: [recorder] + informers.backgroundServices + [gossip])
 
     let nodeStateQueue: WorkQueue<NodeStateReconciler.Key> = manager.makeQueue()
     let view = SpeakerViewStore(manager: manager, nodeStateQueue: nodeStateQueue)
@@ -99,8 +99,8 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     let coordinator = AnnouncementCoordinator(
       informers: informers, viewStore: view, kubeProxy: kubeProxy, metrics: metrics, time: time)
     recorder.deferEvents { queued in
-      coordinator.isBusy
-        || queued > AnnouncementBurst.backlogThreshold && coordinator.pausesBacklogs
+      coordinator.hasPendingServices
+        || queued > AnnouncementBurst.backlogThreshold && coordinator.shouldPauseBacklogs
     }
     let stateWriter = ConfigurationStateWriter(
       .speaker(node: options.nodeName), namespace: options.namespace,
@@ -108,7 +108,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
       owner: { try await pod.reference() })
     let shutdown = ShutdownInspector(
       client: client, pod: pod, podName: options.podName, namespace: options.namespace,
-      speakers: informers.speakerPods, time: time)
+      speakerPods: informers.speakerPods, time: time)
 
     let hostRules =
       options.hasHostRules || options.hasConnectionHandover
@@ -142,7 +142,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
         otherWarnings: { hostRules?.warnings ?? [] }, stateWriter: stateWriter),
       recorder: recorder, metrics: metrics)
 
-    manager.add(services: coordinator.advertisers.flatMap { $0.services })
+    manager.add(services: coordinator.advertisers.flatMap { $0.backgroundServices })
     manager.add(statuses, name: "status")
     if let hostRules {
       manager.add(services: [HostRulesReconciler.Cleanup(reconciler: hostRules)])

@@ -54,7 +54,7 @@ actor NodeStateReconciler: Reconciler {
   private let time: TimeSource
   private let logger: Logger
   /// The kube-proxy failures for which some speaker has already emitted an event, keyed by node name.
-  private var knownFailures: [String: KubeProxyFailure] = [:]
+  private var reportedKubeProxyFailures: [String: KubeProxyFailure] = [:]
 
   init(
     manager: Manager, queue: WorkQueue<Key>, options: SpeakerOptions, client: APIClient,
@@ -75,7 +75,7 @@ actor NodeStateReconciler: Reconciler {
     time = manager.time
     logger = manager.logger
     queryResponder = QueryResponder(
-      options: options, client: client, view: viewStore, coordinator: coordinator,
+      options: options, client: client, viewStore: viewStore, coordinator: coordinator,
       hostRules: hostRules,
       time: manager.time, logger: manager.logger)
     gossip.updateMetadata { $0.tenure = .starting }
@@ -215,7 +215,7 @@ actor NodeStateReconciler: Reconciler {
     } else {
       logger.info("kube-proxy has recovered on this node")
     }
-    gossip.updateMetadata { $0.serving.proxyFailure = failure }
+    gossip.updateMetadata { $0.servingStatus.proxyFailure = failure }
     queue.add(.kubeProxyFailures)
     return interval
   }
@@ -228,7 +228,7 @@ actor NodeStateReconciler: Reconciler {
     let (node, summary) = (options.nodeName, gossip.servingSummary)
     var failures = summary?.proxyFailures ?? [:]
     failures[node] = kubeProxy.failure
-    let known = exchange(&knownFailures, with: failures)
+    let known = exchange(&reportedKubeProxyFailures, with: failures)
     let reporter = summary?.reporter
     let reported = failures.filter { reporter == node || $0.key == node }.sorted { $0.key < $1.key }
     if reporter == node || reporter == nil {

@@ -64,7 +64,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   }
 
   /// The work items that this writer adds to the ``StatusReconciler`` queue.
-  enum Work: Hashable, Sendable {
+  enum WorkItem: Hashable, Sendable {
     /// Waits for the cache, and then starts writing.
     case start
     /// Schedules a subject once its delay has passed.
@@ -76,15 +76,15 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   /// A first-in, first-out queue without duplicates.
   private struct SubjectQueue {
     private(set) var subjects = Deque<Object.Subject>()
-    private var members: Set<Object.Subject> = []
+    private var queuedSubjects: Set<Object.Subject> = []
 
     mutating func append(_ subject: Object.Subject) {
-      if members.insert(subject).inserted { subjects.append(subject) }
+      if queuedSubjects.insert(subject).inserted { subjects.append(subject) }
     }
 
     mutating func popFirst() -> Object.Subject? {
       guard let subject = subjects.popFirst() else { return nil }
-      members.remove(subject)
+      queuedSubjects.remove(subject)
       // Replace the empty queue to free its storage, which may have grown to thousands of subjects.
       if subjects.isEmpty { self = SubjectQueue() }
       return subject
@@ -97,7 +97,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     var immediateQueue = SubjectQueue()
     var backlog = SubjectQueue()
     /// The subjects that are being written, and whether each must be written again afterward.
-    var activeSubjects: [Object.Subject: Bool] = [:]
+    var needsRewriteByActiveSubject: [Object.Subject: Bool] = [:]
     /// The number of consecutive failures of each subject.
     var failureCounts: [Object.Subject: Int] = [:]
     /// The writes that the informer has not delivered yet.
@@ -115,8 +115,8 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     /// Removes the oldest subject that no other worker is writing from a lane, and marks it as active.
     mutating func beginWrite(in lane: Lane) -> Object.Subject? {
       while let subject = lane == .immediate ? immediateQueue.popFirst() : backlog.popFirst() {
-        let isActive = activeSubjects[subject] != nil
-        activeSubjects[subject] = isActive
+        let isActive = needsRewriteByActiveSubject[subject] != nil
+        needsRewriteByActiveSubject[subject] = isActive
         if !isActive { return subject }
       }
       return nil
@@ -124,7 +124,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   }
 
   /// The retry delay after an update fails because another client changed or deleted the object.
-  private static var conflictDelay: Duration { .milliseconds(500) }
+  private static var conflictRetryDelay: Duration { .milliseconds(500) }
   /// The delay before a deleted object is created again. It limits the rate at which two nodes delete each other's
   /// objects.
   private static var recreationDelay: Duration { .seconds(5) }
@@ -135,7 +135,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     Backoff(initial: .milliseconds(5), cap: .seconds(120), jitter: 0)
   }
   /// The interval at which a paused backlog checks whether it may continue.
-  private static var pollInterval: Duration { .milliseconds(100) }
+  private static var backlogPollInterval: Duration { .milliseconds(100) }
 
   private let cache: NodeStatusCache<Object>
   private let reconciler: StatusReconciler
@@ -167,12 +167,14 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   /// are waiting for them.
   func start(source: any NodeStatusSource<Object>) {
     state.withLock { $0.source = source }
-    reconciler.queue.add(key(.start))
+    reconciler.queue.add(queueKey(for: .start))
   }
 
   /// Schedules a subject whose status may have changed.
   func schedule(_ subject: Object.Subject, after delay: Duration = .zero) {
-    guard delay <= .zero else { return reconciler.queue.add(key(.due(subject)), after: delay) }
+    guard delay <= .zero else {
+      return reconciler.queue.add(queueKey(for: .due(subject)), after: delay)
+    }
     // Workers continue until their lane is empty, so only the first subject has to wake them.
     let needsWorkers = state.withLock { state in
       defer { state.immediateQueue.append(subject) }
@@ -183,15 +185,15 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
 
   private func wakeWorkers(of lane: Lane) {
     for worker in 0..<StatusReconciler.workersPerLane {
-      reconciler.queue.add(key(.write(lane, worker: worker)))
+      reconciler.queue.add(queueKey(for: .write(lane, worker: worker)))
     }
   }
 
-  private func key(_ work: Work) -> StatusReconciler.Key {
+  private func queueKey(for work: WorkItem) -> StatusReconciler.Key {
     StatusReconciler.Key(work: work) { try await self.perform(work) }
   }
 
-  private func perform(_ work: Work) async throws -> ReconcileResult {
+  private func perform(_ work: WorkItem) async throws -> ReconcileResult {
     switch work {
     case .start:
       try await cancelWhenGracefulShutdown { try await self.cache.informer.waitForSync() }
@@ -200,8 +202,8 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     case .due(let subject): schedule(subject)
     case .write(let lane, _):
       if state.withLock({ $0.divertToBacklog() }) { wakeWorkers(of: .backlog) }
-      while lane == .backlog, reconciler.coordinator.pausesBacklogs {
-        try await reconciler.time.sleep(for: Self.pollInterval)
+      while lane == .backlog, reconciler.coordinator.shouldPauseBacklogs {
+        try await reconciler.time.sleep(for: Self.backlogPollInterval)
       }
       guard let source = state.withLock({ $0.source }),
         let subject = state.withLock({ $0.beginWrite(in: lane) })
@@ -217,7 +219,9 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   private func process(_ subject: Object.Subject, source: any NodeStatusSource<Object>) async throws
   {
     defer {
-      let isOutdated = state.withLock { $0.activeSubjects.removeValue(forKey: subject) }
+      let isOutdated = state.withLock {
+        $0.needsRewriteByActiveSubject.removeValue(forKey: subject)
+      }
       if isOutdated == true { schedule(subject) }
     }
     do {
@@ -269,7 +273,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   private func write(
     _ status: Object.Status, _ subject: Object.Subject, _ source: any NodeStatusSource<Object>
   ) async throws -> ReconcileResult {
-    let owner = try await owner(outlivesPod: source.outlivesPod(subject))
+    let owner = try await ownerReference(outlivesPod: source.outlivesPod(subject))
     let (own, others) = objects(about: subject)
     // Do not reuse an object owned by an earlier Pod, because Kubernetes garbage-collects it with that Pod.
     let usable = own.filter { object in
@@ -285,7 +289,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     if object.status != status {
       object.status = status
       guard let written = try await update(object) else {
-        return .requeue(after: Self.conflictDelay)
+        return .requeue(after: Self.conflictRetryDelay)
       }
       object = written
     }
@@ -302,7 +306,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   }
 
   /// Returns the owner reference for an object. The object is garbage-collected with its owner.
-  private func owner(outlivesPod: Bool) async throws -> OwnerReference? {
+  private func ownerReference(outlivesPod: Bool) async throws -> OwnerReference? {
     guard outlivesPod, var controller = try await reconciler.pod.controller()
     else { return try await reconciler.pod.reference() }
     (controller.controller, controller.blockOwnerDeletion) = (nil, nil)
@@ -316,7 +320,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
       let stored = cache.objects(about: subject)
       let cached = stored.filter { $0.belongs(to: cache.node) }
       let own =
-        cached.compactMap { pending.current($0.namespacedName, cached: $0) }
+        cached.compactMap { pending.latestObject(for: $0.namespacedName, cached: $0) }
         + pending.writtenObjects.filter { written in
           written.subject == subject
             && !cached.contains { $0.namespacedName == written.namespacedName }
@@ -343,7 +347,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   /// the change.
   private func update(_ object: Object) async throws -> Object? {
     let key = object.namespacedName
-    state.withLock { $0.pendingWrites.begin(key) }
+    state.withLock { $0.pendingWrites.beginWrite(of: key) }
     do {
       // Send only the identifying metadata, because a custom resource's status update ignores all other fields.
       let identity = ObjectMeta(
@@ -352,10 +356,10 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
       var written = try await reconciler.client.updateStatus(
         Object(metadata: identity, status: object.status))
       written.metadata.shareStorage(with: object.metadata)
-      state.withLock { _ = $0.pendingWrites.finish(key, written: written) }
+      state.withLock { _ = $0.pendingWrites.finishWrite(of: key, written: written) }
       return written
     } catch {
-      state.withLock { _ = $0.pendingWrites.fail(key) }
+      state.withLock { _ = $0.pendingWrites.recordFailedWrite(of: key) }
       if let apiError = error as? KubernetesError, apiError.isNotFound || apiError.isConflict {
         return nil
       }
@@ -365,12 +369,12 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
 
   private func delete(_ object: Object) async throws {
     let key = object.namespacedName
-    state.withLock { $0.pendingWrites.begin(key) }
+    state.withLock { $0.pendingWrites.beginWrite(of: key) }
     do {
       try await reconciler.client.delete(object)
-      state.withLock { $0.pendingWrites.finish(key, deleted: object) }
+      state.withLock { $0.pendingWrites.finishWrite(of: key, deleted: object) }
     } catch {
-      state.withLock { _ = $0.pendingWrites.fail(key) }
+      state.withLock { _ = $0.pendingWrites.recordFailedWrite(of: key) }
       // Ignore the error if another client has already deleted or replaced the object.
       if let apiError = error as? KubernetesError, apiError.isNotFound || apiError.isConflict {
         return

@@ -16,7 +16,7 @@ actor QueryResponder {
 
   private let options: SpeakerOptions
   private let client: APIClient
-  private let view: SpeakerViewStore
+  private let viewStore: SpeakerViewStore
   private let coordinator: AnnouncementCoordinator
   private let hostRules: HostRulesReconciler?
   private let time: TimeSource
@@ -26,13 +26,13 @@ actor QueryResponder {
   private var isForbidden = false
 
   init(
-    options: SpeakerOptions, client: APIClient, view: SpeakerViewStore,
+    options: SpeakerOptions, client: APIClient, viewStore: SpeakerViewStore,
     coordinator: AnnouncementCoordinator, hostRules: HostRulesReconciler?, time: TimeSource,
     logger: Logger
   ) {
     self.options = options
     self.client = client
-    self.view = view
+    self.viewStore = viewStore
     self.coordinator = coordinator
     self.hostRules = hostRules
     self.time = time
@@ -42,7 +42,7 @@ actor QueryResponder {
   /// Responds to the query in the object's annotations, if there is one.
   func handleQuery(in object: ConfigurationState) async throws -> ReconcileResult {
     guard !isForbidden else { return .done }
-    guard let view = view.current else { return .requeue(after: .seconds(1)) }
+    guard let view = viewStore.current else { return .requeue(after: .seconds(1)) }
     do {
       return try await handleQuery(in: object, view)
     } catch let error as KubernetesError where error.isForbidden {
@@ -86,7 +86,7 @@ actor QueryResponder {
     var response = SpeakerResponse(id: query.id, version: options.version)
     var target: QueryTarget?
     if !query.about.isEmpty {
-      target = try await self.target(of: query, view)
+      target = try await self.fetchTarget(of: query, in: view)
       guard target != nil else {
         return SpeakerResponse(id: query.id, version: options.version, error: .notServed)
       }
@@ -108,8 +108,8 @@ actor QueryResponder {
 
   /// Returns the Service that a query refers to, or nil unless it exists and is eligible for announcement by this
   /// installation.
-  private func target(
-    of query: SpeakerQuery, _ view: SpeakerView
+  private func fetchTarget(
+    of query: SpeakerQuery, in view: SpeakerView
   ) async throws -> QueryTarget? {
     guard let name = query.service,
       let service = try await client.find(Service.self, name.name, namespace: name.namespace),

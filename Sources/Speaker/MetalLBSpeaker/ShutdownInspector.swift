@@ -21,23 +21,23 @@ enum ShutdownCause: Sendable, Hashable {
 ///
 /// If the DaemonSet cannot be read, the deletion of the speaker's Pod is treated as an update.
 struct ShutdownInspector: Sendable {
-  private enum Owner {
+  private enum OwnerLookupResult {
     case unknown
     case deleted
     case found(DaemonSet)
   }
 
   /// The timeout for the API requests. Sessions and routes stay unchanged in the meantime.
-  private static let timeout = Duration.seconds(3)
+  private static let requestTimeout = Duration.seconds(3)
   /// The API request timeout while the node is being drained and may soon lose its network.
-  private static let shortTimeout = Duration.seconds(1)
+  private static let drainRequestTimeout = Duration.seconds(1)
 
   let client: APIClient
   let pod: CurrentPod
   let podName: String
   let namespace: String
   /// The Pods of all speakers, or nil if they are not tracked.
-  let speakers: SpeakerPods?
+  let speakerPods: SpeakerPods?
   let time: TimeSource
 
   func determineCause(_ view: SpeakerView?) async -> ShutdownCause {
@@ -46,10 +46,10 @@ struct ShutdownInspector: Sendable {
       return .departure(.nodeShutdown)
     }
     let mayLeave = SpeakerShutdownReason(node: node, isReplaced: false) == .nodeDrain
-    let owner = await fetchOwner(within: mayLeave ? Self.shortTimeout : Self.timeout)
+    let owner = await fetchOwner(within: mayLeave ? Self.drainRequestTimeout : Self.requestTimeout)
     if case .deleted = owner { return .uninstalled }
     let daemonSet: DaemonSet? = if case .found(let found) = owner { found } else { nil }
-    let pods = speakers?.all ?? []
+    let pods = speakerPods?.all ?? []
     let own = pods.first { $0.metadata.name == podName }
     return .departure(
       SpeakerShutdownReason(
@@ -59,14 +59,16 @@ struct ShutdownInspector: Sendable {
   /// Whether the next speaker on this node will have the given environment variable. Returns true if that cannot be
   /// determined.
   func successorHas(environmentVariable name: String) async -> Bool {
-    guard case .found(let daemonSet) = await fetchOwner(within: Self.timeout) else { return true }
+    guard case .found(let daemonSet) = await fetchOwner(within: Self.requestTimeout) else {
+      return true
+    }
     let containers = daemonSet.spec?.template.spec.containers ?? []
     return containers.isEmpty
       || containers.contains { $0.env?.contains { $0.name == name } ?? false }
   }
 
-  private func fetchOwner(within duration: Duration) async -> Owner {
-    let result = try? await time.withTimeout(duration) { () async throws -> Owner in
+  private func fetchOwner(within duration: Duration) async -> OwnerLookupResult {
+    let result = try? await time.withTimeout(duration) { () async throws -> OwnerLookupResult in
       guard let owner = try await pod.controller(), owner.kind == DaemonSet.resource.kind else {
         return .unknown
       }

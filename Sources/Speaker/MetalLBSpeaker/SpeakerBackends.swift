@@ -12,7 +12,7 @@ struct SpeakerBackends: Sendable {
   /// The backend for native BGP. The FRR backends depend on informers, so they are created later.
   var bgp: (any BGPBackend)?
   var bfd: BFDDaemon?
-  var connections: @Sendable () -> KernelConnections = { .current }
+  var readConnections: @Sendable () -> KernelConnections = { .current }
   var fetchKubeProxySyncStatus: @Sendable () async -> KubeProxySyncStatus? = KubeProxyClient()
     .fetchSyncStatus
   var runProbe: TCPProbe.Runner = { await $0.run() }
@@ -33,7 +33,7 @@ extension SpeakerBackends {
       options.bmpCollector, systemName: options.nodeName, version: options.version)
     bgp = BGPDaemon(bgpConfiguration, metrics: factory, logger: logger)
     var bfdConfiguration = BFDDaemon.Configuration()
-    bfdConfiguration.isRealTime = options.runsBFDInRealTime
+    bfdConfiguration.usesRealTimeScheduling = options.runsBFDInRealTime
     bfd = try BFDDaemon(configuration: bfdConfiguration, logger: logger, metricsFactory: factory)
   }
 }

@@ -29,11 +29,11 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     case useReadiness
     /// The first join attempt has not finished. Announcements stay unchanged until it does.
     case joining
-    /// The metadata of each member, keyed by node name. The speakers of `absentees` are expected to return soon. For
+    /// The metadata of each member, keyed by node name. The speakers of `restartingMembers` are expected to return soon. For
     /// the nodes in `unreachablePeers`, readiness is used instead of gossip. The nodes in `partitioned` respond only on
     /// the links where they announce addresses.
     case members(
-      [String: [UInt8]], absentees: Set<String>, unreachablePeers: Set<String>,
+      [String: [UInt8]], restarting: Set<String>, unreachablePeers: Set<String>,
       partitioned: Set<String>)
   }
 
@@ -56,7 +56,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   private let nodeName: String
   private let informers: SpeakerInformers
   /// The Pods of all speakers, or nil if every Node is assumed to have one.
-  private let speakers: SpeakerPods?
+  private let speakerPods: SpeakerPods?
   private let parameters: MemberlistParameters
   private let metrics: MembershipMetrics?
   private let time: TimeSource
@@ -79,7 +79,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     self.logger = logger
     nodeName = options.nodeName
     self.informers = informers
-    self.speakers = speakers
+    self.speakerPods = speakers
     parameters = try MemberlistTuning.parameters(speaker: options, gossip: gossip)
     metrics = gossip.map { _ in MembershipMetrics(factory: factory) }
     var capabilities = SpeakerMetadata.Capabilities.supported
@@ -98,11 +98,11 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   var membership: MembershipState {
     state.withLock { state in
       // Without permission to read Pods, this speaker cannot find the other speakers.
-      guard options != nil, speakers?.all != nil else { return .useReadiness }
+      guard options != nil, speakerPods?.all != nil else { return .useReadiness }
       guard let view = state.view else { return state.isJoining ? .joining : .useReadiness }
       return .members(
         Dictionary(view.presentMembers.map { ($0.name, $0.metadata) }) { first, _ in first },
-        absentees: view.absentees,
+        restarting: view.restartingMembers,
         unreachablePeers: Set(state.peers.filter { view.unreachablePeers.contains($0.value) }.keys),
         partitioned: view.partitionedMembers)
     }
@@ -116,14 +116,17 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   var suspects: Set<String> { state.withLock { $0.view }?.suspects ?? [] }
 
   /// The last metadata of the speakers that left before this speaker joined, by node name.
-  var earlierDepartures: [String: [UInt8]] { state.withLock { $0.view }?.earlierDepartures ?? [:] }
+  var metadataOfDepartedMembers: [String: [UInt8]] {
+    state.withLock { $0.view }?.metadataOfDepartedMembers ?? [:]
+  }
 
   /// A summary of the members' reports about nodes that do not serve traffic, or nil if gossip is not running.
   var servingSummary: ServingSummary? {
     guard let view = state.withLock({ $0.view }) else { return nil }
     let members = view.presentMembers.map { ($0.name, SpeakerMetadata(decoding: $0.metadata)) }
     return ServingSummary(
-      Dictionary(members) { first, _ in first }, absentees: view.absentees, suspects: view.suspects)
+      Dictionary(members) { first, _ in first }, absentees: view.restartingMembers,
+      suspects: view.suspects)
   }
 
   /// Returns the last metadata of a member, or nil if it is unknown.
@@ -166,9 +169,9 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   }
 
   /// Returns whether a former member left gracefully, and when it was last seen.
-  func departure(of node: String) -> Takeover.Departure {
+  func departure(of node: String) -> Layer2Move.Departure {
     state.withLock { state in
-      Takeover.Departure(
+      Layer2Move.Departure(
         isGraceful: state.gracefulDepartures.contains(node), lastSeen: state.view?.lastSeen[node])
     }
   }
@@ -279,19 +282,20 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   private func watchPeers() async throws {
     let (updates, continuation) = AsyncStream.makeStream(
       of: Void.self, bufferingPolicy: .bufferingNewest(1))
-    speakers?.onChange { continuation.yield() }
-    try await speakers?.waitForSync()
+    speakerPods?.onChange { continuation.yield() }
+    try await speakerPods?.waitForSync()
     updatePeers()
     // Without permission to read Pods, there are no peers to join, so membership follows readiness.
-    if speakers?.all == nil { membershipKnown.open() }
+    if speakerPods?.all == nil { membershipKnown.open() }
     for await _ in updates { updatePeers() }
   }
 
   private func updatePeers() {
-    guard let port = options?.bindPort, let speakers, speakers.hasSynced, let pods = speakers.all
+    guard let port = options?.bindPort, let speakerPods, speakerPods.hasSynced,
+      let pods = speakerPods.all
     else { return }
     // The old Pod of a replaced machine may still exist, so use the newest Pod on each node.
-    let known = pods.sorted { $0.sortKey < $1.sortKey }.compactMap {
+    let known = pods.sorted { $0.recencySortKey < $1.recencySortKey }.compactMap {
       pod -> (String, MemberAddress)? in
       guard let name = pod.spec?.nodeName, name != nodeName, let text = pod.status?.podIP,
         let address = IPAddress(text).flatMap({ MemberAddress(bytes: $0.bytes, port: port) })
@@ -313,7 +317,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     guard view.isInitialJoinComplete else { return }
     let isSplitBrainPossible = state.withLock { state in
       state.view = view
-      return events.map { state.gracefulDepartures.record($0) }.contains(true)
+      return events.map { state.gracefulDepartures.recordAndDetectSplitBrain($0) }.contains(true)
     }
     updateLinkAddresses()
     membershipKnown.open()
@@ -324,7 +328,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
 
 extension Pod {
   /// A sort key that puts terminating Pods first, and otherwise orders Pods from oldest to newest.
-  fileprivate var sortKey: (Int, Int64) {
+  fileprivate var recencySortKey: (Int, Int64) {
     (metadata.deletionTimestamp == nil ? 1 : 0, metadata.creationTimestamp?.microseconds ?? 0)
   }
 }
@@ -335,7 +339,8 @@ extension Set<String> {
 
   /// Tracks the members that left gracefully. Returns whether other nodes may have announced this node's addresses
   /// because they considered it dead or were partitioned from it.
-  fileprivate mutating func record(_ event: MembershipStateMachine.Event) -> Bool {
+  fileprivate mutating func recordAndDetectSplitBrain(_ event: MembershipStateMachine.Event) -> Bool
+  {
     switch event {
     case .refuted, .stalled: return true
     case .joined(let member): return remove(member.name) == nil

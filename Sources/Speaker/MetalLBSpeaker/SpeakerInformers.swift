@@ -35,7 +35,7 @@ struct SpeakerInformers: Sendable {
   /// This speaker's own `ConfigurationState`.
   let configurationStates: Informer<ConfigurationState>
   /// The class of Services to handle, or nil for Services without a class.
-  let handledClass: String?
+  let handledLoadBalancerClass: String?
   private let sliceFilter: EndpointSliceFilter
   private let sliceFilterChosen = Latch()
 
@@ -43,7 +43,7 @@ struct SpeakerInformers: Sendable {
     client: APIClient, options: SpeakerOptions, time: TimeSource, logger: Logger
   ) {
     let namespace = options.namespace
-    handledClass = options.handledClass
+    handledLoadBalancerClass = options.handledClass
     let counts = ObjectCounts()
     let streamed = ListPolicy { Self.relistJitterPerNode * counts.nodes.load(ordering: .relaxed) }
     let compressed = ListPolicy(isCompressed: true, relistJitter: streamed.relistJitter)
@@ -55,7 +55,7 @@ struct SpeakerInformers: Sendable {
       // Once the number of LoadBalancer Services exceeds the name limit, EndpointSlices are not filtered, so their
       // informer can start before the Service list is complete.
       if service.spec?.type == .loadBalancer,
-        counts.loadBalancers.add(1, ordering: .relaxed).newValue == EndpointSliceWatchPolicy
+        counts.decodedLoadBalancers.add(1, ordering: .relaxed).newValue == EndpointSliceWatchPolicy
           .nameLimit + 1
       {
         sliceFilterChosen.open()
@@ -85,8 +85,8 @@ struct SpeakerInformers: Sendable {
       options.speakerLabels.isEmpty
       ? nil
       : SpeakerPods(
-        client: client, namespace: namespace, labels: options.speakerLabels,
-        interval: options.gossip == nil ? .seconds(10) : .seconds(60), listPolicy: compressed,
+        client: client, namespace: namespace, labelSelector: options.speakerLabels,
+        pollInterval: options.gossip == nil ? .seconds(10) : .seconds(60), listPolicy: compressed,
         time: time, logger: logger)
     var informerOptions = ConfigurationInformers.Options()
     informerOptions.requiresAdvertisements = true
@@ -103,7 +103,7 @@ struct SpeakerInformers: Sendable {
       isOptional: true, time: time, logger: logger)
   }
 
-  var all: [any ServiceLifecycle.Service] {
+  var backgroundServices: [any ServiceLifecycle.Service] {
     [services, apiService, endpointSlices, sliceFilter, nodes, configurationStates]
       + configuration.allInformers
       + (speakerPods.map { [$0] } ?? [])
@@ -125,7 +125,7 @@ struct SpeakerInformers: Sendable {
 private final class ObjectCounts: Sendable {
   let nodes = Atomic(0)
   /// The number of decoded LoadBalancer Services, including updates.
-  let loadBalancers = Atomic(0)
+  let decodedLoadBalancers = Atomic(0)
 }
 
 extension SpeakerInformers {
@@ -139,7 +139,9 @@ extension SpeakerInformers {
       return [change.key]
     }
     let others = Set(old + new).flatMap { services.store.values(index: Self.addressIndex, key: $0) }
-      .filter { $0.namespacedName != change.key && $0.spec?.loadBalancerClass != handledClass }
+      .filter {
+        $0.namespacedName != change.key && $0.spec?.loadBalancerClass != handledLoadBalancerClass
+      }
     return [change.key] + others.map(\.namespacedName)
   }
 
@@ -156,7 +158,7 @@ extension SpeakerInformers {
       key, info,
       endpoints: UsableEndpoints(
         endpointSlices.store.values(index: Self.serviceIndex, key: "\(key)")),
-      configuration: view.configuration, loadBalancerClass: handledClass,
+      configuration: view.configuration, loadBalancerClass: handledLoadBalancerClass,
       servicesWithAddress: servicesWithAddress)
     snapshot.drainTerminatingEndpoints(
       cluster: view.cluster, servicesWithAddress: servicesWithAddress)

@@ -7,9 +7,9 @@ import NetworkAddresses
 /// The speaker's metrics, which have the same names as upstream's.
 struct SpeakerMetrics: Sendable {
   /// Counts the reconciliations of Services, the configuration and the cluster view.
-  let updates: Counter
+  let reconcileCounter: Counter
   /// Counts the configuration reconciliations that skipped some objects.
-  private let updateErrors: Counter
+  private let reconcileErrorCounter: Counter
   private let configurationLoaded: Gauge
   private let configurationStale: Gauge
   private let factory: any MetricsFactory
@@ -20,10 +20,11 @@ struct SpeakerMetrics: Sendable {
   init(factory: any MetricsFactory, node: String) {
     self.factory = factory
     self.node = node
-    updates = Counter(label: "metallb_k8s_client_updates_total", factory: factory)
+    reconcileCounter = Counter(label: "metallb_k8s_client_updates_total", factory: factory)
     configurationLoaded = Gauge(label: "metallb_k8s_client_config_loaded_bool", factory: factory)
     configurationStale = Gauge(label: "metallb_k8s_client_config_stale_bool", factory: factory)
-    updateErrors = Counter(label: "metallb_k8s_client_update_errors_total", factory: factory)
+    reconcileErrorCounter = Counter(
+      label: "metallb_k8s_client_update_errors_total", factory: factory)
     serviceGauges = ServiceAnnouncementState.allCases.map { state in
       let gauge = Gauge(
         label: "metallb_speaker_services", dimensions: [("state", state.rawValue)],
@@ -32,8 +33,8 @@ struct SpeakerMetrics: Sendable {
       return (state, gauge)
     }
     // Record initial values, so that these series are exported from startup.
-    updates.increment(by: 0)
-    updateErrors.increment(by: 0)
+    reconcileCounter.increment(by: 0)
+    reconcileErrorCounter.increment(by: 0)
     configurationLoaded.record(0)
     configurationStale.record(0)
   }
@@ -43,7 +44,7 @@ struct SpeakerMetrics: Sendable {
   func recordConfiguration(isStale: Bool) {
     configurationLoaded.record(1)
     self.configurationStale.record(isStale ? 1 : 0)
-    if isStale { updateErrors.increment() }
+    if isStale { reconcileErrorCounter.increment() }
   }
 
   /// Records the cluster-wide number of LoadBalancer Services in each state.

@@ -23,7 +23,7 @@ package struct SpeakerOptions: Sendable, Hashable {
   /// `--ignore-exclude-lb`: also announce from Nodes that are excluded from external load balancers.
   package var ignoresExclusionLabel = false
   /// `--gratuitous-arp-interval`: the gratuitous ARP interval for advertisements that do not set one.
-  package var gratuitousInterval: Duration?
+  package var gratuitousARPInterval: Duration?
   /// `--ml-labels`, `METALLB_ML_LABELS`: the label selector for all speaker Pods. If empty, every Node is assumed to
   /// run a speaker.
   package var speakerLabels = ""

@@ -19,28 +19,28 @@ final class SpeakerPods: ServiceLifecycle.Service {
   private let informer: Informer<Pod>
   private let client: APIClient
   private let namespace: String
-  private let labels: String
+  private let labelSelector: String
   /// The polling interval if Pods cannot be watched.
-  private let interval: Duration
+  private let pollInterval: Duration
   private let time: TimeSource
   private let backoff: Backoff
-  private let synced = Latch()
+  private let initialSyncLatch = Latch()
   private let pollEvents = EventSource<Void>()
   private let state = Mutex(State())
 
   init(
-    client: APIClient, namespace: String, labels: String, interval: Duration,
+    client: APIClient, namespace: String, labelSelector: String, pollInterval: Duration,
     listPolicy: ListPolicy, time: TimeSource,
     logger: Logger
   ) {
     self.client = client
     self.namespace = namespace
-    self.labels = labels
-    self.interval = interval
+    self.labelSelector = labelSelector
+    self.pollInterval = pollInterval
     self.time = time
-    backoff = Backoff(initial: .milliseconds(200), cap: interval, jitter: 0.5)
+    backoff = Backoff(initial: .milliseconds(200), cap: pollInterval, jitter: 0.5)
     informer = Informer(
-      client: client, namespace: namespace, labelSelector: labels, isOptional: true,
+      client: client, namespace: namespace, labelSelector: labelSelector, isOptional: true,
       listPolicy: listPolicy, time: time,
       logger: logger
     ) { $0.dropUnusedFields() }
@@ -53,7 +53,7 @@ final class SpeakerPods: ServiceLifecycle.Service {
   }
 
   /// Whether the initial list of Pods has been loaded into ``all``.
-  var hasSynced: Bool { synced.isOpen }
+  var hasSynced: Bool { initialSyncLatch.isOpen }
 
   /// Registers a handler that is called after each watch event and each poll.
   func onChange(_ handler: @escaping @Sendable () -> Void) {
@@ -62,7 +62,7 @@ final class SpeakerPods: ServiceLifecycle.Service {
   }
 
   /// Waits until the initial list of Pods has been loaded. Throws `CancellationError` if the task is canceled.
-  func waitForSync() async throws { try await synced.wait() }
+  func waitForSync() async throws { try await initialSyncLatch.wait() }
 
   /// Watches or polls the Pods until graceful shutdown or cancellation.
   func run() async throws {
@@ -85,27 +85,27 @@ final class SpeakerPods: ServiceLifecycle.Service {
     while true {
       if informer.unavailableError == nil {
         state.withLock { ($0.polledPods, $0.isForbidden) = (nil, false) }
-        synced.open()
+        initialSyncLatch.open()
       } else {
         do {
           let pods = try await client.list(
-            Pod.self, namespace: namespace, options: ListOptions(labelSelector: labels)
+            Pod.self, namespace: namespace, options: ListOptions(labelSelector: labelSelector)
           ).items
           failures = 0
-          update(pods)
+          publishPollResult(pods)
         } catch let error as KubernetesError {
-          if error.isForbidden { update(nil) } else { failures += 1 }
+          if error.isForbidden { publishPollResult(nil) } else { failures += 1 }
         }
       }
       var generator = SystemRandomNumberGenerator()
       let delay = backoff.delay(afterFailures: failures, using: &generator)
-      try await time.sleep(for: failures > 0 ? delay : interval)
+      try await time.sleep(for: failures > 0 ? delay : pollInterval)
     }
   }
 
-  private func update(_ pods: [Pod]?) {
+  private func publishPollResult(_ pods: [Pod]?) {
     state.withLock { ($0.polledPods, $0.isForbidden) = (pods, pods == nil) }
-    synced.open()
+    initialSyncLatch.open()
     pollEvents.send(())
   }
 }

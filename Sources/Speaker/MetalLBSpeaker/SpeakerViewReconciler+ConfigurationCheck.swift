@@ -38,7 +38,7 @@ extension SpeakerViewReconciler {
           $0.warnings(about: assessment.configuration, labels: node.metadata.labels)
         }
       } ?? []
-    let problems = advertisers.flatMap { $0.problems }
+    let problems = advertisers.flatMap { $0.configurationProblems }
     assessment.warnings = warnings + configurationCheck.otherWarnings()
     assessment.problems += problems
     configurationCheck.stateWriter.report(assessment)

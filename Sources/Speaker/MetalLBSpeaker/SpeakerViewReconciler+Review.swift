@@ -9,7 +9,7 @@ extension SpeakerViewReconciler {
   /// The state of ``Key/deferredChecks(_:)``.
   struct DeferredCheckState {
     fileprivate var electionCache = ElectionCache()
-    fileprivate var states: [NamespacedName: ServiceAnnouncementState] = [:]
+    fileprivate var statesByService: [NamespacedName: ServiceAnnouncementState] = [:]
     fileprivate var countsByState: [ServiceAnnouncementState: Int] = [:]
     /// The Services that no node announces, each with the reason and the time when its next report is due.
     fileprivate var unannouncedServices:
@@ -18,9 +18,9 @@ extension SpeakerViewReconciler {
 
   /// How long a Service must stay unannounced before it is reported, because related objects are rarely created at the
   /// same time.
-  private static let reportDelay = Duration.seconds(5)
+  private static let unannouncedReportDelay = Duration.seconds(5)
   /// How often an unannounced Service is reported again. Kubernetes events expire after an hour.
-  private static let reportInterval = Duration.seconds(2700)
+  private static let unannouncedReportInterval = Duration.seconds(2700)
 
   /// Does the low-priority work for a Service shortly after a change. It counts the cluster's Services by state,
   /// reports those that no node announces, and lets advertisers check the Services of other nodes.
@@ -31,7 +31,7 @@ extension SpeakerViewReconciler {
       snapshot, cluster: view.cluster, ignoresExclusionLabel: options.ignoresExclusionLabel,
       cache: &deferredCheckState.electionCache)
     let announcementState = snapshot.announcementState(reason: reason)
-    let old = exchange(&deferredCheckState.states[service], with: announcementState)
+    let old = exchange(&deferredCheckState.statesByService[service], with: announcementState)
     if old != announcementState {
       if let old { deferredCheckState.countsByState[old, default: 0] -= 1 }
       if let announcementState {
@@ -56,9 +56,9 @@ extension SpeakerViewReconciler {
     let scheduled = deferredCheckState.unannouncedServices[key].flatMap {
       $0.reason == reason ? $0.due : nil
     }
-    var due = scheduled ?? now + Self.reportDelay
+    var due = scheduled ?? now + Self.unannouncedReportDelay
     if due <= now {
-      due = now + Self.reportInterval
+      due = now + Self.unannouncedReportInterval
       if let service = informers.services.store[key] {
         logger.warning(
           "no node is announcing the Service",

@@ -106,7 +106,7 @@ actor SpeakerViewReconciler: Reconciler {
   }
 
   private func publishView(hasChanged: Bool) {
-    metrics.updates.increment()
+    metrics.reconcileCounter.increment()
     guard hasChanged, let configuration = configuration.current?.configuration, let cluster
     else { return }
     let view = SpeakerView(
@@ -172,7 +172,7 @@ actor SpeakerViewReconciler: Reconciler {
     ] {
       if let deadline, now < deadline { queue.add(.cluster, after: deadline - now) }
     }
-    logChange(from: old, to: view)
+    logClusterChange(from: old, to: view)
     return applyKernelAddresses(speakers: speakers) || old != view
       || oldPeerMetadata != peerMetadata
       || oldAddresses != addressesByNode
@@ -211,7 +211,7 @@ actor SpeakerViewReconciler: Reconciler {
       self.startupGracePeriod = startup
       let node = options.nodeName
       let restarting = startup.restartingSpeakers(
-        among: gossip.earlierDepartures, members: metadata, now: now)
+        among: gossip.metadataOfDepartedMembers, members: metadata, now: now)
       metadata = startup.addingAwaitedSpeakers(to: metadata, localNode: node, now: now).merging(
         restarting
       ) { $1 }
@@ -240,7 +240,7 @@ actor SpeakerViewReconciler: Reconciler {
     return old != (nodesWithoutSpeaker, configuredAddresses)
   }
 
-  private func logChange(from old: ClusterView?, to view: ClusterView) {
+  private func logClusterChange(from old: ClusterView?, to view: ClusterView) {
     let node = options.nodeName
     if view.nodes[node] == nil, old == nil || old?.nodes[node] != nil {
       logger.warning(

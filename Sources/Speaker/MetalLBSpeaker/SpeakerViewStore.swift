@@ -53,7 +53,7 @@ final class SpeakerViewStore: Sendable {
   }
 
   /// Records the addresses configured in this node's kernel after an interface change.
-  func update(_ kernel: KernelAddresses) {
+  func setKernelAddresses(_ kernel: KernelAddresses) {
     state.withLock { $0.kernelAddresses = kernel }
     queue.add(.cluster)
     scheduleConfigurationCheck()

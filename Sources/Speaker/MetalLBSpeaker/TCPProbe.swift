@@ -36,7 +36,8 @@ struct TCPProbe: Sendable, Hashable {
     guard [0, EINPROGRESS, ECONNREFUSED].contains(code) else { return .notSent }
     do {
       if code == EINPROGRESS {
-        guard try await Self.wait(for: POLLOUT, on: descriptor, ProbeResult.connectTimeout) else {
+        guard try await Self.wait(for: POLLOUT, on: descriptor, timeout: ProbeResult.connectTimeout)
+        else {
           return .timedOut
         }
         var size = socklen_t(MemoryLayout<CInt>.size)
@@ -52,7 +53,8 @@ struct TCPProbe: Sendable, Hashable {
       guard send(descriptor, request, request.count, CInt(MSG_NOSIGNAL)) > 0 else {
         return .refused
       }
-      guard try await Self.wait(for: POLLIN, on: descriptor, ProbeResult.responseTimeout) else {
+      guard try await Self.wait(for: POLLIN, on: descriptor, timeout: ProbeResult.responseTimeout)
+      else {
         return .stalled
       }
       var byte: UInt8 = 0
@@ -64,7 +66,7 @@ struct TCPProbe: Sendable, Hashable {
   }
 
   /// Polls the socket for `event`. Returns true if the event or an error occurs, and false on timeout.
-  private static func wait(for event: CInt, on descriptor: CInt, _ timeout: Duration) async throws
+  private static func wait(for event: CInt, on descriptor: CInt, timeout: Duration) async throws
     -> Bool
   {
     let deadline = ContinuousClock.now + timeout

@@ -7,7 +7,7 @@ import Testing
 struct InterfaceMonitorNamespaceTests {
   /// Runs a monitor on its own thread until `isFinished` returns true, and returns the observed changes.
   private func monitorInterfaces(
-    _ namespace: TestNamespace, until isFinished: @escaping @Sendable ([NetworkInterface]) -> Bool,
+    in namespace: TestNamespace, until isFinished: @escaping @Sendable ([NetworkInterface]) -> Bool,
     whenReady: @escaping @Sendable () -> Void
   ) async throws -> [InterfaceTable.Change] {
     let signal = try ThreadSignal()
@@ -50,7 +50,7 @@ struct InterfaceMonitorNamespaceTests {
       let namespace = namespaces[0]
       try await namespace.ip("link", "add", "a0", "type", "veth", "peer", "name", "b0")
       let (ready, continuation) = AsyncStream.makeStream(of: Void.self)
-      async let followed = monitorInterfaces(namespace) { interfaces in
+      async let followed = monitorInterfaces(in: namespace) { interfaces in
         !interfaces.contains { $0.name == "a0" }
       } whenReady: {
         continuation.finish()

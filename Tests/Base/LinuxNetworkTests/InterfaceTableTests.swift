@@ -48,7 +48,7 @@ import Testing
     _ = table.apply(.address(short, interface: 2))
     _ = table.apply(.address(long, interface: 2))
     _ = table.apply(.addressRemoved(ip, prefixLength: 24, interface: 2))
-    #expect(table.interface(2)?.addresses == [long])
+    #expect(table.interface(index: 2)?.addresses == [long])
   }
 
   @Test func `Links and addresses that are missing from a dump are removed`() throws {

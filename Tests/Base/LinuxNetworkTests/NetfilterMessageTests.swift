@@ -52,7 +52,9 @@ import Testing
 
   @Test func `Only entries without a reply or NAT are decoded as unreplied`() throws {
     func read(_ bytes: [UInt8]) -> UnrepliedConnection? {
-      guard case .connection(let connection) = NetfilterMessage.decode(bytes.span.bytes).first?.body
+      guard
+        case .unrepliedConnection(let connection) = NetfilterMessage.decode(bytes.span.bytes).first?
+          .body
       else { return nil }
       return connection
     }

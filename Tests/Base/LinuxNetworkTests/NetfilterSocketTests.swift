@@ -57,7 +57,7 @@ struct NetfilterSocketTests {
   }
 
   private func withSocket<Value: Sendable>(
-    _ namespace: TestNamespace,
+    in namespace: TestNamespace,
     _ body: @escaping @Sendable (borrowing NetfilterSocket) throws -> Value
   ) async throws -> Value {
     try await NetworkThread.run(name: "nftables", in: namespace.networkNamespace) {
@@ -68,7 +68,7 @@ struct NetfilterSocketTests {
   @Test func `nft lists every kind of rule and set as intended`() async throws {
     try await TestNamespace.with { namespaces in
       let transaction = fullTransaction
-      try await withSocket(namespaces[0]) { try $0.commit(transaction) }
+      try await withSocket(in: namespaces[0]) { try $0.commit(transaction) }
       let text = try await namespaces[0].run("nft", "-n", "list", "table", "inet", Self.tableName)
       for line in [
         "type ipv4_addr", "type ipv6_addr . inet_proto . inet_service",
@@ -90,12 +90,12 @@ struct NetfilterSocketTests {
       var transaction = fullTransaction
       transaction.remove([NetfilterElement([192, 0, 2, 9])], from: "hosts")
       let rejected = transaction
-      let error = try await withSocket(namespaces[0]) { socket in
+      let error = try await withSocket(in: namespaces[0]) { socket in
         #expect(throws: LinuxError.self) { try socket.commit(rejected) }
       }
       #expect(error?.isNotFound == true)
       #expect(error?.operation == "nftables: remove elements from set hosts")
-      #expect(try await withSocket(namespaces[0]) { try $0.ruleCount(in: Self.tableName) } == 0)
+      #expect(try await withSocket(in: namespaces[0]) { try $0.ruleCount(in: Self.tableName) } == 0)
     }
   }
 
@@ -106,7 +106,7 @@ struct NetfilterSocketTests {
       let transaction = fullTransaction
       // Use enough elements to need several messages and several datagrams.
       let elements = (0..<5000).map { NetfilterElement([10, 1, UInt8($0 / 256), UInt8($0 % 256)]) }
-      try await withSocket(namespaces[0]) { socket in
+      try await withSocket(in: namespaces[0]) { socket in
         try socket.commit(transaction)
         var addition = NetfilterTransaction(table: Self.tableName)
         addition.add(elements, to: "hosts")
@@ -118,14 +118,14 @@ struct NetfilterSocketTests {
       }
       // The listing is briefly inconsistent while the kernel resizes the set.
       try await TestProcess.waitUntil("all elements are listed once") {
-        let keys = try await withSocket(namespaces[0]) {
+        let keys = try await withSocket(in: namespaces[0]) {
           try $0.keys(of: "hosts", in: Self.tableName)
         }
         return keys.count == 5001 && Set(keys) == Set(elements.map(\.key) + [[192, 0, 2, 1]])
       }
       let range = NetfilterElement(
         [192, 0, 2, 1, 10, 0, 0, 0], through: [192, 0, 2, 1, 10, 255, 255, 255])
-      try await withSocket(namespaces[0]) { socket in
+      try await withSocket(in: namespaces[0]) { socket in
         var renewal = NetfilterTransaction(table: Self.tableName)
         renewal.remove([range], from: "sources")
         renewal.add([range], to: "sources")
@@ -165,7 +165,7 @@ struct NetfilterSocketTests {
       try await client.run("python3", "-c", Self.connectionScript)
 
       func list() async throws -> [UnrepliedConnection] {
-        try await withSocket(node) { try $0.unrepliedConnections() }
+        try await withSocket(in: node) { try $0.unrepliedConnections() }
       }
       func summary(_ connections: [UnrepliedConnection]) -> Set<String> {
         Set(
@@ -179,10 +179,10 @@ struct NetfilterSocketTests {
       #expect(
         summary(all) == ["192.0.2.1 echo", "fd00:2::1 echo", "192.0.2.1 17/53", "fd00:2::1 6/80"])
       let datagrams = all.filter { $0.destinationPort == 53 }
-      try await withSocket(node) { try $0.deleteConnections(datagrams) }
+      try await withSocket(in: node) { try $0.deleteConnections(datagrams) }
       #expect(try await summary(list()) == ["192.0.2.1 echo", "fd00:2::1 echo", "fd00:2::1 6/80"])
       // Deleting an entry that no longer exists is not an error.
-      try await withSocket(node) { try $0.deleteConnections(all) }
+      try await withSocket(in: node) { try $0.deleteConnections(all) }
       #expect(try await list().isEmpty)
     }
   }
@@ -224,7 +224,7 @@ struct NetfilterSocketTests {
           }
         }
         """)
-      let chains = try await withSocket(namespaces[0]) { try $0.droppingChains() }
+      let chains = try await withSocket(in: namespaces[0]) { try $0.droppingChains() }
       #expect(
         Set(chains.map(\.description)) == ["ip filter FORWARD", "inet guard entry"], "\(chains)")
       #expect(chains.first { $0.name == "FORWARD" }?.matchedValues == nil)
@@ -240,17 +240,17 @@ struct NetfilterSocketTests {
   {
     try await TestNamespace.with { namespaces in
       let transaction = fullTransaction
-      let (rules, generation) = try await withSocket(namespaces[0]) { socket in
+      let (rules, generation) = try await withSocket(in: namespaces[0]) { socket in
         try socket.commit(transaction)
         return (try socket.ruleCount(in: Self.tableName), try socket.generation())
       }
       #expect(rules == 6)
-      #expect(try await withSocket(namespaces[0]) { try $0.generation() } == generation)
+      #expect(try await withSocket(in: namespaces[0]) { try $0.generation() } == generation)
       try await namespaces[0].run("nft", "flush", "ruleset")
-      #expect(try await withSocket(namespaces[0]) { try $0.generation() } != generation)
-      #expect(try await withSocket(namespaces[0]) { try $0.ruleCount(in: Self.tableName) } == 0)
+      #expect(try await withSocket(in: namespaces[0]) { try $0.generation() } != generation)
+      #expect(try await withSocket(in: namespaces[0]) { try $0.ruleCount(in: Self.tableName) } == 0)
       await #expect(throws: LinuxError.self) {
-        try await withSocket(namespaces[0]) { _ = try $0.keys(of: "hosts", in: Self.tableName) }
+        try await withSocket(in: namespaces[0]) { _ = try $0.keys(of: "hosts", in: Self.tableName) }
       }
     }
   }

@@ -22,8 +22,8 @@ struct RouterDiscoveryDaemonNamespaceTests {
     }
   }
 
-  private func wait(
-    _ discovery: RouterDiscoveryDaemon, until isReached: (RouterDiscoveryDaemon.LinkState?) -> Bool
+  private func waitForLinkState(
+    of discovery: RouterDiscoveryDaemon, until isReached: (RouterDiscoveryDaemon.LinkState?) -> Bool
   ) async {
     for await links in discovery.changes where isReached(links["x0"]) { return }
     Issue.record("the discovery ended")
@@ -40,22 +40,22 @@ struct RouterDiscoveryDaemonNamespaceTests {
           "sh", "-c", "echo 0 > /proc/sys/net/ipv6/conf/default/accept_dad")
       }
       try await withDaemons(in: namespaces, interface: "x0") { discoveries in
-        await wait(discoveries[0]) { $0 == .noInterface }
+        await waitForLinkState(of: discoveries[0]) { $0 == .noInterface }
         try await TestNamespace.connect(
           (namespaces[0], "x0", "02:00:00:00:00:01"), (namespaces[1], "x0", "02:00:00:00:00:02"))
-        await wait(discoveries[0]) { routerAddress(in: $0) == "fe80::ff:fe00:2" }
-        await wait(discoveries[1]) { routerAddress(in: $0) == "fe80::ff:fe00:1" }
+        await waitForLinkState(of: discoveries[0]) { routerAddress(in: $0) == "fe80::ff:fe00:2" }
+        await waitForLinkState(of: discoveries[1]) { routerAddress(in: $0) == "fe80::ff:fe00:1" }
         // Verify with an independent tool that the advertisement does not offer a gateway.
         let output = try await namespaces[1].run("rdisc6", "-1", "-r", "10", "x0")
         #expect(output.contains("Router lifetime           :            0"))
         #expect(output.contains("fe80::ff:fe00:1"))
         #expect(try await namespaces[1].ip("-6", "route", "show", "default") == "")
         try await namespaces[1].ip("link", "set", "x0", "down")
-        await wait(discoveries[0]) { $0 == .down }
+        await waitForLinkState(of: discoveries[0]) { $0 == .down }
         try await namespaces[1].ip("link", "set", "x0", "up")
-        await wait(discoveries[0]) { routerAddress(in: $0) == "fe80::ff:fe00:2" }
+        await waitForLinkState(of: discoveries[0]) { routerAddress(in: $0) == "fe80::ff:fe00:2" }
         discoveries[0].setInterfaces([])
-        await wait(discoveries[0]) { $0 == nil }
+        await waitForLinkState(of: discoveries[0]) { $0 == nil }
       }
     }
   }

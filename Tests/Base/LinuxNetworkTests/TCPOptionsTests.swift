@@ -48,8 +48,8 @@ private struct TCPLink {
     try await serverLoop.shutdownGracefully()
   }
 
-  private static func prepare(
-    _ channel: any Channel, _ body: @escaping SocketSetup
+  private static func configureSocket(
+    of channel: any Channel, _ body: @escaping SocketSetup
   ) -> EventLoopFuture<Void> {
     channel.eventLoop.makeCompletedFuture {
       _ = try channel.pipeline.syncOperations.withUnsafeTransportIfAvailable {
@@ -66,17 +66,18 @@ private struct TCPLink {
     // A socket belongs to the namespace of the thread that creates it.
     let channel = try await serverLoop.next().flatSubmit { [serverLoop] in
       ServerBootstrap(group: serverLoop)
-        .serverChannelInitializer { Self.prepare($0, preparation) }
+        .serverChannelInitializer { Self.configureSocket(of: $0, preparation) }
         .bind(host: address, port: 179)
     }.get()
     try await body { change in
-      try await channel.eventLoop.flatSubmit { Self.prepare(channel, change) }.get()
+      try await channel.eventLoop.flatSubmit { Self.configureSocket(of: channel, change) }.get()
     }
     try await channel.close()
   }
 
   func connect(
-    to address: String = "192.0.2.2", from source: String? = nil, within limit: Int64 = 20_000,
+    to address: String = "192.0.2.2", from source: String? = nil,
+    timeoutMilliseconds limit: Int64 = 20_000,
     _ preparation: @escaping SocketSetup = { _ in }
   ) async throws {
     let peer = try SocketAddress(ipAddress: address, port: 179)
@@ -84,7 +85,7 @@ private struct TCPLink {
     try await clientLoop.next().flatSubmit { [clientLoop] in
       let bootstrap = ClientBootstrap(group: clientLoop)
         .connectTimeout(.milliseconds(limit))
-        .channelInitializer { Self.prepare($0, preparation) }
+        .channelInitializer { Self.configureSocket(of: $0, preparation) }
       return (source.map { bootstrap.bind(to: $0) } ?? bootstrap).connect(to: peer)
     }.get().close()
   }
@@ -95,7 +96,7 @@ private struct TCPLink {
     _ preparation: @escaping SocketSetup = { _ in }
   ) async {
     await #expect(throws: ChannelError.self, sourceLocation: sourceLocation) {
-      try await connect(to: address, within: 300, preparation)
+      try await connect(to: address, timeoutMilliseconds: 300, preparation)
     }
   }
 }
@@ -215,7 +216,8 @@ struct TCPOptionsNamespaceTests {
         try await link.connect(Self.optionsSetup(TCPOptions(device: "a0")))
         // The peer is not reachable through the loopback interface.
         await #expect(throws: (any Error).self) {
-          try await link.connect(within: 300, Self.optionsSetup(TCPOptions(device: "lo")))
+          try await link.connect(
+            timeoutMilliseconds: 300, Self.optionsSetup(TCPOptions(device: "lo")))
         }
         let error = await #expect(throws: LinuxError.self) {
           try await link.connect(Self.optionsSetup(TCPOptions(device: "eth7")))

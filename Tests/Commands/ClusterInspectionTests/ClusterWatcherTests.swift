@@ -16,7 +16,7 @@ import Timekeeping
     let changes = ClusterWatcher(client: client, kinds: [], time: TimeSource(clock: clock))
     let inspectionCount = Mutex(0)
     let interruptions = Mutex(0)
-    async let watch: Void = changes.forEach(
+    async let watch: Void = changes.forEachChange(
       onInterruption: { _ in interruptions.withLock { $0 += 1 } }
     ) {
       switch inspectionCount.withLock({
@@ -43,7 +43,7 @@ import Timekeeping
   @Test func `An API server that is unreachable from the start stops a watch`() async throws {
     let client = APIClient(configuration: ClientConfiguration(server: "http://127.0.0.1:1"))
     await #expect(throws: KubernetesError.self) {
-      try await ClusterWatcher(client: client, kinds: []).forEach {
+      try await ClusterWatcher(client: client, kinds: []).forEachChange {
         throw KubernetesError(.connection)
       }
     }

@@ -50,7 +50,7 @@ struct ConversionInputTests {
       manifests: Self.manifest(Self.legacyConfiguration) + "\n---\n" + Self.serviceManifest)
     #expect(input.namespace == "lb")
     let result = try input.convert(LegacyConversion.Options())
-    #expect(result.yaml.contains("name: gold-pool"))
+    #expect(result.manifestYAML.contains("name: gold-pool"))
     #expect(
       result.messages.last?.mentions(
         "shop/web", "Gold_Pool", "metallb.universe.tf/address-pool", "gold-pool") == true)

@@ -9,31 +9,31 @@ import Testing
 struct ExplainCase: CustomTestStringConvertible {
   var testDescription: String
   var cluster: ShopCluster
-  var probes = ProbeReport.none
+  var probeReport = ProbeReport.none
   /// The name of the first check that is expected to fail.
   var expectedCheck: String
   var expectedReason: FindingReason
   /// The objects and values that the failed check must name.
-  var mentions: [String]
+  var expectedMentions: [String]
   /// The commands that the next steps must contain.
-  var commands: [String]
+  var expectedCommands: [String]
   /// The exact list of commands that must be labeled as fixes.
-  var fixes: [String]
+  var expectedFixes: [String]
 
   init(
     _ description: String, _ change: @escaping (inout ShopCluster) -> Void,
-    probes: ProbeReport = .none, expectedCheck: String, expectedReason: FindingReason,
-    mentions: [String],
-    commands: [String] = [], fixes: [String] = []
+    probeReport: ProbeReport = .none, expectedCheck: String, expectedReason: FindingReason,
+    expectedMentions: [String],
+    expectedCommands: [String] = [], expectedFixes: [String] = []
   ) {
     testDescription = description
     cluster = ShopCluster(change)
-    self.probes = probes
+    self.probeReport = probeReport
     self.expectedCheck = expectedCheck
     self.expectedReason = expectedReason
-    self.mentions = mentions
-    self.commands = commands
-    self.fixes = fixes
+    self.expectedMentions = expectedMentions
+    self.expectedCommands = expectedCommands
+    self.expectedFixes = expectedFixes
   }
 }
 
@@ -59,7 +59,8 @@ extension ExplainCase {
   }
 
   /// Returns a probe result in which one speaker gets a reply from the owner and connects to port 80.
-  static func probeReport(_ outcome: SpeakerResponse.Connection.Outcome) -> ProbeReport {
+  static func makeProbeReport(connection outcome: SpeakerResponse.Connection.Outcome) -> ProbeReport
+  {
     var response = SpeakerResponse(id: "1")
     response.answer = [
       .init(
@@ -77,15 +78,15 @@ extension ExplainCase {
     ExplainCase(
       "the Service is headless",
       { ($0.service.spec, $0.endpoints) = (headlessSpec, []) },
-      expectedCheck: "class", expectedReason: .notLoadBalancer, mentions: ["ClusterIP"]),
+      expectedCheck: "class", expectedReason: .notLoadBalancer, expectedMentions: ["ClusterIP"]),
     ExplainCase(
       "the Service is not a load balancer, and MetalLB handles one class",
       {
         $0.service.spec?.type = "ClusterIP"
         $0.loadBalancerClass = "lab"
       },
-      expectedCheck: "class", expectedReason: .notLoadBalancer, mentions: ["ClusterIP"],
-      fixes: [
+      expectedCheck: "class", expectedReason: .notLoadBalancer, expectedMentions: ["ClusterIP"],
+      expectedFixes: [
         #"kubectl -n shop patch service web -p '{"spec":{"type":"LoadBalancer","loadBalancerClass":"lab"}}'"#
       ]),
     ExplainCase(
@@ -96,19 +97,19 @@ extension ExplainCase {
           ShopCluster.pool(name, [block]) { $0.autoAssign = false }
         }
       },
-      expectedCheck: "address", expectedReason: .noPoolFits, mentions: ["autoAssign"],
-      fixes: ["kubectl -n shop annotate --overwrite service web metallb.io/address-pool=b"]),
+      expectedCheck: "address", expectedReason: .noPoolFits, expectedMentions: ["autoAssign"],
+      expectedFixes: ["kubectl -n shop annotate --overwrite service web metallb.io/address-pool=b"]),
     ExplainCase(
       "the advertisement with the pool's name is restricted and selects another pool",
       {
         $0.l2Advertisements = [
-          ShopCluster.advertisement("gold") {
+          ShopCluster.l2Advertisement("gold") {
             ($0.ipAddressPools, $0.interfaces) = (["office"], ["eth9"])
           }
         ]
       },
-      expectedCheck: "advertised", expectedReason: .notAdvertised, mentions: ["office"],
-      fixes: [
+      expectedCheck: "advertised", expectedReason: .notAdvertised, expectedMentions: ["office"],
+      expectedFixes: [
         #"echo '{"apiVersion":"metallb.io/v1beta1","kind":"L2Advertisement","metadata":{"name":"gold-2","namespace":"metallb-system"},"spec":{"ipAddressPools":["gold"]}}' | kubectl apply -f -"#
       ]),
     ExplainCase(
@@ -117,8 +118,8 @@ extension ExplainCase {
         $0.configureBGP()
         $0.bgpAdvertisements = []
       },
-      expectedCheck: "advertised", expectedReason: .notAdvertised, mentions: ["gold"],
-      fixes: [
+      expectedCheck: "advertised", expectedReason: .notAdvertised, expectedMentions: ["gold"],
+      expectedFixes: [
         #"echo '{"apiVersion":"metallb.io/v1beta1","kind":"BGPAdvertisement","metadata":{"name":"gold","namespace":"metallb-system"},"spec":{"ipAddressPools":["gold"]}}' | kubectl apply -f -"#
       ]),
     ExplainCase(
@@ -132,7 +133,7 @@ extension ExplainCase {
         $0.endpoints = [("10.0.0.1", "worker-9", true)]
       },
       expectedCheck: "nodes", expectedReason: .noNode,
-      mentions: ["exclude-from-external-load-balancers"]),
+      expectedMentions: ["exclude-from-external-load-balancers"]),
     ExplainCase(
       "the Pod with similar labels is not ready",
       {
@@ -141,7 +142,7 @@ extension ExplainCase {
           ShopCluster.pod("web-1", in: "shop", labels: ["app": "wep"], isReady: false)
         ]
       },
-      expectedCheck: "endpoints", expectedReason: .noPodSelected, mentions: ["app=wep"]),
+      expectedCheck: "endpoints", expectedReason: .noPodSelected, expectedMentions: ["app=wep"]),
     ExplainCase(
       "no endpoint has a nodeName",
       {
@@ -149,29 +150,31 @@ extension ExplainCase {
         $0.endpoints = [("10.0.0.1", "", true)]
       },
       expectedCheck: "endpoints", expectedReason: .endpointWithoutNode,
-      mentions: ["nodeName", "web-1"],
-      commands: ["kubectl -n shop edit endpointslice web-1"],
-      fixes: [
+      expectedMentions: ["nodeName", "web-1"],
+      expectedCommands: ["kubectl -n shop edit endpointslice web-1"],
+      expectedFixes: [
         #"kubectl -n shop patch service web -p '{"spec":{"externalTrafficPolicy":"Cluster"}}'"#
       ]),
     ExplainCase(
       "kube-proxy ignores the Service",
       { $0.service.metadata.labels["service.kubernetes.io/service-proxy-name"] = "other" },
-      probes: probeReport(.silent),
+      probeReport: makeProbeReport(connection: .silent),
       expectedCheck: "data plane", expectedReason: .otherProxy,
-      mentions: ["service-proxy-name=other"],
-      fixes: ["kubectl -n shop label service web service.kubernetes.io/service-proxy-name-"]),
+      expectedMentions: ["service-proxy-name=other"],
+      expectedFixes: ["kubectl -n shop label service web service.kubernetes.io/service-proxy-name-"]
+    ),
     ExplainCase(
       "the speakers reject the password of the only peer",
       {
         $0.configureBGP()
         $0.configurationStates = $0.nodes.map {
-          ShopCluster.invalidState(
-            on: $0.metadata.name, "BGPPeer metallb-system/router-a: the password is too long")
+          ShopCluster.invalidConfigurationState(
+            on: $0.metadata.name, error: "BGPPeer metallb-system/router-a: the password is too long"
+          )
         }
       },
       expectedCheck: "router-a", expectedReason: .sessionDown,
-      mentions: ["the password is too long"]),
+      expectedMentions: ["the password is too long"]),
   ]
 
   private static var headlessSpec: Service.Spec {
@@ -183,18 +186,18 @@ extension ExplainCase {
   private static let commonCases = [
     ExplainCase(
       "the Service is not a load balancer", { $0.service.spec?.type = "ClusterIP" },
-      expectedCheck: "class", expectedReason: .notLoadBalancer, mentions: ["ClusterIP"],
-      fixes: [#"kubectl -n shop patch service web -p '{"spec":{"type":"LoadBalancer"}}'"#]),
+      expectedCheck: "class", expectedReason: .notLoadBalancer, expectedMentions: ["ClusterIP"],
+      expectedFixes: [#"kubectl -n shop patch service web -p '{"spec":{"type":"LoadBalancer"}}'"#]),
     ExplainCase(
       "the Service has another class", { $0.service.spec?.loadBalancerClass = "other" },
-      expectedCheck: "class", expectedReason: .otherClass, mentions: ["other"],
-      fixes: [
+      expectedCheck: "class", expectedReason: .otherClass, expectedMentions: ["other"],
+      expectedFixes: [
         #"kubectl -n metallb-system patch ipaddresspool gold --type=merge -p '{"spec":{"extensions":{"announceForClasses":["other"]}}}'"#
       ]),
     ExplainCase(
       "the Service has another class and no address",
       { $0.service = ShopCluster.service("web", []) { $0.spec?.loadBalancerClass = "other" } },
-      expectedCheck: "class", expectedReason: .otherClass, mentions: ["other"]),
+      expectedCheck: "class", expectedReason: .otherClass, expectedMentions: ["other"]),
     ExplainCase(
       "no pool has an available address",
       {
@@ -207,8 +210,8 @@ extension ExplainCase {
         ]
       },
       expectedCheck: "address", expectedReason: .poolsFull,
-      mentions: ["gold", "16", "office", "reserved", "autoAssign"],
-      commands: [
+      expectedMentions: ["gold", "16", "office", "reserved", "autoAssign"],
+      expectedCommands: [
         "kubectl -n metallb-system edit ipaddresspool gold", "kubectl metallb status pools gold",
       ]),
     ExplainCase(
@@ -220,49 +223,49 @@ extension ExplainCase {
         $0.otherServices = [ShopCluster.service("shop", ["192.0.2.7"])]
       },
       expectedCheck: "address", expectedReason: .addressHeld,
-      mentions: ["192.0.2.7", "shop/shop", "metallb.io/loadBalancerIPs"],
-      commands: ["kubectl -n shop edit service web"]),
+      expectedMentions: ["192.0.2.7", "shop/shop", "metallb.io/loadBalancerIPs"],
+      expectedCommands: ["kubectl -n shop edit service web"]),
     ExplainCase(
       "the controller has not assigned an address", { $0.service = ShopCluster.service("web", []) },
       expectedCheck: "address", expectedReason: .controllerUnresponsive,
-      mentions: ["gold", "192.0.2.0"],
-      commands: ["kubectl metallb status"]),
+      expectedMentions: ["gold", "192.0.2.0"],
+      expectedCommands: ["kubectl metallb status"]),
     ExplainCase(
       "no Pod matches the selector", { $0.endpoints = [] },
-      expectedCheck: "endpoints", expectedReason: .noPodSelected, mentions: ["app=web"]),
+      expectedCheck: "endpoints", expectedReason: .noPodSelected, expectedMentions: ["app=web"]),
     ExplainCase(
       "no Pod is ready",
       {
         $0.endpoints = [("10.0.0.1", "worker-1", false)]
-        $0.pods = [
+        $0.servicePods = [
           ShopCluster.pod("web-7d9f", in: "shop", isReady: false, waiting: "CrashLoopBackOff")
         ]
       },
       expectedCheck: "endpoints", expectedReason: .noneReady,
-      mentions: ["web-7d9f", "CrashLoopBackOff"],
-      commands: ["kubectl -n shop describe pod web-7d9f"]),
+      expectedMentions: ["web-7d9f", "CrashLoopBackOff"],
+      expectedCommands: ["kubectl -n shop describe pod web-7d9f"]),
     ExplainCase(
       "the advertisement selects another pool",
       {
         $0.l2Advertisements = [
-          ShopCluster.advertisement("office") { $0.ipAddressPools = ["office"] }
+          ShopCluster.l2Advertisement("office") { $0.ipAddressPools = ["office"] }
         ]
         $0.pools.append(ShopCluster.pool("office", ["198.51.100.0/28"]))
-        $0.owners = []
+        $0.layer2Owners = []
       },
       expectedCheck: "advertised", expectedReason: .notAdvertised,
-      mentions: ["gold", "L2Advertisement office"],
-      fixes: [
+      expectedMentions: ["gold", "L2Advertisement office"],
+      expectedFixes: [
         #"kubectl -n metallb-system patch l2advertisement office --type=json -p '[{"op":"add","path":"/spec/ipAddressPools/-","value":"gold"}]'"#
       ]),
     ExplainCase(
       "no advertisement exists",
       {
         $0.l2Advertisements = []
-        $0.owners = []
+        $0.layer2Owners = []
       },
-      expectedCheck: "advertised", expectedReason: .notAdvertised, mentions: ["gold"],
-      fixes: [
+      expectedCheck: "advertised", expectedReason: .notAdvertised, expectedMentions: ["gold"],
+      expectedFixes: [
         #"echo '{"apiVersion":"metallb.io/v1beta1","kind":"L2Advertisement","metadata":{"name":"gold","namespace":"metallb-system"},"spec":{"ipAddressPools":["gold"]}}' | kubectl apply -f -"#
       ]),
     ExplainCase(
@@ -272,11 +275,11 @@ extension ExplainCase {
           ShopCluster.node(
             $0, labels: ["node.kubernetes.io/exclude-from-external-load-balancers": ""])
         }
-        $0.owners = []
+        $0.layer2Owners = []
       },
       expectedCheck: "nodes", expectedReason: .noNode,
-      mentions: ["worker-1", "worker-3", "exclude-from-external-load-balancers"],
-      fixes: [
+      expectedMentions: ["worker-1", "worker-3", "exclude-from-external-load-balancers"],
+      expectedFixes: [
         "kubectl label nodes worker-1 worker-2 worker-3 node.kubernetes.io/exclude-from-external-load-balancers-"
       ]),
     ExplainCase(
@@ -288,8 +291,8 @@ extension ExplainCase {
         $0.sessions = [ShopCluster.session(.established, on: "worker-1")]
       },
       expectedCheck: "router-a", expectedReason: .familyNotCarried,
-      mentions: ["IPv6", "dualStackAddressFamily"],
-      commands: ["kubectl -n metallb-system edit bgppeer router-a"]),
+      expectedMentions: ["IPv6", "dualStackAddressFamily"],
+      expectedCommands: ["kubectl -n metallb-system edit bgppeer router-a"]),
     ExplainCase(
       "all BGP sessions are down",
       {
@@ -299,7 +302,8 @@ extension ExplainCase {
           ShopCluster.session(.active, on: $0, error: "connection refused")
         }
       },
-      expectedCheck: "router-a", expectedReason: .sessionDown, mentions: ["connection refused"]),
+      expectedCheck: "router-a", expectedReason: .sessionDown,
+      expectedMentions: ["connection refused"]),
     ExplainCase(
       "all nodes are excluded from BGP",
       {
@@ -310,8 +314,8 @@ extension ExplainCase {
         }
       },
       expectedCheck: "router-a", expectedReason: .noNode,
-      mentions: ["worker-1", "exclude-from-external-load-balancers"],
-      fixes: [
+      expectedMentions: ["worker-1", "exclude-from-external-load-balancers"],
+      expectedFixes: [
         "kubectl label nodes worker-1 worker-2 worker-3 node.kubernetes.io/exclude-from-external-load-balancers-"
       ]),
     ExplainCase(
@@ -321,78 +325,82 @@ extension ExplainCase {
         $0.service.spec?.externalTrafficPolicy = "Local"
         $0.endpoints = [("10.0.0.1", "worker-9", true)]
       },
-      expectedCheck: "router-a", expectedReason: .noNode, mentions: ["externalTrafficPolicy"],
-      fixes: [
+      expectedCheck: "router-a", expectedReason: .noNode,
+      expectedMentions: ["externalTrafficPolicy"],
+      expectedFixes: [
         #"kubectl -n shop patch service web -p '{"spec":{"externalTrafficPolicy":"Cluster"}}'"#
       ]),
     ExplainCase(
-      "no node announces the Service", { $0.owners = [] },
-      expectedCheck: "owner", expectedReason: .noOwner, mentions: ["worker-2"]),
+      "no node announces the Service", { $0.layer2Owners = [] },
+      expectedCheck: "owner", expectedReason: .noOwner, expectedMentions: ["worker-2"]),
     ExplainCase(
       "the speaker reports a missing interface",
       {
-        $0.owners = []
-        $0.l2Advertisements = [ShopCluster.advertisement("gold") { $0.interfaces = ["eth9"] }]
+        $0.layer2Owners = []
+        $0.l2Advertisements = [ShopCluster.l2Advertisement("gold") { $0.interfaces = ["eth9"] }]
       },
-      probes: {
+      probeReport: {
         var response = SpeakerResponse(id: "1")
         response.state = .init(outcome: "interfacesMissing", reason: nil, links: [], members: 3)
         response.state?.explanation = "the node has no interface eth9"
         return ProbeReport(queryFailure: nil, responses: ["worker-2": response])
       }(),
-      expectedCheck: "owner", expectedReason: .noOwner, mentions: ["worker-2", "eth9"],
-      commands: ["kubectl -n metallb-system edit l2advertisement gold"]),
+      expectedCheck: "owner", expectedReason: .noOwner, expectedMentions: ["worker-2", "eth9"],
+      expectedCommands: ["kubectl -n metallb-system edit l2advertisement gold"]),
     ExplainCase(
       "an event reports why the speaker does not announce",
       {
-        $0.owners = []
+        $0.layer2Owners = []
         var event = Event(metadata: ObjectMeta(name: "e"), involvedObject: ObjectReference())
         event.reason = EventReason.announceFailed.rawValue
-        let source = AnnouncementEvent.source(node: "worker-2", protocolName: "layer2")
+        let source = AnnouncementEvent.sourcePhrase(node: "worker-2", protocolName: "layer2")
         event.message = "cannot announce 192.0.2.8 from \(source): eth0 is down"
         $0.events = [event]
       },
-      expectedCheck: "owner", expectedReason: .noOwner, mentions: ["worker-2", "eth0 is down"],
-      commands: ["kubectl describe node worker-2"]),
+      expectedCheck: "owner", expectedReason: .noOwner,
+      expectedMentions: ["worker-2", "eth0 is down"],
+      expectedCommands: ["kubectl describe node worker-2"]),
     ExplainCase(
-      "two nodes announce the Service", { $0.owners = [("worker-1", 1), ("worker-2", 1)] },
-      expectedCheck: "owner", expectedReason: .twoOwners, mentions: ["worker-1", "worker-2"]),
+      "two nodes announce the Service", { $0.layer2Owners = [("worker-1", 1), ("worker-2", 1)] },
+      expectedCheck: "owner", expectedReason: .twoOwners,
+      expectedMentions: ["worker-1", "worker-2"]),
     ExplainCase(
       "kube-proxy is not ready",
       {
         $0.ownerNodePods = [
           ShopCluster.pod("kube-proxy", in: "kube-system", isReady: false, waiting: "ErrImagePull")
         ]
-      }, probes: probeReport(.open),
+      }, probeReport: makeProbeReport(connection: .open),
       expectedCheck: "data plane", expectedReason: .proxyNotReady,
-      mentions: ["kube-proxy", "worker-2", "ErrImagePull"],
-      commands: ["kubectl -n kube-system describe pod kube-proxy"]),
+      expectedMentions: ["kube-proxy", "worker-2", "ErrImagePull"],
+      expectedCommands: ["kubectl -n kube-system describe pod kube-proxy"]),
     ExplainCase(
       "a NetworkPolicy may drop the traffic",
       {
-        $0.pods = [ShopCluster.pod("web", in: "shop", labels: ["app": "web"])]
+        $0.servicePods = [ShopCluster.pod("web", in: "shop", labels: ["app": "web"])]
         $0.networkPolicies = [("deny", ["app": "web"]), ("other", ["app": "other"])].map {
           name, labels in
           NetworkPolicy(
             metadata: ObjectMeta(name: name, namespace: "shop"),
             spec: .init(podSelector: LabelSelector(matchLabels: labels), policyTypes: ["Ingress"]))
         }
-      }, probes: probeReport(.silent),
-      expectedCheck: "connection", expectedReason: .noReply, mentions: ["80", "worker-2"],
-      commands: ["kubectl -n shop describe networkpolicies deny"]),
+      }, probeReport: makeProbeReport(connection: .silent),
+      expectedCheck: "connection", expectedReason: .noReply, expectedMentions: ["80", "worker-2"],
+      expectedCommands: ["kubectl -n shop describe networkpolicies deny"]),
     ExplainCase(
-      "connections time out", { _ in }, probes: probeReport(.silent),
-      expectedCheck: "connection", expectedReason: .noReply, mentions: ["80", "worker-2"],
-      commands: ["kubectl -n shop port-forward service/web :80"]),
+      "connections time out", { _ in }, probeReport: makeProbeReport(connection: .silent),
+      expectedCheck: "connection", expectedReason: .noReply, expectedMentions: ["80", "worker-2"],
+      expectedCommands: ["kubectl -n shop port-forward service/web :80"]),
     ExplainCase(
       "no container has the named target port",
       {
         $0.service.spec?.ports?[0].targetPort = "htpp"
         $0.slicePorts = []
-        $0.pods = [webPod(ports: [("http", 8080, "TCP"), ("metrics", 9090, "TCP")])]
-      }, probes: probeReport(.silent),
-      expectedCheck: "ports", expectedReason: .noTargetPort, mentions: ["80", "htpp", "metrics"],
-      fixes: [
+        $0.servicePods = [webPod(ports: [("http", 8080, "TCP"), ("metrics", 9090, "TCP")])]
+      }, probeReport: makeProbeReport(connection: .silent),
+      expectedCheck: "ports", expectedReason: .noTargetPort,
+      expectedMentions: ["80", "htpp", "metrics"],
+      expectedFixes: [
         #"kubectl -n shop patch service web --type=json -p '[{"op":"add","path":"/spec/ports/0/targetPort","value":"http"}]'"#
       ]),
     ExplainCase(
@@ -402,10 +410,11 @@ extension ExplainCase {
           .init(name: "web", port: 80), .init(name: "dns", port: 53, targetPort: "dns"),
         ]
         $0.slicePorts = [.init(name: "web", port: 80, protocol: "TCP")]
-        $0.pods = [webPod(ports: [("dns", 53, "UDP"), ("web", 80, "TCP")])]
+        $0.servicePods = [webPod(ports: [("dns", 53, "UDP"), ("web", 80, "TCP")])]
       },
-      expectedCheck: "ports", expectedReason: .noTargetPort, mentions: ["53", "dns", "UDP", "TCP"],
-      commands: ["kubectl -n shop edit service web"]),
+      expectedCheck: "ports", expectedReason: .noTargetPort,
+      expectedMentions: ["53", "dns", "UDP", "TCP"],
+      expectedCommands: ["kubectl -n shop edit service web"]),
     ExplainCase(
       "a manually managed EndpointSlice uses another port name",
       {
@@ -413,18 +422,19 @@ extension ExplainCase {
         $0.service.spec?.ports = [.init(name: "web", port: 80)]
         $0.slicePorts = [.init(name: "http", port: 80, protocol: "TCP")]
       },
-      expectedCheck: "ports", expectedReason: .noTargetPort, mentions: ["80", "web", "http"],
-      commands: ["kubectl -n shop edit endpointslice web-1"]),
+      expectedCheck: "ports", expectedReason: .noTargetPort,
+      expectedMentions: ["80", "web", "http"],
+      expectedCommands: ["kubectl -n shop edit endpointslice web-1"]),
     ExplainCase(
       "the Pods do not listen on the target port",
       {
         $0.service.spec?.ports?[0].targetPort = 8081
         $0.slicePorts = [.init(name: "", port: 8081, protocol: "TCP")]
-        $0.pods = [webPod(ports: [("http", 8080, "TCP")])]
-      }, probes: probeReport(.refused),
+        $0.servicePods = [webPod(ports: [("http", 8080, "TCP")])]
+      }, probeReport: makeProbeReport(connection: .refused),
       expectedCheck: "connection", expectedReason: .connectionRefused,
-      mentions: ["worker-2", "8081", "8080"],
-      fixes: [
+      expectedMentions: ["worker-2", "8081", "8080"],
+      expectedFixes: [
         #"kubectl -n shop patch service web --type=json -p '[{"op":"add","path":"/spec/ports/0/targetPort","value":8080}]'"#
       ]),
     ExplainCase(
@@ -436,8 +446,10 @@ extension ExplainCase {
         ]
       },
       expectedCheck: "endpoints", expectedReason: .noPodSelected,
-      mentions: ["app=web", "web-7d9f", "app=wep"],
-      fixes: [#"kubectl -n shop patch service web -p '{"spec":{"selector":{"app":"wep"}}}'"#]),
+      expectedMentions: ["app=web", "web-7d9f", "app=wep"],
+      expectedFixes: [
+        #"kubectl -n shop patch service web -p '{"spec":{"selector":{"app":"wep"}}}'"#
+      ]),
     ExplainCase(
       "the last free address is quarantined",
       {
@@ -446,7 +458,7 @@ extension ExplainCase {
         $0.configurationStates = [quarantineState("192.0.2.15", seconds: 480)]
       },
       expectedCheck: "address", expectedReason: .poolsFull,
-      mentions: ["gold", "192.0.2.15", "02:00:5e:10:00:01", "8m"]),
+      expectedMentions: ["gold", "192.0.2.15", "02:00:5e:10:00:01", "8m"]),
     ExplainCase(
       "another host uses the address",
       {
@@ -457,6 +469,6 @@ extension ExplainCase {
         ]
       },
       expectedCheck: "answer", expectedReason: .otherHost,
-      mentions: ["02:00:5e:10:00:01", "192.0.2.8", "eth0"]),
+      expectedMentions: ["02:00:5e:10:00:01", "192.0.2.8", "eth0"]),
   ]
 }

@@ -9,7 +9,7 @@ import Testing
 @Suite struct GatewayTests {
   private static let nginxClass = "gateway.nginx.org/nginx-gateway-controller"
 
-  private func checks(_ shop: ShopCluster, requesting addresses: String...) -> [Check] {
+  private func gatewayChecks(in shop: ShopCluster, requesting addresses: String...) -> [Check] {
     let gateway: JSONValue = [
       "spec": ["addresses": .array(addresses.map { ["value": .string($0)] })]
     ]
@@ -21,7 +21,7 @@ import Testing
     let shop = ShopCluster { $0.service.spec?.externalIPs = ["192.0.2.9"] }
     let explanation = shop.explain()
     #expect(explanation.result == .unclear && explanation.cause?.reason == .externalIPNotAnnounced)
-    let check = checks(shop, requesting: "192.0.2.9")[0]
+    let check = gatewayChecks(in: shop, requesting: "192.0.2.9")[0]
     #expect(check.state == .failed)
     #expect(check.advice.first?.command?.contains(#""externalIPs":"Request""#) == true)
   }
@@ -54,10 +54,11 @@ import Testing
       $0.pools = [ShopCluster.pool("gold", ["192.0.2.0/28", "2001:db8::/124"])]
       $0.service.spec?.loadBalancerIP = "192.0.2.8"
     }
-    let dual = checks(shop, requesting: "192.0.2.8", "2001:db8::8")
+    let dual = gatewayChecks(in: shop, requesting: "192.0.2.8", "2001:db8::8")
     #expect(dual.map(\.state) == [.ok, .failed])
     #expect(dual[1].advice.first?.command?.contains("192.0.2.8,2001:db8::8") == true)
-    #expect(checks(shop, requesting: "198.51.100.1").map(\.reason) == [.gatewayAddressMissing])
+    #expect(
+      gatewayChecks(in: shop, requesting: "198.51.100.1").map(\.reason) == [.gatewayAddressMissing])
   }
 
   @Test func `A Service that keeps its address after all pools are deleted is reported`() {

@@ -13,18 +13,18 @@ import Testing
     var expectedCause: FindingReason
     var cluster = ShopCluster()
     /// The speakers' probes. By default, another node connects to the Service.
-    var probes = ExplainCase.probeReport(.open)
+    var probes = ExplainCase.makeProbeReport(connection: .open)
     /// The outcome for each port, starting at 80, of the connections from this machine.
-    var outcomes: [ProbeReport.ConnectionAttempt.Outcome] = [.timedOut]
-    var source: String? = "10.9.0.7"
+    var localConnectionOutcomes: [ProbeReport.ConnectionAttempt.Outcome] = [.timedOut]
+    var sourceAddress: String? = "10.9.0.7"
 
     func explain() throws -> ServiceExplanation {
       let address = try #require(IPAddress("192.0.2.8"))
       var probes = probes
-      probes.connectionAttempts = outcomes.enumerated().map { index, outcome in
+      probes.connectionAttempts = localConnectionOutcomes.enumerated().map { index, outcome in
         .init(
           address: address, port: 80 + index, outcome: outcome,
-          source: source.flatMap { IPAddress($0) })
+          source: sourceAddress.flatMap { IPAddress($0) })
       }
       return cluster.explain(probes)
     }
@@ -38,7 +38,9 @@ import Testing
   private static func probeReport(
     adding node: String, _ change: (inout SpeakerResponse) -> Void
   ) -> ProbeReport {
-    var (probes, response) = (ExplainCase.probeReport(.open), SpeakerResponse(id: "1"))
+    var (probes, response) = (
+      ExplainCase.makeProbeReport(connection: .open), SpeakerResponse(id: "1")
+    )
     change(&response)
     probes.responses[node] = response
     return probes
@@ -61,34 +63,36 @@ import Testing
       cluster: ShopCluster { $0.service.spec?.loadBalancerSourceRanges = [" 10.1.0.0/24"] }),
     Scenario(
       testDescription: "this machine has no route", expectedCause: .unreachableFromLocalHost,
-      outcomes: [.unreachable("network is unreachable")], source: nil),
+      localConnectionOutcomes: [.unreachable("network is unreachable")], sourceAddress: nil),
     Scenario(
       testDescription: "only the nodes can connect", expectedCause: .unreachableFromLocalHost),
     Scenario(
       testDescription: "only one of two ports responds", expectedCause: .unreachableFromLocalHost,
-      outcomes: [.open(after: .zero), .timedOut]),
+      localConnectionOutcomes: [.open(after: .zero), .timedOut]),
     Scenario(
       testDescription: "only one of two nodes can connect", expectedCause: .noReply,
       probes: probeReport(adding: "worker-1") {
-        $0.answer = ExplainCase.probeReport(.silent).responses["worker-3"]?.answer
+        $0.answer = ExplainCase.makeProbeReport(connection: .silent).responses["worker-3"]?.answer
         $0.connection = [.init(address: "192.0.2.8", port: 80, outcome: .silent)]
-      }, outcomes: [.open(after: .zero)]),
+      }, localConnectionOutcomes: [.open(after: .zero)]),
     Scenario(
       testDescription: "the router accepts no routes", expectedCause: .routeNotAccepted,
       cluster: bgpCluster,
-      probes: ProbeReport(queryFailure: .noSpeaker), outcomes: [.unreachable("no route to host")]),
+      probes: ProbeReport(queryFailure: .noSpeaker),
+      localConnectionOutcomes: [.unreachable("no route to host")]),
     Scenario(
       testDescription: "this machine is the router and has no route",
       expectedCause: .routeNotAccepted,
       cluster: bgpCluster, probes: ProbeReport(queryFailure: .noSpeaker),
-      outcomes: [.unreachable("network is unreachable")], source: nil),
+      localConnectionOutcomes: [.unreachable("network is unreachable")], sourceAddress: nil),
     Scenario(
       testDescription: "a routed pool is on the clients' subnet", expectedCause: .notAdvertised,
-      cluster: bgpCluster, probes: ProbeReport(queryFailure: .noSpeaker), source: "192.0.2.100"),
+      cluster: bgpCluster, probes: ProbeReport(queryFailure: .noSpeaker),
+      sourceAddress: "192.0.2.100"),
     Scenario(
       testDescription: "a routed Service refuses connections", expectedCause: .connectionRefused,
       cluster: bgpCluster,
-      probes: ProbeReport(queryFailure: .noSpeaker), outcomes: [.refused]),
+      probes: ProbeReport(queryFailure: .noSpeaker), localConnectionOutcomes: [.refused]),
     Scenario(
       testDescription: "kube-proxy ignores a routed Service", expectedCause: .otherProxy,
       cluster: ShopCluster {
@@ -115,10 +119,10 @@ import Testing
   @Test func `A connection from a node does not verify the announcement`() throws {
     var scenario = Scenario(
       testDescription: "", expectedCause: .insideCluster, cluster: Self.bgpCluster,
-      probes: ProbeReport(queryFailure: .noSpeaker), outcomes: [.open(after: .zero)])
+      probes: ProbeReport(queryFailure: .noSpeaker), localConnectionOutcomes: [.open(after: .zero)])
     scenario.cluster.assignNodeAddresses("10.1.0")
     #expect(try scenario.explain().result == .works)
-    scenario.source = "10.1.0.2"
+    scenario.sourceAddress = "10.1.0.2"
     let explanation = try scenario.explain()
     #expect(explanation.result == .unclear)
     #expect(explanation.checks.contains { $0.reason == scenario.expectedCause })
@@ -128,6 +132,6 @@ import Testing
     let cluster = ShopCluster {
       $0.service.metadata.labels["service.kubernetes.io/service-proxy-name"] = "other"
     }
-    #expect(cluster.explain(ExplainCase.probeReport(.open)).result == .works)
+    #expect(cluster.explain(ExplainCase.makeProbeReport(connection: .open)).result == .works)
   }
 }

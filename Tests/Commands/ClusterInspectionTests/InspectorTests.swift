@@ -15,7 +15,7 @@ import Testing
   struct Fixture {
     let cluster: TestCluster
     let serviceName: NamespacedName
-    let nodes: [String]
+    let nodeNames: [String]
 
     func inspector(
       _ client: APIClient? = nil, probes: Bool = true, waitsForConvergence: Bool = true
@@ -100,7 +100,7 @@ import Testing
   }
 
   /// Creates a ready Node with a ready speaker Pod.
-  private func addNode(_ name: String, _ cluster: TestCluster) async throws {
+  private func addNode(_ name: String, to cluster: TestCluster) async throws {
     var node = try await cluster.client.create(Node(metadata: ObjectMeta(name: name)))
     node.status = Node.Status()
     node.status?.conditions = [NodeCondition(type: "Ready", status: "True")]
@@ -154,7 +154,7 @@ import Testing
       !omitsStatusCRDs || !["configurationstates", "servicel2statuses"].contains(kind.plural)
     }
     try await cluster.installCRDs(yaml: kinds.map(\.text).joined(separator: "---\n"))
-    for node in nodes { try await addNode(node, cluster) }
+    for node in nodes { try await addNode(node, to: cluster) }
     let (client, namespace) = (cluster.client, cluster.namespace)
     try await addWorkloads(to: cluster, nodeCount: nodes.count)
     _ = try await client.create(
@@ -180,12 +180,12 @@ import Testing
           name: "web-1", namespace: namespace, labels: [EndpointSlice.serviceNameLabel: "web"]),
         addressType: "IPv4", endpoints: [endpoint],
         ports: [.init(name: "", port: 53, protocol: "UDP")]))
-    if !omitsStatusCRDs { try await writeStatus(cluster, nodes) }
-    try await body(Fixture(cluster: cluster, serviceName: service.namespacedName, nodes: nodes))
+    if !omitsStatusCRDs { try await writeSpeakerStatus(in: cluster, nodes: nodes) }
+    try await body(Fixture(cluster: cluster, serviceName: service.namespacedName, nodeNames: nodes))
   }
 
   /// Writes the speakers' status: the first node announces the Service, and both speakers support queries.
-  private func writeStatus(_ cluster: TestCluster, _ nodes: [String]) async throws {
+  private func writeSpeakerStatus(in cluster: TestCluster, nodes: [String]) async throws {
     let (client, namespace) = (cluster.client, cluster.namespace)
     var status = ServiceL2Status(
       metadata: ObjectMeta(
@@ -236,13 +236,13 @@ import Testing
         response.answer = [
           .init(
             address: "192.0.2.3", interface: "eth0", from: "02:00:5e:00:00:01",
-            node: fixture.nodes[0], microseconds: 200)
+            node: fixture.nodeNames[0], microseconds: 200)
         ]
       }
       if query.includes(.moves) {
-        let isOwner = node == fixture.nodes[0]
+        let isOwner = node == fixture.nodeNames[0]
         let move = SpeakerResponse.Move(
-          service: fixture.serviceName, addresses: ["192.0.2.3"], from: fixture.nodes[1],
+          service: fixture.serviceName, addresses: ["192.0.2.3"], from: fixture.nodeNames[1],
           cause: .death,
           at: Timestamp(seconds: 1_800_000_000), gapMilliseconds: 740)
         response.moves = .init(
@@ -260,11 +260,11 @@ import Testing
   }
 
   /// Runs `body` while both speakers respond to queries.
-  private func withSpeakers<Result: Sendable>(
+  private func withFakeSpeakers<Result: Sendable>(
     _ fixture: Fixture, change: @escaping ResponseHook = { _ in }, _ body: () async throws -> Result
   ) async throws -> Result {
     try await withThrowingTaskGroup(of: Void.self) { group in
-      for node in fixture.nodes {
+      for node in fixture.nodeNames {
         group.addTask { try await runFakeSpeaker(for: node, fixture, change) }
       }
       defer { group.cancelAll() }
@@ -276,17 +276,17 @@ import Testing
     async throws
   {
     try await withFixture { fixture in
-      let explanation = try await withSpeakers(fixture) {
+      let explanation = try await withFakeSpeakers(fixture) {
         try await fixture.inspector().explain(fixture.serviceName).service
       }
       let text = explanation.text()
       // An ARP reply does not show that a UDP Service receives traffic.
       #expect(explanation.result == .looksHealthy, "\(text)")
-      let (owner, probingNode) = (fixture.nodes[0], fixture.nodes[1])
+      let (owner, probingNode) = (fixture.nodeNames[0], fixture.nodeNames[1])
       let probe = explanation.checks.first { $0.step == .neighborResolution }
       #expect(probe?.state == .ok, "\(text)")
       #expect(probe?.message.mentions(probingNode, "192.0.2.3", owner, "0.2 ms") == true, "\(text)")
-      for node in fixture.nodes {
+      for node in fixture.nodeNames {
         let state = try await fixture.cluster.client.get(
           ConfigurationState.self, "speaker-\(node)", namespace: fixture.cluster.namespace)
         #expect(state.metadata.annotations == [SpeakerResponse.legacySupportAnnotation: "1"])
@@ -308,7 +308,7 @@ import Testing
     async throws
   {
     try await withFixture { fixture in
-      let (inspector, node) = (fixture.inspector(), fixture.nodes[1])
+      let (inspector, node) = (fixture.inspector(), fixture.nodeNames[1])
       await #expect(throws: InspectionError.self) {
         _ = try await inspector.waitUntilDrained(node, timeout: .seconds(600))
       }
@@ -318,7 +318,7 @@ import Testing
         response.handover = .init(
           connections: counts.withLock { $0.isEmpty ? 0 : $0.removeFirst() })
       }
-      let plan = try await withSpeakers(fixture, change: change) {
+      let plan = try await withFakeSpeakers(fixture, change: change) {
         try await inspector.waitUntilDrained(node, timeout: .seconds(600), interval: .zero)
       }
       let remaining = counts.withLock { $0 }
@@ -337,7 +337,7 @@ import Testing
         try await fixture.cluster.client.delete(
           EndpointSlice.self, "web-1", namespace: fixture.cluster.namespace)
       }
-      let explanation = try await withSpeakers(fixture, change: change) {
+      let explanation = try await withFakeSpeakers(fixture, change: change) {
         try await fixture.inspector().explain(fixture.serviceName).service
       }
       let failed = explanation.checks.filter { $0.state == .failed }
@@ -354,7 +354,7 @@ import Testing
         response.state = .init(outcome: "interfacesMissing", reason: nil, links: [], members: 2)
         response.state?.explanation = "it has no interface eth9"
       }
-      let explanation = try await withSpeakers(fixture, change: change) {
+      let explanation = try await withFakeSpeakers(fixture, change: change) {
         try await fixture.inspector(waitsForConvergence: false).explain(fixture.serviceName).service
       }
       let owner = explanation.checks.first { $0.name == "owner" }
@@ -365,11 +365,11 @@ import Testing
 
   @Test func `Speakers report the move history of addresses`() async throws {
     try await withFixture { fixture in
-      let (history, _) = try await withSpeakers(fixture) {
+      let (history, _) = try await withFakeSpeakers(fixture) {
         try await fixture.inspector().history(of: fixture.serviceName)
       }
-      #expect(history.entries.map(\.node) == [fixture.nodes[0]])
-      #expect(history.entries.first?.move.from == fixture.nodes[1])
+      #expect(history.entries.map(\.node) == [fixture.nodeNames[0]])
+      #expect(history.entries.first?.move.from == fixture.nodeNames[1])
       let withoutQueries = try await fixture.inspector(probes: false).history(
         of: fixture.serviceName
       )
@@ -380,7 +380,8 @@ import Testing
 
   @Test func `Speakers that reject a query are reported as busy, not as absent`() async throws {
     try await withFixture { fixture in
-      try await withSpeakers(fixture, change: { $0 = SpeakerResponse(id: $0.id, error: .busy) }) {
+      try await withFakeSpeakers(fixture, change: { $0 = SpeakerResponse(id: $0.id, error: .busy) })
+      {
         let inspector = fixture.inspector()
         let busy = ProbeReport.QueryFailure.busy
         let probe = try await inspector.explain(fixture.serviceName).service.checks.first {
@@ -391,14 +392,14 @@ import Testing
         let (history, now) = try await inspector.history(of: fixture.serviceName)
         #expect(
           history.queryFailuresByNode
-            == Dictionary(uniqueKeysWithValues: fixture.nodes.map { ($0, busy) }))
+            == Dictionary(uniqueKeysWithValues: fixture.nodeNames.map { ($0, busy) }))
         // Below the heading, expect one warning per speaker and no line claiming that the history is empty.
         let lines = history.text(now: now).split(separator: "\n").dropFirst()
-        #expect(lines.count == fixture.nodes.count)
-        for node in fixture.nodes { #expect(lines.contains { $0.contains(node) }, "\(lines)") }
+        #expect(lines.count == fixture.nodeNames.count)
+        for node in fixture.nodeNames { #expect(lines.contains { $0.contains(node) }, "\(lines)") }
         let failed = try await inspector.status(queriesSpeakers: true).readIssues.failedRequests
-        #expect(failed.count == fixture.nodes.count)
-        for node in fixture.nodes { #expect(failed.contains { $0.mentions(node, busy.text) }) }
+        #expect(failed.count == fixture.nodeNames.count)
+        for node in fixture.nodeNames { #expect(failed.contains { $0.mentions(node, busy.text) }) }
         #expect(try await inspector.sessions().readIssues.failedRequests == failed)
       }
     }
@@ -407,11 +408,11 @@ import Testing
   @Test func `The overview detects blocked gossip and speakers that do not respond`() async throws {
     try await withFixture { fixture in
       let silent = try await fixture.inspector().status()
-      #expect(silent.readIssues.failedRequests.count == fixture.nodes.count)
+      #expect(silent.readIssues.failedRequests.count == fixture.nodeNames.count)
       let change = { @Sendable (response: inout SpeakerResponse) async throws in
         response.state = .init(outcome: nil, reason: nil, links: [], members: 1)
       }
-      let report = try await withSpeakers(fixture, change: change) {
+      let report = try await withFakeSpeakers(fixture, change: change) {
         try await fixture.inspector().status()
       }
       #expect(
@@ -454,7 +455,7 @@ import Testing
       let change = { @Sendable (response: inout SpeakerResponse) async throws in
         response.rules = ["permission denied"]
       }
-      let files = try await withSpeakers(fixture, change: change) {
+      let files = try await withFakeSpeakers(fixture, change: change) {
         try await fixture.inspector().gatherSupportBundle(sizeLimit: 1_000_000).files
       }
       #expect(files.contains { $0.path == "status.txt" })
@@ -502,13 +503,13 @@ import Testing
           apiVersion: "v1", kind: "Service", namespace: fixture.serviceName.namespace, name: "web"))
       var assigned = event
       assigned.reason = "nodeAssigned"
-      assigned.message = "announcing from node \"\(fixture.nodes[0])\" with protocol \"layer2\""
+      assigned.message = "announcing from node \"\(fixture.nodeNames[0])\" with protocol \"layer2\""
       _ = try await fixture.cluster.client.create(assigned)
       let explanation = try await fixture.inspector(user).explain(fixture.serviceName)
       let text = explanation.service.text()
       #expect(explanation.service.result != .broken, "\(text)")
       #expect(text.contains("address     ok       192.0.2.3\n"), "\(text)")
-      #expect(text.contains("owner       ok       \(fixture.nodes[0])"), "\(text)")
+      #expect(text.contains("owner       ok       \(fixture.nodeNames[0])"), "\(text)")
       let missing = explanation.readIssues.text(CommandBuilder())
       #expect(!explanation.readIssues.forbiddenResources.isEmpty)
       #expect(missing.contains("--clusterrole=metallb-tools-view"))
@@ -542,9 +543,9 @@ import Testing
         "\($0)" == ReadFailure.forbidden.message("pool \"gold\"")
       }
       #expect {
-        try status.explanation(ofNode: fixture.nodes[0], .plain, inspector.commands)
+        try status.explanation(ofNode: fixture.nodeNames[0], .plain, inspector.commands)
       } throws: {
-        "\($0)" == ReadFailure.forbidden.message("node \"\(fixture.nodes[0])\"")
+        "\($0)" == ReadFailure.forbidden.message("node \"\(fixture.nodeNames[0])\"")
       }
       let address = try #require(IPAddress("192.0.2.9"))
       #expect(
@@ -586,7 +587,7 @@ import Testing
       try fixture.cluster.inject(.status(500), ["l2advertisements"])
       let readError = InspectionError(ReadFailure.failed.message("l2advertisements"))
       await #expect(throws: readError) {
-        _ = try await fixture.inspector(probes: false).drainPlan(for: fixture.nodes[0])
+        _ = try await fixture.inspector(probes: false).drainPlan(for: fixture.nodeNames[0])
       }
       await #expect(throws: readError) {
         try await fixture.inspector(probes: false).rebalance { _ in false }
@@ -678,7 +679,7 @@ import Testing
       let owner = explanation.service.checks.first { $0.name == "owner" }
       #expect(owner?.state == .ok)
       #expect(
-        fixture.nodes.contains { owner?.message.hasPrefix($0) == true },
+        fixture.nodeNames.contains { owner?.message.hasPrefix($0) == true },
         "\(explanation.service.text())")
       // Kinds that the server does not serve are not reported as unreadable.
       #expect(explanation.readIssues.forbiddenResources == [])

@@ -13,11 +13,11 @@ import Testing
     var expectedResult = InspectionResult.broken
     /// A value that the problem's message must contain.
     var expectedSubstring: String
-    var change: @Sendable (inout ClusterSnapshot) -> Void
+    var injectProblem: @Sendable (inout ClusterSnapshot) -> Void
 
     var report: StatusReport {
       var cluster = ShopCluster { $0.metalLB = ShopCluster.metalLB() }.snapshot
-      change(&cluster)
+      injectProblem(&cluster)
       return StatusReport(
         cluster, inventory: ServiceInventory([ShopCluster().service], in: cluster))
     }
@@ -31,7 +31,7 @@ import Testing
     return pod
   }
 
-  private static func injectFailure(
+  private static func injectKubeProxyFailure(
     _ failure: KubeProxyFailure, into cluster: inout ClusterSnapshot
   ) {
     var state = ConfigurationState(metadata: ObjectMeta(name: "speaker-worker-1"), status: .init())
@@ -77,7 +77,7 @@ import Testing
         name: "backup-controller-manager", labels: ["control-plane": "controller-manager"])
       $0.components = InstalledComponents(
         deployments: [other, ShopCluster.deployment("controller")],
-        daemonSets: [ShopCluster.daemonSet(ready: 3, of: 3)])
+        daemonSets: [ShopCluster.speakerDaemonSet(ready: 3, of: 3)])
     },
     Scenario(
       testDescription: "a speaker is missing", expectedReason: .componentNotReady,
@@ -101,7 +101,8 @@ import Testing
     ) {
       $0.configurationStates = .found(
         ["worker-1", "worker-2"].map {
-          ShopCluster.invalidState(on: $0, "BGPPeer metallb-system/a: the password is too long")
+          ShopCluster.invalidConfigurationState(
+            on: $0, error: "BGPPeer metallb-system/a: the password is too long")
         })
     },
     Scenario(
@@ -148,7 +149,7 @@ import Testing
       expectedSubstring: "worker-2"
     ) {
       $0.kubeProxyPods = (1...3).map { kubeProxyPod(on: "worker-\($0)") }
-      injectFailure(.rulesMissing, into: &$0)
+      injectKubeProxyFailure(.rulesMissing, into: &$0)
     },
   ]
 
@@ -183,7 +184,7 @@ import Testing
     let shop = ShopCluster { if isBGP { $0.configureBGP() } }
     var cluster = shop.snapshot
     cluster.kubeProxyPods = (1...3).map { Self.kubeProxyPod(on: "worker-\($0)") }
-    Self.injectFailure(.notResponding, into: &cluster)
+    Self.injectKubeProxyFailure(.notResponding, into: &cluster)
     let explanation = ServiceExplanation(shop.serviceObjects, in: cluster)
     let check = explanation.checks.first { $0.reason == .proxyNotReady }
     #expect(explanation.result == .unclear)
@@ -203,7 +204,7 @@ import Testing
 
   @Test func `Both the reason for a missing announcement and a proxy label are reported`() {
     let shop = ShopCluster {
-      $0.owners = []
+      $0.layer2Owners = []
       $0.service.spec?.externalTrafficPolicy = "Local"
       $0.service.metadata.labels["service.kubernetes.io/service-proxy-name"] = "other"
     }
@@ -232,7 +233,7 @@ import Testing
   @Test func `Deliberate restrictions on a node are listed but are not failures`() throws {
     let shop = ShopCluster {
       $0.l2Advertisements = [
-        ShopCluster.advertisement("gold") {
+        ShopCluster.l2Advertisement("gold") {
           $0.extensions = .init()
           $0.extensions?.drainOn = ["Cordoned"]
         }

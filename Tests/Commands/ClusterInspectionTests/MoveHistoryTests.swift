@@ -32,7 +32,7 @@ import Testing
       "worker-3": SpeakerResponse(id: "1", error: .busy),
     ])
     #expect(history.entries.map(\.node) == ["worker-2", "worker-1"])
-    #expect(history.latestStart?.node == "worker-2")
+    #expect(history.shortestHistory?.node == "worker-2")
     try expectGolden(history.text(now: Self.start), "explain-history.txt")
     #expect(history.json[0]?["gapMilliseconds"] == 740)
     #expect(history.json[1]?["to"] == "worker-1")

@@ -17,7 +17,7 @@ import Testing
   }
 
   private static func balancedAdvertisement(drainOn triggers: [String]? = nil) -> L2Advertisement {
-    ShopCluster.advertisement("gold") {
+    ShopCluster.l2Advertisement("gold") {
       $0.extensions = .init()
       $0.extensions?.ownership = "Balanced"
       $0.extensions?.drainOn = triggers
@@ -153,7 +153,7 @@ import Testing
     let survey = ServiceInventory([shop.service, second], in: cluster)
     let report = StatusReport(cluster, inventory: survey, plan: plan)
     let next = try #require(plan.moves.first?.to)
-    let shares = Dictionary(uniqueKeysWithValues: report.nodes.map { ($0.name, $0.evenShare) })
+    let shares = Dictionary(uniqueKeysWithValues: report.nodes.map { ($0.name, $0.evenShareCount) })
     #expect(shares["worker-2"] == 1 && shares[next] == 1)
     #expect(report.problems.map(\.reason) == [.unevenShare])
     #expect(report.problems.first?.message.mentions(next, "worker-2", "2 of 2") == true)

@@ -150,7 +150,7 @@ import Testing
 
   @Test(arguments: ExplainCase.all)
   func `Reports the failed check and its fix`(testCase: ExplainCase) throws {
-    let explanation = testCase.cluster.explain(testCase.probes)
+    let explanation = testCase.cluster.explain(testCase.probeReport)
     #expect(explanation.result == .broken)
     let check = try #require(explanation.checks.first { $0.state == .failed })
     #expect(check.name == testCase.expectedCheck)
@@ -158,18 +158,18 @@ import Testing
     let sentences =
       [check.message] + check.details.flatMap { [$0.subject, $0.text] }
       + check.advice.compactMap { if case .nextStep(let text, _) = $0 { text } else { nil } }
-    for value in testCase.mentions {
+    for value in testCase.expectedMentions {
       #expect(sentences.contains { $0.contains(value) }, "\(check)")
     }
-    for command in testCase.commands {
+    for command in testCase.expectedCommands {
       #expect(check.advice.map(\.command).contains(command), "\(check)")
     }
-    #expect(check.advice.fixes == testCase.fixes)
+    #expect(check.advice.fixes == testCase.expectedFixes)
   }
 
   @Test func `The output for each failure matches the golden file`() throws {
     let sections = ExplainCase.all.map {
-      "# \($0.testDescription)\n\($0.cluster.explain($0.probes).text())"
+      "# \($0.testDescription)\n\($0.cluster.explain($0.probeReport).text())"
     }
     try expectGolden(sections.joined(separator: "\n"), "explain-failures.txt")
   }
@@ -226,7 +226,7 @@ import Testing
     event.message = #"announcing from node "worker-3" with protocol "layer2""#
     event.firstTimestamp = ShopCluster.now.advanced(by: .seconds(-120))
     func owners(_ events: [Event]) -> Layer2Owners {
-      let shop = ShopCluster { ($0.owners, $0.events) = (nil, events) }
+      let shop = ShopCluster { ($0.layer2Owners, $0.events) = (nil, events) }
       let owners = shop.snapshot.owners(of: shop.serviceObjects)
       let check = shop.explain().checks.first { $0.step == .owner }
       #expect(check?.message.hasPrefix(owners.nodes.first?.name ?? "-") == true)
@@ -240,7 +240,7 @@ import Testing
   }
 
   @Test func `Two owners are not a failure during a takeover`() {
-    let explanation = ShopCluster { $0.owners = [("worker-1", 1), ("worker-3", 0)] }.explain()
+    let explanation = ShopCluster { $0.layer2Owners = [("worker-1", 1), ("worker-3", 0)] }.explain()
     let owner = explanation.checks.first { $0.name == "owner" }
     #expect(owner?.state == .ok)
     #expect(
@@ -319,7 +319,7 @@ import Testing
     func explain(_ hints: [EndpointSlice.Hints?]) -> ServiceExplanation {
       ShopCluster {
         $0.service.spec?.trafficDistribution = "PreferClose"
-        $0.hints = hints
+        $0.endpointHints = hints
         for (index, zone) in ["a", "b", "b"].enumerated() {
           $0.nodes[index].metadata.labels["topology.kubernetes.io/zone"] = zone
         }
@@ -346,7 +346,7 @@ import Testing
   @Test func `Every suggested command is safe to paste, and all other lines fit a terminal`() {
     let terminal = TerminalStyle(isTerminal: true, hasColor: false, width: 80)
     for testCase in ExplainCase.all {
-      let explanation = testCase.cluster.explain(testCase.probes)
+      let explanation = testCase.cluster.explain(testCase.probeReport)
       let commands = explanation.checks.flatMap(\.advice).compactMap(\.command)
       for line in commands {
         // A shell interprets these characters outside quotes.
@@ -439,7 +439,7 @@ import Testing
 
   @Test func `Every reason in JSON output is a known FindingReason`() throws {
     for testCase in ExplainCase.all {
-      let json = testCase.cluster.explain(testCase.probes).json
+      let json = testCase.cluster.explain(testCase.probeReport).json
       for check in json["checks"]?.arrayValue ?? [] {
         guard let reason = check["reason"]?.stringValue else { continue }
         #expect(FindingReason(rawValue: reason) != nil)

@@ -6,7 +6,8 @@ import MetalLBAPI
 import Testing
 
 @Suite struct SessionReportTests {
-  private func cluster(_ change: (inout BGPPeer.Spec) -> Void = { _ in }) -> ClusterSnapshot {
+  private func clusterWithPeer(_ change: (inout BGPPeer.Spec) -> Void = { _ in }) -> ClusterSnapshot
+  {
     ShopCluster { cluster in
       var spec = BGPPeer.Spec(myASN: 64_500, peerASN: 64_512, peerAddress: "10.0.0.1")
       change(&spec)
@@ -39,7 +40,7 @@ import Testing
   @Test func `All sessions are shown in one table, and failed sessions include a fix`() throws {
     let rejection = SpeakerResponse.SessionError(code: 2, subcode: 2, message: "Bad Peer AS")
     let report = SessionReport(
-      cluster(),
+      clusterWithPeer(),
       responses: [
         "worker-1": response(.established), "worker-2": response(.active, error: rejection),
       ])
@@ -49,7 +50,7 @@ import Testing
 
   @Test func `Established sessions are healthy`() throws {
     let report = SessionReport(
-      cluster(),
+      clusterWithPeer(),
       responses: ["worker-1": response(.established), "worker-2": response(.established)])
     #expect(report.result == .works)
     try expectGolden(report.text(), "peers.txt")
@@ -59,7 +60,7 @@ import Testing
     var response = response(
       .active, error: .init(code: 2, subcode: 3, message: "Bad BGP Identifier"))
     response.peers?[0].details = ["holdTime": 90]
-    let report = SessionReport(cluster(), responses: ["worker-1": response])
+    let report = SessionReport(clusterWithPeer(), responses: ["worker-1": response])
     let step = try #require(report.sessions.first?.nextStep)
     #expect(step.mentions("spec.routerID", "BGPPeer router-a"))
     #expect(
@@ -75,7 +76,7 @@ import Testing
   @Test func `A truncated route list shows how many routes exist`() throws {
     var response = response(.established)
     response.peers?[0].routes = [.init(prefix: "192.0.2.3/32", nextHop: "10.0.0.11")]
-    let report = SessionReport(cluster(), responses: ["worker-1": response])
+    let report = SessionReport(clusterWithPeer(), responses: ["worker-1": response])
     #expect(report.routesText().contains("1 of 8"))
     try expectGolden(report.routesText(), "peers-routes.txt")
   }
@@ -115,7 +116,7 @@ import Testing
     let responses = [
       "worker-1": response(.established), "worker-2": response(.active, error: errorCase.error),
     ]
-    let report = SessionReport(cluster(), responses: responses)
+    let report = SessionReport(clusterWithPeer(), responses: responses)
     #expect(report.sessions.last?.lastError?.contains(errorCase.expectedSubstring) == true)
     #expect(report.result == errorCase.expectedResult)
   }
@@ -123,7 +124,7 @@ import Testing
   @Test func `The errors and their fixes match the golden file`() throws {
     let sections = Self.errorCases.map { errorCase in
       let session = SessionReport(
-        cluster(), responses: ["worker-1": response(.active, error: errorCase.error)]
+        clusterWithPeer(), responses: ["worker-1": response(.active, error: errorCase.error)]
       ).sessions.first
       return "\(session?.lastError ?? "")\n"
         + (session?.nextStep.map { "  next step: \($0)\n" } ?? "")
@@ -132,7 +133,7 @@ import Testing
   }
 
   private func nextStepAfterTimeout(_ change: (inout BGPPeer.Spec) -> Void) -> String? {
-    var cluster = cluster(change)
+    var cluster = clusterWithPeer(change)
     cluster.nodes?[0].status?.addresses = [NodeAddress(type: "InternalIP", address: "10.0.0.11")]
     let error = SpeakerResponse.SessionError(message: SpeakerResponse.SessionError.noReply)
     return SessionReport(cluster, responses: ["worker-1": response(.active, error: error)])
@@ -158,13 +159,13 @@ import Testing
   @Test func `A pending password change is shown for an established session`() {
     var response = response(.established)
     response.peers?[0].pendingSettings = ["password"]
-    let session = SessionReport(cluster(), responses: ["worker-1": response]).sessions.first
+    let session = SessionReport(clusterWithPeer(), responses: ["worker-1": response]).sessions.first
     #expect(session?.lastError?.contains("password") == true)
     #expect(session?.isEstablished == true)
   }
 
   @Test func `A peer that selects no node produces a warning`() {
-    var snapshot = cluster()
+    var snapshot = clusterWithPeer()
     snapshot.sources.bgpPeers?.append(
       BGPPeer(
         metadata: ObjectMeta(name: "router-b", namespace: ShopCluster.namespace),
@@ -186,8 +187,10 @@ import Testing
     var state = BGPSessionState.Status()
     (state.node, state.peer, state.bgpStatus) = ("worker-1", "router-a", .established)
     let cluster = { (isReady: Bool) in
-      var snapshot = self.cluster()
-      snapshot.sessions = .found([BGPSessionState(metadata: ObjectMeta(name: "a"), status: state)])
+      var snapshot = self.clusterWithPeer()
+      snapshot.bgpSessionStates = .found([
+        BGPSessionState(metadata: ObjectMeta(name: "a"), status: state)
+      ])
       snapshot.nodes?[0].status?.conditions = [
         NodeCondition(type: "Ready", status: isReady ? "True" : "Unknown")
       ]
@@ -214,12 +217,14 @@ import Testing
   }
 
   @Test func `A peer that is invalid or that a speaker rejects is a failure`() {
-    let invalid = SessionReport(cluster { $0.peerAddress = "router" })
+    let invalid = SessionReport(clusterWithPeer { $0.peerAddress = "router" })
     #expect(invalid.result == .broken)
     #expect(Array(invalid.invalidPeerErrors.keys) == ["router-a"])
     let error = "BGPPeer metallb-system/router-a: the password is too long"
-    var snapshot = cluster()
-    snapshot.configurationStates = .found([ShopCluster.invalidState(on: "worker-2", error)])
+    var snapshot = clusterWithPeer()
+    snapshot.configurationStates = .found([
+      ShopCluster.invalidConfigurationState(on: "worker-2", error: error)
+    ])
     let rejected = SessionReport(snapshot)
     #expect(rejected.result == .broken)
     #expect(rejected.sessions.map(\.lastError) == [nil, error])
@@ -227,12 +232,12 @@ import Testing
 
   @Test func `A session that has just started is not yet a failure`() {
     let responses = ["worker-1": response(.active, seconds: 2), "worker-2": response(.established)]
-    #expect(SessionReport(cluster(), responses: responses).result == .unclear)
+    #expect(SessionReport(clusterWithPeer(), responses: responses).result == .unclear)
   }
 
   @Test func `Unreadable peers or nodes are not reported as nonexistent`() {
     for kind in [BGPPeer.resource, Node.resource] {
-      var snapshot = kind == Node.resource ? cluster() : ShopCluster().snapshot
+      var snapshot = kind == Node.resource ? clusterWithPeer() : ShopCluster().snapshot
       if kind == Node.resource { snapshot.nodes = nil }
       snapshot.unreadableKinds = [kind]
       let report = SessionReport(snapshot)
@@ -244,18 +249,18 @@ import Testing
   }
 
   @Test func `A filter that matches no node, peer or router is an error`() throws {
-    var report = SessionReport(cluster())
-    let error = #expect(throws: InspectionError.self) { try report.filter("nope") }
+    var report = SessionReport(clusterWithPeer())
+    let error = #expect(throws: InspectionError.self) { try report.filter(matching: "nope") }
     #expect(error?.description.mentions("nope", "router-a", "worker-1", "worker-2") == true)
-    try report.filter("worker-2")
+    try report.filter(matching: "worker-2")
     #expect(report.sessions.map(\.node) == ["worker-2"])
   }
 
   @Test func `A node that no peer selects is not expected to have a session`() throws {
     var report = SessionReport(
-      cluster { $0.nodeSelectors = [LabelSelector(matchLabels: ["rack": "a"])] })
+      clusterWithPeer { $0.nodeSelectors = [LabelSelector(matchLabels: ["rack": "a"])] })
     #expect(report.result == .unclear)
-    try report.filter("worker-1")
+    try report.filter(matching: "worker-1")
     #expect(report.result == .looksHealthy)
     #expect(report.emptyReason == .notSelected)
     #expect(report.unselectedNodes.map(\.node) == ["worker-1"])
@@ -265,6 +270,6 @@ import Testing
   @Test func `The result is healthy without peers, and unclear without session states`() {
     #expect(SessionReport(ShopCluster().snapshot).result == .works)
     #expect(SessionReport(ShopCluster().snapshot).emptyReason == .noPeer)
-    #expect(SessionReport(cluster()).result == .unclear)
+    #expect(SessionReport(clusterWithPeer()).result == .unclear)
   }
 }

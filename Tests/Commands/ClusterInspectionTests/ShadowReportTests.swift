@@ -23,7 +23,7 @@ import Testing
     var shop = ShopCluster { $0.image = "quay.io/metallb/controller:v0.15.3" }
     let owner = try #require(
       try shop.snapshot.eligibility(of: shop.service, UsableEndpoints?.none).order.first)
-    shop.owners = [(owner, 3)]
+    shop.layer2Owners = [(owner, 3)]
     change(&shop)
     return shop
   }
@@ -41,7 +41,8 @@ import Testing
       ObservedMove(
         time: Timestamp(seconds: 0),
         move: .init(
-          address: try #require(IPv4Address(text)), from: one, to: try #require(other),
+          address: try #require(IPv4Address(text)), previousOwner: one,
+          newOwner: try #require(other),
           outage: .seconds(5.2)))
     }
     report.record(moves)
@@ -59,7 +60,7 @@ import Testing
     container.env = [EnvVar(name: "METALLB_ML_SECRET_KEY", value: "")]
     container.env?[0].valueFrom = .init()
     container.env?[0].valueFrom?.secretKeyRef = .init(name: "memberlist", key: "secretkey")
-    var speaker = ShopCluster.daemonSet(container, ready: 3, of: 3)
+    var speaker = ShopCluster.speakerDaemonSet(container, ready: 3, of: 3)
     speaker.spec?.template.metadata.labels = speaker.metadata.labels
     speaker.spec?.template.spec.tolerations = [
       Toleration(key: "node-role.kubernetes.io/master", operator: "Exists", effect: "NoSchedule")
@@ -92,13 +93,14 @@ import Testing
       $0.service.spec?.loadBalancerClass = "example.com/lb"
     }
     let lost = try report(shop, flags: ["--lb-class=example.com/lb"])
-    #expect(lost.abandonedServices == [shop.service.namespacedName])
+    #expect(lost.unhandledServices == [shop.service.namespacedName])
     #expect(lost.json[path: ["metalLB", "spec", "loadBalancerClass"]] == "example.com/lb")
   }
 
   @Test func `The node selector of the MetalLB resource decides which nodes can announce`() throws {
     var shop = try upstreamCluster()
-    let index = try #require(shop.nodes.firstIndex { $0.metadata.name != shop.owners?.first?.node })
+    let index = try #require(
+      shop.nodes.firstIndex { $0.metadata.name != shop.layer2Owners?.first?.node })
     shop.nodes[index].metadata.labels["role"] = "edge"
     var spec = MetalLB.Spec()
     spec.nodeSelector = ["role": "edge"]
@@ -107,9 +109,9 @@ import Testing
   }
 
   @Test func `A Service that would move to another node is reported`() throws {
-    let agreed = try upstreamCluster().owners?.first?.node
+    let agreed = try upstreamCluster().layer2Owners?.first?.node
     let other = agreed == "worker-1" ? "worker-2" : "worker-1"
-    let report = report(try upstreamCluster { $0.owners = [(other, 3)] })
+    let report = report(try upstreamCluster { $0.layer2Owners = [(other, 3)] })
     #expect(report.moves.map(\.expectedNode) == [agreed])
     #expect(report.moves.map(\.currentNode) == [other])
     try expectGolden(report.text(.plain), "shadow-move.txt")

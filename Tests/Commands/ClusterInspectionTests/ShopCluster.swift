@@ -13,10 +13,10 @@ struct ShopCluster {
   var nodes = ["worker-1", "worker-2", "worker-3"].map { node($0) }
   var speakers = ["worker-1", "worker-2", "worker-3"].map { speaker(on: $0) }
   var pools = [pool("gold", ["192.0.2.0/28"])]
-  var l2Advertisements = [advertisement("gold")]
+  var l2Advertisements = [l2Advertisement("gold")]
   var bgpAdvertisements: [BGPAdvertisement] = []
   var peers: [BGPPeer] = []
-  var owners: [(node: String, days: Int64)]? = [("worker-2", 3)]
+  var layer2Owners: [(node: String, days: Int64)]? = [("worker-2", 3)]
   var conflicts: [ServiceL2Status.Conflict] = []
   var previousOwner: ServiceL2Status.PreviousOwner?
   var sessions: [BGPSessionState] = []
@@ -29,8 +29,8 @@ struct ShopCluster {
   /// The ports of the EndpointSlice, or nil to use the Service's ports.
   var slicePorts: [EndpointSlice.Port]?
   /// The hints of the endpoints, in endpoint order.
-  var hints: [EndpointSlice.Hints?] = []
-  var pods: [Pod] = []
+  var endpointHints: [EndpointSlice.Hints?] = []
+  var servicePods: [Pod] = []
   /// All Pods in the Service's namespace, which are used if the selector matches no Pod.
   var namespacePods: [Pod]?
   var events: [Event] = []
@@ -91,7 +91,7 @@ struct ShopCluster {
     return IPAddressPool(metadata: ObjectMeta(name: name, namespace: namespace), spec: spec)
   }
 
-  static func advertisement(
+  static func l2Advertisement(
     _ name: String, _ change: (inout L2Advertisement.Spec) -> Void = { _ in }
   ) -> L2Advertisement {
     var spec = L2Advertisement.Spec()
@@ -133,7 +133,7 @@ struct ShopCluster {
   }
 
   /// Returns the state of a speaker that rejects the configuration.
-  static func invalidState(on node: String, _ error: String) -> ConfigurationState {
+  static func invalidConfigurationState(on node: String, error: String) -> ConfigurationState {
     ConfigurationState(
       metadata: ObjectMeta(name: "speaker-\(node)", labels: [StatusLabel.nodeName: node]),
       status: .init(result: "Invalid", errorSummary: error))
@@ -152,7 +152,7 @@ struct ShopCluster {
 
   /// Advertises the pool only to `router-a`, and not on layer 2.
   mutating func configureBGP() {
-    (l2Advertisements, owners) = ([], nil)
+    (l2Advertisements, layer2Owners) = ([], nil)
     bgpAdvertisements = [
       BGPAdvertisement(metadata: ObjectMeta(name: "gold", namespace: Self.namespace))
     ]
@@ -180,13 +180,13 @@ struct ShopCluster {
 
   // MARK: Workloads
 
-  private static func template(_ container: Container) -> PodTemplateSpec {
+  private static func podTemplate(_ container: Container) -> PodTemplateSpec {
     var pod = PodSpec()
     pod.containers = [container]
     return PodTemplateSpec(metadata: ObjectMeta(), spec: pod)
   }
 
-  private static func metadata(_ component: String) -> ObjectMeta {
+  private static func componentMetadata(_ component: String) -> ObjectMeta {
     let labels = ["app": "metallb", "component": component]
     return ObjectMeta(name: component, namespace: namespace, labels: labels)
   }
@@ -196,20 +196,20 @@ struct ShopCluster {
     _ component: String, _ container: Container = Container(name: "main", image: "a")
   ) -> Deployment {
     var deployment = Deployment(
-      metadata: metadata(component),
-      spec: .init(selector: LabelSelector(), template: template(container)))
+      metadata: componentMetadata(component),
+      spec: .init(selector: LabelSelector(), template: podTemplate(container)))
     deployment.status = Deployment.Status()
     deployment.status?.readyReplicas = 1
     return deployment
   }
 
   /// Returns the speakers' DaemonSet.
-  static func daemonSet(
+  static func speakerDaemonSet(
     _ container: Container = Container(name: "speaker", image: "a"), ready: Int, of desired: Int
   ) -> DaemonSet {
     var daemonSet = DaemonSet(
-      metadata: metadata("speaker"),
-      spec: .init(selector: LabelSelector(), template: template(container)))
+      metadata: componentMetadata("speaker"),
+      spec: .init(selector: LabelSelector(), template: podTemplate(container)))
     daemonSet.status = .init(
       currentNumberScheduled: desired, numberMisscheduled: 0, desiredNumberScheduled: desired,
       numberReady: ready)
@@ -223,7 +223,7 @@ struct ShopCluster {
     speaker.args = loadBalancerClass.map { ["--lb-class=\($0)"] }
     var controller = speaker
     controller.name = "controller"
-    let daemonSet = Self.daemonSet(
+    let daemonSet = Self.speakerDaemonSet(
       speaker, ready: speakers.count(where: \.isReady), of: speakers.count)
     var sources = ConfigurationSources(
       ipAddressPools: pools, l2Advertisements: l2Advertisements,
@@ -239,11 +239,12 @@ struct ShopCluster {
       sources: sources,
       nodes: nodes, pods: speakers, layer2Statuses: layer2Statuses.map { .found($0) } ?? .notServed,
       bgpStatuses: bgpStatuses.map { .found($0) } ?? .notServed,
-      configurationStates: .found(configurationStates), sessions: .found(sessions), now: Self.now)
+      configurationStates: .found(configurationStates), bgpSessionStates: .found(sessions),
+      now: Self.now)
   }
 
   private var layer2Statuses: [ServiceL2Status]? {
-    owners?.map { owner in
+    layer2Owners?.map { owner in
       ServiceL2Status(
         metadata: ObjectMeta(
           name: "l2-\(owner.node)", namespace: Self.namespace,
@@ -268,9 +269,9 @@ struct ShopCluster {
         ?? (service.spec?.ports ?? []).map { port in
           .init(name: port.name ?? "", port: port.port, protocol: port.protocol ?? "TCP")
         })
-    for (index, hint) in hints.enumerated() { slice.endpoints?[index].hints = hint }
+    for (index, hint) in endpointHints.enumerated() { slice.endpoints?[index].hints = hint }
     return ServiceObjects(
-      service: service, endpointSlices: endpoints.isEmpty ? [] : [slice], pods: pods,
+      service: service, endpointSlices: endpoints.isEmpty ? [] : [slice], pods: servicePods,
       namespacePods: namespacePods, events: events.sorted { $0.time < $1.time },
       ownerNodePods: ownerNodePods, otherServices: otherServices, networkPolicies: networkPolicies)
   }

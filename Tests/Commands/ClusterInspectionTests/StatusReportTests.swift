@@ -134,7 +134,7 @@ import Testing
 
   @Test func `A component with zero desired Pods is reported as not running`() {
     let report = report(
-      deployments: ["controller"], daemonSets: [ShopCluster.daemonSet(ready: 0, of: 0)])
+      deployments: ["controller"], daemonSets: [ShopCluster.speakerDaemonSet(ready: 0, of: 0)])
     #expect(report.result == .broken)
     #expect(report.problems.first?.reason == .componentNotReady)
     #expect(
@@ -241,7 +241,8 @@ import Testing
 
   @Test func `Missing strict ARP is reported regardless of the operator's earlier result`() {
     let report = report(
-      deployments: ["operator", "controller"], daemonSets: [ShopCluster.daemonSet(ready: 3, of: 3)]
+      deployments: ["operator", "controller"],
+      daemonSets: [ShopCluster.speakerDaemonSet(ready: 3, of: 3)]
     ) {
       $0.isStrictARPMissing = true
       $0.metalLB = MetalLB(metadata: ObjectMeta(name: "metallb", namespace: "metallb-system"))
@@ -471,7 +472,7 @@ import Testing
   @Test func `JSON output reports problems with known reason codes`() {
     let json = report(
       ShopCluster {
-        $0.owners = []
+        $0.layer2Owners = []
         $0.l2Advertisements = []
       }
     ).json(nil)

@@ -13,8 +13,8 @@ import Testing
   struct Row: CustomTestStringConvertible {
     var values: String
     /// The expected spec of the MetalLB resource, as YAML.
-    var spec = "{}"
-    var environment: [String: String] = [:]
+    var expectedSpec = "{}"
+    var expectedEnvironment: [String: String] = [:]
     /// The paths of the values that have no effect.
     var expectedProblemPaths: [String] = []
 
@@ -23,65 +23,69 @@ import Testing
 
   static let rows: [Row] = [
     Row(values: ""),
-    Row(values: "loadBalancerClass: a/b", spec: "loadBalancerClass: a/b"),
+    Row(values: "loadBalancerClass: a/b", expectedSpec: "loadBalancerClass: a/b"),
     Row(values: "loadBalancerClass: \"\""),
     Row(
       values: "tls: {cipherSuites: 'A,B', curvePreferences: '29', minVersion: VersionTLS12}",
-      environment: [
+      expectedEnvironment: [
         "TLS_CIPHER_SUITES": "A,B", "TLS_CURVE_PREFERENCES": "29",
         "TLS_MIN_VERSION": "VersionTLS12",
       ]),
-    Row(values: "tls: {cipherSuites: [A, B]}", environment: ["TLS_CIPHER_SUITES": "A,B"]),
-    Row(values: "prometheus: {metricsPort: 7472}", environment: ["METRICS_PORT": "7472"]),
+    Row(values: "tls: {cipherSuites: [A, B]}", expectedEnvironment: ["TLS_CIPHER_SUITES": "A,B"]),
+    Row(values: "prometheus: {metricsPort: 7472}", expectedEnvironment: ["METRICS_PORT": "7472"]),
     Row(values: "prometheus: {metricsPort: 9120}"),
     Row(
       values: "prometheus: {podMonitor: {enabled: true}}",
-      environment: ["DEPLOY_PODMONITORS": "true"]),
+      expectedEnvironment: ["DEPLOY_PODMONITORS": "true"]),
     Row(
       values: "prometheus: {serviceMonitor: {enabled: true}, podMonitor: {enabled: false}}",
-      environment: ["DEPLOY_SERVICEMONITORS": "true"]),
+      expectedEnvironment: ["DEPLOY_SERVICEMONITORS": "true"]),
     Row(
-      values: "controller: {logLevel: debug}\nspeaker: {logLevel: debug}", spec: "logLevel: debug"),
+      values: "controller: {logLevel: debug}\nspeaker: {logLevel: debug}",
+      expectedSpec: "logLevel: debug"),
     Row(values: "controller: {logLevel: info}"),
     Row(
-      values: "controller: {logLevel: warn}\nspeaker: {logLevel: debug}", spec: "logLevel: debug",
+      values: "controller: {logLevel: warn}\nspeaker: {logLevel: debug}",
+      expectedSpec: "logLevel: debug",
       expectedProblemPaths: [
         "controller.logLevel"
       ]),
     Row(
       values: "controller: {resources: {limits: {cpu: 100m}}}",
-      spec: "controllerConfig: {resources: {limits: {cpu: 100m}}}"),
+      expectedSpec: "controllerConfig: {resources: {limits: {cpu: 100m}}}"),
     Row(
       values: "speaker: {resources: {requests: {memory: 1Gi}}}",
-      spec: "speakerConfig: {resources: {requests: {memory: 1Gi}}}"),
-    Row(values: "controller: {nodeSelector: {a: b}}", spec: "controllerNodeSelector: {a: b}"),
-    Row(values: "speaker: {nodeSelector: {a: b}}", spec: "nodeSelector: {a: b}"),
+      expectedSpec: "speakerConfig: {resources: {requests: {memory: 1Gi}}}"),
+    Row(
+      values: "controller: {nodeSelector: {a: b}}", expectedSpec: "controllerNodeSelector: {a: b}"),
+    Row(values: "speaker: {nodeSelector: {a: b}}", expectedSpec: "nodeSelector: {a: b}"),
     Row(
       values: "controller: {tolerations: [{key: a, operator: Exists}]}",
-      spec: "controllerTolerations: [{key: a, operator: Exists}]"),
+      expectedSpec: "controllerTolerations: [{key: a, operator: Exists}]"),
     Row(
       values: "speaker: {tolerations: [{key: a, operator: Exists}]}",
-      spec: "speakerTolerations: [{key: a, operator: Exists}]"),
+      expectedSpec: "speakerTolerations: [{key: a, operator: Exists}]"),
     Row(
       values: """
         controller: {priorityClassName: p, runtimeClassName: r, affinity: {nodeAffinity: {}}, podAnnotations: {a: b}}
         """,
-      spec: """
+      expectedSpec: """
         controllerConfig: {priorityClassName: p, runtimeClassName: r, affinity: {nodeAffinity: {}}, annotations: {a: b}}
         """),
     Row(
       values: """
         speaker: {priorityClassName: p, runtimeClassName: r, affinity: {nodeAffinity: {}}, podAnnotations: {a: b}}
         """,
-      spec: """
+      expectedSpec: """
         speakerConfig: {priorityClassName: p, runtimeClassName: r, affinity: {nodeAffinity: {}}, annotations: {a: b}}
         """),
     Row(values: "speaker: {priorityClassName: \"\", affinity: {}, podAnnotations: null}"),
     Row(
       values: "speaker: {memberlist: {mlBindPort: 9122}}",
-      environment: ["MEMBER_LIST_BIND_PORT": "9122"]),
+      expectedEnvironment: ["MEMBER_LIST_BIND_PORT": "9122"]),
     Row(
-      values: "speaker: {gratuitousARPInterval: 60s}", spec: "speakerGratuitousARPInterval: 60s"),
+      values: "speaker: {gratuitousARPInterval: 60s}",
+      expectedSpec: "speakerGratuitousARPInterval: 60s"),
     Row(
       values: """
         prometheus:
@@ -89,58 +93,67 @@ import Testing
           podMonitor: {additionalLabels: {unused: x}}
           prometheusRule: {enabled: true, additionalLabels: {role: alerts}}
         """,
-      environment: [
+      expectedEnvironment: [
         "DEPLOY_SERVICEMONITORS": "true", "MONITOR_LABELS": "a=b,c=1",
         "DEPLOY_PROMETHEUSRULES": "true", "PROMETHEUSRULE_LABELS": "role=alerts",
       ]),
     Row(
       values: "speaker: {frr: {resources: {limits: {cpu: 1}}}}",
-      spec: "extensions: {sidecarResources: {limits: {cpu: 1}}}"),
-    Row(values: "speaker: {frr: {enabled: true}}", spec: "bgpBackend: frr"),
-    Row(values: "speaker: {frr: {metricsPort: 7473}}", environment: ["FRR_METRICS_PORT": "7473"]),
+      expectedSpec: "extensions: {sidecarResources: {limits: {cpu: 1}}}"),
+    Row(values: "speaker: {frr: {enabled: true}}", expectedSpec: "bgpBackend: frr"),
+    Row(
+      values: "speaker: {frr: {metricsPort: 7473}}",
+      expectedEnvironment: ["FRR_METRICS_PORT": "7473"]),
     // FRR is disabled by default, so disabling it has no effect.
     Row(values: "speaker: {frr: {enabled: false}}"),
     Row(
       values: "frrk8s: {enabled: false}\nspeaker: {frr: {enabled: false}}",
-      spec: "bgpBackend: native"),
-    Row(values: "frrk8s: {enabled: true}", spec: "bgpBackend: frr-k8s"),
-    Row(values: "frrk8s: {enabled: false}", spec: "bgpBackend: native"),
+      expectedSpec: "bgpBackend: native"),
+    Row(values: "frrk8s: {enabled: true}", expectedSpec: "bgpBackend: frr-k8s"),
+    Row(values: "frrk8s: {enabled: false}", expectedSpec: "bgpBackend: native"),
     Row(
-      values: "frrk8s: {enabled: false}\nspeaker: {frr: {enabled: true}}", spec: "bgpBackend: frr"),
+      values: "frrk8s: {enabled: false}\nspeaker: {frr: {enabled: true}}",
+      expectedSpec: "bgpBackend: frr"),
     Row(
       values: "frrk8s: {enabled: false, external: true, namespace: frr, secretPassthrough: true}",
-      spec: "bgpBackend: frr-k8s-external\nfrrk8sConfig: {namespace: frr, secretPassthrough: true}"),
+      expectedSpec:
+        "bgpBackend: frr-k8s-external\nfrrk8sConfig: {namespace: frr, secretPassthrough: true}"),
     Row(
       values: "frr-k8s: {frrk8s: {alwaysBlock: '192.0.2.0/24, 2001:db8::/32'}}",
-      spec: "frrk8sConfig: {alwaysBlock: [192.0.2.0/24, '2001:db8::/32']}"),
+      expectedSpec: "frrk8sConfig: {alwaysBlock: [192.0.2.0/24, '2001:db8::/32']}"),
     Row(
-      values: "networkpolicies: {enabled: false}", environment: ["DISABLE_NETWORK_POLICIES": "true"]
+      values: "networkpolicies: {enabled: false}",
+      expectedEnvironment: ["DISABLE_NETWORK_POLICIES": "true"]
     ),
     Row(values: "networkpolicies: {enabled: true}"),
     Row(
-      values: "networkpolicies: {apiPort: 16443}", environment: ["KUBERNETES_API_PORT": "16443"]),
+      values: "networkpolicies: {apiPort: 16443}",
+      expectedEnvironment: ["KUBERNETES_API_PORT": "16443"]),
     Row(values: "networkpolicies: {apiPort: 6443}"),
     Row(
       values: "prometheus: {prometheusRule: {enabled: true}}",
-      environment: ["DEPLOY_PROMETHEUSRULES": "true"]),
+      expectedEnvironment: ["DEPLOY_PROMETHEUSRULES": "true"]),
     Row(
       values: """
         prometheus: {prometheusRule: {enabled: true, addressPoolUsage: {thresholds: [{percent: 75}, {percent: 85}, {percent: 95}]}}}
         """,
-      environment: ["DEPLOY_PROMETHEUSRULES": "true"]),
-    Row(values: "speaker: {ignoreExcludeLB: true}", environment: ["IGNORE_EXCLUDE_LB": "true"]),
+      expectedEnvironment: ["DEPLOY_PROMETHEUSRULES": "true"]),
+    Row(
+      values: "speaker: {ignoreExcludeLB: true}", expectedEnvironment: ["IGNORE_EXCLUDE_LB": "true"]
+    ),
     Row(
       values: "controller: {livenessProbe: {port: 7472}, readinessProbe: {port: 7472}}",
-      environment: ["OPERAND_LIVENESS_PORT": "7472"]),
+      expectedEnvironment: ["OPERAND_LIVENESS_PORT": "7472"]),
     // Values nested under a parent chart.
-    Row(values: "metallb: {loadBalancerClass: a/b}", spec: "loadBalancerClass: a/b"),
-    Row(values: "charts: {metallb: {loadBalancerClass: a/b}}", spec: "loadBalancerClass: a/b"),
+    Row(values: "metallb: {loadBalancerClass: a/b}", expectedSpec: "loadBalancerClass: a/b"),
+    Row(
+      values: "charts: {metallb: {loadBalancerClass: a/b}}", expectedSpec: "loadBalancerClass: a/b"),
   ]
 
   @Test(arguments: rows) func `Converts values that have an equivalent setting`(row: Row) throws {
     let values = try Self.read(row.values)
-    #expect(try JSONValue(encoding: values.metalLB.spec) == JSONValue(yaml: row.spec))
-    #expect(values.options.environment == row.environment)
+    #expect(try JSONValue(encoding: values.metalLB.spec) == JSONValue(yaml: row.expectedSpec))
+    #expect(values.options.environment == row.expectedEnvironment)
     #expect(values.problems.map(\.path) == row.expectedProblemPaths)
     #expect(values.problems.allSatisfy { $0.reason == .withoutEffect })
     #expect(values.isUsable)

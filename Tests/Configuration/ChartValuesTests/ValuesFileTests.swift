@@ -9,18 +9,18 @@ import Testing
   struct Row: CustomTestStringConvertible, Sendable {
     var testDescription: String
     var text: String
-    var namespace: String?
+    var expectedNamespace: String?
 
-    init(_ description: String, namespace: String? = nil, _ text: String) {
-      (testDescription, self.namespace, self.text) = (description, namespace, text)
+    init(_ description: String, expectedNamespace: String? = nil, _ text: String) {
+      (testDescription, self.expectedNamespace, self.text) = (description, expectedNamespace, text)
     }
   }
 
   /// These files all contain the same values.
-  static let releases = [
+  static let equivalentFiles = [
     Row("values alone", "loadBalancerClass: a/b\nspeaker: {logLevel: debug}"),
     Row(
-      "Flux", namespace: "lb",
+      "Flux", expectedNamespace: "lb",
       """
       apiVersion: source.toolkit.fluxcd.io/v1
       kind: HelmRepository
@@ -36,7 +36,7 @@ import Testing
         values: {loadBalancerClass: a/b, speaker: {logLevel: debug}}
       """),
     Row(
-      "Flux, values from other objects", namespace: "lb",
+      "Flux, values from other objects", expectedNamespace: "lb",
       """
       apiVersion: v1
       kind: ConfigMap
@@ -58,7 +58,7 @@ import Testing
         values: {speaker: {logLevel: debug}}
       """),
     Row(
-      "K3s", namespace: "lb",
+      "K3s", expectedNamespace: "lb",
       """
       apiVersion: helm.cattle.io/v1
       kind: HelmChartConfig
@@ -76,7 +76,7 @@ import Testing
         set: {loadBalancerClass: a/b}
       """),
     Row(
-      "Argo CD, an object", namespace: "lb",
+      "Argo CD, an object", expectedNamespace: "lb",
       """
       apiVersion: argoproj.io/v1alpha1
       kind: Application
@@ -103,7 +103,7 @@ import Testing
           helm: {values: "loadBalancerClass: a/b\\nspeaker: {logLevel: debug}"}
       """),
     Row(
-      "kustomize", namespace: "lb",
+      "kustomize", expectedNamespace: "lb",
       """
       apiVersion: kustomize.config.k8s.io/v1beta1
       kind: Kustomization
@@ -113,7 +113,7 @@ import Testing
         valuesInline: {loadBalancerClass: a/b, speaker: {logLevel: debug}}
       """),
     Row(
-      "Fleet", namespace: "lb",
+      "Fleet", expectedNamespace: "lb",
       """
       defaultNamespace: lb
       helm: {chart: metallb, values: {loadBalancerClass: a/b, speaker: {logLevel: debug}}}
@@ -143,12 +143,12 @@ import Testing
       """),
   ]
 
-  @Test(arguments: releases) func `Finds the values in each file format`(row: Row) throws {
+  @Test(arguments: equivalentFiles) func `Finds the values in each file format`(row: Row) throws {
     let values = try ChartValues(yaml: row.text, namespace: "metallb-system")
     #expect(values.problems == [])
     #expect(values.metalLB.spec?.loadBalancerClass == "a/b")
     #expect(values.metalLB.spec?.logLevel == "debug")
-    #expect(values.metalLB.metadata.namespace == row.namespace ?? "metallb-system")
+    #expect(values.metalLB.metadata.namespace == row.expectedNamespace ?? "metallb-system")
   }
 
   @Test func `Pools in a release's file are kept, and other objects are reported`() throws {

@@ -170,8 +170,8 @@ import Testing
     var addresses = ["10.0.0.0/24", "10.0.1.0/28", "2001:db8::/112"]
     var `protocol` = "bgp"
     var entries: [AddressPool.BGPAdvertisement]
-    var field: String?
-    var testDescription: String { field ?? "valid" }
+    var expectedErrorField: String?
+    var testDescription: String { expectedErrorField ?? "valid" }
 
     static func entry(
       _ length: Int32? = nil, v6: Int32? = nil, localPref: UInt32? = nil,
@@ -196,34 +196,38 @@ import Testing
     // The length is ignored for a family in which the pool has no addresses.
     AdvertisementCase(addresses: ["10.0.0.0/24"], entries: [AdvertisementCase.entry(v6: 1)]),
     AdvertisementCase(
-      entries: [AdvertisementCase.entry(23)], field: "spec.bgpAdvertisements[0].aggregationLength"),
+      entries: [AdvertisementCase.entry(23)],
+      expectedErrorField: "spec.bgpAdvertisements[0].aggregationLength"),
     AdvertisementCase(
-      entries: [AdvertisementCase.entry(33)], field: "spec.bgpAdvertisements[0].aggregationLength"),
+      entries: [AdvertisementCase.entry(33)],
+      expectedErrorField: "spec.bgpAdvertisements[0].aggregationLength"),
     AdvertisementCase(
       entries: [AdvertisementCase.entry(v6: 111)],
-      field: "spec.bgpAdvertisements[0].aggregationLengthV6"),
+      expectedErrorField: "spec.bgpAdvertisements[0].aggregationLengthV6"),
     AdvertisementCase(
       entries: [AdvertisementCase.entry(v6: 129)],
-      field: "spec.bgpAdvertisements[0].aggregationLengthV6"),
+      expectedErrorField: "spec.bgpAdvertisements[0].aggregationLengthV6"),
     AdvertisementCase(
-      addresses: ["10.0.0.1-10.0.0.6"], entries: [AdvertisementCase.entry(31)], field: nil),
+      addresses: ["10.0.0.1-10.0.0.6"], entries: [AdvertisementCase.entry(31)],
+      expectedErrorField: nil),
     AdvertisementCase(
       addresses: ["10.0.0.1-10.0.0.6"], entries: [AdvertisementCase.entry(30)],
-      field: "spec.bgpAdvertisements[0].aggregationLength"),
+      expectedErrorField: "spec.bgpAdvertisements[0].aggregationLength"),
     AdvertisementCase(
       entries: [AdvertisementCase.entry(), AdvertisementCase.entry(32, v6: 128, localPref: 0)],
-      field: "spec.bgpAdvertisements[1]"),
+      expectedErrorField: "spec.bgpAdvertisements[1]"),
     AdvertisementCase(
       entries: [AdvertisementCase.entry(communities: ["1:2", "1:65536"])],
-      field: "spec.bgpAdvertisements[0].communities[1]"),
+      expectedErrorField: "spec.bgpAdvertisements[0].communities[1]"),
     AdvertisementCase(
       entries: [AdvertisementCase.entry(communities: ["1:2", "1:2"])],
-      field: "spec.bgpAdvertisements[0].communities[1]"),
+      expectedErrorField: "spec.bgpAdvertisements[0].communities[1]"),
     AdvertisementCase(
       entries: [AdvertisementCase.entry(communities: ["1:2:3"])],
-      field: "spec.bgpAdvertisements[0].communities[0]"),
+      expectedErrorField: "spec.bgpAdvertisements[0].communities[0]"),
     AdvertisementCase(
-      protocol: "layer2", entries: [AdvertisementCase.entry()], field: "spec.bgpAdvertisements"),
+      protocol: "layer2", entries: [AdvertisementCase.entry()],
+      expectedErrorField: "spec.bgpAdvertisements"),
   ])
   func `The BGP advertisements of a pool are validated`(fixture: AdvertisementCase) {
     let admission = AddressPoolAdmission(
@@ -231,8 +235,8 @@ import Testing
         Self.pool(
           "a", fixture.addresses, protocol: fixture.protocol, advertisements: fixture.entries)
       ], ipAddressPools: [], rendered: [])
-    #expect(admission.decisions.first?.error?.field == fixture.field)
-    if fixture.field != nil {
+    #expect(admission.decisions.first?.error?.field == fixture.expectedErrorField)
+    if fixture.expectedErrorField != nil {
       #expect(admission.decisions.first?.error?.reason == .invalidAdvertisement)
     }
   }

@@ -8,7 +8,7 @@ import Testing
 struct AffectedComponentsTests {
   private static let racks = ["a", "b"]
 
-  private func selectors(_ rack: String) -> [LabelSelector] {
+  private func selectors(forRack rack: String) -> [LabelSelector] {
     [LabelSelector(matchLabels: ["rack": rack])]
   }
 
@@ -41,7 +41,8 @@ struct AffectedComponentsTests {
 
   @Test func `An invalid peer affects the speakers that it selects`() {
     #expect(
-      affectedComponents(ConfigurationSources(bgpPeers: [invalidPeer(selectors("a"))])) == ["a"])
+      affectedComponents(ConfigurationSources(bgpPeers: [invalidPeer(selectors(forRack: "a"))]))
+        == ["a"])
     #expect(affectedComponents(ConfigurationSources(bgpPeers: [invalidPeer(nil)])) == ["a", "b"])
     let entry = configMap(
       "peers: [{my-asn: 1, peer-asn: 2, peer-address: x, node-selectors: [{match-labels: {rack: b}}]}]"
@@ -51,9 +52,9 @@ struct AffectedComponentsTests {
 
   @Test func `A speaker that still uses the last valid version of a peer is affected`() {
     let valid = ConfigurationSources(bgpPeers: [
-      peer("router") { $0.nodeSelectors = selectors("a") }
+      peer("router") { $0.nodeSelectors = selectors(forRack: "a") }
     ])
-    let invalid = ConfigurationSources(bgpPeers: [invalidPeer(selectors("b"))])
+    let invalid = ConfigurationSources(bgpPeers: [invalidPeer(selectors(forRack: "b"))])
     #expect(affectedComponents(valid, invalid) == ["a", "b"])
   }
 
@@ -65,7 +66,7 @@ struct AffectedComponentsTests {
   }
 
   @Test func `Two peers for one router affect only the speakers that both select`() {
-    let older = peer("older", created: 1) { $0.nodeSelectors = selectors("b") }
+    let older = peer("older", created: 1) { $0.nodeSelectors = selectors(forRack: "b") }
     #expect(
       affectedComponents(ConfigurationSources(bgpPeers: [older, peer("newer", created: 2)])) == [
         "b"
@@ -75,7 +76,7 @@ struct AffectedComponentsTests {
   @Test func `An invalid BGPAdvertisement affects the speakers that it selects`() {
     let invalid = bgpAdvertisement("x") {
       $0.communities = ["unknown"]
-      $0.nodeSelectors = selectors("b")
+      $0.nodeSelectors = selectors(forRack: "b")
     }
     #expect(affectedComponents(ConfigurationSources(bgpAdvertisements: [invalid])) == ["b"])
   }
@@ -83,7 +84,7 @@ struct AffectedComponentsTests {
   @Test func `An invalid L2Advertisement affects all speakers`() {
     let invalid = advertisement("x") {
       $0.ipAddressPools = ["gold", "gold"]
-      $0.nodeSelectors = selectors("b")
+      $0.nodeSelectors = selectors(forRack: "b")
     }
     #expect(affectedComponents(ConfigurationSources(l2Advertisements: [invalid])) == ["a", "b"])
   }

@@ -9,19 +9,20 @@ import Testing
 struct BGPAdvertisementTests {
   struct Row: Sendable, CustomTestStringConvertible {
     var rule: String
-    var reason: FieldError.Reason
-    var field: String
+    var expectedReason: FieldError.Reason
+    var expectedField: String
     var expectedMessage: String
     var advertisement: BGPAdvertisement
-    var testDescription: String { "\(rule) \(field)" }
+    var testDescription: String { "\(rule) \(expectedField)" }
 
     init(
-      _ rule: String, _ reason: FieldError.Reason, _ field: String, _ expectedMessage: String,
+      _ rule: String, _ expectedReason: FieldError.Reason, _ expectedField: String,
+      _ expectedMessage: String,
       _ change: (inout BGPAdvertisement.Spec) -> Void
     ) {
       self.rule = rule
-      self.reason = reason
-      self.field = field
+      self.expectedReason = expectedReason
+      self.expectedField = expectedField
       self.expectedMessage = expectedMessage
       advertisement = bgpAdvertisement("x", change)
     }
@@ -189,8 +190,8 @@ struct BGPAdvertisementTests {
       ConfigurationSources(
         ipAddressPools: [pool("a", ["10.0.0.0/24"])],
         bgpAdvertisements: [row.advertisement, bgpAdvertisement("y")]))
-    #expect(assessment.reasons == [row.reason])
-    #expect(assessment.problems.first?.error.field == row.field)
+    #expect(assessment.reasons == [row.expectedReason])
+    #expect(assessment.problems.first?.error.field == row.expectedField)
     #expect(
       assessment.problems.first?.error.message.contains(row.expectedMessage) == true,
       "\(assessment.problems)")
@@ -229,55 +230,56 @@ struct BGPAdvertisementTests {
     var change: @Sendable (inout BGPAdvertisement.Spec) -> Void
   }
 
-  static let rack1 = [LabelSelector(matchLabels: ["rack": "1"])]
-  static let rack2 = [LabelSelector(matchLabels: ["rack": "2"])]
-  static let racks = [["rack": "1"], ["rack": "2"]]
+  static let rack1Selectors = [LabelSelector(matchLabels: ["rack": "1"])]
+  static let rack2Selectors = [LabelSelector(matchLabels: ["rack": "2"])]
+  static let rackNodeLabels = [["rack": "1"], ["rack": "2"]]
 
   /// The advertisements to compare with an older advertisement that selects peer `p` and the nodes of rack 1.
   static let conflictCases: [ConflictCase] = [
     ConflictCase(testDescription: "the same value", expectsConflict: false) { $0.localPref = 100 },
-    ConflictCase(testDescription: "another value", nodes: racks, expectsConflict: true) {
+    ConflictCase(testDescription: "another value", nodes: rackNodeLabels, expectsConflict: true) {
       $0.localPref = 200
     },
-    ConflictCase(testDescription: "no value", nodes: racks, expectsConflict: true) {
+    ConflictCase(testDescription: "no value", nodes: rackNodeLabels, expectsConflict: true) {
       $0.localPref = nil
     },
-    ConflictCase(testDescription: "another length", nodes: racks, expectsConflict: false) {
+    ConflictCase(testDescription: "another length", nodes: rackNodeLabels, expectsConflict: false) {
       $0.localPref = 200
       $0.aggregationLength = 24
     },
     ConflictCase(
-      testDescription: "another length of the other family", nodes: racks, expectsConflict: true
+      testDescription: "another length of the other family", nodes: rackNodeLabels,
+      expectsConflict: true
     ) {
       $0.localPref = 200
       $0.aggregationLengthV6 = 64
     },
     ConflictCase(
       testDescription: "another length of one of two families",
-      addresses: ["10.0.0.0/16", "fd00::/48"], nodes: racks, expectsConflict: true
+      addresses: ["10.0.0.0/16", "fd00::/48"], nodes: rackNodeLabels, expectsConflict: true
     ) {
       $0.localPref = 200
       $0.aggregationLength = 24
     },
     ConflictCase(
       testDescription: "another length of both families", addresses: ["10.0.0.0/16", "fd00::/48"],
-      nodes: racks, expectsConflict: false
+      nodes: rackNodeLabels, expectsConflict: false
     ) {
       $0.localPref = 200
       $0.aggregationLength = 24
       $0.aggregationLengthV6 = 64
     },
-    ConflictCase(testDescription: "other peers", nodes: racks, expectsConflict: false) {
+    ConflictCase(testDescription: "other peers", nodes: rackNodeLabels, expectsConflict: false) {
       $0.localPref = 200
       $0.peers = ["q"]
     },
-    ConflictCase(testDescription: "all peers", nodes: racks, expectsConflict: true) {
+    ConflictCase(testDescription: "all peers", nodes: rackNodeLabels, expectsConflict: true) {
       $0.localPref = 200
       $0.peers = nil
     },
-    ConflictCase(testDescription: "other nodes", nodes: racks, expectsConflict: false) {
+    ConflictCase(testDescription: "other nodes", nodes: rackNodeLabels, expectsConflict: false) {
       $0.localPref = 200
-      $0.nodeSelectors = rack2
+      $0.nodeSelectors = rack2Selectors
     },
     ConflictCase(
       testDescription: "overlapping selectors", nodes: [["rack": "1", "row": "1"]],
@@ -288,9 +290,11 @@ struct BGPAdvertisementTests {
     },
     ConflictCase(testDescription: "unknown nodes", nodes: nil, expectsConflict: false) {
       $0.localPref = 200
-      $0.nodeSelectors = rack2
+      $0.nodeSelectors = rack2Selectors
     },
-    ConflictCase(testDescription: "for some services", nodes: racks, expectsConflict: false) {
+    ConflictCase(
+      testDescription: "for some services", nodes: rackNodeLabels, expectsConflict: false
+    ) {
       $0.localPref = 200
       $0.serviceSelectors = [LabelSelector(matchLabels: ["a": "b"])]
     },
@@ -303,11 +307,11 @@ struct BGPAdvertisementTests {
     let first = bgpAdvertisement("z", created: 1) {
       $0.localPref = 100
       $0.peers = ["p"]
-      $0.nodeSelectors = Self.rack1
+      $0.nodeSelectors = Self.rack1Selectors
     }
     let second = bgpAdvertisement("a", created: 2) {
       $0.peers = ["p"]
-      $0.nodeSelectors = Self.rack1
+      $0.nodeSelectors = Self.rack1Selectors
       pair.change(&$0)
     }
     let assessment = assess(
@@ -476,7 +480,7 @@ struct BGPAdvertisementTests {
         l2Advertisements: [
           advertisement("x") {
             $0.interfaces = ["eth0", "eht1"]
-            $0.nodeSelectors = Self.rack1
+            $0.nodeSelectors = Self.rack1Selectors
           }
         ])
     ).configuration

@@ -222,23 +222,23 @@ struct ConfigurationAssemblerTests {
         ]))
     let attached = assessment.configuration.pool(named: "a")?.l2Advertisements ?? []
     #expect(attached.map(\.source.reference.name) == ["four", "one", "three"])
-    #expect(attached.reduce(0) { $0 + $1.preference(nodeLabels: [:]) } == 20)
+    #expect(attached.reduce(0) { $0 + $1.preferenceWeight(nodeLabels: [:]) } == 20)
   }
 
   struct InvalidAdvertisementCase: Sendable, CustomTestStringConvertible {
     var rule: String
     var advertisement: L2Advertisement
-    var reason: FieldError.Reason
-    var field: String
+    var expectedReason: FieldError.Reason
+    var expectedField: String
     var testDescription: String { rule }
 
     init(
-      _ rule: String, _ reason: FieldError.Reason, _ field: String,
+      _ rule: String, _ expectedReason: FieldError.Reason, _ expectedField: String,
       _ change: (inout L2Advertisement.Spec) -> Void
     ) {
       self.rule = rule
-      self.reason = reason
-      self.field = field
+      self.expectedReason = expectedReason
+      self.expectedField = expectedField
       advertisement = ClusterConfigurationTests.advertisement("bad", change)
     }
   }
@@ -280,8 +280,8 @@ struct ConfigurationAssemblerTests {
       ConfigurationSources(
         ipAddressPools: [pool("a", ["10.0.0.0/24"])],
         l2Advertisements: [row.advertisement, advertisement("good")]))
-    #expect(assessment.reasons == [row.reason])
-    #expect(assessment.problems.first?.error.field == row.field)
+    #expect(assessment.reasons == [row.expectedReason])
+    #expect(assessment.problems.first?.error.field == row.expectedField)
     #expect(!assessment.mayBeMissingAddresses)
     #expect(
       assessment.configuration.pools.first?.l2Advertisements.map(\.source.reference.name) == [

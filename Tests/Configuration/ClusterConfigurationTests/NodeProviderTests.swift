@@ -7,14 +7,14 @@ import ClusterConfiguration
   struct Row: CustomTestStringConvertible {
     var providerID: String?
     var labels: [String: String] = [:]
-    var provider: NodeProvider
+    var expectedProvider: NodeProvider
 
-    init(_ providerID: String?, _ provider: NodeProvider) {
-      (self.providerID, self.provider) = (providerID, provider)
+    init(_ providerID: String?, _ expectedProvider: NodeProvider) {
+      (self.providerID, self.expectedProvider) = (providerID, expectedProvider)
     }
 
-    init(label: String, _ provider: NodeProvider) {
-      (labels, self.provider) = ([label: "x"], provider)
+    init(label: String, _ expectedProvider: NodeProvider) {
+      (labels, self.expectedProvider) = ([label: "x"], expectedProvider)
     }
 
     var testDescription: String { "\(providerID ?? labels.keys.first ?? "nothing")" }
@@ -58,7 +58,7 @@ import ClusterConfiguration
     var spec = Node.Spec()
     spec.providerID = row.providerID
     let node = Node(metadata: ObjectMeta(name: "n", labels: row.labels), spec: spec)
-    #expect(NodeProvider(node) == row.provider)
+    #expect(NodeProvider(node) == row.expectedProvider)
   }
 
   @Test func `OpenStack nodes with OVH labels are detected as OVH`() {

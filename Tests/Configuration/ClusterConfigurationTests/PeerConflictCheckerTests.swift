@@ -14,44 +14,44 @@ struct PeerConflictCheckerTests {
     /// The labels of a node that only the newer peer selects, and on which it therefore still applies.
     var unsharedNodeLabels: [String: String]?
     var nodes: [[String: String]]?
-    var first: BGPPeer
-    var second: BGPPeer
+    var olderPeer: BGPPeer
+    var newerPeer: BGPPeer
 
     init(
       _ description: String, invalidFieldWithFRR: String? = nil,
       invalidFieldWithNative: String? = nil,
       unsharedNodeLabels: [String: String]? = nil, nodes: [[String: String]]? = [[:]],
-      _ first: (inout BGPPeer.Spec) -> Void, _ second: (inout BGPPeer.Spec) -> Void
+      _ olderPeer: (inout BGPPeer.Spec) -> Void, _ newerPeer: (inout BGPPeer.Spec) -> Void
     ) {
       testDescription = description
       (self.invalidFieldWithFRR, self.invalidFieldWithNative, self.unsharedNodeLabels, self.nodes) =
         (invalidFieldWithFRR, invalidFieldWithNative, unsharedNodeLabels, nodes)
-      self.first = peer("a", created: 1, first)
-      self.second = peer("b", created: 2, second)
+      self.olderPeer = peer("a", created: 1, olderPeer)
+      self.newerPeer = peer("b", created: 2, newerPeer)
     }
 
     init(
       _ description: String, both: String?, unsharedNodeLabels: [String: String]? = nil,
-      nodes: [[String: String]]? = [[:]], _ first: (inout BGPPeer.Spec) -> Void,
-      _ second: (inout BGPPeer.Spec) -> Void
+      nodes: [[String: String]]? = [[:]], _ olderPeer: (inout BGPPeer.Spec) -> Void,
+      _ newerPeer: (inout BGPPeer.Spec) -> Void
     ) {
       self.init(
         description, invalidFieldWithFRR: both, invalidFieldWithNative: both,
-        unsharedNodeLabels: unsharedNodeLabels, nodes: nodes, first, second)
+        unsharedNodeLabels: unsharedNodeLabels, nodes: nodes, olderPeer, newerPeer)
     }
 
     /// Creates a case whose older peer has the default settings and selects all nodes.
     init(
       _ description: String, both: String?, nodes: [[String: String]]? = [[:]],
-      _ second: (inout BGPPeer.Spec) -> Void
+      _ newerPeer: (inout BGPPeer.Spec) -> Void
     ) {
-      self.init(description, both: both, nodes: nodes, { _ in }, second)
+      self.init(description, both: both, nodes: nodes, { _ in }, newerPeer)
     }
   }
 
-  static let rack1 = [LabelSelector(matchLabels: ["rack": "1"])]
-  static let rack2 = [LabelSelector(matchLabels: ["rack": "2"])]
-  static let row2 = [LabelSelector(matchLabels: ["row": "2"])]
+  static let rack1Selectors = [LabelSelector(matchLabels: ["rack": "1"])]
+  static let rack2Selectors = [LabelSelector(matchLabels: ["rack": "2"])]
+  static let row2Selectors = [LabelSelector(matchLabels: ["row": "2"])]
 
   static let conflictCases: [ConflictCase] = [
     ConflictCase("a copy", both: "spec.peerAddress") { _ in },
@@ -102,44 +102,46 @@ struct PeerConflictCheckerTests {
     },
     // Nodes
     ConflictCase("disjoint node sets", both: nil, nodes: [["rack": "1"], ["rack": "2"]]) {
-      $0.nodeSelectors = rack1
+      $0.nodeSelectors = rack1Selectors
     } _: {
-      $0.nodeSelectors = rack2
+      $0.nodeSelectors = rack2Selectors
     },
-    ConflictCase("no node", both: nil, nodes: [["rack": "1"]]) { $0.nodeSelectors = rack2 },
+    ConflictCase("no node", both: nil, nodes: [["rack": "1"]]) {
+      $0.nodeSelectors = rack2Selectors
+    },
     ConflictCase(
       "another local AS, one peer without nodes", invalidFieldWithFRR: nil, nodes: [["rack": "1"]],
       { _ in },
       {
         $0.peerAddress = "192.0.2.2"
         $0.myASN = 9
-        $0.nodeSelectors = rack2
+        $0.nodeSelectors = rack2Selectors
       }),
     ConflictCase("a shared node", both: "spec.peerAddress", nodes: [["rack": "1", "row": "2"]]) {
-      $0.nodeSelectors = rack1
+      $0.nodeSelectors = rack1Selectors
     } _: {
-      $0.nodeSelectors = row2
+      $0.nodeSelectors = row2Selectors
     },
     ConflictCase(
       "a shared and an unshared node", both: "spec.peerAddress", unsharedNodeLabels: ["row": "2"],
       nodes: [["rack": "1", "row": "2"], ["row": "2"]]
     ) {
-      $0.nodeSelectors = rack1
+      $0.nodeSelectors = rack1Selectors
     } _: {
-      $0.nodeSelectors = row2
+      $0.nodeSelectors = row2Selectors
     },
     ConflictCase(
       "all nodes and a subset", both: "spec.peerAddress", unsharedNodeLabels: ["rack": "2"],
       nodes: [["rack": "1"], ["rack": "2"]]
     ) {
-      $0.nodeSelectors = rack1
+      $0.nodeSelectors = rack1Selectors
     } _: {
       $0.nodeSelectors = nil
     },
     ConflictCase("unknown nodes", both: nil, nodes: nil) {
-      $0.nodeSelectors = rack1
+      $0.nodeSelectors = rack1Selectors
     } _: {
-      $0.nodeSelectors = rack2
+      $0.nodeSelectors = rack2Selectors
     },
   ]
 
@@ -150,7 +152,7 @@ struct PeerConflictCheckerTests {
     let field = backend == .frr ? pair.invalidFieldWithFRR : pair.invalidFieldWithNative
     let assessment = assess(
       ConfigurationSources(
-        bgpPeers: [pair.second, pair.first], nodes: pair.nodes, backend: backend))
+        bgpPeers: [pair.newerPeer, pair.olderPeer], nodes: pair.nodes, backend: backend))
     #expect(assessment.problems.map(\.error.field) == (field.map { [$0] } ?? []))
     let peers = assessment.configuration.peers
     #expect(peers.first?.name == "a")

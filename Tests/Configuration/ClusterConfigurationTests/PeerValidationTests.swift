@@ -9,19 +9,20 @@ import Testing
 struct PeerValidationTests {
   struct Row: Sendable, CustomTestStringConvertible {
     var rule: String
-    var reason: FieldError.Reason
-    var field: String
+    var expectedReason: FieldError.Reason
+    var expectedField: String
     var expectedMessage: String
     var peer: BGPPeer
-    var testDescription: String { "\(rule) \(reason)" }
+    var testDescription: String { "\(rule) \(expectedReason)" }
 
     init(
-      _ rule: String, _ reason: FieldError.Reason, _ field: String, _ expectedMessage: String,
+      _ rule: String, _ expectedReason: FieldError.Reason, _ expectedField: String,
+      _ expectedMessage: String,
       _ change: (inout BGPPeer.Spec) -> Void
     ) {
       self.rule = rule
-      self.reason = reason
-      self.field = field
+      self.expectedReason = expectedReason
+      self.expectedField = expectedField
       self.expectedMessage = expectedMessage
       self.peer = ClusterConfigurationTests.peer("a", change)
     }
@@ -147,8 +148,8 @@ struct PeerValidationTests {
   func `An invalid peer is rejected with the field and a fix`(row: Row) {
     let assessment = assess(
       ConfigurationSources(bgpPeers: [row.peer, peer("b")], secrets: Self.secrets))
-    #expect(assessment.reasons == [row.reason])
-    #expect(assessment.problems.first?.error.field == row.field)
+    #expect(assessment.reasons == [row.expectedReason])
+    #expect(assessment.problems.first?.error.field == row.expectedField)
     #expect(
       assessment.problems.first?.error.message.contains(row.expectedMessage) == true,
       "\(assessment.problems)")

@@ -13,19 +13,20 @@ struct PoolValidationTests {
   struct Row: Sendable, CustomTestStringConvertible {
     var rule: String
     var pool: IPAddressPool
-    var reason: FieldError.Reason
-    var field: String
+    var expectedReason: FieldError.Reason
+    var expectedField: String
     var expectedMessage: String
-    var testDescription: String { "\(rule) \(reason)" }
+    var testDescription: String { "\(rule) \(expectedReason)" }
 
     init(
-      _ rule: String, _ pool: IPAddressPool, _ reason: FieldError.Reason, _ field: String,
+      _ rule: String, _ pool: IPAddressPool, _ expectedReason: FieldError.Reason,
+      _ expectedField: String,
       _ expectedMessage: String
     ) {
       self.rule = rule
       self.pool = pool
-      self.reason = reason
-      self.field = field
+      self.expectedReason = expectedReason
+      self.expectedField = expectedField
       self.expectedMessage = expectedMessage
     }
   }
@@ -144,8 +145,8 @@ struct PoolValidationTests {
   @Test(arguments: rows)
   func `An invalid pool is rejected with the field and a fix`(row: Row) throws {
     let error = try #require(throws: FieldError.self) { try ParsedPool(row.pool) }
-    #expect(error.reason == row.reason)
-    #expect(error.field == row.field)
+    #expect(error.reason == row.expectedReason)
+    #expect(error.field == row.expectedField)
     #expect(error.message.contains(row.expectedMessage), "\(error)")
   }
 

@@ -5,10 +5,11 @@ import Testing
 @testable import ClusterConfiguration
 
 struct RenderedConfigMapTests {
-  static let text = "address-pools: [{name: a, protocol: layer2, addresses: [10.0.0.0/24]}]"
+  static let legacyDocumentText =
+    "address-pools: [{name: a, protocol: layer2, addresses: [10.0.0.0/24]}]"
 
   @Test func `Pools survive the deletion of the ConfigMap that the operator rendered`() {
-    var rendered = configMap(Self.text)
+    var rendered = configMap(Self.legacyDocumentText)
     rendered.metadata.labels = [LegacyDocument.renderedByLabel: LegacyDocument.renderedByOperator]
     var assembler = ConfigurationAssembler()
     _ = assembler.assemble(ConfigurationSources(legacy: rendered))

@@ -132,8 +132,8 @@ struct LegacyConversionTests {
   struct FormatVersion: Sendable, CustomTestStringConvertible {
     var testDescription: String
     var text: String
-    var kinds: [String]
-    var addresses: [String]
+    var expectedKinds: [String]
+    var expectedAddresses: [String]
   }
 
   static let formatVersions: [FormatVersion] = [
@@ -143,34 +143,36 @@ struct LegacyConversionTests {
         communities: {vpn: "1:1"}
         address-pools:
         - {name: ab, cidr: [10.0.0.0/24], advertisements: [{localpref: 7, communities: [vpn]}]}
-        """, kinds: ["IPAddressPool", "BGPAdvertisement", "Community"], addresses: ["10.0.0.0/24"]),
+        """, expectedKinds: ["IPAddressPool", "BGPAdvertisement", "Community"],
+      expectedAddresses: ["10.0.0.0/24"]),
     FormatVersion(
       testDescription: "0.1 without advertisements",
-      text: "address-pools: [{name: ab, cidr: [10.0.0.0/24]}]", kinds: ["IPAddressPool"],
-      addresses: ["10.0.0.0/24"]),
+      text: "address-pools: [{name: ab, cidr: [10.0.0.0/24]}]", expectedKinds: ["IPAddressPool"],
+      expectedAddresses: ["10.0.0.0/24"]),
     FormatVersion(
       testDescription: "0.3 with ARP",
       text: "address-pools: [{name: ab, protocol: arp, cidr: [10.0.0.0/30]}]",
-      kinds: ["IPAddressPool", "L2Advertisement"], addresses: ["10.0.0.1-10.0.0.3"]),
+      expectedKinds: ["IPAddressPool", "L2Advertisement"], expectedAddresses: ["10.0.0.1-10.0.0.3"]),
     FormatVersion(
       testDescription: "0.4 with NDP",
       text: "address-pools: [{name: ab, protocol: ndp, cidr: [\"fd00::/126\"]}]",
-      kinds: ["IPAddressPool", "L2Advertisement"], addresses: ["fd00::/126"]),
+      expectedKinds: ["IPAddressPool", "L2Advertisement"], expectedAddresses: ["fd00::/126"]),
     FormatVersion(
       testDescription: "0.5",
       text: "address-pools: [{name: ab, protocol: bgp, addresses: [10.0.0.1-10.0.0.9]}]",
-      kinds: ["IPAddressPool", "BGPAdvertisement"], addresses: ["10.0.0.1-10.0.0.9"]),
+      expectedKinds: ["IPAddressPool", "BGPAdvertisement"], expectedAddresses: ["10.0.0.1-10.0.0.9"]
+    ),
     FormatVersion(
       testDescription: "0.12",
       text: "address-pools: [{name: ab, protocol: layer2, addresses: [10.0.0.1-10.0.0.9]}]",
-      kinds: ["IPAddressPool", "L2Advertisement"], addresses: ["10.0.0.1-10.0.0.9"]),
+      expectedKinds: ["IPAddressPool", "L2Advertisement"], expectedAddresses: ["10.0.0.1-10.0.0.9"]),
   ]
 
   @Test(arguments: formatVersions)
   func `Every version of the format is converted`(formatVersion: FormatVersion) throws {
     let conversion = try Self.convert(formatVersion.text)
-    #expect(try conversion.objects().map { $0["kind"]?.stringValue } == formatVersion.kinds)
-    #expect(conversion.pools.first?.spec.addresses == formatVersion.addresses)
+    #expect(try conversion.objects().map { $0["kind"]?.stringValue } == formatVersion.expectedKinds)
+    #expect(conversion.pools.first?.spec.addresses == formatVersion.expectedAddresses)
   }
 
   @Test(arguments: [

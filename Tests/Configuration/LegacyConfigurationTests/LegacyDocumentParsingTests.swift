@@ -95,43 +95,45 @@ struct LegacyDocumentParsingTests {
   struct Row: Sendable, CustomTestStringConvertible {
     var name: String
     var yaml: String
-    var pool: LegacyPool
+    var expectedPool: LegacyPool
     var testDescription: String { name }
   }
 
   static let formatVersions: [Row] = [
     Row(
       name: "0.1: no advertisements announce nothing", yaml: "{name: a, cidr: [10.0.0.0/24]}",
-      pool: LegacyPool(name: "a", protocol: .bgp, addresses: ["10.0.0.0/24"], advertisements: .none)
+      expectedPool: LegacyPool(
+        name: "a", protocol: .bgp, addresses: ["10.0.0.0/24"], advertisements: .none)
     ),
     Row(
       name: "0.3: bgp with one default advertisement",
       yaml: "{name: a, protocol: bgp, cidr: [10.0.0.0/24], auto-assign: no}",
-      pool: LegacyPool(name: "a", protocol: .bgp, addresses: ["10.0.0.0/24"], autoAssign: false)),
+      expectedPool: LegacyPool(
+        name: "a", protocol: .bgp, addresses: ["10.0.0.0/24"], autoAssign: false)),
     Row(
       name: "0.3: arp keeps the ends of the /24 around the first block",
       yaml: "{name: a, protocol: arp, cidr: [10.0.0.240/28, 10.0.0.0/30]}",
-      pool: LegacyPool(
+      expectedPool: LegacyPool(
         name: "a", protocol: .layer2, addresses: ["10.0.0.240/28", "10.0.0.0/30"],
         reservedAddresses: ["10.0.0.0", "10.0.0.255"].compactMap { IPAddress($0) })),
     Row(
       name: "0.4: arp with its network",
       yaml: "{name: a, protocol: arp, cidr: [10.0.0.0/24, 10.0.1.0/24], arp-network: 10.0.0.0/23}",
-      pool: LegacyPool(
+      expectedPool: LegacyPool(
         name: "a", protocol: .layer2, addresses: ["10.0.0.0/24", "10.0.1.0/24"],
         reservedAddresses: ["10.0.0.0", "10.0.1.255"].compactMap { IPAddress($0) })),
     Row(
       name: "0.4: ndp", yaml: "{name: a, protocol: ndp, cidr: ['fd00::/120']}",
-      pool: LegacyPool(name: "a", protocol: .layer2, addresses: ["fd00::/120"])),
+      expectedPool: LegacyPool(name: "a", protocol: .layer2, addresses: ["fd00::/120"])),
     Row(
       name: "0.5: arp-network is ignored with addresses",
       yaml: "{name: a, protocol: arp, addresses: [10.0.0.0/24], arp-network: 10.0.0.0/24}",
-      pool: LegacyPool(name: "a", protocol: .layer2, addresses: ["10.0.0.0/24"])),
+      expectedPool: LegacyPool(name: "a", protocol: .layer2, addresses: ["10.0.0.0/24"])),
     Row(
       name: "0.9: layer2 with a range and both switches",
       yaml:
         "{name: a, protocol: layer2, addresses: [10.0.0.1 - 10.0.0.9], auto-assign: true, avoid-buggy-ips: true}",
-      pool: LegacyPool(
+      expectedPool: LegacyPool(
         name: "a", protocol: .layer2, addresses: ["10.0.0.1 - 10.0.0.9"], avoidBuggyIPs: true)),
     Row(
       name: "0.12: every advertisement key, nulls and an empty list",
@@ -139,14 +141,14 @@ struct LegacyDocumentParsingTests {
         {name: a, protocol: bgp, addresses: [10.0.0.0/24], bgp-advertisements: [
           {aggregation-length: 24, aggregation-length-v6: null, localpref: 7, communities: []}]}
         """,
-      pool: LegacyPool(
+      expectedPool: LegacyPool(
         name: "a", protocol: .bgp, addresses: ["10.0.0.0/24"],
         advertisements: .listed([LegacyAdvertisement(aggregationLength: 24, localPref: 7)]))),
   ]
 
   @Test(arguments: formatVersions)
   func `Pools in every version of the format are read into the same model`(row: Row) throws {
-    #expect(try LegacyDocument(parsing: "address-pools: [\(row.yaml)]").pools == [row.pool])
+    #expect(try LegacyDocument(parsing: "address-pools: [\(row.yaml)]").pools == [row.expectedPool])
   }
 
   @Test func `Reads every key of a peer and of a BFD profile`() throws {

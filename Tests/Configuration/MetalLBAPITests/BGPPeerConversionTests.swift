@@ -25,7 +25,7 @@ import Testing
     var v1beta2: JSONValue
     var v1beta1: JSONValue
     /// The expected contents of the annotation.
-    var extras: JSONValue?
+    var expectedPreservedFields: JSONValue?
   }
 
   static let unsetTimers: JSONValue = ["holdTime": nil, "keepaliveTime": nil]
@@ -50,11 +50,12 @@ import Testing
           ["matchLabels": ["a": "b"]], [:],
           ["matchExpressions": [["key": "k", "operator": "In", "values": ["v"]]]],
         ],
-      ], extras: nil),
+      ], expectedPreservedFields: nil),
     Row(
       testDescription: "unset timers",
       v1beta2: ["myASN": 1, "peerASN": 2, "peerAddress": "192.0.2.1"],
-      v1beta1: ["myASN": 1, "peerASN": 2, "peerAddress": "192.0.2.1"], extras: unsetTimers),
+      v1beta1: ["myASN": 1, "peerASN": 2, "peerAddress": "192.0.2.1"],
+      expectedPreservedFields: unsetTimers),
     Row(
       testDescription: "disabled timers",
       v1beta2: [
@@ -64,7 +65,7 @@ import Testing
       v1beta1: [
         "myASN": 1, "peerASN": 2, "peerAddress": "192.0.2.1", "holdTime": "0s",
         "keepaliveTime": "0s",
-      ], extras: nil),
+      ], expectedPreservedFields: nil),
     Row(
       testDescription: "fields of v1beta2",
       v1beta2: [
@@ -76,7 +77,7 @@ import Testing
       v1beta1: [
         "myASN": 1, "peerASN": 0, "peerAddress": "", "holdTime": "90s", "keepaliveTime": "30s",
       ],
-      extras: [
+      expectedPreservedFields: [
         "dynamicASN": "external", "interface": "eth0", "localASN": 7, "connectTime": "5s",
         "passwordSecret": ["name": "s"], "enableGracefulRestart": true, "vrf": "red",
         "disableMP": false, "dualStackAddressFamily": true, "peerASN": nil, "peerAddress": nil,
@@ -91,7 +92,7 @@ import Testing
       v1beta1: [
         "myASN": 1, "peerASN": 2, "peerAddress": "192.0.2.1", "holdTime": "9s",
         "keepaliveTime": "3s",
-      ], extras: ["extensions": ["new": [1, 2]]]),
+      ], expectedPreservedFields: ["extensions": ["new": [1, 2]]]),
     Row(
       testDescription: "selectors without values",
       v1beta2: [
@@ -105,7 +106,7 @@ import Testing
         "nodeSelectors": [
           ["matchExpressions": [["key": "k", "operator": "Exists", "values": [""]]]]
         ],
-      ], extras: nil),
+      ], expectedPreservedFields: nil),
     Row(
       testDescription: "selectors with empty lists of values",
       v1beta2: [
@@ -122,7 +123,7 @@ import Testing
           ["matchExpressions": [["key": "k", "operator": "DoesNotExist", "values": [""]]]]
         ],
       ],
-      extras: [
+      expectedPreservedFields: [
         "nodeSelectors": [
           ["matchExpressions": [["key": "k", "operator": "DoesNotExist", "values": []]]]
         ]
@@ -137,7 +138,7 @@ import Testing
       #expect(old["apiVersion"]?.stringValue == Self.v1beta1)
       #expect(old["spec"] == row.v1beta1)
       let text = old["metadata"]?["annotations"]?[BGPPeerConversion.annotation]?.stringValue
-      #expect(try text.map { try JSONValue(parsing: $0) } == row.extras)
+      #expect(try text.map { try JSONValue(parsing: $0) } == row.expectedPreservedFields)
       #expect(try BGPPeerConversion.convert(old, to: Self.v1beta2) == original)
     }
   }

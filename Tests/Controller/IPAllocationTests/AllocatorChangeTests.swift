@@ -155,26 +155,30 @@ import Testing
   struct Capacity: CustomTestStringConvertible {
     var entries: [String]
     var avoidsBuggyIPs = false
-    var ipv4: Int64 = 0
-    var ipv6: Int64 = 0
+    var expectedIPv4Capacity: Int64 = 0
+    var expectedIPv6Capacity: Int64 = 0
     var testDescription: String {
       entries.joined(separator: ",") + (avoidsBuggyIPs ? " avoiding" : "")
     }
 
     static let rows = [
-      Capacity(entries: ["10.0.0.0/24"], ipv4: 256),
-      Capacity(entries: ["10.0.0.0/24"], avoidsBuggyIPs: true, ipv4: 254),
-      Capacity(entries: ["10.0.0.0/22"], avoidsBuggyIPs: true, ipv4: 1_016),
-      Capacity(entries: ["10.0.0.0/25", "10.0.1.128/25"], avoidsBuggyIPs: true, ipv4: 254),
-      Capacity(entries: ["10.0.0.64/26"], avoidsBuggyIPs: true, ipv4: 64),
-      Capacity(entries: ["10.0.0.0/32", "10.0.0.255/32"], avoidsBuggyIPs: true, ipv4: 0),
-      Capacity(entries: ["0.0.0.0/0"], ipv4: 1 << 32),
-      Capacity(entries: ["0.0.0.0/0"], avoidsBuggyIPs: true, ipv4: 1 << 32 - 1 << 25),
-      Capacity(entries: ["2001:db8::/66"], ipv6: 1 << 62),
-      Capacity(entries: ["2001:db8::/64"], ipv6: .max),
-      Capacity(entries: ["::/0"], ipv6: .max),
+      Capacity(entries: ["10.0.0.0/24"], expectedIPv4Capacity: 256),
+      Capacity(entries: ["10.0.0.0/24"], avoidsBuggyIPs: true, expectedIPv4Capacity: 254),
+      Capacity(entries: ["10.0.0.0/22"], avoidsBuggyIPs: true, expectedIPv4Capacity: 1_016),
       Capacity(
-        entries: ["10.0.0.0/24", "::/1", "8000::/1", "10.0.1.0/24"], ipv4: 512, ipv6: .max),
+        entries: ["10.0.0.0/25", "10.0.1.128/25"], avoidsBuggyIPs: true, expectedIPv4Capacity: 254),
+      Capacity(entries: ["10.0.0.64/26"], avoidsBuggyIPs: true, expectedIPv4Capacity: 64),
+      Capacity(
+        entries: ["10.0.0.0/32", "10.0.0.255/32"], avoidsBuggyIPs: true, expectedIPv4Capacity: 0),
+      Capacity(entries: ["0.0.0.0/0"], expectedIPv4Capacity: 1 << 32),
+      Capacity(
+        entries: ["0.0.0.0/0"], avoidsBuggyIPs: true, expectedIPv4Capacity: 1 << 32 - 1 << 25),
+      Capacity(entries: ["2001:db8::/66"], expectedIPv6Capacity: 1 << 62),
+      Capacity(entries: ["2001:db8::/64"], expectedIPv6Capacity: .max),
+      Capacity(entries: ["::/0"], expectedIPv6Capacity: .max),
+      Capacity(
+        entries: ["10.0.0.0/24", "::/1", "8000::/1", "10.0.1.0/24"], expectedIPv4Capacity: 512,
+        expectedIPv6Capacity: .max),
     ]
   }
 
@@ -184,10 +188,10 @@ import Testing
     let blocks = row.entries.flatMap { AddressRange($0)?.blocks ?? [] }
     _ = allocator.setPools([Pool(name: "a", blocks: blocks, avoidBuggyIPs: row.avoidsBuggyIPs)])
     let counters = try #require(allocator.counters(ofPool: "a"))
-    #expect(counters.ipv4.capacity == row.ipv4)
-    #expect(counters.ipv6.capacity == row.ipv6)
-    #expect(counters.ipv4.available == row.ipv4)
-    #expect(counters.ipv6.available == row.ipv6)
+    #expect(counters.ipv4.capacity == row.expectedIPv4Capacity)
+    #expect(counters.ipv6.capacity == row.expectedIPv6Capacity)
+    #expect(counters.ipv4.available == row.expectedIPv4Capacity)
+    #expect(counters.ipv6.available == row.expectedIPv6Capacity)
     #expect(counters.ipv4.assigned == 0)
     #expect(allocator.counters(ofPool: "b") == nil)
   }

@@ -62,7 +62,7 @@ private struct Model {
       try #require(result?.addresses == expected)
     default:
       let hasNoAddresses = reference.claims[request.service] == nil
-      let possible = (try? allocator.check(request)) != nil
+      let possible = (try? allocator.checkCanAllocate(request)) != nil
       let offer = request.requestedAddresses.isEmpty ? bestAddresses(for: request) : nil
       let expected = reference.allocate(request)
       do {
@@ -100,7 +100,8 @@ private struct Model {
     var holders: [IPAddress: [ServiceKey]] = [:]
     for (service, claim) in reference.claims {
       let expected = Allocator.Assignment(
-        pool: reference.owner(of: claim.addresses[0])?.name ?? "", addresses: claim.addresses)
+        pool: reference.containingPool(of: claim.addresses[0])?.name ?? "",
+        addresses: claim.addresses)
       try #require(allocator.assignment(of: service) == expected)
       for address in claim.addresses { holders[address, default: []].append(service) }
     }
@@ -122,7 +123,7 @@ private struct Model {
     for (service, rejection) in failedRequests
     where rejection.availability == allocator.availabilityGeneration {
       guard reference.claims[service] == nil else { continue }
-      #expect(throws: AllocationError.self) { try allocator.check(rejection.request) }
+      #expect(throws: AllocationError.self) { try allocator.checkCanAllocate(rejection.request) }
     }
   }
 

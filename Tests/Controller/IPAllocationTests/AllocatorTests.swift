@@ -237,28 +237,29 @@ extension Allocator {
   struct SharingConflictCase: CustomTestStringConvertible {
     var holder: ServiceRequest
     var requester: ServiceRequest
-    var conflict: SharingConflict?
-    var testDescription: String { conflict.map { "\($0)" } ?? "shares" }
+    var expectedConflict: SharingConflict?
+    var testDescription: String { expectedConflict.map { "\($0)" } ?? "shares" }
 
     static let rows = [
       SharingConflictCase(
-        holder: request("a"), requester: request("b", sharing: "k"), conflict: .holderDoesNotShare),
+        holder: request("a"), requester: request("b", sharing: "k"),
+        expectedConflict: .holderDoesNotShare),
       SharingConflictCase(
         holder: request("a", sharing: "k"), requester: request("b", ports: [81]),
-        conflict: .requesterDoesNotShare),
+        expectedConflict: .requesterDoesNotShare),
       SharingConflictCase(
         holder: request("a", sharing: "k"), requester: request("b", ports: [81], sharing: "l"),
-        conflict: .keyDiffers),
+        expectedConflict: .keyDiffers),
       SharingConflictCase(
         holder: request("a", sharing: "k", backend: "app=x"),
-        requester: request("b", ports: [81], sharing: "k"), conflict: .backendDiffers),
+        requester: request("b", ports: [81], sharing: "k"), expectedConflict: .backendDiffers),
       SharingConflictCase(
         holder: request("a", ports: [80, 443], sharing: "k"),
         requester: request("b", ports: [81, 443], sharing: "k"),
-        conflict: .portConflict(ServicePort(.tcp, 443))),
+        expectedConflict: .portConflict(ServicePort(.tcp, 443))),
       SharingConflictCase(
         holder: request("a", sharing: "k", backend: "app=x"),
-        requester: request("b", ports: [81], sharing: "k", backend: "app=x"), conflict: nil),
+        requester: request("b", ports: [81], sharing: "k", backend: "app=x"), expectedConflict: nil),
     ]
   }
 
@@ -268,7 +269,7 @@ extension Allocator {
     var requester = row.requester
     requester.requestedAddresses = [address]
     let error = AllocationError.held
-    if let conflict = row.conflict {
+    if let conflict = row.expectedConflict {
       #expect(throws: error(address, row.holder.service, conflict)) {
         try allocator.allocate(requester)
       }
@@ -290,7 +291,7 @@ extension Allocator {
       try allocator.assign(row.holder, to: [address])
       var requester = row.requester
       requester.requestedPool = name
-      guard let conflict = row.conflict else {
+      guard let conflict = row.expectedConflict else {
         #expect(try allocator.allocate(requester).addresses == [address])
         continue
       }

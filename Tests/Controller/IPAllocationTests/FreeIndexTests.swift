@@ -25,7 +25,7 @@ import Testing
       (255, 0, Array(1...254)), (511, 0, Array(1...254) + Array(257...510)),
     ] as [(UInt128, UInt8, [Int])])
   func `Skips addresses that end in .0 or .255`(last: UInt128, octet: UInt8, expected: [Int]) {
-    var index = FreeIndex(last: last, firstOctet: octet)
+    var index = FreeIndex(last: last, firstAddressLastOctet: octet)
     var found: [Int] = []
     while let position = index.firstFree {
       found.append(Int(octet) + Int(position))
@@ -35,7 +35,7 @@ import Testing
   }
 
   @Test func `Skips .0 and .255 throughout a large block`() {
-    var index = FreeIndex(last: (1 << 24) - 1, firstOctet: 0)
+    var index = FreeIndex(last: (1 << 24) - 1, firstAddressLastOctet: 0)
     for octet in 1...254 as ClosedRange<UInt128> {
       #expect(index.firstFree == octet)
       index.markUsed(octet)
@@ -71,7 +71,7 @@ import Testing
     var generator = SeededGenerator(seed: seed)
     let last = UInt128.random(in: 0...20_000, using: &generator)
     let octet: UInt8? = Bool.random(using: &generator) ? 0 : nil
-    var index = FreeIndex(last: last, firstOctet: octet)
+    var index = FreeIndex(last: last, firstAddressLastOctet: octet)
     let usable = (0...last).filter { octet == nil || ($0 % 256 != 0 && $0 % 256 != 255) }
     var taken: Set<UInt128> = []
     for _ in 0..<2_000 {

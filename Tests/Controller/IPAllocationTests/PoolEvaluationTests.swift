@@ -22,7 +22,7 @@ struct EvaluationCase: CustomTestStringConvertible {
 }
 
 @Suite struct PoolEvaluationTests {
-  static let gold = ServiceSelector([.isIn(key: "tier", values: ["gold"])])
+  static let goldTierSelector = ServiceSelector([.isIn(key: "tier", values: ["gold"])])
 
   static let cases = [
     EvaluationCase(
@@ -38,7 +38,8 @@ struct EvaluationCase: CustomTestStringConvertible {
         ("a-manual", .rejected(.autoAssignDisabled)),
       ]),
     EvaluationCase(
-      "selectors", [pool("a", "10.0.0.1", allocation: ServiceAllocation(serviceSelectors: [gold]))],
+      "selectors",
+      [pool("a", "10.0.0.1", allocation: ServiceAllocation(serviceSelectors: [goldTierSelector]))],
       [("a", .rejected(.labelMismatch))]),
     EvaluationCase(
       "families", [pool("a", "10.0.0.1")], of: .single(.ipv6),

@@ -10,7 +10,7 @@ struct ReferenceAllocator {
 
   private(set) var pools: [Pool] = []
   private var usableAddresses: [String: [IPAddress]] = [:]
-  private var owners: [IPAddress: Pool] = [:]
+  private var poolsByAddress: [IPAddress: Pool] = [:]
   private(set) var claims: [ServiceKey: Claim] = [:]
 
   /// Returns the pool's allocatable addresses in order of preference.
@@ -18,7 +18,7 @@ struct ReferenceAllocator {
     usableAddresses[pool.name, default: []].filter { $0.family == family }
   }
 
-  func owner(of address: IPAddress) -> Pool? { owners[address] }
+  func containingPool(of address: IPAddress) -> Pool? { poolsByAddress[address] }
 
   private func isEligible(_ request: ServiceRequest, for pool: Pool) -> Bool {
     guard let allocation = pool.serviceAllocation else { return true }
@@ -37,8 +37,8 @@ struct ReferenceAllocator {
     }
   }
 
-  private func candidates(
-    _ request: ServiceRequest, _ pool: Pool, _ families: [AddressFamily]
+  private func firstAssignableAddresses(
+    for request: ServiceRequest, in pool: Pool, families: [AddressFamily]
   ) -> [IPAddress]? {
     let found = families.compactMap { family in
       addresses(of: pool, family).first { canAssign(request, $0) }
@@ -64,7 +64,9 @@ struct ReferenceAllocator {
     }
     if let name = request.requestedPool {
       guard let pool = pools.first(where: { $0.name == name }) else { return nil }
-      return familyChoices(for: request).lazy.compactMap { candidates(request, pool, $0) }.first
+      return familyChoices(for: request).lazy.compactMap {
+        firstAssignableAddresses(for: request, in: pool, families: $0)
+      }.first
     }
     let priority = { (pool: Pool) in
       let value = pool.serviceAllocation?.priority ?? 0
@@ -77,7 +79,9 @@ struct ReferenceAllocator {
     ] {
       for families in familyChoices(for: request) {
         for pool in list {
-          if let found = candidates(request, pool, families) { return found }
+          if let found = firstAssignableAddresses(for: request, in: pool, families: families) {
+            return found
+          }
         }
       }
     }
@@ -85,7 +89,7 @@ struct ReferenceAllocator {
   }
 
   mutating func assign(_ request: ServiceRequest, to addresses: [IPAddress]) -> [IPAddress]? {
-    let owners = addresses.map { owner(of: $0) }
+    let owners = addresses.map { containingPool(of: $0) }
     guard let pool = owners.first ?? nil, owners.allSatisfy({ $0 == pool }),
       Set(addresses.map(\.family)).count == addresses.count, isEligible(request, for: pool),
       addresses.allSatisfy({ canAssign(request, $0) })
@@ -97,7 +101,7 @@ struct ReferenceAllocator {
   mutating func allocate(_ request: ServiceRequest) -> [IPAddress]? {
     let previous = claims.removeValue(forKey: request.service)
     if let chosen = chooseAddresses(for: request),
-      request.requestedPool == nil || owner(of: chosen[0])?.name == request.requestedPool,
+      request.requestedPool == nil || containingPool(of: chosen[0])?.name == request.requestedPool,
       let assigned = assign(request, to: chosen)
     {
       return assigned
@@ -108,9 +112,9 @@ struct ReferenceAllocator {
 
   mutating func addSecondFamily(_ request: ServiceRequest) -> [IPAddress]? {
     guard let claim = claims[request.service], claim.addresses.count == 1,
-      let pool = owner(of: claim.addresses[0]),
-      let added = candidates(
-        request, pool, [claim.addresses[0].family == .ipv4 ? .ipv6 : .ipv4])
+      let pool = containingPool(of: claim.addresses[0]),
+      let added = firstAssignableAddresses(
+        for: request, in: pool, families: [claim.addresses[0].family == .ipv4 ? .ipv6 : .ipv4])
     else { return nil }
     return assign(request, to: claim.addresses + added)
   }
@@ -122,7 +126,7 @@ struct ReferenceAllocator {
   mutating func setPools(_ pools: [Pool]) -> Set<ServiceKey> {
     self.pools = pools
     usableAddresses = [:]
-    owners = [:]
+    poolsByAddress = [:]
     for pool in pools {
       for block in pool.blocks {
         for offset in 0..<block.count {
@@ -130,12 +134,12 @@ struct ReferenceAllocator {
           let octet = address.bytes.last
           if pool.avoidBuggyIPs, address.family == .ipv4, octet == 0 || octet == 255 { continue }
           usableAddresses[pool.name, default: []].append(address)
-          owners[address] = pool
+          poolsByAddress[address] = pool
         }
       }
     }
     let lost = claims.filter { _, claim in
-      let owners = claim.addresses.map { owner(of: $0) }
+      let owners = claim.addresses.map { containingPool(of: $0) }
       return owners.contains(nil) || Set(owners.map { $0?.name }).count > 1
     }
     for service in lost.keys { claims[service] = nil }

@@ -17,14 +17,14 @@ import Timekeeping
 /// Tests which configuration problems the controller reports, and when.
 @Suite struct ConfigurationReconcilerTests {
   /// Counts the errors that are logged.
-  private final class ErrorCount: Sendable {
+  private final class ErrorCounter: Sendable {
     private let count = Atomic(0)
     var value: Int { count.load(ordering: .relaxed) }
     func increment() { count.add(1, ordering: .relaxed) }
   }
 
-  private struct CountingHandler: LogHandler {
-    let errors: ErrorCount
+  private struct ErrorCountingLogHandler: LogHandler {
+    let errors: ErrorCounter
     var metadata: Logger.Metadata = [:]
     var logLevel = Logger.Level.error
 
@@ -36,7 +36,7 @@ import Timekeeping
     func log(event: LogEvent) { errors.increment() }
   }
 
-  private let errors = ErrorCount()
+  private let errors = ErrorCounter()
   private let clock = ManualClock()
   private let legacyConfigMap = SharedConfigMap()
 
@@ -49,7 +49,7 @@ import Timekeeping
   private func makeReconciler() -> ConfigurationReconciler {
     let time = TimeSource(clock: clock)
     let client = APIClient(configuration: ClientConfiguration(server: "http://127.0.0.1:1"))
-    let logger = Logger(label: "test") { [errors] _ in CountingHandler(errors: errors) }
+    let logger = Logger(label: "test") { [errors] _ in ErrorCountingLogHandler(errors: errors) }
     return ConfigurationReconciler(
       ControllerInformers(
         client: client, options: ControllerOptions(namespace: "metallb-system"), time: time,
@@ -78,7 +78,7 @@ import Timekeeping
     #expect(reconciler.reconcile() == .requeue(after: .seconds(10)))
     #expect(errors.value == 0)
     // The pool is kept even though nothing has been reported yet.
-    #expect(reconciler.current?.configuration.pools.map(\.name) == ["a"])
+    #expect(reconciler.currentAssessment?.configuration.pools.map(\.name) == ["a"])
     legacyConfigMap.set(Self.renderedConfigMap)
     clock.advance(by: .seconds(1))
     #expect(reconciler.reconcile() == .done)

@@ -17,15 +17,15 @@ import WebhookTesting
 @Suite(.timeLimit(.minutes(3))) struct ConfigurationWebhooksTests {
   /// Runs `body` in a cluster that has the CRDs installed and calls the controller's admission and conversion webhooks.
   func withWebhooks(
-    namespaces: [String] = [], bgpType: String = "", converts: Bool = false,
+    namespaces: [String] = [], bgpType: String = "", registersConversion: Bool = false,
     _ body: (ControllerHarness) async throws -> Void
   ) async throws {
-    try await withHarness(isExclusive: converts) { harness in
+    try await withHarness(isExclusive: registersConversion) { harness in
       let options = harness.options { $0.bgpType = bgpType }
       let webhooks = ConfigurationWebhooks(client: harness.client, options: options)
       try await withRegisteredWebhooks(
         .controller, webhooks.handlers, in: harness.cluster, namespaces: namespaces,
-        converts: converts
+        converts: registersConversion
       ) { try await body(harness) }
     }
   }
@@ -503,7 +503,7 @@ import WebhookTesting
 
   @Test(.needsExclusiveCluster)
   func `Peers are converted between API versions without data loss`() async throws {
-    try await withWebhooks(converts: true) { harness in
+    try await withWebhooks(registersConversion: true) { harness in
       let namespace = harness.cluster.namespace
       var old = ValidatingWebhookDescriptor.bgpPeer.resource
       old.version = "v1beta1"

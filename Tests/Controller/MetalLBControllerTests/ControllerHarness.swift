@@ -38,7 +38,7 @@ struct ControllerHarness: Sendable {
       options: options ?? self.options(),
       client: user
         ?? APIClient(configuration: cluster.configuration, userAgent: "metallb-controller"),
-      metrics: metrics, timing: timing, logger: Self.logger, readiness: readiness)
+      metrics: metrics, leaseTiming: timing, logger: Self.logger, onReadinessChange: readiness)
     if let endpoint { service.makeFloatingIPClient = { endpoint } }
     let group = ServiceGroup(services: [service], logger: Self.logger)
     return try await withThrowingTaskGroup(of: Result?.self) { tasks in

@@ -13,8 +13,8 @@ import Timekeeping
 /// Tests leader election and recovery from writes by two leaders.
 @Suite(.timeLimit(.minutes(3))) struct ControllerLeadershipTests {
   /// Writes an address to a Service's status, as a leader on the other side of a partition might.
-  func assign(
-    _ name: String, _ address: String, in harness: ControllerHarness
+  func overwriteStatus(
+    of name: String, address: String, in harness: ControllerHarness
   ) async throws {
     _ = try await harness.client.patch(
       KubernetesAPI.Service.self, name, namespace: harness.cluster.namespace,
@@ -35,7 +35,7 @@ import Timekeeping
         try await harness.waitForService("a-older", toHave: ["203.0.113.1"])
         try await harness.waitForService("b-younger", toHave: ["203.0.113.2"])
         // The younger Service is given the older one's address, so it is reassigned.
-        try await assign("b-younger", "203.0.113.1", in: harness)
+        try await overwriteStatus(of: "b-younger", address: "203.0.113.1", in: harness)
         let moved = try await harness.cluster.eventually(
           KubernetesAPI.Service.self, "b-younger", "the younger has an address of its own"
         ) { service in
@@ -46,7 +46,7 @@ import Timekeeping
         // The current holder keeps an address regardless of age, so an older Service that is given a duplicate address
         // is also reassigned.
         let held = try #require(moved?.ingressIPs.first)
-        try await assign("a-older", held, in: harness)
+        try await overwriteStatus(of: "a-older", address: held, in: harness)
         try await harness.cluster.eventually(
           KubernetesAPI.Service.self, "a-older", "the older has an address of its own"
         ) { service in
@@ -63,7 +63,7 @@ import Timekeeping
       try await harness.createPool("gold", ["203.0.113.1-203.0.113.2"])
       for name in ["a-older", "b-younger"] {
         try await harness.createService(name)
-        try await assign(name, "203.0.113.1", in: harness)
+        try await overwriteStatus(of: name, address: "203.0.113.1", in: harness)
       }
       try await harness.withController {
         try await harness.waitForService("b-younger", toHave: ["203.0.113.2"])

@@ -31,7 +31,7 @@ import Testing
     var slices: [EndpointSlice]
     var suspectedNodes: Set<String> = ["w1"]
     var expectedRemovablePods: [String]
-    var keptCount = 0
+    var expectedKeptCount = 0
     var testDescription: String
   }
 
@@ -41,23 +41,24 @@ import Testing
       slices: [slice("web", "a@w1", "b@w2", "c@w1")], expectedRemovablePods: ["a", "c"],
       testDescription: "only the Pods on the dead node are removed"),
     .init(
-      slices: [slice("web", "a@w1")], expectedRemovablePods: [], keptCount: 1,
+      slices: [slice("web", "a@w1")], expectedRemovablePods: [], expectedKeptCount: 1,
       testDescription: "the last ready Pod stays"),
     .init(
-      slices: [slice("web", "a@w1", "b@w1", "!c@w2")], expectedRemovablePods: [], keptCount: 2,
+      slices: [slice("web", "a@w1", "b@w1", "!c@w2")], expectedRemovablePods: [],
+      expectedKeptCount: 2,
       testDescription: "a Pod that is not ready is not a replacement"),
     .init(
       slices: [slice("web", "a@w1", "b@w3")], suspectedNodes: ["w1", "w3"],
-      expectedRemovablePods: [], keptCount: 1,
+      expectedRemovablePods: [], expectedKeptCount: 1,
       testDescription: "a Pod on a suspected node is not a replacement"),
     .init(
       slices: [slice("web", "a@w1", "b@w2"), slice("web-primary", "a@w1")],
       expectedRemovablePods: [],
-      keptCount: 1, testDescription: "a Pod is kept if one of its Services needs it"),
+      expectedKeptCount: 1, testDescription: "a Pod is kept if one of its Services needs it"),
     .init(
       slices: [
         slice("web", "a@w1", "b@w2"), slice("web", "a@w1", family: "IPv6"),
-      ], expectedRemovablePods: [], keptCount: 1,
+      ], expectedRemovablePods: [], expectedKeptCount: 1,
       testDescription: "a Service needs an endpoint of each address family"),
     .init(
       slices: [slice("web", "!a@w1", "b@w2")], expectedRemovablePods: [],
@@ -75,15 +76,16 @@ import Testing
 
   @Test(arguments: rows) func `Only Pods that no Service depends on are removed`(row: Row) {
     let endpoints = DeadEndpoints(row.slices, dead: ["w1"], suspected: row.suspectedNodes)
-    #expect(endpoints.removable.map(\.pod.name) == row.expectedRemovablePods)
-    #expect(endpoints.keptPodCount == row.keptCount)
+    #expect(endpoints.removableEndpoints.map(\.pod.name) == row.expectedRemovablePods)
+    #expect(endpoints.keptPodCount == row.expectedKeptCount)
   }
 
   @Test func `A removed Pod lists all its Services`() {
     let endpoints = DeadEndpoints(
       [Self.slice("web", "a@w1", "b@w2"), Self.slice("all", "a@w1", "b@w2")], dead: ["w1"],
       suspected: ["w1"])
-    #expect(endpoints.removable.map { Set($0.services.compactMap(\.name)) } == [["web", "all"]])
+    #expect(
+      endpoints.removableEndpoints.map { Set($0.services.compactMap(\.name)) } == [["web", "all"]])
   }
 
   @Test func `A Pod that becomes ready again shows that its kubelet is alive`() {

@@ -33,8 +33,8 @@ import Testing
 
     mutating func deadNodes(at seconds: Double) -> Set<String> { decide(at: seconds).deadNodes }
 
-    mutating func recordAlive(of node: String, at seconds: Double) {
-      vote.recordAlive(of: node, now: instant(at: seconds))
+    mutating func markAlive(_ node: String, at seconds: Double) {
+      vote.markAlive(node, now: instant(at: seconds))
     }
 
     func nextDeadline(of decision: DeadNodeVote.Decision) -> Duration? {
@@ -53,7 +53,7 @@ import Testing
     #expect(cluster.decide(at: 1.9) == .init(deadNodes: ["c"], suspectedNodes: ["c"]))
   }
 
-  struct Vote: CustomTestStringConvertible {
+  struct VoteCase: CustomTestStringConvertible {
     var nodes: String
     var reports: [String: Set<String>]
     var expectedDeadNodes: Set<String>
@@ -61,7 +61,7 @@ import Testing
     var testDescription: String
   }
 
-  static let votes: [Vote] = [
+  static let voteCases: [VoteCase] = [
     .init(
       nodes: "abcd", reports: ["a": ["d"], "b": ["d"]], expectedDeadNodes: [],
       testDescription: "half of the speakers are not enough"),
@@ -98,12 +98,13 @@ import Testing
       expectedDeadNodes: ["a"], testDescription: "the speaker of a dead node has no vote"),
   ]
 
-  @Test(arguments: votes) func `Speaker reports determine which nodes are dead`(vote: Vote) {
+  @Test(arguments: voteCases) func `Speaker reports determine which nodes are dead`(vote: VoteCase)
+  {
     var cluster = Cluster(vote.nodes)
     cluster.report(at: 1, vote.reports)
     let decision = cluster.decide(at: 2)
     #expect(decision.deadNodes == vote.expectedDeadNodes)
-    #expect(decision.isWidespread == vote.isWidespread)
+    #expect(decision.isWidespreadFailure == vote.isWidespread)
   }
 
   @Test func `Nodes that are partitioned together are exempt, including the last one to recover`() {
@@ -111,7 +112,7 @@ import Testing
     cluster.report(at: 1, ["a": ["d"], "b": ["d"], "c": ["d"]])
     // The second node's failure is detected slightly later.
     cluster.report(at: 1.6, ["a": ["d", "e"]])
-    #expect(cluster.decide(at: 2.5).isWidespread)
+    #expect(cluster.decide(at: 2.5).isWidespreadFailure)
     cluster.report(at: 9, ["a": ["e"], "b": ["e"], "c": ["e"]])
     for seconds in [9, 11, 20, 38] { #expect(cluster.deadNodes(at: Double(seconds)).isEmpty) }
     // A node can be declared dead again one minute after it recovers.
@@ -125,7 +126,7 @@ import Testing
     cluster.report(at: 1, ["a": ["e"], "b": ["e"], "c": ["e"], "d": ["e"]])
     #expect(cluster.deadNodes(at: 2) == ["e"])
     cluster.report(at: 3, ["a": ["d", "e"]])
-    #expect(cluster.decide(at: 4) == .init(suspectedNodes: ["d", "e"], isWidespread: true))
+    #expect(cluster.decide(at: 4) == .init(suspectedNodes: ["d", "e"], isWidespreadFailure: true))
   }
 
   @Test func `A flapping node is declared dead at most once a minute`() {
@@ -193,7 +194,7 @@ import Testing
     var cluster = Cluster("abc")
     cluster.report(at: 1, ["a": ["c"], "b": ["c"]])
     #expect(cluster.deadNodes(at: 2) == ["c"])
-    cluster.recordAlive(of: "c", at: 8)
+    cluster.markAlive("c", at: 8)
     for seconds in [8, 9, 20] { #expect(cluster.deadNodes(at: Double(seconds)).isEmpty) }
     cluster.report(at: 200, ["a": ["c"], "b": ["c"]])
     #expect(cluster.deadNodes(at: 201).isEmpty)

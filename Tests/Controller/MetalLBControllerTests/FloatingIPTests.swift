@@ -26,7 +26,7 @@ private final class RecordingEndpoint: FloatingIPClient {
   }
 
   /// Waits for the next unconsumed call that matches `condition`. Concurrent callers are not supported.
-  func next(where condition: (FloatingIPRequest) -> Bool = { _ in true }) async
+  func nextCall(where condition: (FloatingIPRequest) -> Bool = { _ in true }) async
     -> FloatingIPRequest?
   {
     for await call in stream.stream where condition(call) { return call }
@@ -48,36 +48,37 @@ private final class RecordingEndpoint: FloatingIPClient {
     var testDescription: String
     var lastStatus: L2Advertisement.FloatingIP?
     var owner: String?
-    var expected: FloatingIPStep
+    var expectedStep: FloatingIPStep
   }
 
   @Test(arguments: [
-    Row(testDescription: "no owner", owner: nil, expected: .done),
+    Row(testDescription: "no owner", owner: nil, expectedStep: .done),
     Row(
-      testDescription: "the first owner", owner: "a", expected: .call(entry("a", 1000, "Calling"))),
+      testDescription: "the first owner", owner: "a",
+      expectedStep: .call(entry("a", 1000, "Calling"))),
     Row(
       testDescription: "already accepted", lastStatus: entry("a", 5, "Accepted"), owner: "a",
-      expected: .done),
+      expectedStep: .done),
     Row(
       testDescription: "an unconfirmed call is repeated",
       lastStatus: entry("a", 5, "Calling"),
-      owner: "a", expected: .call(entry("a", 5, "Calling"))),
+      owner: "a", expectedStep: .call(entry("a", 5, "Calling"))),
     Row(
       testDescription: "the owner changes", lastStatus: entry("a", 5, "Accepted"), owner: "b",
-      expected: .call(entry("b", 1000, "Calling", after: "a"))),
+      expectedStep: .call(entry("b", 1000, "Calling", after: "a"))),
     Row(
       testDescription: "the clock moved backward", lastStatus: entry("a", 7000, "Accepted"),
       owner: "b",
-      expected: .call(entry("b", 7001, "Calling", after: "a"))),
+      expectedStep: .call(entry("b", 7001, "Calling", after: "a"))),
     Row(
       testDescription: "a new owner supersedes a pending call",
       lastStatus: entry("b", 5, "Calling", after: "a"), owner: "c",
-      expected: .call(entry("c", 1000, "Calling", after: "a"))),
+      expectedStep: .call(entry("c", 1000, "Calling", after: "a"))),
   ])
   func `Calls the endpoint until it accepts the current owner`(row: Row) {
     #expect(
       FloatingIPStep(row.lastStatus, address: Self.address, owner: row.owner, milliseconds: 1000)
-        == row.expected)
+        == row.expectedStep)
   }
 
   @Test func `A call that is rejected as outdated is retried with a higher number`() {
@@ -92,8 +93,8 @@ private final class RecordingEndpoint: FloatingIPClient {
 
   // MARK: The controller
 
-  private func announce(
-    _ service: String, from node: String, _ harness: ControllerHarness
+  private func createLayer2Status(
+    _ service: String, from node: String, in harness: ControllerHarness
   ) async throws -> ServiceL2Status {
     let namespace = harness.cluster.namespace
     var object = try await harness.client.create(
@@ -124,14 +125,14 @@ private final class RecordingEndpoint: FloatingIPClient {
         }
         unmanaged.status = .init(loadBalancer: .init(ingress: [.init(ip: Self.address)]))
         _ = try await client.updateStatus(unmanaged)
-        let first = try await announce("web", from: "node1", harness)
-        let rejected = await endpoint.next()
+        let first = try await createLayer2Status("web", from: "node1", in: harness)
+        let rejected = await endpoint.nextCall()
         #expect(rejected?.node == "node1" && rejected?.previousNode == nil)
         // The same call is retried.
-        #expect(await endpoint.next() == rejected)
-        _ = try await announce("web", from: "node2", harness)
+        #expect(await endpoint.nextCall() == rejected)
+        _ = try await createLayer2Status("web", from: "node2", in: harness)
         try await client.delete(first)
-        let moved = await endpoint.next { $0.node == "node2" }
+        let moved = await endpoint.nextCall { $0.node == "node2" }
         #expect(moved?.previousNode == "node1")
         #expect(moved?.number ?? 0 > rejected?.number ?? 0)
         let stored = try await harness.cluster.eventually(

@@ -76,7 +76,9 @@ import WebhookTesting
   }
 
   /// Checks that every version of each Service since `version` had the expected address.
-  private func checkHistory(_ harness: ControllerHarness, from version: String?) async throws {
+  private func expectUnchangedAddresses(in harness: ControllerHarness, since version: String?)
+    async throws
+  {
     try await harness.createService("late")
     let changes = try await harness.client.watch(
       KubernetesAPI.Service.resource, namespace: harness.cluster.namespace,
@@ -157,7 +159,7 @@ import WebhookTesting
         try await harness.client.delete(
           KubernetesAPI.Service.self, "again", namespace: harness.cluster.namespace)
       }
-      try await checkHistory(harness, from: start)
+      try await expectUnchangedAddresses(in: harness, since: start)
     }
   }
 
@@ -181,7 +183,7 @@ import WebhookTesting
         try await waitForValidationResult("Valid", in: harness)
         return start
       }
-      try await checkHistory(harness, from: start)
+      try await expectUnchangedAddresses(in: harness, since: start)
     }
   }
 

@@ -40,7 +40,7 @@ struct RestoreTests {
   }
 
   /// Waits until a Service's entry in the retention ConfigMap satisfies the condition.
-  private func waitForEntry(
+  private func waitForRetentionEntry(
     of name: String, in harness: ControllerHarness,
     where condition: @escaping @Sendable (RetainedAddresses?) -> Bool
   ) async throws {
@@ -104,7 +104,7 @@ struct RestoreTests {
       try await createRetainingPool("203.0.113.1-203.0.113.9", harness)
       try await harness.withController {
         try await createService("web", in: harness)
-        try await waitForEntry(of: "web", in: harness) { $0 != nil }
+        try await waitForRetentionEntry(of: "web", in: harness) { $0 != nil }
       }
       try await harness.client.delete(Service.self, "web", namespace: namespace)
       try await createService("second", in: harness)
@@ -115,8 +115,8 @@ struct RestoreTests {
           try await harness.waitForService("web", toHave: ["203.0.113.1"]))
         // Entries are written in order, so once the entry for `third` appears, the deletion has been recorded too.
         try await createService("third", in: harness)
-        try await waitForEntry(of: "third", in: harness) { $0 != nil }
-        try await waitForEntry(of: "web", in: harness) { $0?.retainedSince != nil }
+        try await waitForRetentionEntry(of: "third", in: harness) { $0 != nil }
+        try await waitForRetentionEntry(of: "web", in: harness) { $0?.retainedSince != nil }
         _ = try await harness.client.patch(
           ConfigMap.self, RetainedAddresses.configMapName, namespace: namespace,
           .json([["op": "remove", "path": .string("/data/\(namespace).web")]]))

@@ -22,7 +22,7 @@ struct ServiceConvergenceModelTests {
   }
 
   private static func firstFailure(seed: UInt64) -> String? {
-    var model = Model(seed: seed)
+    var model = ClusterModel(seed: seed)
     for step in 0..<25 {
       model.performRandomAction()
       guard model.settle() else { return "step \(step): no end of changes" }
@@ -33,7 +33,7 @@ struct ServiceConvergenceModelTests {
   }
 }
 
-private struct Model {
+private struct ClusterModel {
   var random: SeededGenerator
   /// The Services as stored in the API server.
   var services: [String: Service] = [:]
@@ -63,7 +63,9 @@ private struct Model {
     restart()
   }
 
-  mutating func chance(_ percent: Int) -> Bool { Int.random(in: 0..<100, using: &random) < percent }
+  mutating func randomBool(percentTrue percent: Int) -> Bool {
+    Int.random(in: 0..<100, using: &random) < percent
+  }
 
   // MARK: Random events
 
@@ -113,21 +115,23 @@ private struct Model {
       ["10.96.0.1"], ["fd96::1"], ["10.96.0.1", "fd96::1"], ["fd96::1", "10.96.0.1"],
     ]
     let clusterIPs = choices.randomElement(using: &random) ?? []
-    service.spec?.type = chance(90) ? "LoadBalancer" : "ClusterIP"
+    service.spec?.type = randomBool(percentTrue: 90) ? "LoadBalancer" : "ClusterIP"
     service.spec?.clusterIPs = clusterIPs
     service.spec?.ipFamilyPolicy =
       ["SingleStack", "PreferDualStack", "RequireDualStack"].randomElement(using: &random)
     service.spec?.ports = [Service.Port(port: Int.random(in: 80...81, using: &random))]
-    service.spec?.externalTrafficPolicy = chance(20) ? "Local" : "Cluster"
-    service.metadata.labels = chance(30) ? ["tier": "d"] : [:]
+    service.spec?.externalTrafficPolicy = randomBool(percentTrue: 20) ? "Local" : "Cluster"
+    service.metadata.labels = randomBool(percentTrue: 30) ? ["tier": "d"] : [:]
     var annotations = service.metadata.annotations.filter {
       $0.key.hasSuffix("from-pool") || $0.key.hasSuffix("last-addresses")
     }
-    if chance(40) { annotations["metallb.io/allow-shared-ip"] = chance(70) ? "k" : "l" }
-    if chance(20) {
+    if randomBool(percentTrue: 40) {
+      annotations["metallb.io/allow-shared-ip"] = randomBool(percentTrue: 70) ? "k" : "l"
+    }
+    if randomBool(percentTrue: 20) {
       annotations["metallb.io/address-pool"] = ["a", "b", "x"].randomElement(using: &random)
     }
-    if chance(20) {
+    if randomBool(percentTrue: 20) {
       annotations["metallb.io/loadBalancerIPs"] =
         ["10.0.0.1", "10.0.1.1,fd00:1::1", "fd00:2::", "nonsense"].randomElement(using: &random)
     }
@@ -137,7 +141,7 @@ private struct Model {
   mutating func changePools() {
     var names: Set<String> = []
     pools = Self.poolChoices.shuffled(using: &random)
-      .filter { _ in chance(60) }
+      .filter { _ in randomBool(percentTrue: 60) }
       .filter { names.insert($0.metadata.name).inserted }
   }
 
@@ -173,7 +177,7 @@ private struct Model {
     let decision = convergence.converge(service)
     queue.formUnion(decision.evictedServices.map(\.name))
     if let update = decision.update {
-      if chance(15) {
+      if randomBool(percentTrue: 15) {
         queue.insert(name)
         return
       }
@@ -207,7 +211,7 @@ private struct Model {
         }
       }
       guard let serviceRequest = request(of: service) else { continue }
-      if addresses.isEmpty, (try? convergence.allocator.check(serviceRequest)) != nil {
+      if addresses.isEmpty, (try? convergence.allocator.checkCanAllocate(serviceRequest)) != nil {
         violations.append("\(name) could have an address")
       }
       if addresses.count == 1, serviceRequest.families.prefersDualStack,
@@ -249,11 +253,11 @@ private struct Model {
       case .success(let families) = intent.families,
       case .success(let addresses) = intent.requestedAddresses
     else { return nil }
-    return intent.baseRequest(families, addresses: addresses)
+    return intent.allocatorRequest(families, addresses: addresses)
   }
 
   private static func canShare(_ services: [Service]) -> Bool {
-    let requests = services.map { ServiceIntent($0).baseRequest(.single(.ipv4)) }
+    let requests = services.map { ServiceIntent($0).allocatorRequest(.single(.ipv4)) }
     let ports = requests.flatMap(\.ports)
     return Set(requests.map(\.sharing)).count == 1 && requests.allSatisfy { $0.sharing != nil }
       && Set(ports).count == ports.count

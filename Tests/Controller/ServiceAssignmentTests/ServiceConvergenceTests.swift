@@ -395,7 +395,7 @@ struct ServiceConvergenceTests {
       $0.spec?.selector = ["b": "2", "a": "1"]
     }
     #expect(
-      ServiceIntent(web).baseRequest(.single(.ipv4))
+      ServiceIntent(web).allocatorRequest(.single(.ipv4))
         == ServiceRequest(
           service: ServiceKey(namespace: "default", name: "web"), labels: ["app": "web"],
           ports: [ServicePort(.tcp, 53), ServicePort(.udp, 53), ServicePort(.sctp, 9)],

@@ -14,8 +14,8 @@ struct ClusterTopologyTests {
     #expect(topology.controlPlane.description == "172.29.3.4/24")
     #expect(topology.nodes.map(\.name) == ["node-1", "node-2", "node-3"])
     #expect(topology.nodes.map(\.address.description).last == "172.29.3.13/24")
-    #expect(topology.nodes[1].pods.description == "10.183.2.0/24")
-    #expect(topology.loadBalancers.description == "172.29.3.200-172.29.3.239")
+    #expect(topology.nodes[1].podCIDR.description == "10.183.2.0/24")
+    #expect(topology.loadBalancerRange.description == "172.29.3.200-172.29.3.239")
   }
 
   @Test(arguments: [(-1, 3), (64, 3), (0, 0), (0, 51)])

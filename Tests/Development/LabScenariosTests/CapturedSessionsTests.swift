@@ -8,9 +8,10 @@ import Testing
   private let router = IPv4Address(rawValue: 0xc000_0201)
   private let node = IPv4Address(rawValue: 0xc000_020b)
 
-  private enum Content { case open, keepalive, fin }
+  private enum SegmentKind { case open, keepalive, fin }
 
-  private func frame(_ content: Content, port: UInt16, isFromNode: Bool = true) -> CapturedFrame {
+  private func frame(_ content: SegmentKind, port: UInt16, isFromNode: Bool = true) -> CapturedFrame
+  {
     func bytes(_ address: IPv4Address) -> [UInt8] {
       (0..<4).map { UInt8(truncatingIfNeeded: address.rawValue >> (24 - 8 * $0)) }
     }

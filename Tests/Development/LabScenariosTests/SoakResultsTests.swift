@@ -57,7 +57,7 @@ struct SoakResultsTests {
   {
     var results = results { minute in [usage("/controller", minute < 30 ? 1 : 2)] }
     results.requestsBetweenDisruptions.losses.failedToConnect = 2
-    results.servicesWithoutAddress = 1
+    results.unassignedServiceCount = 1
     #expect(
       results.failures == [
         .exited(process: "/controller on node-1"), .failedRequests(count: 2),

@@ -102,11 +102,11 @@ struct RouterConfigurationTests {
 struct LabRouterTests {
   @Test(arguments: RouterSoftware.allCases)
   func `Connections are balanced across both nodes`(software: RouterSoftware) async throws {
-    try await withRoutedService(software) { _ in }
+    try await withRoutedNetwork(software) { _ in }
   }
 
   @Test func `When a node dies, BIRD sends all connections to the other one`() async throws {
-    try await withRoutedService(.bird) { network in
+    try await withRoutedNetwork(.bird) { network in
       // Until BFD is up, only the hold timer would detect a dead node.
       try await network.waitForBFD()
       try await network.nodes[0].namespace.setLink("eth0", up: false)
@@ -115,11 +115,11 @@ struct LabRouterTests {
     }
   }
 
-  private func withRoutedService(
-    _ software: RouterSoftware, _ body: @escaping @Sendable (RoutedService) async throws -> Void
+  private func withRoutedNetwork(
+    _ software: RouterSoftware, _ body: @escaping @Sendable (RoutedTestNetwork) async throws -> Void
   ) async throws {
     try await withLab { lab in
-      let network = try await RoutedService(software, in: lab)
+      let network = try await RoutedTestNetwork(software, in: lab)
       try await withThrowingTaskGroup(of: Void.self) { group in
         for router in network.nodes + [network.router] { group.addTask { try await router.run() } }
         for server in network.servers { group.addTask { _ = try await server.run() } }
@@ -139,7 +139,7 @@ struct LabRouterTests {
 
 /// A test network with a client, a router, and two nodes that announce the same address, one with FRR and one with
 /// BIRD.
-private struct RoutedService: Sendable {
+private struct RoutedTestNetwork: Sendable {
   let address: IPAddress
   let client: LabNamespace
   let router: LabRouter
@@ -190,7 +190,7 @@ private struct RoutedService: Sendable {
         neighbors: nodes.map {
           .init(address: .v4($0.configuration.address), asn: $0.configuration.asn)
         }))
-    for member in nodes + [router] { try await member.prepare() }
+    for member in nodes + [router] { try await member.applySysctls() }
     try await client.addRoute(to: CIDRBlock(address), via: .v4(gateway))
   }
 

@@ -2,7 +2,7 @@ import MetalLBAPI
 import Testing
 
 @Suite struct AnnotationReferenceTests {
-  private typealias Key = (name: String, place: String, description: String)
+  private typealias DocumentedKey = (name: String, place: String, description: String)
 
   private static func description(of annotation: ServiceAnnotation) -> String {
     switch annotation {
@@ -23,7 +23,7 @@ import Testing
     }
   }
 
-  private static let otherAnnotations: [Key] = [
+  private static let otherAnnotations: [DocumentedKey] = [
     (
       "metallb.io/adopt", "on the ConfigMap `config`",
       "Set this to `\"true\"` to let the operator take over a ConfigMap that you created. The operator waits until every entry of the ConfigMap also exists as a custom resource. See [AddressPool and the ConfigMap](../configuration/addresspool.md)."
@@ -34,7 +34,7 @@ import Testing
     ),
   ]
 
-  private static let internalAnnotations: [Key] = [
+  private static let internalAnnotations: [DocumentedKey] = [
     (
       "metallb.io/applied-hash", "on objects that the operator creates",
       "A hash of the content that the operator applied, before admission policies changed it. If you remove this annotation, the operator applies the object again."
@@ -77,7 +77,7 @@ import Testing
     ),
   ]
 
-  private static let labels: [Key] = [
+  private static let labels: [DocumentedKey] = [
     (
       "metallb.io/inventory", "on objects that the operator creates",
       "The namespace of the operator. The operator uses this label to find and delete objects that are no longer needed."
@@ -135,7 +135,7 @@ import Testing
     page.add(
       ServiceAnnotation.allCases.compactMap(\.deprecatedKey).map { "- `\($0)`" }.joined(
         separator: "\n"))
-    func add(_ keys: [Key]) {
+    func add(_ keys: [DocumentedKey]) {
       for key in keys { page.addEntry(key.name, [key.place], key.description) }
     }
     page.add("## Annotations on other objects")

@@ -5,7 +5,7 @@ import Testing
 /// Generates the CLI reference page from the help output of the built `metallb` binary.
 @Suite struct CLIReferenceTests {
   /// The output of ArgumentParser's `--experimental-dump-help`.
-  private struct Dump: Decodable {
+  private struct HelpDump: Decodable {
     var command: Command
   }
 
@@ -65,7 +65,7 @@ import Testing
       .name("env"), arguments: ["-i", binary, "--experimental-dump-help"],
       output: .string(limit: 1 << 22))
     let output: String? = result.standardOutput
-    let dump = try JSONDecoder().decode(Dump.self, from: Data(try #require(output).utf8))
+    let dump = try JSONDecoder().decode(HelpDump.self, from: Data(try #require(output).utf8))
 
     var page = ReferencePage(title: "Command line")
     page.add(

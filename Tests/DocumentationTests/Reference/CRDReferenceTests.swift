@@ -5,7 +5,7 @@ import Testing
 
 @Suite struct CRDReferenceTests {
   /// The kinds, grouped and ordered as they appear on the page.
-  private static let groups: [(title: String, kinds: [String])] = [
+  private static let kindGroups: [(title: String, kinds: [String])] = [
     ("Installation", ["MetalLB"]),
     ("Addresses", ["IPAddressPool", "AddressPool"]),
     ("Layer 2", ["L2Advertisement"]),
@@ -20,7 +20,7 @@ import Testing
       let spec = try #require(try JSONValue(yaml: text)["spec"])
       definitions[try #require(spec[path: ["names", "kind"]]?.stringValue)] = spec
     }
-    #expect(definitions.keys.sorted() == Self.groups.flatMap(\.kinds).sorted())
+    #expect(definitions.keys.sorted() == Self.kindGroups.flatMap(\.kinds).sorted())
 
     var page = ReferencePage(title: "Custom resources")
     page.add(
@@ -29,7 +29,7 @@ import Testing
       runs in, which is `metallb-system` by default.
       """)
     page.add(
-      Self.groups.map { title, kinds in
+      Self.kindGroups.map { title, kinds in
         "- \(title): " + kinds.map { "[\($0)](#\($0.lowercased()))" }.joined(separator: ", ")
       }.joined(separator: "\n"))
     page.add(
@@ -42,7 +42,7 @@ import Testing
       kubectl explain ipaddresspool.spec.serviceAllocation
       ```
       """)
-    for kind in Self.groups.flatMap(\.kinds) {
+    for kind in Self.kindGroups.flatMap(\.kinds) {
       try Self.add(kind, try #require(definitions[kind]), to: &page)
     }
     try page.expectUpToDate(named: "crds.md")

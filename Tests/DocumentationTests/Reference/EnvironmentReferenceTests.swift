@@ -22,11 +22,11 @@ import Testing
           ("CONTROLLER_IMAGE", "required", "Image of the controller."),
           ("SPEAKER_IMAGE", "required", "Image of the speakers."),
           (
-            "FRR_IMAGE", defaultText(images.effectiveFRR),
+            "FRR_IMAGE", defaultText(images.effectiveFRRImage),
             "FRR image for the `frr` and `frr-k8s` backends."
           ),
           (
-            "FRRK8S_IMAGE", defaultText(images.effectiveFRRK8s),
+            "FRRK8S_IMAGE", defaultText(images.effectiveFRRK8sImage),
             "Image of the frr-k8s daemon for the `frr-k8s` backend."
           ),
           (

@@ -91,7 +91,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         let early = try await cluster.client.list(Event.self, namespace: cluster.namespace).items
         #expect(early.isEmpty)
         clock.advance(by: .seconds(5))
-        #expect(try await firstEvent(cluster, except: "") != "")
+        #expect(try await waitForEventName(in: cluster, except: "") != "")
         group.cancelAll()
       }
     }
@@ -104,10 +104,10 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         group.addTask { try await recorder.run() }
         let object = service(cluster.namespace)
         recorder.record(.normal, reason: "R", "m", on: object)
-        let first = try await firstEvent(cluster, except: "")
+        let first = try await waitForEventName(in: cluster, except: "")
         try await cluster.client.delete(Event.self, first, namespace: cluster.namespace)
         recorder.record(.normal, reason: "R", "m", on: object)
-        let second = try await firstEvent(cluster, except: first)
+        let second = try await waitForEventName(in: cluster, except: first)
         #expect(second != first)
         group.cancelAll()
       }
@@ -115,7 +115,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   }
 
   /// Waits for an Event about the Service and returns its name, skipping the Event named `except`.
-  private func firstEvent(_ cluster: TestCluster, except: String) async throws -> String {
+  private func waitForEventName(in cluster: TestCluster, except: String) async throws -> String {
     let events = try await cluster.client.watch(Event.resource, namespace: cluster.namespace)
     for try await case .added(let object) in events {
       let name = object.identity.key.name

@@ -283,13 +283,13 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       try await withRunningInformer(informer) { changes in
         var changes = changes.makeAsyncIterator()
         var seen: [String] = []
-        for _ in 0..<2 { seen.append(await changes.next()?.text ?? "") }
+        for _ in 0..<2 { seen.append(await changes.next()?.shortDescription ?? "") }
         // Wait until the backoff timer has started. By then, the broken watch's timeout has been canceled.
         while clock.deadlines.first.map({ $0 > clock.now.advanced(by: .seconds(1)) }) ?? true {
           await Task.yield()
         }
         clock.advance(by: .seconds(1))
-        for _ in 0..<4 { seen.append(await changes.next()?.text ?? "") }
+        for _ in 0..<4 { seen.append(await changes.next()?.shortDescription ?? "") }
         #expect(seen == ["+a", "+b", "+c", "-a", "-b", "+d"])
       }
       #expect(versions.withLock { $0 }.prefix(6) == [nil, nil, "5", "6", "8", nil])
@@ -371,7 +371,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
 extension Change {
   /// `+a` for a new object, `~a` for a changed and `-a` for a deleted one.
-  fileprivate var text: String {
+  fileprivate var shortDescription: String {
     "\(old == nil ? "+" : new == nil ? "-" : "~")\(key.name)"
   }
 }

@@ -58,7 +58,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     let stored = LeaseCreateStub()
     try await ScriptedServer.run { request, response in
       if request.method == "POST" {
-        try await response.send(201, stored.store(request.body))
+        try await response.send(201, stored.response(to: request.body))
       } else if request.method == "GET" {
         try await response.fail(404, reason: "NotFound")
       } else {
@@ -106,7 +106,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     try await ScriptedServer.run { request, response in
       switch request.method {
       case "POST":
-        let lease = try LeaseCreateStub().store(request.body)
+        let lease = try LeaseCreateStub().response(to: request.body)
         stored.withLock { $0 = lease }
         created.yield()
         try await response.hang()
@@ -192,7 +192,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
 /// Responds to a create request by echoing its body with a resource version.
 private struct LeaseCreateStub: Sendable {
-  func store(_ body: String) throws -> JSONValue {
+  func response(to body: String) throws -> JSONValue {
     var lease = try JSONValue(parsing: body)
     lease[path: ["metadata", "resourceVersion"]] = "1"
     return lease

@@ -4,7 +4,7 @@ import Testing
 @testable import ControllerRuntime
 
 @Suite struct LeaseElectionTests {
-  private let start = ContinuousClock.now
+  private let startTime = ContinuousClock.now
   private let wallClockTime = Timestamp(seconds: 1_800_000_000)
   private let leaseName = NamespacedName(namespace: "ns", name: "lease")
 
@@ -26,12 +26,13 @@ import Testing
   }
 
   private func instant(afterSeconds seconds: Int) -> ContinuousClock.Instant {
-    start.advanced(by: .seconds(seconds))
+    startTime.advanced(by: .seconds(seconds))
   }
 
   @Test func `a missing lease is created`() {
     var election = makeElection(identity: "a")
-    guard case .create(let lease) = election.nextStep(for: nil, now: start, wallTime: wallClockTime)
+    guard
+      case .create(let lease) = election.nextStep(for: nil, now: startTime, wallTime: wallClockTime)
     else {
       Issue.record("no creation")
       return
@@ -42,15 +43,15 @@ import Testing
     #expect(lease.spec?.leaseTransitions == 0)
     #expect(lease.spec?.acquireTime == MicroTime(wallClockTime))
     #expect(lease.spec?.renewTime == MicroTime(wallClockTime))
-    #expect(!election.isLeader(at: start))
-    election.recordWrite(lease, sentAt: start)
-    #expect(election.isLeader(at: start))
+    #expect(!election.isLeader(at: startTime))
+    election.recordWrite(lease, sentAt: startTime)
+    #expect(election.isLeader(at: startTime))
     #expect(election.holder == "a")
   }
 
   @Test func `leadership ends ten seconds after the renewal was sent`() {
     var election = makeElection(identity: "a")
-    election.recordWrite(makeLease(holder: "a"), sentAt: start)
+    election.recordWrite(makeLease(holder: "a"), sentAt: startTime)
     #expect(election.isLeader(at: instant(afterSeconds: 9)))
     #expect(!election.isLeader(at: instant(afterSeconds: 10)))
     election.recordWrite(makeLease(holder: "a", renewedAt: 8), sentAt: instant(afterSeconds: 8))
@@ -64,7 +65,8 @@ import Testing
     var election = makeElection(identity: "a")
     let held = makeLease(holder: "a")
     guard
-      case .update(let renewed) = election.nextStep(for: held, now: start, wallTime: wallClockTime)
+      case .update(let renewed) = election.nextStep(
+        for: held, now: startTime, wallTime: wallClockTime)
     else {
       Issue.record("no renewal")
       return
@@ -90,7 +92,7 @@ import Testing
     var election = makeElection(identity: "b")
     let held = makeLease(holder: "a", durationSeconds: 20)
     // The holder's clock may be off by years, so only the local clock is used.
-    #expect(election.nextStep(for: held, now: start, wallTime: wallClockTime) == .wait)
+    #expect(election.nextStep(for: held, now: startTime, wallTime: wallClockTime) == .wait)
     #expect(
       election.nextStep(for: held, now: instant(afterSeconds: 19), wallTime: wallClockTime) == .wait
     )
@@ -111,7 +113,7 @@ import Testing
     var election = makeElection(identity: "b")
     guard
       case .update(let taken) = election.nextStep(
-        for: makeLease(holder: ""), now: start, wallTime: wallClockTime)
+        for: makeLease(holder: ""), now: startTime, wallTime: wallClockTime)
     else {
       Issue.record("not taken")
       return
@@ -119,7 +121,8 @@ import Testing
     #expect(taken.spec?.holderIdentity == "b")
     var empty = makeLease(holder: "")
     empty.spec = nil
-    guard case .update = election.nextStep(for: empty, now: start, wallTime: wallClockTime) else {
+    guard case .update = election.nextStep(for: empty, now: startTime, wallTime: wallClockTime)
+    else {
       Issue.record("not taken")
       return
     }
@@ -128,16 +131,16 @@ import Testing
   @Test func `releasing a lease lets another candidate acquire it`() {
     var election = makeElection(identity: "a")
     let held = makeLease(holder: "a")
-    election.recordWrite(held, sentAt: start)
+    election.recordWrite(held, sentAt: startTime)
     let released = election.release(held, wallTime: wallClockTime)
     #expect(released?.spec?.holderIdentity == "")
     #expect(released?.spec?.leaseDurationSeconds == 1)
     #expect(released?.spec?.leaseTransitions == 3)
-    #expect(!election.isLeader(at: start))
+    #expect(!election.isLeader(at: startTime))
     #expect(election.release(makeLease(holder: "b"), wallTime: wallClockTime) == nil)
     var next = self.makeElection(identity: "b")
     if let released,
-      case .update = next.nextStep(for: released, now: start, wallTime: wallClockTime)
+      case .update = next.nextStep(for: released, now: startTime, wallTime: wallClockTime)
     {
     } else {
       Issue.record("not taken over")

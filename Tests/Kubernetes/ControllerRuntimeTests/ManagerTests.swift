@@ -13,10 +13,10 @@ import Timekeeping
 private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
 @Suite(.timeLimit(.minutes(3))) struct ManagerTests {
-  private struct Failure: Error {}
+  private struct ReconcileError: Error {}
 
   /// Records events in the order in which they happen.
-  private final class Log: Sendable {
+  private final class EventLog: Sendable {
     private let entries = Mutex<[String]>([])
 
     var recordedEntries: [String] { entries.withLock { $0 } }
@@ -35,12 +35,12 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     let queue: WorkQueue<String>
     var watches: [Watch<String>] = []
     var onReady: @Sendable () -> Void = {}
-    let body: @Sendable (String) async throws -> Void
+    let onReconcile: @Sendable (String) async throws -> Void
 
     func waitUntilReady() { onReady() }
 
     func reconcile(_ key: String) async throws -> ReconcileResult {
-      try await body(key)
+      try await onReconcile(key)
       return .done
     }
   }
@@ -48,17 +48,17 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   private struct KeylessReconciler: SingletonReconciler {
     let trigger: Trigger
     var watches: [Watch<Void>] = []
-    let body: @Sendable () -> Void
+    let onReconcile: @Sendable () -> Void
 
     func reconcile() -> ReconcileResult {
-      body()
+      onReconcile()
       return .done
     }
   }
 
   private struct LoggingService: ServiceLifecycle.Service {
     let name: String
-    let log: Log
+    let log: EventLog
     var onShutdown: @Sendable () -> Void = {}
 
     func run() async throws {
@@ -69,7 +69,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  /// Runs the manager while `body` runs, then shuts it down gracefully.
+  /// Runs the manager while `onReconcile` runs, then shuts it down gracefully.
   private func withRunningManager(_ manager: Manager, _ body: () async throws -> Void) async throws
   {
     let group = ServiceGroup(services: [manager], logger: noOpLogger)
@@ -82,7 +82,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   }
 
   /// Returns a watch that enqueues `key` immediately and reports that it has synced once `latch` opens.
-  private func makeWatch(_ key: String, syncedBy latch: Latch, log: Log) -> Watch<String> {
+  private func makeWatch(_ key: String, syncedBy latch: Latch, log: EventLog) -> Watch<String> {
     Watch(
       waitForSync: {
         log.append("sync \(key)")
@@ -90,7 +90,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       }, subscribe: { $0(key) })
   }
 
-  private func elector(_ identity: String, _ cluster: TestCluster, _ log: Log) -> LeaderElector {
+  private func makeElector(identity: String, cluster: TestCluster, log: EventLog) -> LeaderElector {
     LeaderElector(
       client: cluster.client, lease: NamespacedName(namespace: cluster.namespace, name: "lease"),
       identity: identity,
@@ -100,16 +100,16 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   }
 
   @Test func `a reconciler waits only for the caches that it watches`() async throws {
-    let (manager, log, synced) = (Manager(logger: noOpLogger), Log(), Latch())
+    let (manager, log, synced) = (Manager(logger: noOpLogger), EventLog(), Latch())
     manager.add(
       KeyedReconciler(
         queue: manager.makeQueue(), watches: [makeWatch("slow", syncedBy: synced, log: log)],
-        onReady: { log.append("ready") }, body: { log.append($0) }), name: "slow")
+        onReady: { log.append("ready") }, onReconcile: { log.append($0) }), name: "slow")
     let source = EventSource<Int>()
     manager.add(
       KeyedReconciler(
         queue: manager.makeQueue(), watches: [source.watch.compactMap { $0 > 1 ? "\($0)" : nil }],
-        body: { log.append($0) }), name: "fast")
+        onReconcile: { log.append($0) }), name: "fast")
     try await withRunningManager(manager) {
       try await log.wait(for: "sync slow")
       for event in [1, 2] { source.send(event) }
@@ -124,7 +124,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
   @Test func `a serial manager waits for all caches and runs one reconcile at a time`() async throws
   {
-    let (log, release) = (Log(), Latch())
+    let (log, release) = (EventLog(), Latch())
     let manager = Manager(isSerial: true, logger: noOpLogger)
     let (queues, latches): ([WorkQueue<String>], _) = (
       [manager.makeQueue(), manager.makeQueue()], [Latch(), Latch()]
@@ -132,9 +132,10 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     for (index, key) in ["a", "b"].enumerated() {
       manager.add(
         KeyedReconciler(
-          queue: queues[index], watches: [makeWatch(key, syncedBy: latches[index], log: Log())],
+          queue: queues[index],
+          watches: [makeWatch(key, syncedBy: latches[index], log: EventLog())],
           onReady: { #expect(latches.allSatisfy { $0.isOpen }) },
-          body: { _ in
+          onReconcile: { _ in
             log.append("begin")
             try await release.wait()
             log.append("end")
@@ -153,12 +154,12 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   }
 
   @Test func `a failed reconcile is reported, and retried on the manager's clock`() async throws {
-    let (clock, log) = (ManualClock(), Log())
+    let (clock, log) = (ManualClock(), EventLog())
     let manager = Manager(
       isSerial: true, time: TimeSource(clock: clock), logger: noOpLogger,
       onReconcile: { log.append("\($0) \($1)") })
     let reconciler = KeyedReconciler(queue: manager.makeQueue()) { _ in
-      if log.recordedEntries.isEmpty { throw Failure() }
+      if log.recordedEntries.isEmpty { throw ReconcileError() }
     }
     manager.add(reconciler, name: "test")
     reconciler.queue.add("a")
@@ -171,7 +172,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   }
 
   @Test func `a debounced trigger coalesces requests, and can be scheduled again`() async throws {
-    let (clock, log, source) = (ManualClock(), Log(), EventSource<Void>())
+    let (clock, log, source) = (ManualClock(), EventLog(), EventSource<Void>())
     let manager = Manager(time: TimeSource(clock: clock), logger: noOpLogger)
     let trigger = manager.makeTrigger(debounce: .seconds(2))
     manager.add(
@@ -197,8 +198,11 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     async throws
   {
     try await withTestCluster { cluster in
-      let log = Log()
-      let (other, elector) = (elector("other", cluster, Log()), elector("own", cluster, log))
+      let log = EventLog()
+      let (other, elector) = (
+        makeElector(identity: "other", cluster: cluster, log: EventLog()),
+        makeElector(identity: "own", cluster: cluster, log: log)
+      )
       let manager = Manager(elector: elector, logger: noOpLogger)
       manager.add(
         services: [LoggingService(name: "always", log: log) { #expect(elector.isLeader) }])
@@ -231,11 +235,12 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
   @Test func `a new manager rejoins the election after the Lease is lost`() async throws {
     try await withTestCluster { cluster in
-      let log = Log()
+      let log = EventLog()
       try await withThrowingTaskGroup(of: Void.self) { tasks in
         tasks.addTask {
           try await Manager.runRejoiningElection {
-            Manager(elector: elector("own", cluster, log), logger: noOpLogger)
+            Manager(
+              elector: makeElector(identity: "own", cluster: cluster, log: log), logger: noOpLogger)
           }
         }
         try await log.wait(for: "leader")

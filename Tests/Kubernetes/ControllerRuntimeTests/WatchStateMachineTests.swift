@@ -16,7 +16,7 @@ private struct WatchDriver {
 
   init(streamsLists: Bool) {
     machine = Machine(
-      streamsLists: streamsLists,
+      usesStreamingLists: streamsLists,
       backoff: Backoff(initial: .seconds(1), cap: .seconds(8), jitter: 0))
   }
 
@@ -27,11 +27,11 @@ private struct WatchDriver {
 
   /// Returns a driver whose state machine has an open watch that started at resource version `version`.
   static func watching(from version: String = "10") -> WatchDriver {
-    var script = WatchDriver(streamsLists: false)
-    _ = script.step(.start)
-    _ = script.step(.listed(WatchSnapshot(version: version)))
-    _ = script.step(.watchOpened)
-    return script
+    var driver = WatchDriver(streamsLists: false)
+    _ = driver.step(.start)
+    _ = driver.step(.listed(WatchSnapshot(version: version)))
+    _ = driver.step(.watchOpened)
+    return driver
   }
 }
 
@@ -54,7 +54,7 @@ private struct WatchDriver {
   }
 
   /// Returns the resource version from which the last action starts a watch, or `""` for a streaming list.
-  private func watchedVersion(_ actions: [WatchStateMachine<ConfigMap>.Action]) -> String? {
+  private func watchStartVersion(in actions: [WatchStateMachine<ConfigMap>.Action]) -> String? {
     guard case .watch(let options, _) = actions.last else { return nil }
     return options.resourceVersion ?? ""
   }
@@ -62,10 +62,10 @@ private struct WatchDriver {
   // MARK: Normal operation
 
   @Test func `a list is followed by a watch from the list's resource version`() {
-    var script = WatchDriver(streamsLists: false)
-    #expect(script.step(.start) == [.list])
+    var driver = WatchDriver(streamsLists: false)
+    #expect(driver.step(.start) == [.list])
     let list = snapshot("10", configMap("a", version: "7"))
-    let actions = script.step(.listed(list))
+    let actions = driver.step(.listed(list))
     #expect(actions.first == .replace(list))
     guard case .watch(let options, let idleTimeout) = actions.last else {
       Issue.record("\(actions)")
@@ -79,147 +79,147 @@ private struct WatchDriver {
   }
 
   @Test func `events update the store, and bookmarks update only the resource version`() {
-    var script = WatchDriver.watching()
+    var driver = WatchDriver.watching()
     let a = configMap("a", version: "11")
-    #expect(script.step(.received(.upsert(a, version: "11"))) == [.upsert(a)])
-    #expect(script.step(.received(.remove(key("a"), version: "12"))) == [.remove(key("a"))])
-    #expect(script.step(.received(.unreadable(key("b"), version: "13"))) == [])
-    #expect(watchedVersion(script.step(.watchEnded)) == "13")
-    _ = script.step(.watchOpened)
+    #expect(driver.step(.received(.upsert(a, version: "11"))) == [.upsert(a)])
+    #expect(driver.step(.received(.remove(key("a"), version: "12"))) == [.remove(key("a"))])
+    #expect(driver.step(.received(.unreadable(key("b"), version: "13"))) == [])
+    #expect(watchStartVersion(in: driver.step(.watchEnded)) == "13")
+    _ = driver.step(.watchOpened)
     let bookmark = DecodedWatchEvent<ConfigMap>.bookmark(version: "20", isEndOfInitialEvents: false)
-    #expect(script.step(.received(bookmark)) == [])
-    #expect(watchedVersion(script.step(.watchEnded)) == "20")
+    #expect(driver.step(.received(bookmark)) == [])
+    #expect(watchStartVersion(in: driver.step(.watchEnded)) == "20")
   }
 
   @Test func `a streaming list collects objects until its bookmark, then continues as a watch`() {
-    var script = WatchDriver(streamsLists: true)
-    let start = script.step(.start)
+    var driver = WatchDriver(streamsLists: true)
+    let start = driver.step(.start)
     guard case .watch(let options, _) = start.last else {
       Issue.record("\(start)")
       return
     }
     #expect(options.sendsInitialEvents && options.resourceVersion == nil)
-    #expect(script.step(.watchOpened) == [])
+    #expect(driver.step(.watchOpened) == [])
     let (a, b, b2) = (
       configMap("a", version: "1"), configMap("b", version: "2"), configMap("b", version: "4")
     )
-    #expect(script.step(.received(.upsert(a, version: "1"))) == [])
-    #expect(script.step(.received(.upsert(b, version: "2"))) == [])
-    #expect(script.step(.received(.remove(key("a"), version: "3"))) == [])
-    #expect(script.step(.received(.upsert(b2, version: "4"))) == [])
-    #expect(script.step(.received(.unreadable(key("c"), version: "5"))) == [])
+    #expect(driver.step(.received(.upsert(a, version: "1"))) == [])
+    #expect(driver.step(.received(.upsert(b, version: "2"))) == [])
+    #expect(driver.step(.received(.remove(key("a"), version: "3"))) == [])
+    #expect(driver.step(.received(.upsert(b2, version: "4"))) == [])
+    #expect(driver.step(.received(.unreadable(key("c"), version: "5"))) == [])
     var expected = snapshot("9", b2)
     expected.unreadableKeys = [key("c")]
     let end = DecodedWatchEvent<ConfigMap>.bookmark(version: "9", isEndOfInitialEvents: true)
-    #expect(script.step(.received(end)) == [.replace(expected)])
-    #expect(script.step(.received(.upsert(a, version: "10"))) == [.upsert(a)])
-    #expect(watchedVersion(script.step(.watchEnded)) == "10")
+    #expect(driver.step(.received(end)) == [.replace(expected)])
+    #expect(driver.step(.received(.upsert(a, version: "10"))) == [.upsert(a)])
+    #expect(watchStartVersion(in: driver.step(.watchEnded)) == "10")
   }
 
   @Test(arguments: [400, 422]) func `regular lists are used once streaming lists are rejected`(
     code: Int
   ) {
-    var script = WatchDriver(streamsLists: true)
-    _ = script.step(.start)
-    #expect(script.step(.failed(error(code))) == [.list])
-    _ = script.step(.listed(snapshot("10")))
-    _ = script.step(.watchOpened)
-    let gone = script.step(.received(.error(APIStatus(code: 410))))
+    var driver = WatchDriver(streamsLists: true)
+    _ = driver.step(.start)
+    #expect(driver.step(.failed(error(code))) == [.list])
+    _ = driver.step(.listed(snapshot("10")))
+    _ = driver.step(.watchOpened)
+    let gone = driver.step(.received(.error(APIStatus(code: 410))))
     #expect(gone.last == .list)
   }
 
   @Test func `an interrupted streaming list is followed by a regular list`() {
     for event in [WatchStateMachine<ConfigMap>.Event.watchEnded, .watchTimedOut] {
-      var script = WatchDriver(streamsLists: true)
-      _ = script.step(.start)
-      _ = script.step(.watchOpened)
-      _ = script.step(.received(.upsert(configMap("a", version: "1"), version: "1")))
-      #expect(script.step(event).last == .wait(.seconds(1)))
-      #expect(script.step(.waitFinished) == [.list])
-      #expect(script.step(.listed(snapshot("9"))).first == .replace(snapshot("9")))
+      var driver = WatchDriver(streamsLists: true)
+      _ = driver.step(.start)
+      _ = driver.step(.watchOpened)
+      _ = driver.step(.received(.upsert(configMap("a", version: "1"), version: "1")))
+      #expect(driver.step(event).last == .wait(.seconds(1)))
+      #expect(driver.step(.waitFinished) == [.list])
+      #expect(driver.step(.listed(snapshot("9"))).first == .replace(snapshot("9")))
     }
   }
 
   /// With an outdated etcd, Kubernetes 1.34 accepts a streaming list request and then sends only an error.
   @Test func `a failed streaming list falls back to a regular list and is tried again later`() {
-    var script = WatchDriver(streamsLists: true)
-    _ = script.step(.start)
-    _ = script.step(.watchOpened)
+    var driver = WatchDriver(streamsLists: true)
+    _ = driver.step(.start)
+    _ = driver.step(.watchOpened)
     let disabled = APIStatus(
       message: "the required storage feature RequestWatchProgress is disabled", code: 500)
-    #expect(script.step(.received(.error(disabled))).last == .list)
+    #expect(driver.step(.received(.error(disabled))).last == .list)
     let list = snapshot("10", configMap("a", version: "7"))
-    #expect(script.step(.listed(list)).first == .replace(list))
-    _ = script.step(.watchOpened)
-    #expect(watchedVersion(script.step(.received(.error(APIStatus(code: 410))))) == "")
+    #expect(driver.step(.listed(list)).first == .replace(list))
+    _ = driver.step(.watchOpened)
+    #expect(watchStartVersion(in: driver.step(.received(.error(APIStatus(code: 410))))) == "")
     // A repeated failure causes a backoff, to avoid adding load to a struggling server.
-    #expect(script.step(.failed(error(503))).last == .wait(.seconds(2)))
-    #expect(script.step(.waitFinished) == [.list])
+    #expect(driver.step(.failed(error(503))).last == .wait(.seconds(2)))
+    #expect(driver.step(.waitFinished) == [.list])
   }
 
   // MARK: Watch failures
 
   @Test func `410 triggers an immediate relist, and a repeated 410 backs off`() {
-    var script = WatchDriver.watching()
+    var driver = WatchDriver.watching()
     let gone = error(410)
     var status = APIStatus(message: "message", code: 410)
     status.reason = "Expired"
     #expect(
-      script.step(.received(.error(status))) == [
+      driver.step(.received(.error(status))) == [
         .report(KubernetesError(status, request: "watch"), retry: nil), .list,
       ])
     #expect(
-      script.step(.failed(gone)) == [.report(gone, retry: .seconds(2)), .wait(.seconds(2))])
-    #expect(script.step(.waitFinished) == [.list])
-    #expect(script.step(.listed(snapshot("30"))).first == .replace(snapshot("30")))
+      driver.step(.failed(gone)) == [.report(gone, retry: .seconds(2)), .wait(.seconds(2))])
+    #expect(driver.step(.waitFinished) == [.list])
+    #expect(driver.step(.listed(snapshot("30"))).first == .replace(snapshot("30")))
   }
 
   @Test func `410 as an HTTP status also triggers an immediate relist`() {
-    var script = WatchDriver.watching()
-    #expect(script.step(.failed(error(410))) == [.report(error(410), retry: nil), .list])
+    var driver = WatchDriver.watching()
+    #expect(driver.step(.failed(error(410))) == [.report(error(410), retry: nil), .list])
   }
 
   @Test func `a ResourceVersionTooLarge error triggers a relist`() {
-    var script = WatchDriver.watching()
+    var driver = WatchDriver.watching()
     let ahead = KubernetesError(
       APIStatus(
         message: "Too large resource version",
         details: .init(causes: [.init(reason: "ResourceVersionTooLarge")], retryAfterSeconds: 1),
         code: 504), request: "watch")
     #expect(
-      script.step(.failed(ahead)) == [.report(ahead, retry: .seconds(1)), .wait(.seconds(1))])
-    #expect(script.step(.waitFinished) == [.list])
+      driver.step(.failed(ahead)) == [.report(ahead, retry: .seconds(1)), .wait(.seconds(1))])
+    #expect(driver.step(.waitFinished) == [.list])
   }
 
   @Test func `401 renews the credentials and is retried immediately the first time`() {
-    var script = WatchDriver.watching()
-    let first = script.step(.failed(error(401)))
+    var driver = WatchDriver.watching()
+    let first = driver.step(.failed(error(401)))
     #expect(first.dropLast() == [.report(error(401), retry: nil), .renewCredentials])
-    #expect(watchedVersion(first) == "10")
+    #expect(watchStartVersion(in: first) == "10")
     #expect(
-      script.step(.failed(error(401))) == [
+      driver.step(.failed(error(401))) == [
         .report(error(401), retry: .seconds(2)), .renewCredentials, .wait(.seconds(2)),
       ])
-    #expect(watchedVersion(script.step(.waitFinished)) == "10")
-    _ = script.step(.watchOpened)
+    #expect(watchStartVersion(in: driver.step(.waitFinished)) == "10")
+    _ = driver.step(.watchOpened)
     // The server accepted the credentials, so the next 401 is again retried immediately.
-    let again = script.step(.failed(error(401)))
-    #expect(watchedVersion(again) == "10")
+    let again = driver.step(.failed(error(401)))
+    #expect(watchStartVersion(in: again) == "10")
   }
 
   @Test func `quick retries are limited while the watch cache is initializing`() {
-    var script = WatchDriver(streamsLists: true)
-    _ = script.step(.start)
+    var driver = WatchDriver(streamsLists: true)
+    _ = driver.step(.start)
     let filling = KubernetesError(
       APIStatus(message: "storage is (re)initializing", code: 429), retryAfter: .seconds(1),
       request: "watch")
     for milliseconds in [20, 40, 80, 160, 320, 640] {
       #expect(
-        script.step(.failed(filling))
+        driver.step(.failed(filling))
           == [.report(filling, retry: nil), .wait(.milliseconds(milliseconds))])
-      #expect(watchedVersion(script.step(.waitFinished)) == "")
+      #expect(watchStartVersion(in: driver.step(.waitFinished)) == "")
     }
-    guard case .report(_, let retry?) = script.step(.failed(filling)).first else {
+    guard case .report(_, let retry?) = driver.step(.failed(filling)).first else {
       Issue.record("a cache that never fills is worth a warning")
       return
     }
@@ -227,12 +227,12 @@ private struct WatchDriver {
   }
 
   @Test(arguments: [409, 429]) func `Retry-After is honored up to a limit`(code: Int) {
-    var script = WatchDriver.watching()
+    var driver = WatchDriver.watching()
     let busy = error(code, retryAfter: .seconds(7))
-    #expect(script.step(.failed(busy)) == [.report(busy, retry: .seconds(7)), .wait(.seconds(7))])
-    #expect(watchedVersion(script.step(.waitFinished)) == "10")
+    #expect(driver.step(.failed(busy)) == [.report(busy, retry: .seconds(7)), .wait(.seconds(7))])
+    #expect(watchStartVersion(in: driver.step(.waitFinished)) == "10")
     let excessive = error(code, retryAfter: .seconds(86_400))
-    #expect(script.step(.failed(excessive)).last == .wait(.seconds(300)))
+    #expect(driver.step(.failed(excessive)).last == .wait(.seconds(300)))
   }
 
   @Test(arguments: [
@@ -242,72 +242,72 @@ private struct WatchDriver {
   func `other failures back off and resume from the last version`(
     failure: KubernetesError.Failure
   ) {
-    var script = WatchDriver.watching()
-    _ = script.step(.received(.upsert(configMap("a", version: "11"), version: "11")))
+    var driver = WatchDriver.watching()
+    _ = driver.step(.received(.upsert(configMap("a", version: "11"), version: "11")))
     let error = KubernetesError(failure)
     for seconds in [1, 2, 4, 8, 8] {
       #expect(
-        script.step(.failed(error)) == [
+        driver.step(.failed(error)) == [
           .report(error, retry: .seconds(seconds)), .wait(.seconds(seconds)),
         ])
-      #expect(watchedVersion(script.step(.waitFinished)) == "11")
+      #expect(watchStartVersion(in: driver.step(.waitFinished)) == "11")
     }
     // Receiving an event resets the backoff.
-    _ = script.step(.watchOpened)
-    _ = script.step(.received(.upsert(configMap("a", version: "12"), version: "12")))
-    #expect(script.step(.failed(error)).last == .wait(.seconds(1)))
+    _ = driver.step(.watchOpened)
+    _ = driver.step(.received(.upsert(configMap("a", version: "12"), version: "12")))
+    #expect(driver.step(.failed(error)).last == .wait(.seconds(1)))
   }
 
   @Test func `a failed list is retried with backoff`() {
-    var script = WatchDriver(streamsLists: false)
-    _ = script.step(.start)
+    var driver = WatchDriver(streamsLists: false)
+    _ = driver.step(.start)
     for seconds in [1, 2, 4] {
-      #expect(script.step(.failed(error(500))).last == .wait(.seconds(seconds)))
-      #expect(script.step(.waitFinished) == [.list])
+      #expect(driver.step(.failed(error(500))).last == .wait(.seconds(seconds)))
+      #expect(driver.step(.waitFinished) == [.list])
     }
-    _ = script.step(.listed(snapshot("10")))
-    #expect(script.step(.failed(error(500))).last == .wait(.seconds(1)))
+    _ = driver.step(.listed(snapshot("10")))
+    #expect(driver.step(.failed(error(500))).last == .wait(.seconds(1)))
   }
 
   @Test func `an ERROR event is handled like a failed request`() {
-    var script = WatchDriver.watching()
+    var driver = WatchDriver.watching()
     let status = APIStatus(message: "boom", code: 500)
     let error = KubernetesError(status, request: "watch")
     #expect(
-      script.step(.received(.error(status))) == [
+      driver.step(.received(.error(status))) == [
         .report(error, retry: .seconds(1)), .wait(.seconds(1)),
       ])
   }
 
   @Test func `repeated ERROR events increase the backoff`() {
-    var script = WatchDriver.watching()
+    var driver = WatchDriver.watching()
     for seconds in [1, 2, 4] {
-      #expect(script.step(.received(.error(APIStatus(code: 500)))).last == .wait(.seconds(seconds)))
-      _ = script.step(.waitFinished)
-      _ = script.step(.watchOpened)
+      #expect(driver.step(.received(.error(APIStatus(code: 500)))).last == .wait(.seconds(seconds)))
+      _ = driver.step(.waitFinished)
+      _ = driver.step(.watchOpened)
     }
   }
 
   @Test func `a long-running watch that the server closes is reopened immediately`() {
-    var script = WatchDriver.watching()
-    #expect(watchedVersion(script.step(.watchEnded, after: .seconds(300))) == "10")
+    var driver = WatchDriver.watching()
+    #expect(watchStartVersion(in: driver.step(.watchEnded, after: .seconds(300))) == "10")
   }
 
   @Test func `watches that the server closes immediately are retried with backoff`() {
-    var script = WatchDriver.watching()
-    #expect(script.step(.watchEnded, after: .milliseconds(10)).last == .wait(.seconds(1)))
-    _ = script.step(.waitFinished)
-    _ = script.step(.watchOpened)
-    #expect(script.step(.watchEnded, after: .milliseconds(10)).last == .wait(.seconds(2)))
-    _ = script.step(.waitFinished)
-    _ = script.step(.watchOpened)
-    _ = script.step(.received(.upsert(configMap("a", version: "11"), version: "11")))
-    #expect(watchedVersion(script.step(.watchEnded)) == "11")
+    var driver = WatchDriver.watching()
+    #expect(driver.step(.watchEnded, after: .milliseconds(10)).last == .wait(.seconds(1)))
+    _ = driver.step(.waitFinished)
+    _ = driver.step(.watchOpened)
+    #expect(driver.step(.watchEnded, after: .milliseconds(10)).last == .wait(.seconds(2)))
+    _ = driver.step(.waitFinished)
+    _ = driver.step(.watchOpened)
+    _ = driver.step(.received(.upsert(configMap("a", version: "11"), version: "11")))
+    #expect(watchStartVersion(in: driver.step(.watchEnded)) == "11")
   }
 
   @Test func `a watch that times out reconnects from the last resource version`() {
-    var script = WatchDriver.watching()
-    _ = script.step(.received(.upsert(configMap("a", version: "11"), version: "11")))
-    #expect(watchedVersion(script.step(.watchTimedOut, after: .seconds(400))) == "11")
+    var driver = WatchDriver.watching()
+    _ = driver.step(.received(.upsert(configMap("a", version: "11"), version: "11")))
+    #expect(watchStartVersion(in: driver.step(.watchTimedOut, after: .seconds(400))) == "11")
   }
 }

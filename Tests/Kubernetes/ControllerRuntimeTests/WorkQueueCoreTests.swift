@@ -4,7 +4,7 @@ import Testing
 @testable import ControllerRuntime
 
 @Suite struct WorkQueueCoreTests {
-  private let start = ContinuousClock.now
+  private let startTime = ContinuousClock.now
   private func makeQueue() -> WorkQueueCore<String> {
     WorkQueueCore(baseDelay: .milliseconds(5), maximumDelay: .seconds(1))
   }
@@ -64,28 +64,29 @@ import Testing
 
   @Test func `delayed keys are queued when they are due, earliest first`() {
     var queue = makeQueue()
-    queue.add("late", due: start.advanced(by: .seconds(2)), priority: 0)
-    queue.add("early", due: start.advanced(by: .seconds(1)), priority: 0)
-    #expect(queue.advance(to: start) == start.advanced(by: .seconds(1)))
+    queue.add("late", due: startTime.advanced(by: .seconds(2)), priority: 0)
+    queue.add("early", due: startTime.advanced(by: .seconds(1)), priority: 0)
+    #expect(queue.advance(to: startTime) == startTime.advanced(by: .seconds(1)))
     #expect(queue.next() == nil)
     #expect(queue.delayedCount == 2)
-    #expect(queue.advance(to: start.advanced(by: .seconds(1))) == start.advanced(by: .seconds(2)))
+    #expect(
+      queue.advance(to: startTime.advanced(by: .seconds(1))) == startTime.advanced(by: .seconds(2)))
     #expect(queue.next() == "early")
-    #expect(queue.advance(to: start.advanced(by: .seconds(5))) == nil)
+    #expect(queue.advance(to: startTime.advanced(by: .seconds(5))) == nil)
     #expect(queue.next() == "late")
     #expect(queue.delayedCount == 0)
   }
 
   @Test func `the earliest of several delayed additions wins`() {
     var queue = makeQueue()
-    queue.add("a", due: start.advanced(by: .seconds(5)), priority: 0)
-    queue.add("a", due: start.advanced(by: .seconds(1)), priority: 0)
-    queue.add("a", due: start.advanced(by: .seconds(3)), priority: 0)
+    queue.add("a", due: startTime.advanced(by: .seconds(5)), priority: 0)
+    queue.add("a", due: startTime.advanced(by: .seconds(1)), priority: 0)
+    queue.add("a", due: startTime.advanced(by: .seconds(3)), priority: 0)
     #expect(queue.delayedCount == 1)
-    #expect(queue.advance(to: start.advanced(by: .seconds(1))) == nil)
+    #expect(queue.advance(to: startTime.advanced(by: .seconds(1))) == nil)
     #expect(queue.next() == "a")
     queue.done("a")
-    #expect(queue.advance(to: start.advanced(by: .seconds(10))) == nil)
+    #expect(queue.advance(to: startTime.advanced(by: .seconds(10))) == nil)
     #expect(queue.next() == nil)
   }
 
@@ -93,8 +94,8 @@ import Testing
     var queue = makeQueue()
     queue.add("a", priority: 0)
     _ = queue.next()
-    queue.add("a", due: start, priority: 0)
-    _ = queue.advance(to: start)
+    queue.add("a", due: startTime, priority: 0)
+    _ = queue.advance(to: startTime)
     #expect(queue.next() == nil)
     queue.done("a")
     #expect(queue.next() == "a")

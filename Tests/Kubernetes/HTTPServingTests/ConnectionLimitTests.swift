@@ -9,12 +9,12 @@ import Testing
 @testable import HTTPServing
 
 @Suite(.timeLimit(.minutes(2))) struct ConnectionLimitTests {
-  private func port(of server: ServedEndpoint) throws -> Int {
+  private func port(of server: EndpointClient) throws -> Int {
     try #require(server.baseURL.split(separator: ":").last.flatMap { Int($0) })
   }
 
   /// Opens connections without sending anything.
-  private func connect(_ count: Int, to port: Int) async throws -> [any Channel] {
+  private func openIdleConnections(count: Int, port: Int) async throws -> [any Channel] {
     var channels: [any Channel] = []
     for _ in 0..<count {
       channels.append(
@@ -33,7 +33,7 @@ import Testing
       endpoint.limits = ConnectionLimits(total: 16, perClient: 8, idleTimeout: .seconds(60))
       return endpoint
     }) { server in
-      let idle = try await connect(100, to: try port(of: server))
+      let idle = try await openIdleConnections(count: 100, port: try port(of: server))
       for _ in 0..<10 { #expect(try await server.get("/healthz").status == 200) }
       // The server has closed the oldest connections to stay within its limit.
       for channel in idle.prefix(80) { try await channel.closeFuture.get() }
@@ -53,7 +53,7 @@ import Testing
       return endpoint
     }) { server in
       let port = try port(of: server)
-      let silentClients = try await connect(1, to: port)
+      let silentClients = try await openIdleConnections(count: 1, port: port)
       try await silentClients[0].closeFuture.get()
       let nonReadingClient = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
         .channelOption(.autoRead, value: false).connect(host: "127.0.0.1", port: port).get()

@@ -13,7 +13,7 @@ import Testing
       HealthEndpoint(
         address: .loopback(port: 0), readiness: readiness, logger: Logger(label: "test"),
         onListening: onListening)
-    }) { (server: ServedEndpoint) async throws in
+    }) { (server: EndpointClient) async throws in
       let ok = Response(status: 200, body: "ok", contentType: "text/plain; charset=utf-8")
       #expect(try await server.get("/healthz") == ok)
       #expect(try await server.get("/readyz").status == 503)

@@ -9,7 +9,7 @@ import Testing
       HealthEndpoint(
         address: .loopback(port: 0), readiness: Readiness([]), logger: logger,
         onListening: onListening)
-    }) { (server: ServedEndpoint) async throws in
+    }) { (server: EndpointClient) async throws in
       let port = try #require(server.baseURL.split(separator: ":").last.flatMap { Int($0) })
       let second = HealthEndpoint(
         address: .loopback(port: port), readiness: Readiness([]), logger: logger)

@@ -8,8 +8,8 @@ import Testing
 @Suite(.timeLimit(.minutes(2))) struct MetricsAuthorizationTests {
   @Test func `Allows only clients that the API server authorizes`() async throws {
     try await withTestCluster { cluster in
-      let reader = try await token(of: "reader", in: cluster)
-      let unauthorized = try await token(of: "stranger", in: cluster)
+      let reader = try await createServiceAccountToken(name: "reader", in: cluster)
+      let unauthorized = try await createServiceAccountToken(name: "stranger", in: cluster)
       let role = cluster.uniqueName("metrics-reader")
       _ = try await cluster.client.create(
         ClusterRole(
@@ -22,15 +22,17 @@ import Testing
             Subject(kind: "ServiceAccount", name: "reader", namespace: cluster.namespace)
           ]))
       let authorizer = MetricsAuthorizer(client: cluster.client)
-      #expect(await decision(of: authorizer, on: reader) == "allowed")
-      #expect(await decision(of: authorizer, on: unauthorized) == "denied")
-      #expect(await decision(of: authorizer, on: "nonsense") == "unauthenticated")
+      #expect(await decision(of: authorizer, forToken: reader) == "allowed")
+      #expect(await decision(of: authorizer, forToken: unauthorized) == "denied")
+      #expect(await decision(of: authorizer, forToken: "nonsense") == "unauthenticated")
       try await cluster.client.delete(ClusterRoleBinding.self, role)
       try await cluster.client.delete(ClusterRole.self, role)
     }
   }
 
-  private func token(of account: String, in cluster: TestCluster) async throws -> String {
+  private func createServiceAccountToken(name account: String, in cluster: TestCluster) async throws
+    -> String
+  {
     let path = "/api/v1/namespaces/\(cluster.namespace)/serviceaccounts"
     try await cluster.client.send(
       APIRequest(
@@ -48,7 +50,7 @@ import Testing
     return try #require(response[path: ["status", "token"]]?.stringValue)
   }
 
-  private func decision(of authorizer: MetricsAuthorizer, on token: String) async -> String {
+  private func decision(of authorizer: MetricsAuthorizer, forToken token: String) async -> String {
     switch await authorizer.decide(authorization: "Bearer \(token)") {
     case .allowed: "allowed"
     case .denied: "denied"

@@ -28,7 +28,7 @@ import Testing
       logger: Logger(label: "test"), onListening: onListening)
   }
 
-  static func trusting(_ certificate: ServingCertificate) -> TLSConfiguration {
+  static func clientConfiguration(trusting certificate: ServingCertificate) -> TLSConfiguration {
     var configuration = TLSConfiguration.makeClientConfiguration()
     configuration.trustRoots = .certificates(certificate.chain)
     // Tests connect to 127.0.0.1, which is not among the certificate's names.
@@ -38,7 +38,7 @@ import Testing
 
   @Test func `Serves the registry over plain HTTP`() async throws {
     try await withService({ makeEndpoint(.plain, nil, $0) }) {
-      (server: ServedEndpoint) async throws in
+      (server: EndpointClient) async throws in
       #expect(try await server.get("/metrics") == expectedResponse)
       #expect(try await server.get("/").status == 404)
     }
@@ -53,7 +53,7 @@ import Testing
       ) { "y 2\n" }
       endpoint.liveness = ("/livez", { failure.withLock { $0 } })
       return endpoint
-    }) { (server: ServedEndpoint) async throws in
+    }) { (server: EndpointClient) async throws in
       #expect(try await server.get("/frr").body == "y 2\n")
       #expect(try await server.get("/metrics").status == 404)
       #expect(try await server.get("/livez").status == 200)
@@ -67,27 +67,27 @@ import Testing
     let certificate = try ServingCertificate.selfSigned(names: ["speaker"], at: currentUnixTime())
     try await withService(
       { makeEndpoint(.tls(.fixed(certificate), ServerTLSOptions()), nil, $0) },
-      tls: Self.trusting(certificate)
-    ) { (server: ServedEndpoint) async throws in
+      tls: Self.clientConfiguration(trusting: certificate)
+    ) { (server: EndpointClient) async throws in
       #expect(try await server.get("/metrics") == expectedResponse)
     }
   }
 
   @Test func `Rejects TLS versions below the minimum`() async throws {
     let certificate = try ServingCertificate.selfSigned(names: ["speaker"], at: currentUnixTime())
-    var client = Self.trusting(certificate)
+    var client = Self.clientConfiguration(trusting: certificate)
     client.maximumTLSVersion = .tlsv12
     let limits = try ServerTLSOptions(
       minimumVersion: "VersionTLS12", cipherSuites: "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
       curvePreferences: "29")
     try await withService({ makeEndpoint(.tls(.fixed(certificate), limits), nil, $0) }, tls: client)
     {
-      (server: ServedEndpoint) async throws in
+      (server: EndpointClient) async throws in
       #expect(try await server.get("/metrics") == expectedResponse)
     }
     try await withService(
       { makeEndpoint(.tls(.fixed(certificate), ServerTLSOptions()), nil, $0) }, tls: client
-    ) { (server: ServedEndpoint) async throws in
+    ) { (server: EndpointClient) async throws in
       await #expect(throws: (any Error).self) { try await server.get("/metrics") }
     }
   }
@@ -98,13 +98,13 @@ import Testing
     try first.write(to: directory.path)
     let second = try PEMPair(name: "second")
     let source = CertificateSource.directory(directory.path)
-    var both = Self.trusting(try source.load())
+    var both = Self.clientConfiguration(trusting: try source.load())
     try second.write(to: directory.path)
     let renewed = try source.load()
     both.trustRoots = .certificates(renewed.chain)
     try first.write(to: directory.path)
     try await withService({ makeEndpoint(.tls(source, ServerTLSOptions()), nil, $0) }, tls: both) {
-      (server: ServedEndpoint) async throws in
+      (server: EndpointClient) async throws in
       // The client trusts only the second certificate.
       await #expect(throws: (any Error).self) { try await server.get("/metrics") }
       try second.write(to: directory.path)
@@ -124,8 +124,8 @@ import Testing
     #expect(configuration.shutdownTimeout <= .milliseconds(100))
     try await withService(
       { makeEndpoint(.tls(.fixed(certificate), ServerTLSOptions()), nil, $0) },
-      tls: Self.trusting(certificate)
-    ) { (server: ServedEndpoint) async throws in
+      tls: Self.clientConfiguration(trusting: certificate)
+    ) { (server: EndpointClient) async throws in
       // Leave a connection open in the client's pool. The service must stop anyway.
       #expect(try await server.get("/metrics", keepsConnection: true) == expectedResponse)
     }
@@ -146,7 +146,7 @@ import Testing
       }
     }
     try await withService({ makeEndpoint(.plain, authorizer, $0) }) {
-      (server: ServedEndpoint) async throws in
+      (server: EndpointClient) async throws in
       #expect(try await server.get("/metrics", authorization: "Bearer good") == expectedResponse)
       #expect(try await server.get("/metrics", authorization: "bearer good") == expectedResponse)
       #expect(try await server.get("/metrics").status == 401)

@@ -5,15 +5,15 @@ import Testing
 
 @Suite(.timeLimit(.minutes(3))) struct ServerSupervisorTests {
   private struct ServerError: Error, Equatable {
-    var number: Int
+    var attempt: Int
   }
 
-  private let server = ServerSupervisor(
+  private let supervisor = ServerSupervisor(
     name: "test", logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
 
   @Test func `An error before the server first listens is thrown`() async {
-    await #expect(throws: ServerError(number: 1)) {
-      try await server.run { _ in throw ServerError(number: 1) }
+    await #expect(throws: ServerError(attempt: 1)) {
+      try await supervisor.run { _ in throw ServerError(attempt: 1) }
     }
   }
 
@@ -21,14 +21,14 @@ import Testing
     let (starts, startContinuation) = AsyncStream.makeStream(of: Int.self)
     let running = Task {
       var number = 0
-      try await server.run { listens in
+      try await supervisor.run { listens in
         number += 1
         startContinuation.yield(number)
         switch number {
         case 1:
           // The server stops without an error.
           listens()
-        case 2: throw ServerError(number: 2)
+        case 2: throw ServerError(attempt: 2)
         default:
           listens()
           try await Task.sleep(for: .seconds(3600))

@@ -64,26 +64,27 @@ import Testing
     var version = "VersionTLS12"
     var suites = ""
     var curves = ""
-    var error: TLSOptionsError
-    var testDescription: String { "\(error)" }
+    var expectedError: TLSOptionsError
+    var testDescription: String { "\(expectedError)" }
 
     static let rows = [
-      InvalidFlagCase(version: "1.2", error: .unknownVersion("1.2")),
-      InvalidFlagCase(version: "VersionTLS14", error: .unknownVersion("VersionTLS14")),
-      InvalidFlagCase(suites: "AES", error: .unknownCipherSuite("AES")),
+      InvalidFlagCase(version: "1.2", expectedError: .unknownVersion("1.2")),
+      InvalidFlagCase(version: "VersionTLS14", expectedError: .unknownVersion("VersionTLS14")),
+      InvalidFlagCase(suites: "AES", expectedError: .unknownCipherSuite("AES")),
       InvalidFlagCase(
-        version: "", suites: "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", error: .cipherSuitesNeedTLS12),
-      InvalidFlagCase(curves: "x25519", error: .unknownCurve("x25519")),
-      InvalidFlagCase(curves: "0", error: .unknownCurve("0")),
-      InvalidFlagCase(curves: "65536", error: .unknownCurve("65536")),
-      InvalidFlagCase(curves: "29,29", error: .duplicateCurve(29)),
-      InvalidFlagCase(curves: "4587,4587", error: .duplicateCurve(4587)),
+        version: "", suites: "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
+        expectedError: .cipherSuitesNeedTLS12),
+      InvalidFlagCase(curves: "x25519", expectedError: .unknownCurve("x25519")),
+      InvalidFlagCase(curves: "0", expectedError: .unknownCurve("0")),
+      InvalidFlagCase(curves: "65536", expectedError: .unknownCurve("65536")),
+      InvalidFlagCase(curves: "29,29", expectedError: .duplicateCurve(29)),
+      InvalidFlagCase(curves: "4587,4587", expectedError: .duplicateCurve(4587)),
     ]
   }
 
   @Test(arguments: InvalidFlagCase.rows)
   func `An invalid flag value throws the matching error`(row: InvalidFlagCase) {
-    #expect(throws: row.error) {
+    #expect(throws: row.expectedError) {
       try ServerTLSOptions(
         minimumVersion: row.version, cipherSuites: row.suites, curvePreferences: row.curves)
     }

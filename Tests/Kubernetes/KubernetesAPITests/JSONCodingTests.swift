@@ -105,7 +105,7 @@ import Testing
 }
 
 @Suite struct TimestampTests {
-  static let rows: [(String, Int64, String)] = [
+  static let timestampCases: [(String, Int64, String)] = [
     ("1970-01-01T00:00:00Z", 0, "1970-01-01T00:00:00Z"),
     ("2000-02-29T12:30:45Z", 951_827_445_000_000, "2000-02-29T12:30:45Z"),
     ("2026-11-20T23:01:42.123456Z", 1_795_215_702_123_456, "2026-11-20T23:01:42Z"),
@@ -115,7 +115,7 @@ import Testing
     ("2100-03-01T00:00:00-00:30", 4_107_544_200_000_000, "2100-03-01T00:30:00Z"),
   ]
 
-  @Test(arguments: rows)
+  @Test(arguments: timestampCases)
   func `RFC 3339 is read and written in UTC`(text: String, microseconds: Int64, seconds: String) {
     let time = Timestamp(text)
     #expect(time?.microseconds == microseconds)
@@ -142,7 +142,7 @@ import Testing
 @Suite struct LabelSelectorTests {
   typealias Requirement = LabelSelector.Requirement
   static let labels = ["app": "web", "tier": "front"]
-  static let rows: [(LabelSelector, Bool)] = [
+  static let selectorCases: [(LabelSelector, Bool)] = [
     (LabelSelector(), true),
     (LabelSelector(matchLabels: ["app": "web"]), true),
     (LabelSelector(matchLabels: ["app": "db"]), false),
@@ -169,7 +169,7 @@ import Testing
     (LabelSelector(matchExpressions: [Requirement(key: "tier", operator: "Equals")]), false),
   ]
 
-  @Test(arguments: rows)
+  @Test(arguments: selectorCases)
   func `A selector must match every requirement`(selector: LabelSelector, matches: Bool) {
     #expect(selector.matches(Self.labels) == matches)
   }
@@ -183,7 +183,7 @@ import Testing
     #expect(Deployment.resource.description == "deployments.apps/v1")
   }
 
-  static let tolerations: [(Toleration, Bool)] = [
+  static let tolerationCases: [(Toleration, Bool)] = [
     (Toleration(operator: "Exists"), true),
     (Toleration(key: "dedicated", operator: "Exists"), true),
     (Toleration(key: "dedicated", value: "lb", effect: "NoSchedule"), true),
@@ -193,7 +193,7 @@ import Testing
     (Toleration(), false),
   ]
 
-  @Test(arguments: tolerations)
+  @Test(arguments: tolerationCases)
   func `A toleration matches key, value and effect`(toleration: Toleration, tolerates: Bool) {
     #expect(
       toleration.tolerates(Taint(key: "dedicated", value: "lb", effect: "NoSchedule")) == tolerates)

@@ -3,42 +3,42 @@ import SeededRandomness
 import Testing
 
 @Suite struct JSONValueTests {
-  struct Row: CustomTestStringConvertible {
+  struct ParsingCase: CustomTestStringConvertible {
     var text: String
     var value: JSONValue
     /// The serialized form of the value, if it differs from `text`.
-    var canonical: String?
+    var canonicalText: String?
     var testDescription: String { text }
   }
 
-  static let rows: [Row] = [
-    Row(text: "null", value: .null),
-    Row(text: "true", value: true),
-    Row(text: " [ 1 , 2 ] ", value: [1, 2], canonical: "[1,2]"),
-    Row(text: "-0", value: 0, canonical: "0"),
-    Row(text: "9223372036854775807", value: .integer(.max)),
-    Row(text: "-9223372036854775808", value: .integer(.min)),
-    Row(
+  static let parsingCases: [ParsingCase] = [
+    ParsingCase(text: "null", value: .null),
+    ParsingCase(text: "true", value: true),
+    ParsingCase(text: " [ 1 , 2 ] ", value: [1, 2], canonicalText: "[1,2]"),
+    ParsingCase(text: "-0", value: 0, canonicalText: "0"),
+    ParsingCase(text: "9223372036854775807", value: .integer(.max)),
+    ParsingCase(text: "-9223372036854775808", value: .integer(.min)),
+    ParsingCase(
       text: "9223372036854775808", value: .double(9_223_372_036_854_775_808),
-      canonical: "9.223372036854776e+18"),
-    Row(text: "1.5e3", value: .double(1500), canonical: "1500"),
-    Row(text: "0.25", value: .double(0.25)),
-    Row(
+      canonicalText: "9.223372036854776e+18"),
+    ParsingCase(text: "1.5e3", value: .double(1500), canonicalText: "1500"),
+    ParsingCase(text: "0.25", value: .double(0.25)),
+    ParsingCase(
       text: #""a\"\\\/\b\f\n\r\t""#, value: "a\"\\/\u{8}\u{c}\n\r\t",
-      canonical: #""a\"\\/\b\f\n\r\t""#),
-    Row(text: #""\u00e9\ud83d\ude00""#, value: "é😀", canonical: "\"é😀\""),
-    Row(text: #""\ud83dx""#, value: "\u{FFFD}x", canonical: "\"\u{FFFD}x\""),
-    Row(text: #""\ud83d\u0041""#, value: "\u{FFFD}A", canonical: "\"\u{FFFD}A\""),
-    Row(text: #""\u0001""#, value: "\u{1}"),
-    Row(text: #"{"b":{},"a":[]}"#, value: ["b": [:], "a": []]),
-    Row(text: #"{"a":1,"a":2}"#, value: ["a": 2], canonical: #"{"a":2}"#),
+      canonicalText: #""a\"\\/\b\f\n\r\t""#),
+    ParsingCase(text: #""\u00e9\ud83d\ude00""#, value: "é😀", canonicalText: "\"é😀\""),
+    ParsingCase(text: #""\ud83dx""#, value: "\u{FFFD}x", canonicalText: "\"\u{FFFD}x\""),
+    ParsingCase(text: #""\ud83d\u0041""#, value: "\u{FFFD}A", canonicalText: "\"\u{FFFD}A\""),
+    ParsingCase(text: #""\u0001""#, value: "\u{1}"),
+    ParsingCase(text: #"{"b":{},"a":[]}"#, value: ["b": [:], "a": []]),
+    ParsingCase(text: #"{"a":1,"a":2}"#, value: ["a": 2], canonicalText: #"{"a":2}"#),
   ]
 
-  @Test(arguments: rows)
-  func `JSON text is parsed and then written in canonical form`(row: Row) throws {
+  @Test(arguments: parsingCases)
+  func `JSON text is parsed and then written in canonical form`(row: ParsingCase) throws {
     let value = try JSONValue(parsing: row.text)
     #expect(value == row.value)
-    #expect(value.jsonText == row.canonical ?? row.text)
+    #expect(value.jsonText == row.canonicalText ?? row.text)
     #expect(try JSONValue(parsing: value.jsonText) == value)
     #expect(try JSONValue(parsing: value.prettyPrinted()) == value)
   }

@@ -24,7 +24,7 @@ struct ReviewTests {
   struct InvalidField: CustomTestStringConvertible {
     var path: [String]
     var value: JSONValue?
-    var error: ReviewError
+    var expectedError: ReviewError
     var testDescription: String {
       "\(path.joined(separator: ".")) = \(value?.jsonText ?? "absent")"
     }
@@ -33,27 +33,31 @@ struct ReviewTests {
   static let invalidFields = [
     InvalidField(
       path: ["apiVersion"], value: "admission.k8s.io/v1beta1",
-      error: .wrongKind(
+      expectedError: .wrongKind(
         expected: "admission.k8s.io/v1 AdmissionReview",
         actual: "admission.k8s.io/v1beta1 AdmissionReview")),
     InvalidField(
       path: ["kind"], value: nil,
-      error: .wrongKind(
+      expectedError: .wrongKind(
         expected: "admission.k8s.io/v1 AdmissionReview", actual: "admission.k8s.io/v1 ")),
-    InvalidField(path: ["request"], value: nil, error: .malformed(field: "request")),
-    InvalidField(path: ["request"], value: [1], error: .malformed(field: "request")),
-    InvalidField(path: ["request", "uid"], value: nil, error: .malformed(field: "request.uid")),
-    InvalidField(path: ["request", "uid"], value: "", error: .malformed(field: "request.uid")),
+    InvalidField(path: ["request"], value: nil, expectedError: .malformed(field: "request")),
+    InvalidField(path: ["request"], value: [1], expectedError: .malformed(field: "request")),
     InvalidField(
-      path: ["request", "operation"], value: "PATCH", error: .malformed(field: "request.operation")),
+      path: ["request", "uid"], value: nil, expectedError: .malformed(field: "request.uid")),
     InvalidField(
-      path: ["request", "kind"], value: "Pool", error: .malformed(field: "request.kind")),
+      path: ["request", "uid"], value: "", expectedError: .malformed(field: "request.uid")),
     InvalidField(
-      path: ["request", "object"], value: nil, error: .malformed(field: "request.object")),
+      path: ["request", "operation"], value: "PATCH",
+      expectedError: .malformed(field: "request.operation")),
     InvalidField(
-      path: ["request", "object"], value: "x", error: .malformed(field: "request.object")),
+      path: ["request", "kind"], value: "Pool", expectedError: .malformed(field: "request.kind")),
     InvalidField(
-      path: ["request", "oldObject"], value: .null, error: .malformed(field: "request.oldObject")),
+      path: ["request", "object"], value: nil, expectedError: .malformed(field: "request.object")),
+    InvalidField(
+      path: ["request", "object"], value: "x", expectedError: .malformed(field: "request.object")),
+    InvalidField(
+      path: ["request", "oldObject"], value: .null,
+      expectedError: .malformed(field: "request.oldObject")),
   ]
 
   @Test(arguments: invalidFields) func `A malformed review is rejected`(
@@ -61,7 +65,7 @@ struct ReviewTests {
   ) throws {
     var review = Self.admissionReview
     review[path: invalidField.path] = invalidField.value
-    #expect(throws: invalidField.error) { try AdmissionRequest(review: review.jsonBytes) }
+    #expect(throws: invalidField.expectedError) { try AdmissionRequest(review: review.jsonBytes) }
   }
 
   @Test func `A body that is not JSON is rejected`() {

@@ -272,14 +272,14 @@ import Testing
   }
 
   @Test func `a write guard blocks writes and allows reads`() async throws {
-    struct TransientError: Error {}
+    struct WriteGuardError: Error {}
     try await withTestCluster { cluster in
-      let guarded = cluster.client.guardingWrites { throw TransientError() }
+      let guarded = cluster.client.guardingWrites { throw WriteGuardError() }
       let error = await #expect(throws: KubernetesError.self) {
         try await guarded.create(configMap("a", cluster))
       }
       #expect(error?.failure == .writeRefused)
-      #expect(error?.cause is TransientError)
+      #expect(error?.cause is WriteGuardError)
       _ = try await guarded.list(ConfigMap.self, namespace: cluster.namespace)
     }
   }

@@ -10,12 +10,13 @@ import Timekeeping
 
 @Suite struct CredentialProviderTests {
   private let clock = ManualClock()
-  private let epoch = Timestamp(seconds: 1_800_000_000)
+  private let startTime = Timestamp(seconds: 1_800_000_000)
 
   private var time: TimeSource {
     TimeSource(
       clock: clock,
-      timeSinceEpoch: { [clock, epoch] in .microseconds(epoch.microseconds) + clock.elapsed })
+      timeSinceEpoch: { [clock, startTime] in .microseconds(startTime.microseconds) + clock.elapsed
+      })
   }
 
   private func configuration(
@@ -81,7 +82,7 @@ import Timekeeping
 
   @Test func `a plugin runs again when its credential expires`() async throws {
     let runs = Mutex(0)
-    let expiry = epoch.advanced(by: .seconds(100))
+    let expiry = startTime.advanced(by: .seconds(100))
     let provider = CredentialProvider(
       configuration: configuration(.exec(ExecPlugin(command: "x"))), time: time
     ) { _, _ in
@@ -115,7 +116,7 @@ import Timekeeping
 }
 
 @Suite struct ExecPluginTests {
-  private func credential(_ status: String) -> String {
+  private func execCredentialJSON(status: String) -> String {
     """
     {"apiVersion": "client.authentication.k8s.io/v1", "kind": "ExecCredential", "status": \(status)}
     """
@@ -171,7 +172,8 @@ import Timekeeping
   @Test func `certificates and tokens are parsed`() throws {
     let plugin = ExecPlugin(command: "x")
     let both = try plugin.parse(
-      credential(#"{"clientCertificateData": "C", "clientKeyData": "K", "token": "T"}"#))
+      execCredentialJSON(
+        status: #"{"clientCertificateData": "C", "clientKeyData": "K", "token": "T"}"#))
     #expect(both.clientCertificate?.text == "C")
     #expect(both.clientKey?.text == "K")
     #expect(both.token?.text == "T")

@@ -8,11 +8,11 @@ import Timekeeping
 
 /// Tests the client against an overloaded, broken or hostile server.
 @Suite(.timeLimit(.minutes(3))) struct FailingServerTests {
-  private struct MissingFailureError: Error {}
+  private struct UnexpectedSuccessError: Error {}
   private let kind = ConfigMap.resource
 
-  private func client(
-    _ server: ScriptedServer, time: TimeSource = .system,
+  private func makeClient(
+    for server: ScriptedServer, time: TimeSource = .system,
     credentials: ClientConfiguration.Credentials = .none
   ) -> APIClient {
     var configuration = server.configuration
@@ -28,7 +28,7 @@ import Timekeeping
     } catch let error as KubernetesError {
       return error
     }
-    throw MissingFailureError()
+    throw UnexpectedSuccessError()
   }
 
   @Test(arguments: [false, true])
@@ -37,7 +37,7 @@ import Timekeeping
     try await ScriptedServer.run { request, response in
       try await response.fail(Int(request.query("labelSelector") ?? "") ?? 500)
     } _: { server in
-      let client = client(server, time: TimeSource(clock: clock))
+      let client = makeClient(for: server, time: TimeSource(clock: clock))
       let steps: [(status: Int, hasFailed: Bool)] = [
         (401, false), (401, false), (403, false), (401, false), (502, false), (401, true),
         (502, true), (404, false),
@@ -66,7 +66,7 @@ import Timekeeping
         try await response.send(200, ["kind": "ConfigMap"])
       }
     } _: { server in
-      let client = client(server, time: TimeSource(clock: clock))
+      let client = makeClient(for: server, time: TimeSource(clock: clock))
       async let response = client.get(kind, "a", namespace: "ns")
       for _ in 0..<2 {
         // Wait until both the request timeout and the retry delay are sleeping on the clock.
@@ -85,7 +85,7 @@ import Timekeeping
         429, reason: "TooManyRequests", message: "busy", headers: ["Retry-After": "31"])
     } _: { server in
       let error = try await captureError {
-        try await client(server).get(kind, "a", namespace: "ns")
+        try await makeClient(for: server).get(kind, "a", namespace: "ns")
       }
       #expect(error.failure == .tooManyRequests)
       #expect(error.retryAfter == .seconds(31))
@@ -99,7 +99,7 @@ import Timekeeping
       try await response.fail(503, headers: ["Retry-After": "0"])
     } _: { server in
       let error = try await captureError {
-        try await client(server).get(kind, "a", namespace: "ns")
+        try await makeClient(for: server).get(kind, "a", namespace: "ns")
       }
       #expect(error.failure == .serverError)
       #expect(server.requests.count == APIClient.maximumAttempts)
@@ -110,7 +110,7 @@ import Timekeeping
     try await ScriptedServer.run { _, response in
       try await response.fail(503, headers: ["Retry-After": "0"])
     } _: { server in
-      let client = client(server)
+      let client = makeClient(for: server)
       let object: JSONValue = ["metadata": ["name": "a", "namespace": "ns"]]
       _ = try await captureError { try await client.create(object, kind) }
       _ = try await captureError {
@@ -130,7 +130,7 @@ import Timekeeping
       try await response.fail(500, reason: "InternalError", message: "boom")
     } _: { server in
       let error = try await captureError {
-        try await client(server).get(kind, "a", namespace: "ns")
+        try await makeClient(for: server).get(kind, "a", namespace: "ns")
       }
       #expect(error.failure == .serverError)
       #expect(error.message == "boom")
@@ -162,7 +162,7 @@ import Timekeeping
         try await response.fail(401, reason: "Unauthorized")
       }
     } _: { server in
-      let client = client(server, credentials: .tokenFile(path))
+      let client = makeClient(for: server, credentials: .tokenFile(path))
       let error = try await captureError { try await client.get(kind, "a", namespace: "ns") }
       #expect(error.failure == .unauthorized)
       #expect(server.requests.count == 2)
@@ -180,7 +180,7 @@ import Timekeeping
     try await ScriptedServer.run { _, response in
       try await response.hang()
     } _: { server in
-      let client = client(server, time: TimeSource(clock: clock)).withTimeout(.seconds(4))
+      let client = makeClient(for: server, time: TimeSource(clock: clock)).withTimeout(.seconds(4))
       async let error = captureError { try await client.get(kind, "a", namespace: "ns") }
       await clock.waitForSleepers()
       #expect(clock.deadlines == [clock.start.advanced(by: .seconds(4))])
@@ -199,7 +199,7 @@ import Timekeeping
       try await response.write("{\"kind\":")
       try await response.hang()
     } _: { server in
-      let client = client(server, time: TimeSource(clock: clock))
+      let client = makeClient(for: server, time: TimeSource(clock: clock))
       async let error = captureError { try await client.get(kind, "a", namespace: "ns") }
       await clock.waitForSleepers()
       clock.advance(by: .seconds(30))
@@ -215,7 +215,7 @@ import Timekeeping
       try await response.disconnect()
     } _: { server in
       let error = try await captureError {
-        try await client(server).get(kind, "a", namespace: "ns")
+        try await makeClient(for: server).get(kind, "a", namespace: "ns")
       }
       #expect(error.failure == .connection)
       #expect(error.isTransient)
@@ -237,7 +237,7 @@ import Timekeeping
         try await response.disconnect()
       }
     } _: { server in
-      let client = client(server)
+      let client = makeClient(for: server)
       _ = try await client.get(kind, "a", namespace: "ns")
       let object: JSONValue = ["metadata": ["name": "a", "namespace": "ns"]]
       _ = try await captureError { try await client.create(object, kind) }
@@ -258,7 +258,7 @@ import Timekeeping
       try await response.end()
     } _: { server in
       let error = try await captureError {
-        try await client(server).get(kind, "a", namespace: "ns")
+        try await makeClient(for: server).get(kind, "a", namespace: "ns")
       }
       #expect(error.failure == .malformedResponse)
       #expect(!error.isTransient)
@@ -272,7 +272,7 @@ import Timekeeping
       try await response.end()
     } _: { server in
       let error = try await captureError {
-        try await client(server).get(kind, "a", namespace: "ns")
+        try await makeClient(for: server).get(kind, "a", namespace: "ns")
       }
       #expect(error.failure == .serverError)
       #expect(error.code == 502 && error.status == nil)
@@ -284,7 +284,7 @@ import Timekeeping
       try await response.send(200, ["metadata": ["name": ["not": "a string"]]])
     } _: { server in
       let error = try await captureError {
-        try await client(server).get(ConfigMap.self, "a", namespace: "ns")
+        try await makeClient(for: server).get(ConfigMap.self, "a", namespace: "ns")
       }
       #expect(error.failure == .malformedResponse)
     }
@@ -303,7 +303,7 @@ import Timekeeping
           200, ["metadata": ["resourceVersion": "7"], "items": [item("a"), item("b")]])
       }
     } _: { server in
-      let list = try await client(server).list(ConfigMap.self, namespace: "ns")
+      let list = try await makeClient(for: server).list(ConfigMap.self, namespace: "ns")
       #expect(list.items.map(\.metadata.name) == ["a", "b"])
       #expect(list.metadata.resourceVersion == "7")
       #expect(server.requests.count == 3)
@@ -314,7 +314,7 @@ import Timekeeping
     try await ScriptedServer.run { _, response in
       try await response.hang()
     } _: { server in
-      let client = client(server)
+      let client = makeClient(for: server)
       await withTaskGroup(of: Bool.self) { group in
         group.addTask {
           do {
@@ -352,7 +352,7 @@ import Timekeeping
       try await response.end()
     } _: { server in
       let object: JSONValue = ["metadata": ["name": "ä"]]
-      let added = try await collectWatchEvents(client(server)).map { event -> JSONValue in
+      let added = try await collectWatchEvents(makeClient(for: server)).map { event -> JSONValue in
         guard case .added(let object) = event else { return .null }
         return try object.value()
       }
@@ -370,7 +370,7 @@ import Timekeeping
       try await response.write(line)
       try await response.hang()
     } _: { server in
-      let error = try await captureError { try await collectWatchEvents(client(server)) }
+      let error = try await captureError { try await collectWatchEvents(makeClient(for: server)) }
       #expect(error.failure == .malformedResponse)
     }
   }
@@ -381,7 +381,7 @@ import Timekeeping
       try await response.write("{\"type\":\"ADDED\",")
       try await response.disconnect()
     } _: { server in
-      let error = try await captureError { try await collectWatchEvents(client(server)) }
+      let error = try await captureError { try await collectWatchEvents(makeClient(for: server)) }
       #expect(error.failure == .connection)
     }
   }
@@ -391,7 +391,7 @@ import Timekeeping
       try await response.fail(
         429, reason: "TooManyRequests", message: "later", headers: ["Retry-After": "2"])
     } _: { server in
-      let error = try await captureError { try await collectWatchEvents(client(server)) }
+      let error = try await captureError { try await collectWatchEvents(makeClient(for: server)) }
       #expect(error.failure == .tooManyRequests)
       #expect(error.retryAfter == .seconds(2))
       #expect(error.message == "later")
@@ -402,7 +402,7 @@ import Timekeeping
     try await ScriptedServer.run { _, response in
       try await response.fail(401, reason: "Unauthorized", message: "Unauthorized")
     } _: { server in
-      let client = client(server, credentials: .token(SecretBytes("s3cret")))
+      let client = makeClient(for: server, credentials: .token(SecretBytes("s3cret")))
       let error = try await captureError { try await client.get(kind, "a", namespace: "ns") }
       #expect(server.requests.first?.headers["Authorization"] == "Bearer s3cret")
       var dump = ""

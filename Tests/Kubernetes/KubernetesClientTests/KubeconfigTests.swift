@@ -31,7 +31,7 @@ import Testing
       """
   }
 
-  private func credentials(_ user: String) throws -> ClientConfiguration.Credentials {
+  private func parseCredentials(user: String) throws -> ClientConfiguration.Credentials {
     try ClientConfiguration.kubeconfig(text: kubeconfigText(user: user)).credentials
   }
 
@@ -62,15 +62,17 @@ import Testing
   }
 
   @Test func `every type of credentials is parsed`() throws {
-    #expect(try credentials("tokenFile: /run/token") == .tokenFile("/run/token"))
+    #expect(try parseCredentials(user: "tokenFile: /run/token") == .tokenFile("/run/token"))
     // A token file takes precedence over a token, inline data over files, and a plugin over everything else.
-    #expect(try credentials("token: abc\ntokenFile: /run/token") == .tokenFile("/run/token"))
     #expect(
-      try credentials("client-certificate-data: Yw==\nclient-key-data: aw==")
+      try parseCredentials(user: "token: abc\ntokenFile: /run/token") == .tokenFile("/run/token"))
+    #expect(
+      try parseCredentials(user: "client-certificate-data: Yw==\nclient-key-data: aw==")
         == .clientCertificate(
           certificate: .data(SecretBytes("c")), key: .data(SecretBytes("k"))))
     #expect(
-      try credentials("client-certificate: /c.pem\nclient-key: /k.pem\nclient-key-data: aw==")
+      try parseCredentials(
+        user: "client-certificate: /c.pem\nclient-key: /k.pem\nclient-key-data: aw==")
         == .clientCertificate(certificate: .file("/c.pem"), key: .data(SecretBytes("k"))))
     let exec = """
       token: abc
@@ -85,7 +87,7 @@ import Testing
     let plugin = ExecPlugin(
       command: "login", arguments: ["get-token", "--cluster=c"], environment: ["A": "b"],
       installHint: "install it", providesClusterInfo: true)
-    #expect(try credentials(exec) == .exec(plugin))
+    #expect(try parseCredentials(user: exec) == .exec(plugin))
   }
 
   @Test func `relative paths are resolved against the directory of the kubeconfig`() throws {
@@ -197,7 +199,7 @@ import Testing
 
   @Test func `a certificate without its key is rejected`() {
     #expect(throws: ClientConfigurationError.self) {
-      try credentials("client-certificate-data: Yw==")
+      try parseCredentials(user: "client-certificate-data: Yw==")
     }
   }
 }

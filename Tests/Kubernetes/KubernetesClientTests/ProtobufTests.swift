@@ -5,16 +5,16 @@ import Testing
 
 /// Verifies that a real server's Protobuf and JSON responses decode to the same values.
 @Suite(.timeLimit(.minutes(3))) struct ProtobufTests {
-  private static let metadata = """
+  private static let metadataJSON = """
     {"generateName": "web-", "labels": {"a": "b", "empty": ""}, "annotations": {"note": "ä\\n\\"x\\""},
      "finalizers": ["example.org/kept"], "ownerReferences": [{"apiVersion": "example.org/v1", "kind": "Owner",
      "name": "o", "uid": "1", "controller": false, "blockOwnerDeletion": true}]}
     """
 
   /// Sample Services. The first sets every field, and the second sets as few as possible.
-  private static let services = [
+  private static let serviceSamples = [
     """
-    {"metadata": \(metadata), "spec": {"type": "LoadBalancer", "selector": {"app": "web", "tier": "1"},
+    {"metadata": \(metadataJSON), "spec": {"type": "LoadBalancer", "selector": {"app": "web", "tier": "1"},
      "ports": [{"name": "a", "port": 80, "targetPort": "http", "appProtocol": "h2"},
        {"name": "b", "port": 65535, "protocol": "UDP", "targetPort": 53}],
      "loadBalancerIP": "192.0.2.1", "loadBalancerClass": "example.org/lb", "externalIPs": ["192.0.2.2", "192.0.2.3"],
@@ -29,9 +29,9 @@ import Testing
     #"{"metadata": {"name": "few"}, "spec": {"type": "ExternalName", "externalName": "example.org"}}"#,
   ]
 
-  private static let slices = [
+  private static let endpointSliceSamples = [
     """
-    {"metadata": \(metadata), "addressType": "IPv4", "endpoints": [{"addresses": ["10.1.0.1", "10.1.0.2"],
+    {"metadata": \(metadataJSON), "addressType": "IPv4", "endpoints": [{"addresses": ["10.1.0.1", "10.1.0.2"],
        "conditions": {"ready": false, "serving": true, "terminating": true}, "nodeName": "n", "zone": "z",
        "hints": {"forZones": [{"name": "y"}], "forNodes": [{"name": "m"}]}, "targetRef": {"apiVersion": "v1",
        "kind": "Pod", "namespace": "ns", "name": "p", "uid": "2", "resourceVersion": "7", "fieldPath": "spec"}},
@@ -42,16 +42,16 @@ import Testing
   ]
 
   @Test func `every property of a Service is the same in both encodings`() async throws {
-    try await compareEncodings(Service.self, Self.services, except: ["generation"])
+    try await compareEncodings(Service.self, Self.serviceSamples, except: ["generation"])
   }
 
   @Test func `every property of an EndpointSlice is the same in both encodings`() async throws {
-    try await compareEncodings(EndpointSlice.self, Self.slices)
+    try await compareEncodings(EndpointSlice.self, Self.endpointSliceSamples)
   }
 
   @Test func `every property of a Node is the same in both encodings`() async throws {
     let node = """
-      {"metadata": \(Self.metadata), "spec": {"podCIDR": "10.1.0.0/24", "podCIDRs": ["10.1.0.0/24"], "providerID": "example://1",
+      {"metadata": \(Self.metadataJSON), "spec": {"podCIDR": "10.1.0.0/24", "podCIDRs": ["10.1.0.0/24"], "providerID": "example://1",
        "unschedulable": true, "taints": [{"key": "k", "value": "v", "effect": "NoExecute", "timeAdded": "2026-01-01T00:00:00Z"}]},
        "status": {"addresses": [{"type": "InternalIP", "address": "198.18.0.1"}], "images": [{"names": ["a"]}],
        "conditions": [{"type": "Ready", "status": "True", "reason": "Fine", "message": "m",
@@ -158,19 +158,19 @@ import Testing
       var events = try await client.watch(Service.resource, namespace: namespace, options: options)
         .makeAsyncIterator()
       guard case .added(let added)? = try await events.next(), case .protobuf = added else {
-        throw UnexpectedChangeError()
+        throw UnexpectedWatchEventError()
       }
       #expect(try added.decode() == created)
       let changed = try await client.patch(
         Service.self, "a", namespace: namespace, .merge(["metadata": ["labels": ["a": "b"]]]))
-      guard case .modified(let modified)? = try await events.nextChange() else {
-        throw UnexpectedChangeError()
+      guard case .modified(let modified)? = try await events.nextEventSkippingBookmarks() else {
+        throw UnexpectedWatchEventError()
       }
       #expect(try modified.decode() == changed)
       #expect(modified.identity.version == changed.metadata.resourceVersion)
       try await client.delete(changed)
-      guard case .deleted(let deleted)? = try await events.nextChange() else {
-        throw UnexpectedChangeError()
+      guard case .deleted(let deleted)? = try await events.nextEventSkippingBookmarks() else {
+        throw UnexpectedWatchEventError()
       }
       #expect(deleted.identity.key == created.namespacedName)
     }
@@ -185,7 +185,7 @@ import Testing
         var events = try await cluster.client.watch(Service.resource, options: options)
           .makeAsyncIterator()
         guard case .error(let status)? = try await events.next() else {
-          throw UnexpectedChangeError()
+          throw UnexpectedWatchEventError()
         }
         #expect(status.code == 504 && status.details?.retryAfterSeconds == 1)
       } catch let error as KubernetesError where error.code == 422 {
@@ -204,11 +204,11 @@ import Testing
     }
   }
 
-  private struct UnexpectedChangeError: Error {}
+  private struct UnexpectedWatchEventError: Error {}
 }
 
 extension WatchStream.Iterator {
-  fileprivate mutating func nextChange() async throws -> WatchEvent? {
+  fileprivate mutating func nextEventSkippingBookmarks() async throws -> WatchEvent? {
     while let event = try await next() {
       guard case .bookmark = event else { return event }
     }

@@ -11,7 +11,9 @@ import Testing
   }
 
   /// Feeds the bytes to the framer in chunks of every size and checks the resulting events.
-  private func expect(_ events: [String], from bytes: [UInt8], _ empty: WatchFramer) throws {
+  private func expectEvents(_ events: [String], from bytes: [UInt8], using empty: WatchFramer)
+    throws
+  {
     for size in 1...bytes.count {
       var (framer, seen) = (empty, [String]())
       for start in stride(from: 0, to: bytes.count, by: size) {
@@ -24,11 +26,12 @@ import Testing
 
   @Test func `lines are reassembled for every chunk size`() throws {
     let bytes = Array("one\n\ntwo\nthree\n".utf8)
-    try expect(["one", "two", "three"], from: bytes, WatchFramer(.lines, limit: 100))
+    try expectEvents(
+      ["one", "two", "three"], from: bytes, using: WatchFramer(.lines, maximumEventSize: 100))
   }
 
   @Test func `an incomplete line is buffered`() throws {
-    var framer = WatchFramer(.lines, limit: 100)
+    var framer = WatchFramer(.lines, maximumEventSize: 100)
     framer.append(ByteBuffer(string: "on"))
     #expect(try framer.next() == nil)
     framer.append(ByteBuffer(string: "e\ntw"))
@@ -38,13 +41,13 @@ import Testing
   }
 
   @Test func `a line at the size limit is accepted, and a longer one is rejected`() throws {
-    var framer = WatchFramer(.lines, limit: 3)
+    var framer = WatchFramer(.lines, maximumEventSize: 3)
     framer.append(ByteBuffer(string: "abc\n"))
     #expect(try drainEvents(&framer) == ["abc"])
     framer.append(ByteBuffer(string: "abcd\n"))
     #expect(throws: WatchFramer.EventTooLong(limit: 3)) { try framer.next() }
     // An oversized line is detected before its end arrives.
-    var endless = WatchFramer(.lines, limit: 3)
+    var endless = WatchFramer(.lines, maximumEventSize: 3)
     endless.append(ByteBuffer(string: "abcd"))
     #expect(throws: WatchFramer.EventTooLong(limit: 3)) { try endless.next() }
   }
@@ -52,11 +55,12 @@ import Testing
   @Test func `length-prefixed events are reassembled for every chunk size`() throws {
     let events = ["o\ne", "", String(repeating: "x", count: 300)]
     let bytes = events.flatMap { [0, 0, UInt8($0.count / 256), UInt8($0.count % 256)] + $0.utf8 }
-    try expect(events, from: bytes, WatchFramer(.lengthPrefixed, limit: 300))
+    try expectEvents(
+      events, from: bytes, using: WatchFramer(.lengthPrefixed, maximumEventSize: 300))
   }
 
   @Test func `an oversized length prefix is rejected before the event arrives`() {
-    var framer = WatchFramer(.lengthPrefixed, limit: 3)
+    var framer = WatchFramer(.lengthPrefixed, maximumEventSize: 3)
     framer.append(ByteBuffer(bytes: [0, 0, 0, 4]))
     #expect(throws: WatchFramer.EventTooLong(limit: 3)) { try framer.next() }
   }

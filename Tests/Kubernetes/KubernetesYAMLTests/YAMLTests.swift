@@ -61,7 +61,7 @@ import Testing
     #expect(error?.description.contains(part) == true, "\(error?.description ?? "")")
   }
 
-  static let values: [JSONValue] = [
+  static let roundTripValues: [JSONValue] = [
     nil, true, 1, -5, 1.25, "", "text", "true", "no", "null", "~", "12", "0x1f", "1e3", "1.5",
     " padded ",
     "a: b", "# no comment", "- item", "multi\nline\n", "tab\there", "é😀", "2026-11-20",
@@ -71,7 +71,7 @@ import Testing
     ["true": 1, "12": 2, "": 3],
   ]
 
-  @Test(arguments: values)
+  @Test(arguments: roundTripValues)
   func `Values survive a round trip through YAML`(value: JSONValue) throws {
     let text = try value.yamlText()
     #expect(try JSONValue.documents(yaml: text).first ?? .null == value, "\(text)")

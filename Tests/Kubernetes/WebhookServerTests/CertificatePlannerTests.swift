@@ -7,7 +7,7 @@ import Testing
 
 struct CertificatePlannerTests {
   static let dnsName = "metallb-webhook-service.metallb-system.svc"
-  let planner = CertificatePlanner(names: [dnsName])
+  let planner = CertificatePlanner(dnsNames: [dnsName])
   /// The start of the simulated time: 2026-01-01T00:00:00Z.
   let start = Timestamp(seconds: 1_767_225_600)
 
@@ -105,13 +105,13 @@ struct CertificatePlannerTests {
     #expect(served?.authorities.count == 4)
   }
 
-  static let keys = ["ca.crt", "ca.key", "tls.crt", "tls.key"]
+  static let secretDataKeys = ["ca.crt", "ca.key", "tls.crt", "tls.key"]
   static let corruptValues: [String?] = [
     nil, "", "%%%", encodeBase64(Array("hello".utf8)),
     encodeBase64(Array("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n".utf8)),
   ]
 
-  @Test(arguments: keys, corruptValues)
+  @Test(arguments: secretDataKeys, corruptValues)
   func `Corrupting any one entry of the Secret still results in usable certificates`(
     _ key: String, _ value: String?
   ) throws {
@@ -156,7 +156,7 @@ struct CertificatePlannerTests {
   }
 
   @Test func `A certificate for another name is replaced`() throws {
-    let other = CertificatePlanner(names: ["other.default.svc"])
+    let other = CertificatePlanner(dnsNames: ["other.default.svc"])
     guard case .write(let certificates, _) = try other.plan(for: nil, served: nil, now: start)
     else { throw UnusableCertificateError("nothing written") }
     let repaired = try plannedCertificates(certificates.secretData, at: start)

@@ -21,19 +21,20 @@ import Timekeeping
     var registration: InjectionTarget
     var secret: NamespacedName
 
-    func reconciler(
-      planner: CertificatePlanner = CertificatePlanner(names: ["localhost"]),
+    func makeReconciler(
+      planner: CertificatePlanner = CertificatePlanner(dnsNames: ["localhost"]),
       targets: [InjectionTarget]? = nil, time: TimeSource = .system,
-      readiness: @escaping @Sendable (String?) -> Void = { _ in }
+      onReadinessChange: @escaping @Sendable (String?) -> Void = { _ in }
     ) -> CertificateReconciler {
       CertificateReconciler(
         secret: secret, planner: planner, targets: targets ?? [registration],
-        client: cluster.client, time: time, logger: noOpLogger, onReadinessChange: readiness)
+        client: cluster.client, time: time, logger: noOpLogger, onReadinessChange: onReadinessChange
+      )
     }
 
     /// Registers a validating webhook that calls the test server at `port`. That server denies ConfigMaps whose names
     /// start with `bad`.
-    func register(port: Int) async throws {
+    func registerWebhook(port: Int) async throws {
       let body: JSONValue = [
         "apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingWebhookConfiguration",
         "metadata": ["name": .string(registration.name), "labels": ["theirs": "yes"]],
@@ -76,12 +77,12 @@ import Timekeeping
     }
 
     /// Returns the CA bundle in the registration.
-    func bundle() async throws -> String {
+    func caBundle() async throws -> String {
       let object = try await cluster.client.get(registration.resource, registration.name)
-      return Self.bundle(of: object) ?? ""
+      return Self.caBundle(of: object) ?? ""
     }
 
-    static func bundle(of object: JSONValue?) -> String? {
+    static func caBundle(of object: JSONValue?) -> String? {
       let text = object?["webhooks"]?[0]?[path: ["clientConfig", "caBundle"]]?.stringValue
       return text.flatMap { decodeBase64($0) }.map { String(decoding: $0, as: UTF8.self) }
     }
@@ -152,12 +153,12 @@ import Timekeeping
   {
     try await withFixture { fixture in
       let ready = ReadyLatch()
-      let reconciler = fixture.reconciler { ready.record($0) }
+      let reconciler = fixture.makeReconciler { ready.record($0) }
       try await withRunningReconcilers([reconciler]) { ports in
-        try await fixture.register(port: ports[0])
+        try await fixture.registerWebhook(port: ports[0])
         try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
-        ) { Fixture.bundle(of: $0) != nil }
+        ) { Fixture.caBundle(of: $0) != nil }
         try await ready.latch.wait()
         try await fixture.createConfigMapWhenAdmitted("good")
         let rejection = await #expect(throws: KubernetesError.self) {
@@ -188,13 +189,13 @@ import Timekeeping
   {
     try await withFixture { fixture in
       // Nothing listens on this port. Only the registration matters here.
-      try await fixture.register(port: 1)
+      try await fixture.registerWebhook(port: 1)
       let ready = ReadyLatch()
-      try await withRunningReconcilers([fixture.reconciler { ready.record($0) }]) { _ in
+      try await withRunningReconcilers([fixture.makeReconciler { ready.record($0) }]) { _ in
         try await ready.latch.wait()
         let stored = try await fixture.storedCertificates()
         let authority = try #require(stored.authorities.first).pem
-        #expect(try await fixture.bundle().contains(authority))
+        #expect(try await fixture.caBundle().contains(authority))
         #expect(ready.failures.withLock { $0.first } == "waiting for a certificate")
       }
     }
@@ -217,7 +218,7 @@ import Timekeeping
         logger: noOpLogger, onReadinessChange: { continuation.yield($0 == nil) })
       try await withRunningReconcilers([reconciler]) { _ in
         for await isReady in states where isReady { break }
-        try await fixture.register(port: 1)
+        try await fixture.registerWebhook(port: 1)
         for await isReady in states where !isReady { break }
         try await fixture.cluster.client.delete(target.resource, target.name)
         #expect(await states.contains(true))
@@ -261,12 +262,12 @@ import Timekeeping
   @Test func `The failure policy applies when the server is down`() async throws {
     try await withFixture { fixture in
       let ready = ReadyLatch()
-      let reconciler = fixture.reconciler { ready.record($0) }
+      let reconciler = fixture.makeReconciler { ready.record($0) }
       try await withRunningReconcilers([reconciler]) { ports in
-        try await fixture.register(port: ports[0])
+        try await fixture.registerWebhook(port: ports[0])
         try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
-        ) { Fixture.bundle(of: $0) != nil }
+        ) { Fixture.caBundle(of: $0) != nil }
         try await fixture.createConfigMapWhenAdmitted("good")
       }
       let rejection = await #expect(throws: KubernetesError.self) {
@@ -285,12 +286,12 @@ import Timekeeping
   @Test func `An edited or removed CA bundle is restored`() async throws {
     try await withFixture { fixture in
       let ready = ReadyLatch()
-      try await withRunningReconcilers([fixture.reconciler { ready.record($0) }]) { ports in
-        try await fixture.register(port: ports[0])
+      try await withRunningReconcilers([fixture.makeReconciler { ready.record($0) }]) { ports in
+        try await fixture.registerWebhook(port: ports[0])
         let injected = try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
-        ) { Fixture.bundle(of: $0) != nil }
-        let original = try #require(Fixture.bundle(of: injected))
+        ) { Fixture.caBundle(of: $0) != nil }
+        let original = try #require(Fixture.caBundle(of: injected))
         let path: JSONValue = "/webhooks/0/clientConfig/caBundle"
         let edits: [JSONValue] = [
           [["op": "remove", "path": path]],
@@ -304,10 +305,10 @@ import Timekeeping
         for edit in edits {
           let changed = try await fixture.cluster.client.patch(
             fixture.registration.resource, fixture.registration.name, .json(edit))
-          #expect(Fixture.bundle(of: changed) != original)
+          #expect(Fixture.caBundle(of: changed) != original)
           try await fixture.cluster.eventually(
             fixture.registration.resource, fixture.registration.name, "the bundle is back"
-          ) { Fixture.bundle(of: $0) == original }
+          ) { Fixture.caBundle(of: $0) == original }
         }
         try await fixture.createConfigMapWhenAdmitted("good")
       }
@@ -345,8 +346,9 @@ import Timekeeping
       ]
       _ = try await fixture.cluster.client.create(definition, target.resource)
       let ready = ReadyLatch()
-      try await withRunningReconcilers([fixture.reconciler(targets: [target]) { ready.record($0) }])
-      { _ in
+      try await withRunningReconcilers([
+        fixture.makeReconciler(targets: [target]) { ready.record($0) }
+      ]) { _ in
         try await ready.latch.wait()
         let object = try await fixture.cluster.client.get(target.resource, name)
         let bundle = object[path: ["spec", "conversion", "webhook", "clientConfig", "caBundle"]]?
@@ -363,13 +365,13 @@ import Timekeeping
   @Test func `Multiple replicas converge on one shared Secret`() async throws {
     try await withFixture { fixture in
       let latches = (0..<3).map { _ in ReadyLatch() }
-      let reconcilers = latches.map { latch in fixture.reconciler { latch.record($0) } }
+      let reconcilers = latches.map { latch in fixture.makeReconciler { latch.record($0) } }
       try await withRunningReconcilers(reconcilers) { ports in
-        try await fixture.register(port: ports[2])
+        try await fixture.registerWebhook(port: ports[2])
         for latch in latches { try await latch.latch.wait() }
         try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
-        ) { Fixture.bundle(of: $0) != nil }
+        ) { Fixture.caBundle(of: $0) != nil }
         try await fixture.createConfigMapWhenAdmitted("good")
         let chains = Set(reconcilers.map { $0.servedCertificate.certificates?.chain })
         #expect(chains == [try await fixture.storedCertificates().chain])
@@ -422,12 +424,12 @@ import Timekeeping
   {
     try await withFixture { fixture in
       let ready = ReadyLatch()
-      let reconciler = fixture.reconciler { ready.record($0) }
+      let reconciler = fixture.makeReconciler { ready.record($0) }
       try await withRunningReconcilers([reconciler]) { ports in
-        try await fixture.register(port: ports[0])
+        try await fixture.registerWebhook(port: ports[0])
         try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
-        ) { Fixture.bundle(of: $0) != nil }
+        ) { Fixture.caBundle(of: $0) != nil }
         let client = fixture.cluster.client
         let calls = try await withAdmissionLoad(fixture) {
           var chain = try await fixture.storedCertificates().chain
@@ -466,7 +468,7 @@ import Timekeeping
       var policy = CertificatePolicy()
       policy.serverLifetime = policy.authorityLifetime
       policy.renewBefore = 1
-      let early = try CertificatePlanner(names: ["localhost"], policy: policy).plan(
+      let early = try CertificatePlanner(dnsNames: ["localhost"], policy: policy).plan(
         for: nil, served: nil, now: time.wallClock)
       guard case .write(let first, _) = early else {
         throw UnusableCertificateError("nothing to write")
@@ -475,13 +477,13 @@ import Timekeeping
         Secret(
           metadata: ObjectMeta(name: fixture.secret.name, namespace: fixture.secret.namespace),
           data: first.secretData))
-      let reconciler = fixture.reconciler(time: time)
+      let reconciler = fixture.makeReconciler(time: time)
       try await withRunningReconcilers([reconciler]) { ports in
         #expect(reconciler.servedCertificate.certificates == first)
-        try await fixture.register(port: ports[0])
+        try await fixture.registerWebhook(port: ports[0])
         try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
-        ) { Fixture.bundle(of: $0) != nil }
+        ) { Fixture.caBundle(of: $0) != nil }
         let calls = try await withAdmissionLoad(fixture) {
           ahead.withLock { $0 = .zero }
           // Label the Secret to trigger a reconcile. Otherwise, the next check could be up to twelve hours away.
@@ -497,7 +499,7 @@ import Timekeeping
         #expect(
           reconciler.servedCertificate.certificates?.authorities.first != first.authorities.first)
         #expect(
-          try await fixture.bundle() == reconciler.servedCertificate.certificates?.trustBundle)
+          try await fixture.caBundle() == reconciler.servedCertificate.certificates?.trustBundle)
       }
     }
   }

@@ -7,7 +7,7 @@ import Testing
 @Suite struct InjectionTargetTests {
   private static let service = NamespacedName(namespace: "net", name: "acme-webhooks")
 
-  private static func definition(_ client: JSONValue) throws -> InjectedObject {
+  private static func makeCRD(clientConfig client: JSONValue) throws -> InjectedObject {
     try
       ([
         "metadata": ["name": "bgppeers.metallb.io"],
@@ -16,7 +16,7 @@ import Testing
   }
 
   @Test func `A conversion webhook that refers to an old Service is updated`() throws {
-    let moved = try Self.definition([
+    let moved = try Self.makeCRD(clientConfig: [
       "service": ["name": "webhooks", "namespace": "metallb-system", "path": "/convert"]
     ])
     let changed = try #require(moved.injecting("authority", service: Self.service))
@@ -31,7 +31,7 @@ import Testing
   @Test func `A conversion webhook with a URL keeps its URL`() throws {
     let url: JSONValue = ["url": "https://localhost:1/convert"]
     let changed = try #require(
-      try Self.definition(url).injecting("authority", service: Self.service))
+      try Self.makeCRD(clientConfig: url).injecting("authority", service: Self.service))
     let client = changed[path: ["spec", "conversion", "webhook", "clientConfig"]]
     #expect(client?["url"] == url["url"])
     #expect(client?["service"] == nil)

@@ -32,12 +32,12 @@ import Timekeeping
     },
   ]
 
-  func withServer(_ body: (ServedWebhooks) async throws -> Void) async throws {
+  func withServer(_ body: (WebhookClient) async throws -> Void) async throws {
     try await withWebhooks(
       Self.handlers, served: servedCertificate, trusting: certificates.trustBundle, body)
   }
 
-  static func review(_ name: String, padding: Int = 0) -> JSONValue {
+  static func admissionReview(name: String, padding: Int = 0) -> JSONValue {
     [
       "apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview",
       "request": [
@@ -50,12 +50,13 @@ import Timekeeping
 
   @Test func `Admission reviews are allowed or denied by the handler`() async throws {
     try await withServer { server in
-      let good = try await server.post("/validate?timeout=10s", json: Self.review("good"))
+      let good = try await server.post(
+        "/validate?timeout=10s", json: Self.admissionReview(name: "good"))
       #expect(good.status == 200)
       #expect(good.json?[path: ["response", "uid"]] == "u-1")
       #expect(good.json?[path: ["response", "allowed"]] == true)
       #expect(good.json?[path: ["response", "warnings"]] == ["good is fine"])
-      let bad = try await server.post("/validate", json: Self.review("bad"))
+      let bad = try await server.post("/validate", json: Self.admissionReview(name: "bad"))
       #expect(bad.json?[path: ["response", "allowed"]] == false)
       #expect(bad.json?[path: ["response", "status", "message"]] == "bad is bad")
     }
@@ -68,7 +69,7 @@ import Timekeeping
         usesHTTP2: usesHTTP2
       ) { server in
         let response = try await server.post(
-          "/validate", json: Self.review("good", padding: 100_000))
+          "/validate", json: Self.admissionReview(name: "good", padding: 100_000))
         #expect(response.json?[path: ["response", "allowed"]] == true)
         #expect(response.version == (usesHTTP2 ? .http2 : .http1_1))
       }
@@ -109,26 +110,28 @@ import Timekeeping
         (400, try await server.post("/validate", .bytes([]))),
         (400, try await server.post("/validate", .bytes(Array("null".utf8)))),
         (400, try await server.post("/validate", .bytes(Array(repeating: 0x5B, count: 1 << 20)))),
-        (400, try await server.post("/convert", json: Self.review("good"))),
-        (404, try await server.post("/other", json: Self.review("good"))),
+        (400, try await server.post("/convert", json: Self.admissionReview(name: "good"))),
+        (404, try await server.post("/other", json: Self.admissionReview(name: "good"))),
         (405, try await server.post("/validate", nil, method: .GET)),
         (
           415,
           try await server.post(
-            "/validate", .bytes(Self.review("good").jsonBytes), type: "application/yaml")
+            "/validate", .bytes(Self.admissionReview(name: "good").jsonBytes),
+            type: "application/yaml")
         ),
       ]
       for (status, response) in responses { #expect(response.status == status, "\(response)") }
-      let alive = try await server.post("/validate", json: Self.review("good"))
+      let alive = try await server.post("/validate", json: Self.admissionReview(name: "good"))
       #expect(alive.status == 200)
     }
   }
 
   @Test func `Body size is limited with or without Content-Length`() async throws {
     try await withServer { server in
-      let large = try await server.post("/validate", json: Self.review("good", padding: 7 << 20))
+      let large = try await server.post(
+        "/validate", json: Self.admissionReview(name: "good", padding: 7 << 20))
       #expect(large.status == 200)
-      let huge = Self.review("good", padding: 9 << 20).jsonBytes
+      let huge = Self.admissionReview(name: "good", padding: 9 << 20).jsonBytes
       let announced = try? await server.post("/validate", .bytes(huge))
       #expect(announced?.status ?? 413 == 413)
       let chunks = AsyncStream { continuation in
@@ -137,7 +140,7 @@ import Timekeeping
       }
       let streamed = try? await server.post("/validate", .stream(chunks, length: .unknown))
       #expect(streamed?.status ?? 413 == 413)
-      let alive = try await server.post("/validate", json: Self.review("good"))
+      let alive = try await server.post("/validate", json: Self.admissionReview(name: "good"))
       #expect(alive.status == 200)
     }
   }
@@ -159,16 +162,18 @@ import Timekeeping
     try await withWebhooks(
       Self.handlers, served: servedCertificate, trusting: bundle
     ) { server in
-      #expect(try await server.post("/validate", json: Self.review("good")).status == 200)
+      #expect(
+        try await server.post("/validate", json: Self.admissionReview(name: "good")).status == 200)
       try servedCertificate.replace(second)
       // This reuses the existing connection, which was established with the first certificate.
-      #expect(try await server.post("/validate", json: Self.review("good")).status == 200)
+      #expect(
+        try await server.post("/validate", json: Self.admissionReview(name: "good")).status == 200)
       var configuration = HTTPClient.Configuration(
         tlsConfiguration: try .trusting(second.trustBundle))
       configuration.dnsOverride = ["localhost": "127.0.0.1"]
       let other = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
-      let newcomer = ServedWebhooks(client: other, port: server.port, group: server.group)
-      let response = try? await newcomer.post("/validate", json: Self.review("good"))
+      let newcomer = WebhookClient(client: other, port: server.port, group: server.group)
+      let response = try? await newcomer.post("/validate", json: Self.admissionReview(name: "good"))
       try await other.shutdown()
       #expect(response?.status == 200)
     }
@@ -186,7 +191,7 @@ import Timekeeping
     try await withWebhooks(
       handlers, served: servedCertificate, trusting: certificates.trustBundle
     ) { server in
-      async let response = server.post("/validate", json: Self.review("good"))
+      async let response = server.post("/validate", json: Self.admissionReview(name: "good"))
       try await started.wait()
       await server.group.triggerGracefulShutdown()
       release.open()
@@ -202,7 +207,7 @@ import Timekeeping
         Self.handlers, served: servedCertificate, trusting: bundle, shutdownDelay: .seconds(3600)
       ) { server in
         await server.group.triggerGracefulShutdown()
-        let response = try await server.post("/validate", json: Self.review("good"))
+        let response = try await server.post("/validate", json: Self.admissionReview(name: "good"))
         #expect(response.status == 200)
         // Throw to cancel the server, which would otherwise keep serving for an hour.
         throw Stop()

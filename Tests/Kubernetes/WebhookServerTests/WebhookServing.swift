@@ -13,7 +13,7 @@ import ServiceLifecycle
 let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
 /// A client that calls a webhook server on loopback as an API server would.
-struct ServedWebhooks: Sendable {
+struct WebhookClient: Sendable {
   let client: HTTPClient
   let port: Int
   let group: ServiceGroup
@@ -46,7 +46,7 @@ struct ServedWebhooks: Sendable {
 }
 
 func makeCertificates(at now: Timestamp = .now) throws -> WebhookCertificates {
-  let plan = try CertificatePlanner(names: ["localhost"]).plan(for: nil, served: nil, now: now)
+  let plan = try CertificatePlanner(dnsNames: ["localhost"]).plan(for: nil, served: nil, now: now)
   guard case .write(let certificates, _) = plan else { throw UnusableCertificateError("none") }
   return certificates
 }
@@ -64,7 +64,7 @@ extension TLSConfiguration {
 func withWebhooks(
   _ handlers: [String: WebhookHandler], served: ServedCertificate, trusting bundle: String,
   usesHTTP2: Bool = false, shutdownDelay: Duration = .zero,
-  _ body: (ServedWebhooks) async throws -> Void
+  _ body: (WebhookClient) async throws -> Void
 ) async throws {
   let (ports, continuation) = AsyncStream<Int>.makeStream()
   let endpoint = WebhookEndpoint(
@@ -82,7 +82,7 @@ func withWebhooks(
     try await withThrowingTaskGroup(of: Void.self) { tasks in
       tasks.addTask { try await group.run() }
       for await port in ports {
-        try await body(ServedWebhooks(client: client, port: port, group: group))
+        try await body(WebhookClient(client: client, port: port, group: group))
         await group.triggerGracefulShutdown()
         return
       }

@@ -224,7 +224,7 @@ import Testing
   }
 
   @Test(.needsExclusiveCluster) func `The IPAddressPool CRD is optional`() async throws {
-    try await withOperatorFixture(without: "ipaddresspools", isExclusive: true) { fixture in
+    try await withOperatorFixture(withoutCRD: "ipaddresspools", isExclusive: true) { fixture in
       try await fixture.withOperator {
         try await fixture.createMetalLB()
         try await fixture.createPool("gold", ["192.0.2.0/28"])

@@ -4,7 +4,7 @@ import Testing
 @testable import MetalLBOperator
 
 @Suite struct AppliedStateTests {
-  private static let desired: JSONValue = [
+  private static let desiredObject: JSONValue = [
     "apiVersion": "apps/v1", "kind": "DaemonSet",
     "metadata": [
       "name": "speaker", "namespace": "metallb-system", "labels": ["app": "metallb"],
@@ -30,13 +30,13 @@ import Testing
   ]
 
   /// Returns the object as the API server stores it, with defaults, status, canonical quantities and managed fields.
-  private static func live(_ change: (inout JSONValue) -> Void = { _ in }) -> JSONValue {
-    var object = desired
+  private static func liveObject(_ change: (inout JSONValue) -> Void = { _ in }) -> JSONValue {
+    var object = desiredObject
     object[path: ["metadata", "uid"]] = "2"
     object[path: ["metadata", "managedFields"]] = [
       [
         "manager": "metallb-operator", "operation": "Apply", "apiVersion": "apps/v1",
-        "fieldsType": "FieldsV1", "fieldsV1": fields,
+        "fieldsType": "FieldsV1", "fieldsV1": managedFields,
       ],
       [
         "manager": "kube-controller-manager", "operation": "Update", "subresource": "status",
@@ -56,7 +56,7 @@ import Testing
     return object
   }
 
-  private static let fields: JSONValue = [
+  private static let managedFields: JSONValue = [
     "f:metadata": [
       "f:labels": ["f:app": [:]], "f:ownerReferences": [#"k:{"uid":"1"}"#: [:]],
     ],
@@ -85,17 +85,18 @@ import Testing
     ],
   ]
 
-  private func isCurrent(_ live: JSONValue, _ desired: JSONValue = desired) -> Bool {
+  private func isCurrent(_ live: JSONValue, _ desired: JSONValue = desiredObject) -> Bool {
     AppliedState.isCurrent(live, desired: desired, manager: "metallb-operator")
   }
 
   @Test func `Defaults, status and canonical quantities are not differences`() {
-    #expect(isCurrent(Self.live()))
+    #expect(isCurrent(Self.liveObject()))
   }
 
   @Test func `An object without our field manager is never up to date`() {
-    #expect(!AppliedState.isCurrent(Self.live(), desired: Self.desired, manager: "other"))
-    #expect(!isCurrent(Self.desired))
+    #expect(
+      !AppliedState.isCurrent(Self.liveObject(), desired: Self.desiredObject, manager: "other"))
+    #expect(!isCurrent(Self.desiredObject))
   }
 
   private static let containersPath = ["spec", "template", "spec", "containers"]
@@ -146,11 +147,11 @@ import Testing
     Edit(testDescription: "all items removed") { $0[path: containersPath] = [] },
   ])
   func `A manual edit is a difference`(edit: Edit) {
-    #expect(!isCurrent(Self.live(edit.change)))
+    #expect(!isCurrent(Self.liveObject(edit.change)))
   }
 
   @Test func `Fields that other managers added are ignored`() {
-    let live = Self.live { object in
+    let live = Self.liveObject { object in
       object[path: ["metadata", "labels", "theirs"]] = "x"
       object[path: ["metadata", "annotations"]] = ["theirs": "x"]
       guard case .array(var volumes) = object[path: ["spec", "template", "spec", "volumes"]] else {
@@ -163,22 +164,22 @@ import Testing
   }
 
   @Test func `A field that is no longer rendered is a difference`() {
-    var desired = Self.desired
+    var desired = Self.desiredObject
     desired[path: ["metadata", "labels"]] = nil
-    #expect(!isCurrent(Self.live(), desired))
-    desired = Self.desired
+    #expect(!isCurrent(Self.liveObject(), desired))
+    desired = Self.desiredObject
     desired[path: ["spec", "template", "spec", "volumes"]] = [:]
-    #expect(!isCurrent(Self.live(), desired))
+    #expect(!isCurrent(Self.liveObject(), desired))
   }
 
   @Test func `A newly rendered field is a difference, even with the same value`() {
-    var desired = Self.desired
+    var desired = Self.desiredObject
     desired[path: ["spec", "revisionHistoryLimit"]] = 10
-    #expect(!isCurrent(Self.live(), desired))
+    #expect(!isCurrent(Self.liveObject(), desired))
   }
 
   @Test func `A field that another manager took over is a difference`() {
-    let live = Self.live { object in
+    let live = Self.liveObject { object in
       guard case .array(var entries) = object[path: ["metadata", "managedFields"]] else { return }
       entries[0][path: ["fieldsV1", "f:metadata", "f:labels"]] = nil
       object[path: ["metadata", "managedFields"]] = .array(entries)
@@ -204,7 +205,7 @@ import Testing
 }
 
 @Suite struct ManagedFieldsTests {
-  private static func object(_ entries: JSONValue...) -> JSONValue {
+  private static func object(managedFields entries: JSONValue...) -> JSONValue {
     ["metadata": ["managedFields": .array(entries)]]
   }
 
@@ -223,7 +224,7 @@ import Testing
 
   @Test func `Transfers the legacy operator's fields only once`() throws {
     let fields = ManagedFields(
-      Self.object(Self.legacyOperatorEntry, Self.operatorEntry, Self.statusEntry))
+      Self.object(managedFields: Self.legacyOperatorEntry, Self.operatorEntry, Self.statusEntry))
     #expect(fields.hasLegacyManager)
     let entries = try #require(
       fields.transferringOwnership(to: "metallb-operator", includingInstallers: false))
@@ -241,15 +242,19 @@ import Testing
 
   @Test func `Transfers fields only after our manager has applied the object`() {
     #expect(
-      ManagedFields(Self.object(Self.legacyOperatorEntry)).transferringOwnership(
+      ManagedFields(Self.object(managedFields: Self.legacyOperatorEntry)).transferringOwnership(
         to: "metallb-operator", includingInstallers: false) == nil)
-    #expect(!ManagedFields(Self.object(Self.operatorEntry, Self.statusEntry)).hasLegacyManager)
+    #expect(
+      !ManagedFields(Self.object(managedFields: Self.operatorEntry, Self.statusEntry))
+        .hasLegacyManager)
   }
 
   @Test func `Recognizes objects that only upstream's operator wrote`() {
-    #expect(ManagedFields(Self.object(Self.legacyOperatorEntry)).hasOnlyLegacyManager)
     #expect(
-      !ManagedFields(Self.object(Self.legacyOperatorEntry, Self.operatorEntry)).hasOnlyLegacyManager
+      ManagedFields(Self.object(managedFields: Self.legacyOperatorEntry)).hasOnlyLegacyManager)
+    #expect(
+      !ManagedFields(Self.object(managedFields: Self.legacyOperatorEntry, Self.operatorEntry))
+        .hasOnlyLegacyManager
     )
     #expect(!ManagedFields([:]).hasOnlyLegacyManager)
   }

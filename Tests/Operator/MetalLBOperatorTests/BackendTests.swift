@@ -129,7 +129,7 @@ import Testing
         #expect(configuration["webhooks"]?[0]?["failurePolicy"] == "Fail")
       }
       try await fixture.client.delete(webhook, ObjectName.frrK8sWebhookConfiguration)
-      try await createConfigurations(fixture.namespace, fixture)
+      try await createFRRConfigurations(in: fixture.namespace, fixture)
       try await fixture.withOperator(Self.upstreamImageVariables) {
         _ = try await fixture.client.patch(
           MetalLB.self, "metallb", namespace: fixture.namespace,
@@ -238,7 +238,9 @@ import Testing
   }
 
   /// Creates two FRRConfigurations that belong to speakers and one that belongs to a user.
-  private func createConfigurations(_ namespace: String, _ fixture: OperatorFixture) async throws {
+  private func createFRRConfigurations(in namespace: String, _ fixture: OperatorFixture)
+    async throws
+  {
     for (name, node) in [("metallb-a", "a"), ("metallb-b", "b"), ("metallb-mine", "c")] {
       let selector = LabelSelector(matchLabels: ["kubernetes.io/hostname": node])
       _ = try await fixture.client.create(
@@ -265,7 +267,7 @@ import Testing
       }
       try await fixture.withOperator(variables) {
         try await fixture.eventuallyExists(DaemonSet.self, "speaker")
-        try await createConfigurations(external, fixture)
+        try await createFRRConfigurations(in: external, fixture)
         guard isWatched else { return }
         try await client.delete(MetalLB.self, "metallb", namespace: fixture.namespace)
         try await fixture.cluster.waitForDeletion(DaemonSet.self, "speaker")
@@ -300,7 +302,7 @@ import Testing
           spec: .init(
             selector: LabelSelector(matchLabels: labels),
             template: PodTemplateSpec(metadata: ObjectMeta(labels: labels), spec: pod))))
-      try await createConfigurations(fixture.namespace, fixture)
+      try await createFRRConfigurations(in: fixture.namespace, fixture)
       try await fixture.withOperator {
         try await fixture.createPool("gold", ["192.0.2.0/28"])
         try await fixture.eventuallyPool("gold", accepted: "True", reason: "Accepted")

@@ -20,7 +20,7 @@ import Testing
   }
 
   /// Returns configuration sources with the named AddressPools, which match the pool entries in `legacyDocument`.
-  private static func sources(_ names: String...) -> ConfigurationSources {
+  private static func sources(poolNames names: String...) -> ConfigurationSources {
     let addresses = ["gold": "10.0.0.0/24", "silver": "10.0.1.0/24"]
     return ConfigurationSources(
       bgpPeers: [],
@@ -49,7 +49,7 @@ import Testing
       let object = try Self.configMap(
         owners: owners, managers: managers,
         text: "address-pools: [{name: gold, protocol: layer2, addresses: [10.0.0.0/24]}]")
-      #expect(ConfigMapOwner(object, sources: Self.sources("gold")) == .adopted)
+      #expect(ConfigMapOwner(object, sources: Self.sources(poolNames: "gold")) == .adopted)
       #expect(
         ConfigMapOwner(object, sources: Self.sources())
           == .adoptionPending(missing: ["pool \"gold\""]))
@@ -75,13 +75,13 @@ import Testing
   @Test func `Adoption waits until no entry would be lost`() throws {
     let object = try Self.configMap(annotations: Self.adoptAnnotations, text: Self.legacyDocument)
     #expect(
-      ConfigMapOwner(object, sources: Self.sources("gold"))
+      ConfigMapOwner(object, sources: Self.sources(poolNames: "gold"))
         == .adoptionPending(missing: ["pool \"silver\"", "peer 10.9.0.1 (AS 64513)"]))
     let pools = Self.legacyDocument.split(separator: "\n").dropFirst(2).joined(separator: "\n")
     #expect(
       ConfigMapOwner(
         try Self.configMap(annotations: Self.adoptAnnotations, text: pools),
-        sources: Self.sources("gold", "silver"))
+        sources: Self.sources(poolNames: "gold", "silver"))
         == .adopted)
   }
 
@@ -95,7 +95,7 @@ import Testing
 
   @Test func `A ConfigMap is not adopted while a resource differs from its entry`() throws {
     let object = try Self.configMap(annotations: Self.adoptAnnotations, text: Self.legacyDocument)
-    var sources = Self.sources("gold", "silver")
+    var sources = Self.sources(poolNames: "gold", "silver")
     sources.addressPools[0].spec.addresses = ["10.0.0.0/25"]
     var spec = BGPPeer.Spec(myASN: 64_512, peerASN: 64_513, peerAddress: "10.9.0.1")
     spec.holdTime = "30s"

@@ -74,21 +74,24 @@ import Testing
       ),
       ([Self.imagePullFailure, Self.imagePullFailure, running], .running),
     ] as [([JSONValue], ImagePullTracker.Progress)] {
-      #expect(ImagePullTracker.progress(states: states, speakers: 3, elapsed: .zero) == expected)
+      #expect(
+        ImagePullTracker.progress(containerStates: states, speakerCount: 3, elapsed: .zero)
+          == expected)
     }
     #expect(
       ImagePullTracker.progress(
-        states: [running, creating], speakers: 2, elapsed: ImagePullTracker.timeout)
+        containerStates: [running, creating], speakerCount: 2, elapsed: ImagePullTracker.timeout)
         == .finished)
     // An image that no node has pulled is not rolled out, even after the timeout.
     let initializing: JSONValue = ["waiting": ["reason": "PodInitializing"]]
     #expect(
       ImagePullTracker.progress(
-        states: [Self.imagePullFailure, initializing], speakers: 2,
+        containerStates: [Self.imagePullFailure, initializing], speakerCount: 2,
         elapsed: ImagePullTracker.timeout)
         == .failed("not found"))
     #expect(
-      ImagePullTracker.progress(states: [], speakers: 2, elapsed: ImagePullTracker.timeout)
+      ImagePullTracker.progress(
+        containerStates: [], speakerCount: 2, elapsed: ImagePullTracker.timeout)
         == .finished)
   }
 
@@ -276,7 +279,7 @@ import Testing
   }
 
   @Test func `An operator that starts before its CRDs exist waits for them`() async throws {
-    try await withOperatorFixture(without: "metallbs") { fixture in
+    try await withOperatorFixture(withoutCRD: "metallbs") { fixture in
       try await fixture.withOperator {
         let definition = try #require(
           CustomResourceDefinitions.yaml.first { $0.plural == "metallbs" })

@@ -5,8 +5,8 @@ import MetalLBAPI
 @testable import MetalLBOperator
 
 @Suite struct MetalLBConditionsTests {
-  private static let start = Timestamp(seconds: 1000)
-  private static let later = Timestamp(seconds: 2000)
+  private static let startTime = Timestamp(seconds: 1000)
+  private static let laterTime = Timestamp(seconds: 2000)
 
   /// Formats the four conditions that upstream also sets, each as `Type=Status/Reason`.
   private static func summary(_ conditions: [Condition]) -> String {
@@ -14,82 +14,82 @@ import MetalLBAPI
       .map { "\($0.type)=\($0.status)/\($0.reason)" }.joined(separator: " ")
   }
 
-  struct Row: CustomTestStringConvertible {
+  struct ConditionsCase: CustomTestStringConvertible {
     var testDescription: String
     var conditions: MetalLBConditions
-    var summary: String
+    var expectedSummary: String
   }
 
   @Test(arguments: [
-    Row(
+    ConditionsCase(
       testDescription: "ready", conditions: .init(rollout: .ready),
-      summary: """
+      expectedSummary: """
         Available=True/Available Upgradeable=True/Upgradeable Progressing=False/Progressing \
         Degraded=False/Degraded
         """),
-    Row(
+    ConditionsCase(
       testDescription: "not ready", conditions: .init(rollout: .waiting("x")),
-      summary: """
+      expectedSummary: """
         Available=False/Available Upgradeable=False/Upgradeable \
         Progressing=True/MetalLBResourcesNotReady Degraded=False/Degraded
         """),
-    Row(
+    ConditionsCase(
       testDescription: "sync error",
       conditions: .init(
         rollout: nil, problem: .init(reason: .failedToSync, message: "x")),
-      summary: """
+      expectedSummary: """
         Available=False/Available Upgradeable=False/Upgradeable Progressing=False/Progressing \
         Degraded=True/FailedToSyncMetalLBResources
         """),
-    Row(
+    ConditionsCase(
       testDescription: "wrong name",
       conditions: .init(
         rollout: nil, problem: .init(reason: .incorrectName, message: "x")),
-      summary: """
+      expectedSummary: """
         Available=False/Available Upgradeable=False/Upgradeable Progressing=False/Progressing \
         Degraded=True/IncorrectMetalLBResourceName
         """),
-    Row(
+    ConditionsCase(
       testDescription: "monitors are missing, but the workloads are ready",
       conditions: .init(
         rollout: .ready, problem: .init(reason: .monitorsUnavailable, message: "x")),
-      summary: """
+      expectedSummary: """
         Available=True/Available Upgradeable=False/Upgradeable Progressing=False/Progressing \
         Degraded=True/MonitorsUnavailable
         """),
   ])
-  func `The conditions reflect the workloads and the problem`(row: Row) {
-    let conditions = row.conditions.conditions(generation: 3, previous: [], now: Self.start)
-    #expect(Self.summary(conditions) == row.summary)
+  func `The conditions reflect the workloads and the problem`(row: ConditionsCase) {
+    let conditions = row.conditions.conditions(generation: 3, previous: [], now: Self.startTime)
+    #expect(Self.summary(conditions) == row.expectedSummary)
     #expect(conditions.count == 7)
     #expect(conditions.allSatisfy { $0.observedGeneration == 3 })
-    #expect(conditions.allSatisfy { $0.lastTransitionTime == Self.start })
+    #expect(conditions.allSatisfy { $0.lastTransitionTime == Self.startTime })
   }
 
   @Test func `A transition time changes only when the status changes`() {
     let before = MetalLBConditions(rollout: .waiting("x"))
-      .conditions(generation: 1, previous: [], now: Self.start)
+      .conditions(generation: 1, previous: [], now: Self.startTime)
     let still = MetalLBConditions(rollout: .waiting("y"))
-      .conditions(generation: 1, previous: before, now: Self.later)
-    #expect(still.allSatisfy { $0.lastTransitionTime == Self.start })
+      .conditions(generation: 1, previous: before, now: Self.laterTime)
+    #expect(still.allSatisfy { $0.lastTransitionTime == Self.startTime })
     #expect(still != before)
     let after = MetalLBConditions(rollout: .ready)
-      .conditions(generation: 1, previous: still, now: Self.later)
-    let changed = after.filter { $0.lastTransitionTime == Self.later }.map(\.type)
+      .conditions(generation: 1, previous: still, now: Self.laterTime)
+    let changed = after.filter { $0.lastTransitionTime == Self.laterTime }.map(\.type)
     #expect(changed == ["Available", "Upgradeable", "Progressing", "Reconciling"])
   }
 
   @Test func `An unchanged state produces identical conditions`() {
     let state = MetalLBConditions(rollout: .ready)
-    let first = state.conditions(generation: 1, previous: [], now: Self.start)
-    #expect(state.conditions(generation: 1, previous: first, now: Self.later) == first)
+    let first = state.conditions(generation: 1, previous: [], now: Self.startTime)
+    #expect(state.conditions(generation: 1, previous: first, now: Self.laterTime) == first)
   }
 
   @Test func `An outdated Kubernetes version is reported but does not block anything`() throws {
     let version = try #require(KubernetesVersion(["major": "1", "minor": "25+"]))
     let conditions = MetalLBConditions(
       rollout: .ready, platform: PlatformSupport(PlatformInfo(version: version))
-    ).conditions(generation: 1, previous: [], now: Self.start)
+    ).conditions(generation: 1, previous: [], now: Self.startTime)
     #expect(conditions[0].status == "True")
     let platform = try #require(conditions.last)
     #expect(platform.type == "PlatformSupported")
@@ -112,7 +112,7 @@ import MetalLBAPI
     let message = String(repeating: "ü", count: 40000)
     let conditions = MetalLBConditions(
       rollout: nil, problem: .init(reason: .failedToSync, message: message)
-    ).conditions(generation: nil, previous: [], now: Self.start)
+    ).conditions(generation: nil, previous: [], now: Self.startTime)
     #expect(conditions.allSatisfy { $0.message.count <= 32768 })
   }
 }

@@ -125,7 +125,7 @@ import Testing
     }
   }
 
-  private static func container(of daemonSet: DaemonSet?) -> Container? {
+  private static func speakerContainer(of daemonSet: DaemonSet?) -> Container? {
     daemonSet?.spec?.template.spec.containers?.first { $0.name == "speaker" }
   }
 
@@ -151,7 +151,7 @@ import Testing
         _ = try await client.patch(
           MetalLB.self, "metallb", namespace: namespace, .merge(["spec": ["logLevel": "debug"]]))
         try await fixture.cluster.eventually(DaemonSet.self, "speaker", "the log level changes") {
-          Self.container(of: $0)?.args?.contains("--log-level=debug") == true
+          Self.speakerContainer(of: $0)?.args?.contains("--log-level=debug") == true
         }
         _ = try await client.patch(
           DaemonSet.self, "speaker", namespace: namespace,
@@ -159,7 +159,7 @@ import Testing
             "spec": ["template": ["spec": ["containers": [["name": "speaker", "image": "other"]]]]]
           ]), options: WriteOptions(fieldManager: "kubectl-edit"))
         try await fixture.cluster.eventually(DaemonSet.self, "speaker", "the edit is reverted") {
-          Self.container(of: $0)?.image == "mirror.test/\(OperatorFixture.image)"
+          Self.speakerContainer(of: $0)?.image == "mirror.test/\(OperatorFixture.image)"
         }
       }
     }
@@ -182,7 +182,7 @@ import Testing
           try await fixture.setContainerState(of: "pull-\(node)", ["running": [:]])
         }
         try await fixture.cluster.eventually(DaemonSet.self, "speaker", "it has the new image") {
-          Self.container(of: $0)?.image?.hasSuffix(Self.newImage) == true
+          Self.speakerContainer(of: $0)?.image?.hasSuffix(Self.newImage) == true
         }
         try await fixture.cluster.waitForDeletion(DaemonSet.self, "speaker-image")
         try await fixture.reportWorkloadsReady()

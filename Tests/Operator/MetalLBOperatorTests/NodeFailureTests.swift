@@ -10,11 +10,11 @@ import Timekeeping
 /// Tests the controller's permission to mark Pods on failed nodes as not ready, which removes them from their Services.
 /// The permission exists only while the `nodeFailure` option is enabled.
 @Suite(.serialized, .timeLimit(.minutes(3)), .needsExclusiveCluster) struct NodeFailureTests {
-  private static let name = "metallb-node-failure"
+  private static let objectName = "metallb-node-failure"
 
-  private func eventuallyPermissions(_ exist: Bool, _ fixture: OperatorFixture) async throws {
+  private func eventuallyPermissions(exist: Bool, _ fixture: OperatorFixture) async throws {
     for kind in [ClusterRoleBinding.resource, NodeFailure.policyBinding, NodeFailure.policy] {
-      try await fixture.cluster.eventually(kind, Self.name) { ($0 != nil) == exist }
+      try await fixture.cluster.eventually(kind, Self.objectName) { ($0 != nil) == exist }
     }
   }
 
@@ -76,7 +76,7 @@ import Timekeeping
       let notReadyPatch: JSONValue = [
         "status": ["conditions": [["type": "Ready", "status": "False"]]]
       ]
-      try await fixture.withOperator(isElected: true, as: account) {
+      try await fixture.withOperator(usesLeaderElection: true, as: account) {
         try await fixture.createMetalLB()
         try await fixture.eventuallyExists(Deployment.self, "controller")
         #expect(try await attemptStatusPatch(pod, notReadyPatch, controller)?.isRBACDenied == true)
@@ -84,7 +84,7 @@ import Timekeeping
         _ = try await fixture.client.patch(
           MetalLB.self, "metallb", namespace: fixture.namespace,
           .merge(["spec": ["extensions": ["nodeFailure": "Fast"]]]))
-        try await eventuallyPermissions(true, fixture)
+        try await eventuallyPermissions(exist: true, fixture)
         let deployment = try await fixture.cluster.eventually(
           Deployment.self, "controller", "there are two"
         ) { $0?.spec?.replicas == 2 }
@@ -122,13 +122,13 @@ import Timekeeping
         #expect(try await attemptStatusPatch(pod, back, fixture.client) == nil)
 
         // Like any other object, the policy is restored after a manual deletion.
-        try await fixture.client.delete(NodeFailure.policy, Self.name)
-        try await eventuallyPermissions(true, fixture)
+        try await fixture.client.delete(NodeFailure.policy, Self.objectName)
+        try await eventuallyPermissions(exist: true, fixture)
 
         _ = try await fixture.client.patch(
           MetalLB.self, "metallb", namespace: fixture.namespace,
           .merge(["spec": ["extensions": .null]]))
-        try await eventuallyPermissions(false, fixture)
+        try await eventuallyPermissions(exist: false, fixture)
         try await fixture.cluster.eventually(Deployment.self, "controller", "there is one") {
           $0?.spec?.replicas == 1
         }
@@ -144,11 +144,11 @@ import Timekeeping
       try await ShippedInstallationTests().install(.kubernetes, fixture)
       let account = try await ShippedInstallationTests().client(
         forAccount: "manager-account", fixture)
-      try await fixture.withOperator(isElected: true, as: account) {
+      try await fixture.withOperator(usesLeaderElection: true, as: account) {
         try await fixture.createMetalLB { $0.extensions = .init(nodeFailure: "Fast") }
-        try await eventuallyPermissions(true, fixture)
+        try await eventuallyPermissions(exist: true, fixture)
         try await fixture.client.delete(MetalLB.self, "metallb", namespace: fixture.namespace)
-        try await eventuallyPermissions(false, fixture)
+        try await eventuallyPermissions(exist: false, fixture)
       }
     }
   }
@@ -166,7 +166,7 @@ import Timekeeping
         #expect(degraded.message.hasPrefix("spec.extensions.nodeFailure"))
         let deployment = try await fixture.eventuallyExists(Deployment.self, "controller")
         #expect(deployment.spec?.replicas == 1)
-        let binding = try await fixture.client.find(ClusterRoleBinding.self, Self.name)
+        let binding = try await fixture.client.find(ClusterRoleBinding.self, Self.objectName)
         #expect(binding == nil)
         try await fixture.reportWorkloadsReady()
         try await fixture.eventuallyCondition("Available", "True")

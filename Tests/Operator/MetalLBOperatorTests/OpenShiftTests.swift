@@ -16,7 +16,7 @@ import Testing
       try await fixture.withOperator(["TLS_MIN_VERSION": "VersionTLS13"]) {
         // An empty TLS profile defaults to Intermediate (TLS 1.2), which overrides the operator's environment.
         try await fixture.cluster.eventually(Deployment.self, "controller", "TLS 1.2") {
-          arguments($0).contains("--tls-min-version=VersionTLS12")
+          containerArguments(of: $0).contains("--tls-min-version=VersionTLS12")
         }
         try await fixture.cluster.eventually(ConfigMap.self, "metallb-tls-config") {
           $0?.data?["TLS_MIN_VERSION"] == "VersionTLS12"
@@ -25,7 +25,7 @@ import Testing
           TLSProfile.resource, "cluster",
           .merge(["spec": ["tlsSecurityProfile": ["type": "Modern"]]]))
         try await fixture.cluster.eventually(Deployment.self, "controller", "TLS 1.3") {
-          arguments($0).contains("--tls-min-version=VersionTLS13")
+          containerArguments(of: $0).contains("--tls-min-version=VersionTLS13")
         }
         try await fixture.cluster.eventually(ConfigMap.self, "metallb-tls-config") {
           $0?.data?["TLS_MIN_VERSION"] == "VersionTLS13"
@@ -44,7 +44,7 @@ import Testing
       try await create(TLSProfile.resource, "cluster", [:], fixture)
       let (updates, continuation) = AsyncStream.makeStream(of: OperatorEnvironment.TLSOptions.self)
       try await fixture.withOperator(
-        ["TLS_MIN_VERSION": "VersionTLS13"], onTLS: { continuation.yield($0) }
+        ["TLS_MIN_VERSION": "VersionTLS13"], onTLSChange: { continuation.yield($0) }
       ) {
         let changes: [(JSONValue, String)] = [
           (.null, "VersionTLS12"),
@@ -72,7 +72,9 @@ import Testing
     try await withOperatorFixture(isExclusive: true) { fixture in
       try await fixture.installOpenShiftCRDs()
       let network = NetworkOperator.networkResource
-      try await create(NetworkOperator.resource, "network", version("4.16.9"), fixture)
+      try await create(
+        NetworkOperator.clusterOperatorResource, "network",
+        clusterOperatorStatus(version: "4.16.9"), fixture)
       try await create(
         network, "cluster",
         ["spec": ["additionalRoutingCapabilities": ["providers": ["Other"]]]], fixture)
@@ -90,9 +92,10 @@ import Testing
         try await fixture.reportWorkloadsReady()
         try await fixture.eventuallyCondition("Available", "True")
         _ = try await fixture.client.patch(
-          NetworkOperator.resource, "network", .merge(version("4.17.0-0.nightly")))
+          NetworkOperator.clusterOperatorResource, "network",
+          .merge(clusterOperatorStatus(version: "4.17.0-0.nightly")))
         try await fixture.cluster.eventually(network, "cluster", "both providers") {
-          providers($0) == ["Other", "FRR"]
+          routingProviders(of: $0) == ["Other", "FRR"]
         }
         try await fixture.eventuallyCondition("Degraded", "False")
         // The operator restores the FRR provider if it is removed manually.
@@ -100,7 +103,7 @@ import Testing
           network, "cluster",
           .merge(["spec": ["additionalRoutingCapabilities": ["providers": ["Other"]]]]))
         try await fixture.cluster.eventually(network, "cluster", "FRR returns") {
-          providers($0) == ["Other", "FRR"]
+          routingProviders(of: $0) == ["Other", "FRR"]
         }
       }
     }
@@ -116,16 +119,16 @@ import Testing
     _ = try await fixture.client.create(object, kind)
   }
 
-  private func version(_ text: String) -> JSONValue {
+  private func clusterOperatorStatus(version text: String) -> JSONValue {
     ["status": ["versions": [["name": "operator", "version": .string(text)]]]]
   }
 }
 
-private func arguments(_ deployment: Deployment?) -> [String] {
+private func containerArguments(of deployment: Deployment?) -> [String] {
   deployment?.spec?.template.spec.containers?.first?.args ?? []
 }
 
-private func providers(_ network: JSONValue?) -> [String] {
+private func routingProviders(of network: JSONValue?) -> [String] {
   let list = network?[path: ["spec", "additionalRoutingCapabilities", "providers"]]
   return list?.arrayValue?.compactMap(\.stringValue) ?? []
 }

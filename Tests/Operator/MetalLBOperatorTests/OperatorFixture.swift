@@ -36,9 +36,9 @@ struct OperatorFixture {
 
   /// Runs an operator while `body` runs, either with the manifest's permissions or with the given client.
   func withOperator<Result>(
-    _ variables: [String: String] = [:], identity: String = "one", isElected: Bool = false,
+    _ variables: [String: String] = [:], identity: String = "one", usesLeaderElection: Bool = false,
     as user: APIClient? = nil,
-    onTLS: @escaping @Sendable (OperatorEnvironment.TLSOptions) -> Void = { _ in },
+    onTLSChange: @escaping @Sendable (OperatorEnvironment.TLSOptions) -> Void = { _ in },
     _ body: () async throws -> Result
   ) async throws -> Result {
     let environment = try OperatorEnvironment(
@@ -47,7 +47,7 @@ struct OperatorFixture {
         "SPEAKER_IMAGE": Self.image,
       ].merging(variables) { $1 })
     var options = OperatorOptions(
-      environment: environment, usesLeaderElection: isElected,
+      environment: environment, usesLeaderElection: usesLeaderElection,
       leaseTiming: LeaseTiming(
         duration: .seconds(15), renewDeadline: .seconds(10), retryPeriod: .milliseconds(200)),
       identity: identity)
@@ -59,12 +59,12 @@ struct OperatorFixture {
     let counting = user.guardingWrites { [writeCounter] in writeCounter.increment() }
     let service = Operator(
       // With leader election, the operator installs its own write guard.
-      client: isElected ? user : counting,
+      client: usesLeaderElection ? user : counting,
       options: options, metrics: metrics,
       logger: Logger(label: "operator") { _ in SwiftLogNoOpLogHandler() })
     return try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { try await service.run() }
-      group.addTask { for await options in service.tlsUpdates { onTLS(options) } }
+      group.addTask { for await options in service.tlsUpdates { onTLSChange(options) } }
       defer { group.cancelAll() }
       return try await body()
     }
@@ -122,11 +122,11 @@ struct OperatorFixture {
         "observedGeneration": .integer(deployment.metadata.generation ?? 0), "replicas": 1,
         "readyReplicas": 1, "updatedReplicas": 1, "availableReplicas": 1,
       ])
-    try await reportReady("speaker")
+    try await reportDaemonSetReady("speaker")
   }
 
   /// Writes the status that the DaemonSet controller would report once the Pods run.
-  private func reportReady(_ name: String) async throws {
+  private func reportDaemonSetReady(_ name: String) async throws {
     let daemonSet = try await eventuallyExists(DaemonSet.self, name)
     try await patchStatus(
       DaemonSet.self, name,
@@ -157,7 +157,7 @@ struct OperatorFixture {
   /// Reports the frr-k8s workloads as ready.
   func reportFRRK8sReady() async throws {
     let cleaner = try await eventuallyExists(Deployment.self, "statuscleaner")
-    try await reportReady("frr-k8s")
+    try await reportDaemonSetReady("frr-k8s")
     try await patchStatus(
       Deployment.self, "statuscleaner",
       [
@@ -195,7 +195,8 @@ struct OperatorFixture {
     let route = ResourceKind(
       group: "route.openshift.io", version: "v1", kind: "Route", plural: "routes")
     for kind in [
-      route, SecurityContextConstraints.resource, TLSProfile.resource, NetworkOperator.resource,
+      route, SecurityContextConstraints.resource, TLSProfile.resource,
+      NetworkOperator.clusterOperatorResource,
       NetworkOperator.networkResource,
     ] {
       try await cluster.installCRDs(yaml: Self.schemalessCRD(for: kind))
@@ -272,7 +273,7 @@ struct OperatorFixture {
 
 /// Runs `body` with a cluster that has MetalLB's CRDs and the service accounts of its Pods.
 func withOperatorFixture(
-  without plural: String? = nil, isExclusive: Bool = false,
+  withoutCRD plural: String? = nil, isExclusive: Bool = false,
   _ body: (OperatorFixture) async throws -> Void
 ) async throws {
   try await withTestCluster(isExclusive: isExclusive) { cluster in

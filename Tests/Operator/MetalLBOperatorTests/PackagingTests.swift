@@ -53,7 +53,7 @@ struct PackagingTests {
   @Test func `The operator installs the frr-k8s CRDs and overwrites only those that it needs`()
     async throws
   {
-    try await withOperatorFixture(without: "frrconfigurations", isExclusive: true) { fixture in
+    try await withOperatorFixture(withoutCRD: "frrconfigurations", isExclusive: true) { fixture in
       let resource = CustomResourceDefinitions.resource
       let (foreign, written) = ("frrnodestates.\(frrK8sGroup)", "bgpsessionstates.\(frrK8sGroup)")
       for name in [foreign, written] {
@@ -66,7 +66,7 @@ struct PackagingTests {
       try await apply(installation, fixture)
       let account = try await ShippedInstallationTests().client(
         forAccount: "manager-account", fixture)
-      try await fixture.withOperator(isElected: true, as: account) {
+      try await fixture.withOperator(usesLeaderElection: true, as: account) {
         try await fixture.cluster.eventually(resource, "frrconfigurations.\(frrK8sGroup)") {
           $0 != nil
         }
@@ -94,7 +94,7 @@ struct PackagingTests {
       try await apply(installation, fixture)
       let account = try await ShippedInstallationTests().client(
         forAccount: "manager-account", fixture)
-      try await fixture.withOperator(isElected: true, as: account) {
+      try await fixture.withOperator(usesLeaderElection: true, as: account) {
         try await fixture.createMetalLB { $0.extensions = .init(nodeFailure: "Fast") }
         let name = "metallb-node-failure"
         let binding = try await fixture.eventuallyExists(ClusterRoleBinding.self, name)
@@ -115,7 +115,7 @@ struct PackagingTests {
   @Test func `A policy that rejects the CRDs of frr-k8s does not block the installation`()
     async throws
   {
-    try await withOperatorFixture(without: "frrnodestates", isExclusive: true) { fixture in
+    try await withOperatorFixture(withoutCRD: "frrnodestates", isExclusive: true) { fixture in
       let resource = CustomResourceDefinitions.resource
       let rule: JSONValue = [
         "apiGroups": [.string(resource.group)], "apiVersions": ["*"], "operations": ["CREATE"],
@@ -154,7 +154,7 @@ struct PackagingTests {
   @Test func `The bundle's files work in any namespace and before OLM has configured conversion`()
     async throws
   {
-    try await withOperatorFixture(without: "bgppeers", isExclusive: true) { fixture in
+    try await withOperatorFixture(withoutCRD: "bgppeers", isExclusive: true) { fixture in
       let (client, namespace) = (fixture.client, fixture.namespace)
       let files = try OperatorBundle.files(
         Installation(platform: .kubernetes, image: try ImageReference(OperatorFixture.image)))

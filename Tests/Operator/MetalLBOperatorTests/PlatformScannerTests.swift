@@ -8,7 +8,9 @@ import Testing
 /// cluster.
 @Suite(.serialized, .timeLimit(.minutes(3)), .needsExclusiveCluster)
 struct PlatformScannerTests {
-  private func createNode(_ name: String, _ identifier: String?, _ client: APIClient) async throws {
+  private func createNode(_ name: String, providerID identifier: String?, _ client: APIClient)
+    async throws
+  {
     var spec = Node.Spec()
     spec.providerID = identifier
     _ = try await client.create(Node(metadata: ObjectMeta(name: name), spec: spec))
@@ -19,7 +21,7 @@ struct PlatformScannerTests {
   {
     try await withOperatorFixture(isExclusive: true) { fixture in
       for number in 0..<150 {
-        try await createNode("node-\(number)", "aws:///a/i-\(number)", fixture.client)
+        try await createNode("node-\(number)", providerID: "aws:///a/i-\(number)", fixture.client)
       }
       try await fixture.withOperator {
         try await fixture.createMetalLB()
@@ -35,7 +37,7 @@ struct PlatformScannerTests {
 
   @Test func `The condition follows changes in the cluster`() async throws {
     try await withOperatorFixture(isExclusive: true) { fixture in
-      try await createNode("node-1", nil, fixture.client)
+      try await createNode("node-1", providerID: nil, fixture.client)
       try await fixture.withOperator {
         try await fixture.createMetalLB()
         try await fixture.eventuallyCondition("PlatformSupported", "True", reason: "Supported")

@@ -5,7 +5,7 @@ import Testing
 @testable import MetalLBOperator
 
 @Suite struct PlatformSupportTests {
-  struct Row: CustomTestStringConvertible {
+  struct PlatformCase: CustomTestStringConvertible {
     var testDescription: String
     var status: PlatformSupport.Status
     var reason: MetalLBReason
@@ -16,13 +16,13 @@ import Testing
   }
 
   private static func node(
-    _ identifier: String? = nil, arguments: String? = nil, name: String = "n1"
+    providerID identifier: String? = nil, k3sArguments: String? = nil, name: String = "n1"
   ) -> Node {
     var spec = Node.Spec()
     spec.providerID = identifier
     return Node(
       metadata: ObjectMeta(
-        name: name, annotations: arguments.map { ["k3s.io/node-args": $0] } ?? [:]), spec: spec)
+        name: name, annotations: k3sArguments.map { ["k3s.io/node-args": $0] } ?? [:]), spec: spec)
   }
 
   private static func workload(
@@ -49,104 +49,106 @@ import Testing
       data: ["config.conf": text])
   }
 
-  private static let ownNamespace = "metallb-system"
+  private static let operatorNamespace = "metallb-system"
 
-  static let rows: [Row] = [
-    Row(testDescription: "no information", status: .supported, reason: .supported) { _ in },
-    Row(testDescription: "the oldest version", status: .supported, reason: .supported) {
+  static let platformCases: [PlatformCase] = [
+    PlatformCase(testDescription: "no information", status: .supported, reason: .supported) { _ in
+    },
+    PlatformCase(testDescription: "the oldest version", status: .supported, reason: .supported) {
       $0.version = KubernetesVersion(major: 1, minor: 26)
     },
-    Row(testDescription: "a future version", status: .supported, reason: .supported) {
+    PlatformCase(testDescription: "a future version", status: .supported, reason: .supported) {
       $0.version = KubernetesVersion(major: 2, minor: 0)
     },
-    Row(
+    PlatformCase(
       testDescription: "too old", status: .unsupported, reason: .kubernetesTooOld,
       expectedSubstrings: ["1.25", "1.26"]
     ) { $0.version = KubernetesVersion(major: 1, minor: 25) },
-    Row(testDescription: "on-premises nodes", status: .supported, reason: .supported) {
+    PlatformCase(testDescription: "on-premises nodes", status: .supported, reason: .supported) {
       $0.add(node())
-      $0.add(node("kind://docker/kind/kind-worker"))
-      $0.add(node("vsphere://4211"))
+      $0.add(node(providerID: "kind://docker/kind/kind-worker"))
+      $0.add(node(providerID: "vsphere://4211"))
     },
-    Row(
+    PlatformCase(
       testDescription: "a cloud without layer 2", status: .unsupported, reason: .cloudUnsupported,
       expectedSubstrings: ["2 nodes are on AWS", "EKS"]
     ) {
-      $0.add(node("aws:///a/i-1"))
-      $0.add(node("aws:///a/i-2"))
+      $0.add(node(providerID: "aws:///a/i-1"))
+      $0.add(node(providerID: "aws:///a/i-2"))
       $0.add(node())
     },
-    Row(
+    PlatformCase(
       testDescription: "OpenStack", status: .supported, reason: .supportedWithAdvice,
       expectedSubstrings: ["1 node is on OpenStack", "spoofing"]
-    ) { $0.add(node("openstack:///x")) },
-    Row(
+    ) { $0.add(node(providerID: "openstack:///x")) },
+    PlatformCase(
       testDescription: "an unlisted cloud", status: .unknown, reason: .cloudUnknown,
       expectedSubstrings: ["ARP"]
-    ) { $0.add(node("linode://1")) },
-    Row(
+    ) { $0.add(node(providerID: "linode://1")) },
+    PlatformCase(
       testDescription: "several findings, the worst first", status: .unsupported,
       reason: .cloudUnsupported,
       expectedSubstrings: ["Azure", "strict ARP", "unrecognized provider", "OVH"]
     ) {
-      $0.add(node("ovh://1"))
-      $0.add(node("linode://1"))
-      $0.add(node("azure:///x"))
+      $0.add(node(providerID: "ovh://1"))
+      $0.add(node(providerID: "linode://1"))
+      $0.add(node(providerID: "azure:///x"))
       $0.add(kubeProxy: kubeProxyConfigMap("mode: ipvs"))
     },
-    Row(
+    PlatformCase(
       testDescription: "OpenShift IP failover", status: .unsupported, reason: .ipFailoverPresent,
       expectedSubstrings: ["Deployment other/ipfailover"]
     ) {
       let variable = "OPENSHIFT_HA_VIRTUAL_IPS"
       $0.add(
         workload: workload("ipfailover", variable: variable), Deployment.resource,
-        ownNamespace: ownNamespace)
+        ownNamespace: operatorNamespace)
     },
-    Row(
+    PlatformCase(
       testDescription: "keepalived-vip", status: .unsupported, reason: .ipFailoverPresent,
       expectedSubstrings: ["DaemonSet other/a-vip"]
     ) {
       for name in ["b-vip", "a-vip"] {
         let image = "registry:5000/google_containers/kube-keepalived-vip:0.11@sha256:00"
         $0.add(
-          workload: workload(name, image: image), DaemonSet.resource, ownNamespace: ownNamespace)
+          workload: workload(name, image: image), DaemonSet.resource,
+          ownNamespace: operatorNamespace)
       }
     },
-    Row(
+    PlatformCase(
       testDescription: "ServiceLB running", status: .unsupported, reason: .serviceLBPresent,
       expectedSubstrings: ["DaemonSet kube-system/svclb-web-1", "--disable=servicelb"]
     ) {
       let labels = ["svccontroller.k3s.cattle.io/svcname": "web"]
       $0.add(
         workload: workload("svclb-web-1", namespace: "kube-system", labels: labels),
-        DaemonSet.resource, ownNamespace: ownNamespace)
+        DaemonSet.resource, ownNamespace: operatorNamespace)
     },
-    Row(
+    PlatformCase(
       testDescription: "ServiceLB enabled", status: .unsupported, reason: .serviceLBPresent,
       expectedSubstrings: ["Node n1"]
-    ) { $0.add(node("k3s://n1", arguments: #"["server","--disable","traefik"]"#)) },
-    Row(
+    ) { $0.add(node(providerID: "k3s://n1", k3sArguments: #"["server","--disable","traefik"]"#)) },
+    PlatformCase(
       testDescription: "ServiceLB and a class", status: .supported, reason: .supported,
       loadBalancerClass: "example.com/metallb"
-    ) { $0.add(node("k3s://n1", arguments: #"["server"]"#)) },
-    Row(testDescription: "ServiceLB disabled", status: .supported, reason: .supported) {
-      $0.add(node(arguments: #"["server","--disable","servicelb"]"#))
-      $0.add(node(arguments: #"["server","--disable=traefik,servicelb"]"#))
-      $0.add(node(arguments: #"["server","--no-deploy","servicelb"]"#))
-      $0.add(node(arguments: #"["agent","--disable"]"#))
-      $0.add(node(arguments: "no JSON"))
+    ) { $0.add(node(providerID: "k3s://n1", k3sArguments: #"["server"]"#)) },
+    PlatformCase(testDescription: "ServiceLB disabled", status: .supported, reason: .supported) {
+      $0.add(node(k3sArguments: #"["server","--disable","servicelb"]"#))
+      $0.add(node(k3sArguments: #"["server","--disable=traefik,servicelb"]"#))
+      $0.add(node(k3sArguments: #"["server","--no-deploy","servicelb"]"#))
+      $0.add(node(k3sArguments: #"["agent","--disable"]"#))
+      $0.add(node(k3sArguments: "no JSON"))
     },
-    Row(
+    PlatformCase(
       testDescription: "another MetalLB by its labels", status: .unsupported,
       reason: .otherMetalLBPresent, expectedSubstrings: ["DaemonSet other/speaker"]
     ) {
       let labels = ["app": "metallb", "component": "speaker"]
       $0.add(
         workload: workload("speaker", podLabels: labels), DaemonSet.resource,
-        ownNamespace: ownNamespace)
+        ownNamespace: operatorNamespace)
     },
-    Row(
+    PlatformCase(
       testDescription: "a Helm release of MetalLB in the same namespace", status: .unsupported,
       reason: .otherMetalLBPresent,
       expectedSubstrings: ["DaemonSet metallb-system/metallb-speaker"],
@@ -156,31 +158,33 @@ import Testing
         "app.kubernetes.io/name": "metallb", "app.kubernetes.io/component": "speaker",
       ]
       $0.add(
-        workload: workload("metallb-speaker", namespace: ownNamespace, podLabels: labels),
-        DaemonSet.resource, ownNamespace: ownNamespace)
+        workload: workload("metallb-speaker", namespace: operatorNamespace, podLabels: labels),
+        DaemonSet.resource, ownNamespace: operatorNamespace)
     },
-    Row(
+    PlatformCase(
       testDescription: "another MetalLB by its image", status: .unsupported,
       reason: .otherMetalLBPresent
     ) {
       $0.add(
         workload: workload("lb", image: "quay.io/metallb/speaker:v0.15.2"), DaemonSet.resource,
-        ownNamespace: ownNamespace)
+        ownNamespace: operatorNamespace)
     },
-    Row(testDescription: "our own speakers", status: .supported, reason: .supported) {
+    PlatformCase(testDescription: "our own speakers", status: .supported, reason: .supported) {
       let labels = ["app": "metallb", "component": "speaker"]
       $0.add(
-        workload: workload("speaker", namespace: ownNamespace, podLabels: labels),
+        workload: workload("speaker", namespace: operatorNamespace, podLabels: labels),
         DaemonSet.resource,
-        ownNamespace: ownNamespace)
-      $0.add(workload: workload("speaker"), DaemonSet.resource, ownNamespace: ownNamespace)
-      $0.add(workload: ["metadata": "broken"], DaemonSet.resource, ownNamespace: ownNamespace)
+        ownNamespace: operatorNamespace)
+      $0.add(workload: workload("speaker"), DaemonSet.resource, ownNamespace: operatorNamespace)
+      $0.add(workload: ["metadata": "broken"], DaemonSet.resource, ownNamespace: operatorNamespace)
     },
-    Row(
+    PlatformCase(
       testDescription: "IPVS without strict ARP", status: .unsupported, reason: .strictARPRequired,
       expectedSubstrings: ["kube-system/kube-proxy", "nftables", "ipvs.strictARP"]
     ) { $0.add(kubeProxy: kubeProxyConfigMap("mode: ipvs\nipvs:\n  strictARP: false\n")) },
-    Row(testDescription: "valid kube-proxy settings", status: .supported, reason: .supported) {
+    PlatformCase(
+      testDescription: "valid kube-proxy settings", status: .supported, reason: .supported
+    ) {
       for text in [
         "mode: ipvs\nipvs:\n  strictARP: true\n", "mode: iptables\nipvs:\n  strictARP: false\n",
         "mode: \"\"", "", "{", "kind: x",
@@ -191,7 +195,9 @@ import Testing
     },
   ]
 
-  @Test(arguments: rows) func `Reports platform support and the suggested fix`(row: Row) throws {
+  @Test(arguments: platformCases) func `Reports platform support and the suggested fix`(
+    row: PlatformCase
+  ) throws {
     var info = PlatformInfo()
     try row.configure(&info)
     let support = PlatformSupport(info, loadBalancerClass: row.loadBalancerClass)

@@ -120,7 +120,7 @@ import Testing
           "Degraded", "True", reason: "PodsRejected")
         #expect(degraded.message.contains("minimum cpu usage per Container is 200m"))
         let speaker = try await fixture.eventuallyExists(DaemonSet.self, "speaker")
-        #expect(LiveWorkload(speaker).priority == .admitted)
+        #expect(LiveWorkload(speaker).priorityAdmission == .admitted)
       }
     }
   }

@@ -8,7 +8,7 @@ import Testing
 /// Tests that the objects that speakers depend on are kept until no speaker Pod uses them.
 @Suite(.serialized, .timeLimit(.minutes(3)), .needsExclusiveCluster) struct PrerequisiteTests {
   private static let scc = SecurityContextConstraints.resource
-  private static let newImage = ["SPEAKER_IMAGE": "example.org/metallb:v2"]
+  private static let newImageVariables = ["SPEAKER_IMAGE": "example.org/metallb:v2"]
 
   private func setBackend(_ backend: BGPBackend, _ fixture: OperatorFixture) async throws {
     let metalLB = try await fixture.client.patch(
@@ -20,7 +20,9 @@ import Testing
     }
   }
 
-  private func eventuallyProgress(_ text: String, _ fixture: OperatorFixture) async throws {
+  private func eventuallyProgressing(messageContaining text: String, _ fixture: OperatorFixture)
+    async throws
+  {
     try await fixture.cluster.eventually(MetalLB.self, "metallb", text) {
       $0?.status?.conditions?.first { $0.type == "Progressing" }?.message.contains(text) == true
     }
@@ -44,7 +46,7 @@ import Testing
           $0.flatMap { BGPBackend(speaker: $0) } == .frrK8s
         }
         try await fixture.reportPods(of: "speaker", created: 2, updated: 1)
-        try await eventuallyProgress("2/2 Pods ready, 1 up to date", fixture)
+        try await eventuallyProgressing(messageContaining: "2/2 Pods ready, 1 up to date", fixture)
         #expect(try await allowed() == ["NET_RAW", "NET_BIND_SERVICE"])
 
         try await fixture.reportPods(of: "speaker", created: 2, updated: 2)
@@ -67,7 +69,7 @@ import Testing
         if backend == .frrK8s { try await fixture.reportFRRK8sReady() }
         try await fixture.eventuallyCondition("Available", "True")
       }
-      try await fixture.withOperator(Self.newImage) {
+      try await fixture.withOperator(Self.newImageVariables) {
         try await fixture.eventuallyExists(DaemonSet.self, "speaker-image")
         try await setBackend(.native, fixture)
         let (client, namespace) = (fixture.client, fixture.namespace)
@@ -89,7 +91,7 @@ import Testing
         try await fixture.eventuallyCondition("Available", "True")
         try await setBackend(.native, fixture)
         try await fixture.reportPods(of: "speaker", created: 2, updated: 1)
-        try await eventuallyProgress("2/2 Pods ready, 1 up to date", fixture)
+        try await eventuallyProgressing(messageContaining: "2/2 Pods ready, 1 up to date", fixture)
         _ = try await fixture.client.get(
           ConfigMap.self, "frr-startup", namespace: fixture.namespace)
         try await fixture.reportPods(of: "speaker", created: 2, updated: 2)

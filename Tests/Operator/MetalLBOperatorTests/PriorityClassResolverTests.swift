@@ -29,7 +29,7 @@ import WebhookTesting
       names, [webhook.path: handler], in: fixture.cluster, body)
   }
 
-  private func speaker(_ fixture: OperatorFixture) async throws -> DaemonSet {
+  private func waitForSpeakerDaemonSet(_ fixture: OperatorFixture) async throws -> DaemonSet {
     try await fixture.eventuallyExists(DaemonSet.self, "speaker")
   }
 
@@ -37,7 +37,7 @@ import WebhookTesting
     try await withOperatorFixture { fixture in
       try await fixture.withOperator {
         try await fixture.createMetalLB()
-        let template = try await speaker(fixture).spec?.template
+        let template = try await waitForSpeakerDaemonSet(fixture).spec?.template
         #expect(template?.spec.priorityClassName == "system-node-critical")
         let controller = try await fixture.eventuallyExists(Deployment.self, "controller")
         #expect(controller.spec?.template.spec.priorityClassName == "system-cluster-critical")
@@ -52,7 +52,7 @@ import WebhookTesting
       try await withQuota(fixture) {
         try await fixture.withOperator {
           try await fixture.createMetalLB()
-          let rejected = try await speaker(fixture)
+          let rejected = try await waitForSpeakerDaemonSet(fixture)
           #expect(rejected.spec?.template.spec.priorityClassName == nil)
           #expect(
             rejected.metadata.annotations[PriorityAdmission.classRejectionAnnotation]?.contains(
@@ -71,7 +71,8 @@ import WebhookTesting
       try await fixture.withOperator {
         try await fixture.reportWorkloadsReady()
         try await fixture.eventuallyCondition("Available", "True")
-        #expect(try await speaker(fixture).spec?.template.spec.priorityClassName == nil)
+        #expect(
+          try await waitForSpeakerDaemonSet(fixture).spec?.template.spec.priorityClassName == nil)
         // A user sets the class explicitly.
         _ = try await fixture.client.patch(
           MetalLB.self, "metallb", namespace: fixture.namespace,
@@ -88,7 +89,8 @@ import WebhookTesting
     try await withOperatorFixture { fixture in
       try await fixture.withOperator {
         try await fixture.createMetalLB()
-        #expect(try await speaker(fixture).spec?.template.spec.priorityClassName != nil)
+        #expect(
+          try await waitForSpeakerDaemonSet(fixture).spec?.template.spec.priorityClassName != nil)
         try await fixture.eventuallyExists(Deployment.self, "controller")
         try await fixture.reportWorkloadsReady()
         try await fixture.eventuallyCondition("Available", "True")

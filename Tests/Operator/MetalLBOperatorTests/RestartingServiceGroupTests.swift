@@ -6,15 +6,15 @@ import Testing
 @Suite(.timeLimit(.minutes(3))) struct RestartingServiceGroupTests {
   private struct Failure: Error {}
 
-  private struct Server: Service {
+  private struct RecordingService: Service {
     var settings: Int
-    var record: @Sendable (String) -> Void
+    var recordEvent: @Sendable (String) -> Void
 
     func run() async throws {
       if settings < 0 { throw Failure() }
-      record("start \(settings)")
+      recordEvent("start \(settings)")
       try? await gracefulShutdown()
-      record("stop \(settings)")
+      recordEvent("stop \(settings)")
     }
   }
 
@@ -24,7 +24,7 @@ import Testing
     let (settings, change) = AsyncStream.makeStream(of: Int.self)
     let (events, continuation) = AsyncStream.makeStream(of: String.self)
     let restarting = RestartingServiceGroup(settings, logger: logger) { settings in
-      [Server(settings: settings) { continuation.yield($0) }]
+      [RecordingService(settings: settings) { continuation.yield($0) }]
     }
     let group = ServiceGroup(services: [restarting], logger: logger)
     try await withThrowingTaskGroup(of: Void.self) { tasks in
@@ -54,9 +54,9 @@ import Testing
     defer { change.finish() }
     let (events, continuation) = AsyncStream.makeStream(of: String.self)
     let restarting = RestartingServiceGroup(settings, logger: logger) { settings in
-      [Server(settings: settings) { continuation.yield($0) }]
+      [RecordingService(settings: settings) { continuation.yield($0) }]
     }
-    let other = Server(settings: 0) { continuation.yield($0) }
+    let other = RecordingService(settings: 0) { continuation.yield($0) }
     let group = ServiceGroup(services: [restarting, other], logger: logger)
     try await withThrowingTaskGroup(of: Void.self) { tasks in
       tasks.addTask { try await group.run() }
@@ -70,7 +70,7 @@ import Testing
     let (settings, change) = AsyncStream.makeStream(of: Int.self)
     change.yield(-1)
     let restarting = RestartingServiceGroup(settings, logger: logger) { settings in
-      [Server(settings: settings) { _ in }]
+      [RecordingService(settings: settings) { _ in }]
     }
     await #expect(throws: Failure.self) { try await restarting.run() }
   }

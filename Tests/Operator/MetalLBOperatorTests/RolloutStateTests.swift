@@ -43,7 +43,7 @@ import Testing
     var controller: Deployment? = RolloutStateTests.deployment()
     var speaker: DaemonSet? = RolloutStateTests.daemonSet()
     /// The workload that is expected to be reported as not ready, or `nil` if all are ready.
-    var unreadyWorkload: String?
+    var expectedUnreadyWorkload: String?
 
     var rolloutState: RolloutState {
       RolloutState([.deployment("controller", controller), .daemonSet("speaker", speaker)])
@@ -55,40 +55,40 @@ import Testing
     Row(testDescription: "two replicas", controller: deployment(replicas: 2, ready: 2, updated: 2)),
     Row(
       testDescription: "no Deployment", controller: nil,
-      unreadyWorkload: "Deployment controller"),
+      expectedUnreadyWorkload: "Deployment controller"),
     Row(
       testDescription: "no DaemonSet", speaker: nil,
-      unreadyWorkload: "DaemonSet speaker"),
+      expectedUnreadyWorkload: "DaemonSet speaker"),
     Row(
       testDescription: "old generation of the Deployment", controller: deployment(observed: 1),
-      unreadyWorkload: "Deployment controller"),
+      expectedUnreadyWorkload: "Deployment controller"),
     Row(
       testDescription: "old generation of the DaemonSet", speaker: daemonSet(observed: nil),
-      unreadyWorkload: "DaemonSet speaker"),
+      expectedUnreadyWorkload: "DaemonSet speaker"),
     Row(
       testDescription: "no replica ready", controller: deployment(ready: nil),
-      unreadyWorkload: "Deployment controller"),
+      expectedUnreadyWorkload: "Deployment controller"),
     Row(
       testDescription: "a replica of an old version",
       controller: deployment(replicas: 2, ready: 2, updated: 1),
-      unreadyWorkload: "Deployment controller"),
+      expectedUnreadyWorkload: "Deployment controller"),
     Row(
       testDescription: "not scheduled everywhere", speaker: daemonSet(current: 2),
-      unreadyWorkload: "DaemonSet speaker"),
+      expectedUnreadyWorkload: "DaemonSet speaker"),
     Row(
       testDescription: "a speaker not ready", speaker: daemonSet(ready: 2),
-      unreadyWorkload: "DaemonSet speaker"),
+      expectedUnreadyWorkload: "DaemonSet speaker"),
     Row(
       testDescription: "a speaker of an old version", speaker: daemonSet(updated: 2),
-      unreadyWorkload: "DaemonSet speaker"),
+      expectedUnreadyWorkload: "DaemonSet speaker"),
   ]
 
   @Test(arguments: rows) func `Names the workload that is not ready`(row: Row) throws {
     guard case .waiting(let message) = row.rolloutState else {
-      #expect(row.rolloutState == .ready && row.unreadyWorkload == nil)
+      #expect(row.rolloutState == .ready && row.expectedUnreadyWorkload == nil)
       return
     }
-    #expect(message.hasPrefix(try #require(row.unreadyWorkload)))
+    #expect(message.hasPrefix(try #require(row.expectedUnreadyWorkload)))
   }
 
   @Test func `Progress messages match the golden file`() throws {

@@ -99,7 +99,7 @@ import Testing
   @Test(.needsExclusiveCluster) func `Conditions are written if the CRD lacks observedGeneration`()
     async throws
   {
-    try await withOperatorFixture(without: "metallbs", isExclusive: true) { fixture in
+    try await withOperatorFixture(withoutCRD: "metallbs", isExclusive: true) { fixture in
       var definition = try JSONValue(
         yaml: try #require(CustomResourceDefinitions.yaml.first { $0.plural == "metallbs" }).text)
       var version = try #require(definition[path: ["spec", "versions"]]?[0])

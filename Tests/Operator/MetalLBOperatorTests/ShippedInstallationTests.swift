@@ -76,7 +76,7 @@ struct ShippedInstallationTests {
     try await withOperatorFixture(isExclusive: true) { fixture in
       try await install(.kubernetes, fixture)
       let account = try await client(forAccount: "manager-account", fixture)
-      try await fixture.withOperator(isElected: true, as: account) {
+      try await fixture.withOperator(usesLeaderElection: true, as: account) {
         try await fixture.createMetalLB()
         try await fixture.createPool("gold", ["192.0.2.0/28"])
         try await fixture.eventuallyExists(ConfigMap.self, "config")
@@ -133,7 +133,7 @@ struct ShippedInstallationTests {
       advertisement.communities = ["vpn"]
       _ = try await fixture.client.create(
         BGPAdvertisement(metadata: metadata("vpn"), spec: advertisement))
-      try await fixture.withOperator(isElected: true, as: account) {
+      try await fixture.withOperator(usesLeaderElection: true, as: account) {
         try await fixture.createMetalLB()
         try await fixture.createPool("gold", ["192.0.2.0/28"])
         try await fixture.eventuallyPool("gold", accepted: "True", reason: "Accepted")
@@ -340,7 +340,7 @@ struct ShippedInstallationTests {
       try await install(.openshift, fixture)
       let account = try await client(forAccount: "manager-account", fixture)
       let resource = SecurityContextConstraints.resource
-      try await fixture.withOperator(isElected: true, as: account) {
+      try await fixture.withOperator(usesLeaderElection: true, as: account) {
         try await fixture.createMetalLB()
         let constraints = try await fixture.cluster.eventually(resource, "metallb-speaker") {
           $0 != nil

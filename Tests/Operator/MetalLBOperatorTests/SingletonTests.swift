@@ -90,14 +90,14 @@ import Testing
 
   @Test func `Only the leader is active, and another operator can take over`() async throws {
     try await withOperatorFixture { fixture in
-      try await fixture.withOperator(identity: "one", isElected: true) {
+      try await fixture.withOperator(identity: "one", usesLeaderElection: true) {
         try await fixture.cluster.eventually(Lease.self, OperatorOptions.leaseName) {
           $0?.spec?.holderIdentity == "one"
         }
         try await fixture.createMetalLB()
         try await fixture.eventuallyCondition("Progressing", "True")
       }
-      try await fixture.withOperator(identity: "two", isElected: true) {
+      try await fixture.withOperator(identity: "two", usesLeaderElection: true) {
         try await fixture.cluster.eventually(Lease.self, OperatorOptions.leaseName) {
           $0?.spec?.holderIdentity == "two"
         }
@@ -105,7 +105,7 @@ import Testing
         try await fixture.eventuallyCondition("Available", "True")
         // A third operator does not get the Lease, so it changes nothing.
         try await fixture.withOperator(
-          ["DISABLE_NETWORK_POLICIES": "true"], identity: "three", isElected: true
+          ["DISABLE_NETWORK_POLICIES": "true"], identity: "three", usesLeaderElection: true
         ) {
           try await fixture.createMetalLB("wrong")
           try await fixture.eventuallyCondition("Degraded", "True", of: "wrong")
@@ -119,7 +119,7 @@ import Testing
 
   @Test func `Reconciles and leadership are recorded in metrics`() async throws {
     try await withOperatorFixture { fixture in
-      try await fixture.withOperator(isElected: true) {
+      try await fixture.withOperator(usesLeaderElection: true) {
         try await fixture.createMetalLB("wrong")
         try await fixture.eventuallyCondition("Degraded", "True", of: "wrong")
         try await fixture.createMetalLB()
@@ -142,7 +142,7 @@ import Testing
 
   @Test func `The leader metric is reset when the Lease is lost`() async throws {
     try await withOperatorFixture { fixture in
-      try await fixture.withOperator(isElected: true) {
+      try await fixture.withOperator(usesLeaderElection: true) {
         try await fixture.createMetalLB()
         try await fixture.eventuallyCondition("Progressing", "True")
         #expect(fixture.metrics.render().contains("metallb_operator_leader_bool 1"))

@@ -8,7 +8,7 @@ import Testing
 @testable import MetalLBOperator
 
 @Suite(.serialized, .timeLimit(.minutes(3))) struct StalePodsTests {
-  private static let account = ServiceAccount(
+  private static let speakerAccount = ServiceAccount(
     metadata: ObjectMeta(name: "speaker", creationTimestamp: Timestamp(seconds: 1000)))
 
   private static func pod(
@@ -46,7 +46,7 @@ import Testing
     ]
     for (index, item) in cases.enumerated() {
       let stale = StalePods(
-        item.pods, account: Self.account, expected: 2, now: Timestamp(seconds: item.now))
+        item.pods, account: Self.speakerAccount, expected: 2, now: Timestamp(seconds: item.now))
       #expect(stale.podsToDelete.map(\.metadata.name) == item.next, "case \(index)")
       #expect(stale.isProgressing == item.isAdvancing, "case \(index)")
     }

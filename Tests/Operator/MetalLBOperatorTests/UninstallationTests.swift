@@ -29,7 +29,7 @@ import Testing
         Lease(
           metadata: ObjectMeta(
             name: "metallb.io.metallboperator", namespace: fixture.namespace), spec: .init()))
-      try await fixture.withOperator(isElected: true) {
+      try await fixture.withOperator(usesLeaderElection: true) {
         let settings = try await fixture.eventuallyExists(ConfigMap.self, "metallb-tls-config")
         #expect(settings.metadata.ownerReferences.map(\.uid) == [uid])
         let lease = try await fixture.eventuallyExists(Lease.self, "metallb.io.metallboperator")

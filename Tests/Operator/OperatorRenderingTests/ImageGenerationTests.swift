@@ -9,9 +9,9 @@ import Testing
   struct Row: CustomTestStringConvertible {
     var image: String
     /// The expected flags of the controller and of the speaker, in that order.
-    var arguments: [[String]]
-    var probe: String
-    var scheme = "http"
+    var expectedArguments: [[String]]
+    var expectedProbeTarget: String
+    var expectedScheme = "http"
     var testDescription: String { image }
   }
 
@@ -23,30 +23,33 @@ import Testing
   @Test(arguments: [
     Row(
       image: "quay.io/metallb/COMPONENT:v0.12.1",
-      arguments: Array(
+      expectedArguments: Array(
         repeating: ["--port=9120", "--config=config", "--log-level=info"], count: 2),
-      probe: "9120/metrics"),
+      expectedProbeTarget: "9120/metrics"),
     Row(
       image: "registry.local:5000/metallb/COMPONENT:v0.15.3",
-      arguments: [
+      expectedArguments: [
         ["--port=9120", "--log-level=info", "--webhook-mode=disabled"],
         ["--port=9120", "--log-level=info"],
-      ], probe: "9120/metrics"),
+      ], expectedProbeTarget: "9120/metrics"),
     Row(
       image: "example.org/metallb/COMPONENT:v0.16.0",
-      arguments: currentArguments.map { $0.filter { !$0.hasPrefix("--health") } }, probe: "9120",
-      scheme: "https"),
+      expectedArguments: currentArguments.map { $0.filter { !$0.hasPrefix("--health") } },
+      expectedProbeTarget: "9120",
+      expectedScheme: "https"),
     Row(
-      image: "quay.io/metallb/COMPONENT:v0.16.1", arguments: currentArguments,
-      probe: "17472/healthz",
-      scheme: "https"),
+      image: "quay.io/metallb/COMPONENT:v0.16.1", expectedArguments: currentArguments,
+      expectedProbeTarget: "17472/healthz",
+      expectedScheme: "https"),
     Row(
-      image: "quay.io/metallb/COMPONENT:main", arguments: currentArguments, probe: "17472/healthz",
-      scheme: "https"),
+      image: "quay.io/metallb/COMPONENT:main", expectedArguments: currentArguments,
+      expectedProbeTarget: "17472/healthz",
+      expectedScheme: "https"),
     // Our image always gets the current flags, regardless of its tag.
     Row(
-      image: "registry.local/metallb:v0.9.0", arguments: currentArguments, probe: "17472/healthz",
-      scheme: "https"),
+      image: "registry.local/metallb:v0.9.0", expectedArguments: currentArguments,
+      expectedProbeTarget: "17472/healthz",
+      expectedScheme: "https"),
   ])
   func `Pods get the flags and probes that their image supports`(row: Row) throws {
     func reference(_ component: String) -> String {
@@ -67,14 +70,14 @@ import Testing
           $0.name.name == component && $0.value[path: ["spec", "template"]] != nil
         })
       let container = workload.value[path: ["spec", "template", "spec", "containers"]]?[0]
-      #expect(container?["args"] == .strings(row.arguments[index]))
+      #expect(container?["args"] == .strings(row.expectedArguments[index]))
       let probe = container?["livenessProbe"].flatMap { $0["httpGet"] ?? $0["tcpSocket"] }
       let port = probe?["port"]?.integerValue ?? 0
-      #expect("\(port)\(probe?["path"]?.stringValue ?? "")" == row.probe)
+      #expect("\(port)\(probe?["path"]?.stringValue ?? "")" == row.expectedProbeTarget)
       let monitor = objects.first { $0.name.name == "\(component)-monitor" }
       let endpoint = monitor?.value[path: ["spec", "endpoints"]]?[0]
-      #expect(endpoint?["scheme"] == .string(row.scheme))
-      #expect((endpoint?["tlsConfig"] != nil) == (row.scheme == "https"))
+      #expect(endpoint?["scheme"] == .string(row.expectedScheme))
+      #expect((endpoint?["tlsConfig"] != nil) == (row.expectedScheme == "https"))
     }
   }
 }

@@ -10,18 +10,18 @@ import Testing
 
 /// Checks the alerts and the dashboard with the tools that consume them.
 @Suite struct MonitoringTests {
-  private static let directory = URL(filePath: #filePath).deletingLastPathComponent()
+  private static let fixturesDirectory = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "Monitoring")
   private static let environment = ProcessInfo.processInfo.environment
-  private static let python = environment["METALLB_TEST_PYTHON"]
+  private static let pythonPath = environment["METALLB_TEST_PYTHON"]
     .flatMap { $0.isEmpty ? nil : $0 }
   private static let hasPromtool = (environment["PATH"] ?? "").split(separator: ":")
     .contains { FileManager.default.isExecutableFile(atPath: "\($0)/promtool") }
 
-  private static func dashboard() throws -> JSONValue { try JSONValue(parsing: Dashboard.text) }
+  private static func dashboard() throws -> JSONValue { try JSONValue(parsing: Dashboard.jsonText) }
 
   /// Returns the expressions of all panels, with a fixed duration in place of Grafana's interval variable.
-  private static func expressions() throws -> [String] {
+  private static func dashboardExpressions() throws -> [String] {
     (try dashboard()["panels"]?.arrayValue ?? []).flatMap { $0["targets"]?.arrayValue ?? [] }
       .compactMap { $0["expr"]?.stringValue?.replacing("$__rate_interval", with: "5m") }
   }
@@ -70,7 +70,7 @@ import Testing
       let groups: JSONValue = ["groups": [["name": "metallb.rules", "rules": .array(alerts)]]]
       try Data(try groups.yamlText().utf8).write(to: directory.appending(path: "rules.yaml"))
       try FileManager.default.copyItem(
-        at: Self.directory.appending(path: "alerts.test.yaml"),
+        at: Self.fixturesDirectory.appending(path: "alerts.test.yaml"),
         to: directory.appending(path: "alerts.test.yaml"))
       let result = try await run([
         "promtool", "test", "rules", directory.appending(path: "alerts.test.yaml").path,
@@ -81,7 +81,7 @@ import Testing
 
   @Test(.enabled(if: hasPromtool, "needs promtool, of the Debian package prometheus"))
   func `Every expression of the dashboard parses`() async throws {
-    let rules = try Self.expressions().enumerated().map { index, expression -> JSONValue in
+    let rules = try Self.dashboardExpressions().enumerated().map { index, expression -> JSONValue in
       ["record": .string("panel:\(index)"), "expr": .string(expression)]
     }
     let groups: JSONValue = ["groups": [["name": "panels", "rules": .array(rules)]]]
@@ -96,7 +96,8 @@ import Testing
   @Test func `Alerts and the dashboard use only metrics that some process exports`() throws {
     let alerts = try Self.alerts()
     #expect(alerts.count == 17)
-    let expressions = try Self.expressions() + alerts.compactMap { $0["expr"]?.stringValue }
+    let expressions =
+      try Self.dashboardExpressions() + alerts.compactMap { $0["expr"]?.stringValue }
     for expression in expressions {
       for match in expression.matches(of: /\bmetallb_\w+/) {
         let name = String(match.output).replacing(/_bucket$/, with: "")
@@ -108,7 +109,7 @@ import Testing
   @Test func `Every alert links to its own section of the runbooks`() throws {
     let page = "docs/operations/runbooks.md"
     let lines = try String(
-      contentsOf: Self.directory.appending(path: "../../../../\(page)").standardized,
+      contentsOf: Self.fixturesDirectory.appending(path: "../../../../\(page)").standardized,
       encoding: .utf8
     ).split(separator: "\n")
     #expect(OperatorEnvironment.defaultRunbooksURL.hasSuffix("/\(page)"))
@@ -128,16 +129,17 @@ import Testing
     }
   }
 
-  @Test(.enabled(if: python != nil, "needs METALLB_TEST_PYTHON=$(hack/python-packages)"))
+  @Test(.enabled(if: pythonPath != nil, "needs METALLB_TEST_PYTHON=$(hack/python-packages)"))
   func `The dashboard matches Grafana's schema, and a misspelled field does not`() async throws {
-    let python = try #require(Self.python)
-    let misspelled = Dashboard.text.replacing("\"targets\"", with: "\"target\"", maxReplacements: 1)
+    let python = try #require(Self.pythonPath)
+    let misspelled = Dashboard.jsonText.replacing(
+      "\"targets\"", with: "\"target\"", maxReplacements: 1)
     try await withTemporaryDirectory { directory in
-      for (text, isValid) in [(Dashboard.text, true), (misspelled, false)] {
+      for (text, isValid) in [(Dashboard.jsonText, true), (misspelled, false)] {
         let file = directory.appending(path: "dashboard.json")
         try Data(text.utf8).write(to: file)
         let result = try await run([
-          python, Self.directory.appending(path: "check-dashboard.py").path, file.path,
+          python, Self.fixturesDirectory.appending(path: "check-dashboard.py").path, file.path,
         ])
         #expect(result.isSuccess == isValid, "\(result.output)")
       }

@@ -56,8 +56,8 @@ import Testing
   ]
 
   /// Returns all policies and Pods in the namespace, with several `floatingIPHook` endpoints configured.
-  private static func policies(
-    _ platform: Platform
+  private static func policiesAndPods(
+    on platform: Platform
   ) throws -> (policies: [NetworkPolicy], pods: [PodTemplateSpec]) {
     let image = try ImageReference(Installation.defaultImage)
     var input = try WorkloadsTests.input(platform)
@@ -111,13 +111,13 @@ import Testing
     connection: Connection
   ) throws {
     for platform in Platform.allCases {
-      let (policies, pods) = try Self.policies(platform)
+      let (policies, pods) = try Self.policiesAndPods(on: platform)
       #expect(Self.allows(connection, policies, pods) { $0.egress }, "\(platform)")
     }
   }
 
   @Test func `The port of OpenShift's DNS servers is allowed`() throws {
-    let (policies, pods) = try Self.policies(.openshift)
+    let (policies, pods) = try Self.policiesAndPods(on: .openshift)
     for pod in [Self.controllerLabels, Self.webhookServerLabels, Self.operatorLabels] {
       #expect(Self.allows(Connection(pod, 5353, over: "UDP", ""), policies, pods) { $0.egress })
     }
@@ -126,12 +126,12 @@ import Testing
   @Test(arguments: incomingConnections) func `Ingress to servers is allowed`(connection: Connection)
     throws
   {
-    let (policies, pods) = try Self.policies(.kubernetes)
+    let (policies, pods) = try Self.policiesAndPods(on: .kubernetes)
     #expect(Self.allows(connection, policies, pods) { $0.ingress })
   }
 
   @Test func `All other traffic is denied`() throws {
-    let (policies, pods) = try Self.policies(.kubernetes)
+    let (policies, pods) = try Self.policiesAndPods(on: .kubernetes)
     for connection in [
       Connection(Self.controllerLabels, 25, "mail"),
       Connection(Self.controllerLabels, 123, over: "UDP", "time"),

@@ -60,7 +60,9 @@ import Testing
 
   private static let cipherSuite = "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"
 
-  private static func settings(_ options: OperatorEnvironment.TLSOptions) throws -> [String?] {
+  private static func configMapValues(for options: OperatorEnvironment.TLSOptions) throws
+    -> [String?]
+  {
     let data = try TLSSettings.configMap(options, namespace: "a").value["data"]
     return ["TLS_CIPHER_SUITES", "TLS_CURVE_PREFERENCES", "TLS_MIN_VERSION"].map {
       data?[$0]?.stringValue
@@ -76,12 +78,13 @@ import Testing
     for version in ["", "VersionTLS13"] {
       let environment = try OperatorEnvironment(
         variables: variables.merging(["TLS_MIN_VERSION": version]) { $1 })
-      #expect(try Self.settings(environment.tls) == ["", "29", version])
+      #expect(try Self.configMapValues(for: environment.tls) == ["", "29", version])
     }
     for version in ["VersionTLS10", "VersionTLS11", "VersionTLS12"] {
       let environment = try OperatorEnvironment(
         variables: variables.merging(["TLS_MIN_VERSION": version]) { $1 })
-      #expect(try Self.settings(environment.tls) == [Self.cipherSuite, "29", "VersionTLS12"])
+      #expect(
+        try Self.configMapValues(for: environment.tls) == [Self.cipherSuite, "29", "VersionTLS12"])
     }
   }
 
@@ -94,7 +97,7 @@ import Testing
           "ciphers": ["ECDHE-RSA-AES128-GCM-SHA256"], "minTLSVersion": .string(version),
         ],
       ])
-      #expect(try Self.settings(options) == ["", "", "VersionTLS13"])
+      #expect(try Self.configMapValues(for: options) == ["", "", "VersionTLS13"])
     }
   }
 
@@ -105,7 +108,7 @@ import Testing
     #expect(TLSProfile.options(["spec": spec]).minVersion == "VersionTLS13")
   }
 
-  private static func clusterOperator(_ version: String) -> JSONValue {
+  private static func clusterOperator(version: String) -> JSONValue {
     [
       "status": [
         "versions": [
@@ -124,7 +127,8 @@ import Testing
     version: String, isCapable: Bool?
   ) throws {
     let minimum = try #require(SemanticVersion("4.17.0-0"))
-    switch NetworkOperator.frrK8sSupport(of: Self.clusterOperator(version), minimumVersion: minimum)
+    switch NetworkOperator.frrK8sSupport(
+      of: Self.clusterOperator(version: version), minimumVersion: minimum)
     {
     case .supported: #expect(isCapable == true)
     case .tooOld(let text):

@@ -143,7 +143,7 @@ import Testing
         let descriptors = entry[key]?.arrayValue ?? []
         let paths = descriptors.compactMap { $0["path"]?.stringValue }
         // Fields inside standard Kubernetes types, such as affinities, need no descriptors.
-        let expected = Self.paths(schema[path: ["properties", part]], prefix: "").filter {
+        let expected = Self.fieldPaths(in: schema[path: ["properties", part]], prefix: "").filter {
           !$0.contains(/(affinity|[rR]esources|Tolerations\[0\])\./)
         }
         #expect(Set(paths) == expected, "\(name)")
@@ -155,13 +155,13 @@ import Testing
   }
 
   /// Returns the paths of all fields in a schema.
-  private static func paths(_ schema: JSONValue?, prefix: String) -> Set<String> {
+  private static func fieldPaths(in schema: JSONValue?, prefix: String) -> Set<String> {
     var found: Set<String> = []
     for (name, field) in schema?["properties"]?.objectValue ?? [:] {
       let path = prefix.isEmpty ? name : "\(prefix).\(name)"
       found.insert(path)
-      found.formUnion(paths(field, prefix: path))
-      found.formUnion(paths(field["items"], prefix: "\(path)[0]"))
+      found.formUnion(fieldPaths(in: field, prefix: path))
+      found.formUnion(fieldPaths(in: field["items"], prefix: "\(path)[0]"))
     }
     return found
   }

@@ -93,54 +93,58 @@ import Testing
 
   struct InvalidCase: CustomTestStringConvertible {
     var variables: [String: String]
-    var problem: OperatorEnvironmentError.Problem
-    var testDescription: String { "\(problem)" }
+    var expectedProblem: OperatorEnvironmentError.Problem
+    var testDescription: String { "\(expectedProblem)" }
   }
 
   @Test(arguments: [
-    InvalidCase(variables: ["OPERATOR_NAMESPACE": ""], problem: .missing("OPERATOR_NAMESPACE")),
-    InvalidCase(variables: ["CONTROLLER_IMAGE": ""], problem: .missing("CONTROLLER_IMAGE")),
+    InvalidCase(
+      variables: ["OPERATOR_NAMESPACE": ""], expectedProblem: .missing("OPERATOR_NAMESPACE")),
+    InvalidCase(variables: ["CONTROLLER_IMAGE": ""], expectedProblem: .missing("CONTROLLER_IMAGE")),
     InvalidCase(
       variables: ["UPSTREAM_IMAGES": "yes"],
-      problem: .invalidBoolean(name: "UPSTREAM_IMAGES", value: "yes")),
-    InvalidCase(variables: ["SPEAKER_IMAGE": ""], problem: .missing("SPEAKER_IMAGE")),
+      expectedProblem: .invalidBoolean(name: "UPSTREAM_IMAGES", value: "yes")),
+    InvalidCase(variables: ["SPEAKER_IMAGE": ""], expectedProblem: .missing("SPEAKER_IMAGE")),
     InvalidCase(
       variables: ["SPEAKER_IMAGE": "a:b:c d"],
-      problem: .invalidImage(name: "SPEAKER_IMAGE", value: "a:b:c d", .malformedTag("c d"))),
+      expectedProblem: .invalidImage(name: "SPEAKER_IMAGE", value: "a:b:c d", .malformedTag("c d"))),
     InvalidCase(
-      variables: ["METRICS_PORT": "0"], problem: .invalidPort(name: "METRICS_PORT", value: "0")),
+      variables: ["METRICS_PORT": "0"],
+      expectedProblem: .invalidPort(name: "METRICS_PORT", value: "0")),
     InvalidCase(
       variables: ["METRICS_PORT": "65536"],
-      problem: .invalidPort(name: "METRICS_PORT", value: "65536")
+      expectedProblem: .invalidPort(name: "METRICS_PORT", value: "65536")
     ),
     InvalidCase(
       variables: ["KUBERNETES_API_PORT": "https"],
-      problem: .invalidPort(name: "KUBERNETES_API_PORT", value: "https")),
+      expectedProblem: .invalidPort(name: "KUBERNETES_API_PORT", value: "https")),
     InvalidCase(
       variables: ["METRICS_PORT": "7946"],
-      problem: .portConflict("MEMBER_LIST_BIND_PORT", "METRICS_PORT", 7946)),
+      expectedProblem: .portConflict("MEMBER_LIST_BIND_PORT", "METRICS_PORT", 7946)),
     InvalidCase(
       variables: ["DEPLOY_SERVICEMONITORS": "true", "DEPLOY_PODMONITORS": "true"],
-      problem: .mutuallyExclusive("DEPLOY_SERVICEMONITORS=true", "DEPLOY_PODMONITORS=true")),
-    InvalidCase(variables: ["TLS_MIN_VERSION": "1.2"], problem: .invalidTLSVersion("1.2")),
+      expectedProblem: .mutuallyExclusive("DEPLOY_SERVICEMONITORS=true", "DEPLOY_PODMONITORS=true")),
+    InvalidCase(variables: ["TLS_MIN_VERSION": "1.2"], expectedProblem: .invalidTLSVersion("1.2")),
     InvalidCase(
-      variables: ["TLS_CURVE_PREFERENCES": "29,,23"], problem: .invalidCurveList("29,,23")),
-    InvalidCase(variables: ["TLS_CURVE_PREFERENCES": "29,29"], problem: .invalidCurveList("29,29")),
-    InvalidCase(variables: ["TLS_CURVE_PREFERENCES": "1"], problem: .invalidCurveList("1")),
-    InvalidCase(variables: ["TLS_CURVE_PREFERENCES": "x"], problem: .invalidCurveList("x")),
+      variables: ["TLS_CURVE_PREFERENCES": "29,,23"], expectedProblem: .invalidCurveList("29,,23")),
+    InvalidCase(
+      variables: ["TLS_CURVE_PREFERENCES": "29,29"], expectedProblem: .invalidCurveList("29,29")),
+    InvalidCase(variables: ["TLS_CURVE_PREFERENCES": "1"], expectedProblem: .invalidCurveList("1")),
+    InvalidCase(variables: ["TLS_CURVE_PREFERENCES": "x"], expectedProblem: .invalidCurveList("x")),
     InvalidCase(
       variables: ["TLS_CIPHER_SUITES": "TLS_AES_128_GCM_SHA256,AES128-SHA"],
-      problem: .unknownCipherSuite("AES128-SHA")),
+      expectedProblem: .unknownCipherSuite("AES128-SHA")),
     InvalidCase(
       variables: ["FRR_IMAGE": "frr@sha256:x"],
-      problem: .invalidImage(name: "FRR_IMAGE", value: "frr@sha256:x", .malformedDigest("sha256:x"))
+      expectedProblem: .invalidImage(
+        name: "FRR_IMAGE", value: "frr@sha256:x", .malformedDigest("sha256:x"))
     ),
     InvalidCase(
       variables: ["CNO_MIN_FRRK8S_VERSION": "4.17"],
-      problem: .invalidVersion(name: "CNO_MIN_FRRK8S_VERSION", value: "4.17")),
+      expectedProblem: .invalidVersion(name: "CNO_MIN_FRRK8S_VERSION", value: "4.17")),
   ])
   func `An invalid variable is reported by name`(fixture: InvalidCase) {
-    #expect(throws: OperatorEnvironmentError(problems: [fixture.problem])) {
+    #expect(throws: OperatorEnvironmentError(problems: [fixture.expectedProblem])) {
       try OperatorEnvironment(variables: Self.minimalVariables.merging(fixture.variables) { $1 })
     }
   }

@@ -29,7 +29,7 @@ private func valuesByKindAndName(_ objects: [RenderedObject]) -> [String: JSONVa
 
 private func differences(_ path: String, _ old: JSONValue, _ new: JSONValue) -> Set<String> {
   if old == new { return [] }
-  if let old = members(old), let new = members(new) {
+  if let old = membersByName(of: old), let new = membersByName(of: new) {
     var result: Set<String> = []
     for key in Set(old.keys).union(new.keys) {
       let below = "\(path).\(key)"
@@ -57,7 +57,7 @@ private func scalarSuffix(for value: JSONValue) -> String {
 }
 
 /// Returns the members of an object, or the items of a list of named objects keyed by name.
-private func members(_ value: JSONValue) -> [String: JSONValue]? {
+private func membersByName(of value: JSONValue) -> [String: JSONValue]? {
   if let object = value.objectValue {
     return Dictionary(object.map { ($0.key, $0.value) }, uniquingKeysWith: { $1 })
   }

@@ -24,9 +24,9 @@ struct SCCAdmission {
   struct Rejection: Error, Equatable { var violations: [String: Set<Violation>] }
 
   /// The SCCs of the cluster, keyed by name.
-  var constraints: [String: Constraints]
+  var constraintsByName: [String: Constraints]
   /// The names of the SCCs that each service account may use in addition to `restricted-v2`.
-  var grants: [String: [String]]
+  var sccNamesByAccount: [String: [String]]
   /// The namespace's range of UIDs and GIDs.
   var idRange: Range<Int64>
   var seLinuxLevel: String
@@ -34,10 +34,11 @@ struct SCCAdmission {
   /// Returns the first SCC that admits a Pod, and the Pod with the defaults of that SCC.
   func admit(_ template: PodTemplateSpec) throws(Rejection) -> (scc: String, pod: PodSpec) {
     let required = template.metadata.annotations["openshift.io/required-scc"]
-    let usable = ["restricted-v2"] + (grants[template.spec.serviceAccountName ?? ""] ?? [])
+    let usable =
+      ["restricted-v2"] + (sccNamesByAccount[template.spec.serviceAccountName ?? ""] ?? [])
     var violations: [String: Set<Violation>] = [:]
     for name in usable where required == nil || name == required {
-      guard let scc = constraints[name] else { continue }
+      guard let scc = constraintsByName[name] else { continue }
       let pod = applyingDefaults(to: template.spec, from: scc)
       let found = self.violations(of: pod, scc)
       if found.isEmpty { return (name, pod) }

@@ -7,12 +7,12 @@ import Testing
 /// Checks that OpenShift admits and starts every Pod that MetalLB creates. The `SCCAdmission` model is itself checked
 /// against the real admission results in `Recordings`.
 @Suite struct SCCAdmissionTests {
-  private let installation: [RenderedObject]
+  private let installedObjects: [RenderedObject]
   /// A cluster with OpenShift's default SCCs and the permissions of the OpenShift manifest.
   private let cluster: SCCAdmission
 
   init() throws {
-    let objects = try Self.installation(.openshift)
+    let objects = try Self.installedObjects(.openshift)
     var grants: [String: [String]] = [:]
     for binding in objects where binding.resource == RoleBinding.resource {
       let roleName = binding.value[path: ["roleRef", "name"]]?.stringValue
@@ -24,22 +24,23 @@ import Testing
       }
     }
     var constraints: [String: SCCAdmission.Constraints] = [:]
-    for scc in try Self.records("stored-sccs.jsonl") {
+    for scc in try Self.jsonLines(inRecording: "stored-sccs.jsonl") {
       constraints[scc["name"]?.stringValue ?? ""] = try scc.decode(SCCAdmission.Constraints.self)
     }
     let annotations = try JSONValue(parsing: Self.recording(named: "namespace.json"))["annotations"]
     let range = (annotations?["openshift.io/sa.scc.uid-range"]?.stringValue ?? "")
       .split(separator: "/").compactMap { Int64($0) }
-    installation = objects
+    installedObjects = objects
     cluster = SCCAdmission(
-      constraints: constraints, grants: grants, idRange: range[0]..<range[0] + range[1],
+      constraintsByName: constraints, sccNamesByAccount: grants,
+      idRange: range[0]..<range[0] + range[1],
       seLinuxLevel: annotations?["openshift.io/sa.scc.mcs"]?.stringValue ?? "")
   }
 
   // MARK: The model
 
   @Test func `The model reproduces the recorded admissions`() throws {
-    let records = try Self.records("admitted-pods.jsonl")
+    let records = try Self.jsonLines(inRecording: "admitted-pods.jsonl")
     #expect(records.count == 9)
     for record in records {
       let scenario = record["case"]?.stringValue ?? ""
@@ -63,11 +64,12 @@ import Testing
 
   @Test func `The default SCC of the speakers matches the recorded SCC`() throws {
     let rendered = try cluster(with: Self.input(.native, []))
-    #expect(rendered.constraints["metallb-speaker"] == cluster.constraints["metallb-speaker"])
+    #expect(
+      rendered.constraintsByName["metallb-speaker"] == cluster.constraintsByName["metallb-speaker"])
   }
 
   @Test func `The model rejects the Deployments of the Kubernetes manifest`() throws {
-    let templates = try Self.templates(Self.installation(.kubernetes))
+    let templates = try Self.podTemplates(in: Self.installedObjects(.kubernetes))
     #expect(templates.count == 2)
     for template in templates.values {
       #expect(throws: SCCAdmission.Rejection(violations: ["restricted-v2": [.user, .fsGroup]])) {
@@ -78,19 +80,19 @@ import Testing
 
   @Test func `The model rejects a speaker whose SCC is too narrow or missing`() throws {
     let speaker = try #require(
-      try Self.templates(Workloads.render(Self.input(.native, [.hostRules])))["speaker"])
+      try Self.podTemplates(in: Workloads.render(Self.input(.native, [.hostRules])))["speaker"])
     let rejection = SCCAdmission.Rejection(
       violations: ["metallb-speaker": [.capability("NET_ADMIN")]])
     #expect(throws: rejection) { try cluster.admit(speaker) }
     var withoutSCC = cluster
-    withoutSCC.constraints["metallb-speaker"] = nil
+    withoutSCC.constraintsByName["metallb-speaker"] = nil
     #expect(throws: SCCAdmission.Rejection(violations: [:])) { try withoutSCC.admit(speaker) }
   }
 
   // MARK: The rendered Pods
 
   @Test func `The Pods of the OpenShift manifest start under restricted-v2`() throws {
-    let templates = try Self.templates(installation)
+    let templates = try Self.podTemplates(in: installedObjects)
     #expect(templates.count == 2)
     for (name, template) in templates {
       let (scc, pod) = try cluster.admit(template)
@@ -113,7 +115,7 @@ import Testing
       let objects = try Workloads.render(Self.input(backend, options))
       let cluster = try cluster(with: objects)
       var used: [String: String] = [:]
-      for (name, template) in try Self.templates(objects) {
+      for (name, template) in try Self.podTemplates(in: objects) {
         let (scc, pod) = try cluster.admit(template)
         #expect(SCCAdmission.canStart(pod), "\(name) with \(options)")
         used[name] = scc
@@ -129,7 +131,7 @@ import Testing
       try [[], [Option.hostRules, .realTimeBFD]].map { try Self.input(backend, $0) }
     }
     let speakers = try inputs.map {
-      try #require(try Self.templates(Workloads.render($0))["speaker"])
+      try #require(try Self.podTemplates(in: Workloads.render($0))["speaker"])
     }
     for old in speakers {
       // Admission must leave the FRR container unchanged, because FRR needs the default container capabilities.
@@ -148,13 +150,13 @@ import Testing
   {
     var input = try Self.input(.native, [])
     input.capabilitiesInUse = ["SYS_MODULE"]
-    #expect(try cluster(with: input).constraints == cluster.constraints)
+    #expect(try cluster(with: input).constraintsByName == cluster.constraintsByName)
   }
 
   @Test(arguments: BGPBackend.allCases)
   func `The priority class check does not depend on the speakers' SCC`(backend: BGPBackend) throws {
     var cluster = cluster
-    cluster.grants = [:]
+    cluster.sccNamesByAccount = [:]
     for component in ["speaker", "controller", "frr-k8s", "statuscleaner"] {
       let pod = Workloads.dryRunPod(of: component, try Self.input(backend, [.hostRules]))
       _ = try cluster.admit(PodTemplateSpec(metadata: pod.metadata, spec: try #require(pod.spec)))
@@ -198,7 +200,7 @@ import Testing
     return input
   }
 
-  private static func installation(_ platform: Platform) throws -> [RenderedObject] {
+  private static func installedObjects(_ platform: Platform) throws -> [RenderedObject] {
     try Installation(platform: platform, image: ImageReference("example.org/metallb:1")).objects()
   }
 
@@ -210,12 +212,13 @@ import Testing
   private func cluster(with objects: [RenderedObject]) throws -> SCCAdmission {
     let scc = try #require(objects.first { $0.resource == SecurityContextConstraints.resource })
     var cluster = cluster
-    cluster.constraints[scc.name.name] = try scc.value.decode(SCCAdmission.Constraints.self)
+    cluster.constraintsByName[scc.name.name] = try scc.value.decode(SCCAdmission.Constraints.self)
     return cluster
   }
 
   /// Returns the Pod template of each workload in `objects`, keyed by workload name.
-  private static func templates(_ objects: [RenderedObject]) throws -> [String: PodTemplateSpec] {
+  private static func podTemplates(in objects: [RenderedObject]) throws -> [String: PodTemplateSpec]
+  {
     var templates: [String: PodTemplateSpec] = [:]
     for object in objects {
       guard let template = object.value[path: ["spec", "template"]] else { continue }
@@ -231,7 +234,7 @@ import Testing
     return try String(contentsOf: directory.appending(path: "Recordings/\(file)"), encoding: .utf8)
   }
 
-  private static func records(_ file: String) throws -> [JSONValue] {
+  private static func jsonLines(inRecording file: String) throws -> [JSONValue] {
     try recording(named: file).split(separator: "\n").map { try JSONValue(parsing: String($0)) }
   }
 

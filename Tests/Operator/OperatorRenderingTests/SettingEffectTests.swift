@@ -37,7 +37,7 @@ import Testing
     }
   }
 
-  @Test(arguments: specSettings + configSettings + environmentSettings)
+  @Test(arguments: specSettings + componentConfigSettings + environmentSettings)
   func `A setting changes only the expected fields`(setting: Setting) throws {
     var before = try BackendRenderingTests.input(setting.backend, setting.platform)
     // The default priority classes are tested elsewhere.
@@ -95,7 +95,7 @@ import Testing
         [
           controllerContainer, speakerContainer, "\(frrK8sTemplate).spec.containers.controller",
           "\(frrK8sTemplate).spec.containers.frr-status", cleanerContainer,
-        ].flatMap { argumentChanges($0, "--log-level=info", "--log-level=debug") })
+        ].flatMap { argumentChanges(in: $0, from: "--log-level=info", to: "--log-level=debug") })
     ) { $0.logLevel = "debug" },
     .spec("empty logLevel", changes: []) { $0.logLevel = "" },
     // These tests use upstream's speaker image, which has no flag for this setting.
@@ -132,7 +132,8 @@ import Testing
       "frrk8sConfig.namespace", .frrK8sExternal,
       changes: Set(
         argumentChanges(
-          speakerContainer, "--frrk8s-namespace=frr-k8s-system", "--frrk8s-namespace=there"))
+          in: speakerContainer, from: "--frrk8s-namespace=frr-k8s-system",
+          to: "--frrk8s-namespace=there"))
     ) {
       $0.frrk8sConfig = .init()
       $0.frrk8sConfig?.namespace = "there"
@@ -154,7 +155,7 @@ import Testing
     },
   ]
 
-  private static func config(
+  private static func componentConfig(
     _ change: (inout MetalLB.ComponentConfig) -> Void
   ) -> MetalLB.ComponentConfig {
     var config = MetalLB.ComponentConfig()
@@ -162,7 +163,7 @@ import Testing
     return config
   }
 
-  private static let configSettings: [Setting] = [
+  private static let componentConfigSettings: [Setting] = [
     .spec(
       "speakerConfig.priorityClassName", .frrK8s,
       changes: [
@@ -170,7 +171,7 @@ import Testing
         "+\(frrK8sTemplate).spec.priorityClassName=high",
         "+\(cleanerTemplate).spec.priorityClassName=high",
       ]
-    ) { $0.speakerConfig = config { $0.priorityClassName = "high" } },
+    ) { $0.speakerConfig = componentConfig { $0.priorityClassName = "high" } },
     .spec(
       "speakerConfig.runtimeClassName", .frrK8s,
       changes: [
@@ -178,22 +179,22 @@ import Testing
         "+\(frrK8sTemplate).spec.runtimeClassName=kata",
         "+\(cleanerTemplate).spec.runtimeClassName=kata",
       ]
-    ) { $0.speakerConfig = config { $0.runtimeClassName = "kata" } },
+    ) { $0.speakerConfig = componentConfig { $0.runtimeClassName = "kata" } },
     .spec(
       "speakerConfig.affinity", .frrK8s,
       changes: ["+\(speakerTemplate).spec.affinity", "+\(frrK8sTemplate).spec.affinity"]
-    ) { $0.speakerConfig = config { $0.affinity = ["nodeAffinity": [:]] } },
+    ) { $0.speakerConfig = componentConfig { $0.affinity = ["nodeAffinity": [:]] } },
     .spec(
       "speakerConfig.annotations", .frrK8s, changes: ["+\(speakerTemplate).metadata.annotations"]
-    ) { $0.speakerConfig = config { $0.annotations = ["a": "b"] } },
+    ) { $0.speakerConfig = componentConfig { $0.annotations = ["a": "b"] } },
     .spec(
       "speakerConfig.resources", .frrK8s,
       changes: [
         "+\(speakerContainer).resources", "+\(frrK8sTemplate).spec.containers.controller.resources",
       ]
-    ) { $0.speakerConfig = config { $0.resources = ["limits": ["cpu": "1"]] } },
+    ) { $0.speakerConfig = componentConfig { $0.resources = ["limits": ["cpu": "1"]] } },
     .spec("speakerConfig.resources", .frr, changes: ["+\(speakerContainer).resources"]) {
-      $0.speakerConfig = config { $0.resources = ["limits": ["cpu": "1"]] }
+      $0.speakerConfig = componentConfig { $0.resources = ["limits": ["cpu": "1"]] }
     },
     .spec(
       "controllerConfig", .frrK8s,
@@ -204,7 +205,7 @@ import Testing
         "+\(controllerContainer).resources",
       ]
     ) {
-      $0.controllerConfig = config {
+      $0.controllerConfig = componentConfig {
         $0.priorityClassName = "high"
         $0.runtimeClassName = "kata"
         $0.affinity = ["podAffinity": [:]]
@@ -221,7 +222,7 @@ import Testing
     Setting(name, backend, platform, expectedChanges: changes) { try apply(&$0.environment) }
   }
 
-  private static func argumentChanges(_ container: String, _ old: String?, _ new: String?)
+  private static func argumentChanges(in container: String, from old: String?, to new: String?)
     -> [String]
   {
     [old.map { "\(container).args: -\($0)" }, new.map { "\(container).args: +\($0)" }]
@@ -259,7 +260,7 @@ import Testing
       "METRICS_PORT", .frrK8s,
       changes: Set(
         [controllerContainer, speakerContainer].flatMap {
-          argumentChanges($0, "--port=9120", "--port=29150")
+          argumentChanges(in: $0, from: "--port=9120", to: "--port=29150")
             + ["\($0).ports.metricshttps.containerPort: 9120 > 29150"]
         })
     ) { $0.ports.metrics = 29150 },
@@ -267,8 +268,8 @@ import Testing
       "FRR_METRICS_PORT", .frr,
       changes: Set(
         argumentChanges(
-          "\(speakerTemplate).spec.containers.frr-metrics", "--metrics-port=9121",
-          "--metrics-port=29151")
+          in: "\(speakerTemplate).spec.containers.frr-metrics", from: "--metrics-port=9121",
+          to: "--metrics-port=29151")
           + [
             "\(speakerTemplate).spec.containers.frr-metrics.ports.frrmetricshttps.containerPort: 9121 > 29151",
             "\(speakerTemplate).spec.containers.frr.livenessProbe.httpGet.port: 9121 > 29151",
@@ -288,18 +289,20 @@ import Testing
       "OPERAND_LIVENESS_PORT",
       changes: Set(
         [controllerContainer, speakerContainer].flatMap {
-          argumentChanges($0, "--health-probe-port=17472", "--health-probe-port=7472") + [
-            "\($0).livenessProbe.httpGet.port: 17472 > 7472",
-            "\($0).readinessProbe.httpGet.port: 17472 > 7472",
-          ]
+          argumentChanges(in: $0, from: "--health-probe-port=17472", to: "--health-probe-port=7472")
+            + [
+              "\($0).livenessProbe.httpGet.port: 17472 > 7472",
+              "\($0).readinessProbe.httpGet.port: 17472 > 7472",
+            ]
         })
     ) { $0.ports.liveness = 7472 },
     environment(
       "FRRK8S_HTTPS_METRICS_PORT", .frrK8s,
       changes: Set(
         argumentChanges(
-          "\(frrK8sTemplate).spec.containers.controller", "--metrics-bind-address=0.0.0.0:9140",
-          "--metrics-bind-address=0.0.0.0:9240")
+          in: "\(frrK8sTemplate).spec.containers.controller",
+          from: "--metrics-bind-address=0.0.0.0:9140",
+          to: "--metrics-bind-address=0.0.0.0:9240")
           + [
             "\(frrK8sTemplate).spec.containers.controller.ports.metricshttps.containerPort: 9140 > 9240"
           ])
@@ -310,7 +313,7 @@ import Testing
         [
           controllerContainer, speakerContainer, "\(frrK8sTemplate).spec.containers.controller",
           "\(frrK8sTemplate).spec.containers.frr-metrics", cleanerContainer,
-        ].flatMap { argumentChanges($0, nil, "--tls-min-version=VersionTLS12") })
+        ].flatMap { argumentChanges(in: $0, from: nil, to: "--tls-min-version=VersionTLS12") })
     ) { $0.tls.minVersion = "VersionTLS12" },
     environment(
       "TLS_CIPHER_SUITES and TLS_CURVE_PREFERENCES", .frr,
@@ -318,9 +321,9 @@ import Testing
         [
           controllerContainer, speakerContainer, "\(speakerTemplate).spec.containers.frr-metrics",
         ].flatMap {
-          argumentChanges($0, nil, "--tls-cipher-suites=A,B")
-            + argumentChanges($0, nil, "--tls-curve-preferences=29")
-            + argumentChanges($0, nil, "--tls-min-version=VersionTLS12")
+          argumentChanges(in: $0, from: nil, to: "--tls-cipher-suites=A,B")
+            + argumentChanges(in: $0, from: nil, to: "--tls-curve-preferences=29")
+            + argumentChanges(in: $0, from: nil, to: "--tls-min-version=VersionTLS12")
         })
     ) {
       // No server accepts a version below TLS 1.2.
@@ -333,7 +336,7 @@ import Testing
     },
     environment(
       "IGNORE_EXCLUDE_LB",
-      changes: Set(argumentChanges(speakerContainer, nil, "--ignore-exclude-lb"))
+      changes: Set(argumentChanges(in: speakerContainer, from: nil, to: "--ignore-exclude-lb"))
     ) { $0.ignoresExclusionLabel = true },
     environment("DISABLE_NETWORK_POLICIES", changes: ["-NetworkPolicy controller"]) {
       $0.createsNetworkPolicies = false

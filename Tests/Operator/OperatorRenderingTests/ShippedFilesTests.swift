@@ -6,11 +6,11 @@ import Testing
 
 /// Checks that `bundle/` matches the output of `metallb render`.
 @Suite struct ShippedFilesTests {
-  private static let directory = URL(filePath: #filePath).deletingLastPathComponent()
+  private static let bundleDirectory = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "../../../bundle").standardized
 
   /// Returns the expected contents of the directory, keyed by path.
-  static func files() throws -> [String: String] {
+  static func expectedFiles() throws -> [String: String] {
     let image = try ImageReference(Installation.defaultImage)
     var files: [String: String] = [:]
     for platform in Platform.allCases {
@@ -30,8 +30,8 @@ import Testing
   }
 
   @Test func `Every shipped file matches the rendered output`() throws {
-    for (path, text) in try Self.files() {
-      let url = Self.directory.appending(path: path)
+    for (path, text) in try Self.expectedFiles() {
+      let url = Self.bundleDirectory.appending(path: path)
       try FileManager.default.createDirectory(
         at: url.deletingLastPathComponent(), withIntermediateDirectories: true)
       try expectFile(text, at: url, sourceLocation: #_sourceLocation)
@@ -40,20 +40,20 @@ import Testing
 
   @Test func `The latest changelog entry is for the current version`() throws {
     let text = try String(
-      contentsOf: Self.directory.appending(path: "../CHANGELOG.md"), encoding: .utf8)
+      contentsOf: Self.bundleDirectory.appending(path: "../CHANGELOG.md"), encoding: .utf8)
     let heading = text.split(separator: "\n").first { $0.hasPrefix("## ") }
     #expect(heading?.hasPrefix("## \(ProductVersion.current) - ") == true)
   }
 
   @Test func `No other file is shipped`() throws {
     let names = try #require(
-      FileManager.default.enumerator(atPath: Self.directory.path)?.allObjects as? [String])
+      FileManager.default.enumerator(atPath: Self.bundleDirectory.path)?.allObjects as? [String])
     let present = names.filter { name in
       var isDirectory: ObjCBool = false
       _ = FileManager.default.fileExists(
-        atPath: Self.directory.appending(path: name).path, isDirectory: &isDirectory)
+        atPath: Self.bundleDirectory.appending(path: name).path, isDirectory: &isDirectory)
       return !isDirectory.boolValue
     }
-    #expect(Set(present) == Set(try Self.files().keys))
+    #expect(Set(present) == Set(try Self.expectedFiles().keys))
   }
 }

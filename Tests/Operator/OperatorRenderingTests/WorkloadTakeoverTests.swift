@@ -15,7 +15,7 @@ import Testing
     var container = "{}"
     var pod = "{}"
     var metadata = "{}"
-    var interfaces = ExcludedInterfaces.patterns
+    var excludedInterfaces = ExcludedInterfaces.patterns
 
     var testDescription: String { "\(component) \(args) \(env) \(container) \(pod) \(metadata)" }
   }
@@ -82,7 +82,7 @@ import Testing
       "metadata": ["name": .string(change.component)],
       "spec": ["template": ["metadata": try JSONValue(yaml: change.metadata), "spec": pod]],
     ]
-    let list: JSONValue = ["announcedInterfacesToExclude": .strings(change.interfaces)]
+    let list: JSONValue = ["announcedInterfacesToExclude": .strings(change.excludedInterfaces)]
     return try WorkloadTakeover(
       of: [try #require(ExistingWorkload(change.component, object))],
       excludedInterfaces: ConfigMap(
@@ -96,7 +96,7 @@ import Testing
     Customization(env: "[{name: METALLB_BGP_TYPE, value: frr}, {name: GOMAXPROCS, value: '2'}]"),
     Customization(metadata: "{annotations: {prometheus.io/scrape: 'true'}}"),
     Customization(pod: "{priorityClassName: system-node-critical}"),
-    Customization(interfaces: ExcludedInterfaces.patterns.dropLast()),
+    Customization(excludedInterfaces: ExcludedInterfaces.patterns.dropLast()),
   ])
   func `Default settings do not block a takeover`(change: Customization) throws {
     let takeover = try self.takeover(change)
@@ -141,7 +141,7 @@ import Testing
       "{speakerConfig: {affinity: {nodeAffinity: {}}, annotations: {a: b}}}"
     ),
     (
-      Customization(interfaces: ExcludedInterfaces.patterns + ["^wg"]),
+      Customization(excludedInterfaces: ExcludedInterfaces.patterns + ["^wg"]),
       "{extensions: {excludedInterfaces: ['^wg']}}"
     ),
   ])
@@ -174,7 +174,7 @@ import Testing
       Customization(pod: "{initContainers: [{name: setup}]}"),
       Customization(pod: "{tolerations: []}"), Customization(metadata: "{labels: {team: a}}"),
       Customization(component: "controller", pod: "{hostNetwork: true}"),
-      Customization(interfaces: ExcludedInterfaces.patterns.filter { $0 != "^veth.*" }),
+      Customization(excludedInterfaces: ExcludedInterfaces.patterns.filter { $0 != "^veth.*" }),
     ]
     var text = ""
     for change in changes {

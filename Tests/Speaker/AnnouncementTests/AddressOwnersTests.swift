@@ -10,7 +10,7 @@ import Testing
 /// address.
 @Suite struct AddressOwnersTests {
   private let now = ContinuousClock.now
-  private let key = NamespacedName(namespace: "ns", name: "web")
+  private let serviceKey = NamespacedName(namespace: "ns", name: "web")
   private let addresses = ["192.168.1.240", "192.168.1.241", "192.168.1.242"]
     .compactMap { IPAddress($0) }
 
@@ -57,7 +57,7 @@ import Testing
     }
   }
 
-  private func record(_ node: String, _ terms: [Int64]) -> AddressOwners.Record {
+  private func ownershipRecord(node: String, terms: [Int64]) -> AddressOwners.Record {
     AddressOwners.Record(
       node: node, terms: Dictionary(uniqueKeysWithValues: zip(addresses, terms)))
   }
@@ -65,33 +65,39 @@ import Testing
   @Test func `The eligible node with the highest term owns the address`() throws {
     var cluster = Cluster()
     let one = [addresses[0]]
-    let records = [record("node1", [3]), record("node2", [2])]
-    let own = try cluster.reconcile(service: key, one, records: records, now: now)
+    let records = [
+      ownershipRecord(node: "node1", terms: [3]), ownershipRecord(node: "node2", terms: [2]),
+    ]
+    let own = try cluster.reconcile(service: serviceKey, one, records: records, now: now)
     #expect(own.outcome.announcement?.addresses == one)
-    #expect(cluster.ownership.owners.terms(of: key) == [addresses[0]: 3])
-    let superseded = [record("node1", [3]), record("node2", [4])]
-    let other = try cluster.reconcile(service: key, one, records: superseded, now: now)
+    #expect(cluster.ownership.owners.terms(of: serviceKey) == [addresses[0]: 3])
+    let superseded = [
+      ownershipRecord(node: "node1", terms: [3]), ownershipRecord(node: "node2", terms: [4]),
+    ]
+    let other = try cluster.reconcile(service: serviceKey, one, records: superseded, now: now)
     #expect(other.outcome == .withheld(.ownedByOtherNode("node2")))
     #expect(other.commands == [.handOver(addresses[0], within: Layer2Ownership.handoverTimeout)])
     // This node's record is outdated, so the node removes it.
-    #expect(cluster.ownership.desiredStatus(of: key, exists: true, now: now) == .absent)
+    #expect(cluster.ownership.desiredStatus(of: serviceKey, exists: true, now: now) == .absent)
   }
 
   @Test func `Upstream's order applies if any speaker cannot record owners`() throws {
     var cluster = Cluster()
     cluster.view.extensions.remove(.balancedOwnership)
     _ = cluster.ownership.assignOwners(cluster.view)
-    let records = [record("node1", [3])]
-    let change = try cluster.reconcile(service: key, [addresses[0]], records: records, now: now)
+    let records = [ownershipRecord(node: "node1", terms: [3])]
+    let change = try cluster.reconcile(
+      service: serviceKey, [addresses[0]], records: records, now: now)
     #expect(change.outcome == .withheld(.ownedByOtherNode("node3")))
-    #expect(cluster.ownership.desiredStatus(of: key, exists: true, now: now) == .absent)
+    #expect(cluster.ownership.desiredStatus(of: serviceKey, exists: true, now: now) == .absent)
   }
 
   @Test func `Upstream's order applies when two advertisements disagree on ownership`() throws {
     var cluster = Cluster()
     cluster.otherAdvertisements = [.everywhere]
     let change = try cluster.reconcile(
-      service: key, [addresses[0]], records: [record("node1", [3])], now: now)
+      service: serviceKey, [addresses[0]], records: [ownershipRecord(node: "node1", terms: [3])],
+      now: now)
     #expect(change.outcome == .withheld(.ownedByOtherNode("node3")))
   }
 
@@ -101,42 +107,44 @@ import Testing
   {
     var cluster = Cluster()
     cluster.advertisement.needsCamelCaseSupport = isCamelCase
-    let (one, records) = ([addresses[0]], [record("node1", [3])])
+    let (one, records) = ([addresses[0]], [ownershipRecord(node: "node1", terms: [3])])
     cluster.view.extensions.remove(.camelCaseValues)
-    let mixed = try cluster.reconcile(service: key, one, records: records, now: now)
+    let mixed = try cluster.reconcile(service: serviceKey, one, records: records, now: now)
     #expect((mixed.outcome == .withheld(.ownedByOtherNode("node3"))) == isCamelCase)
     cluster.view.extensions.insert(.camelCaseValues)
-    let upgraded = try cluster.reconcile(service: key, one, records: records, now: now)
+    let upgraded = try cluster.reconcile(service: serviceKey, one, records: records, now: now)
     #expect(upgraded.outcome.announcement?.addresses == one)
   }
 
   @Test func `An address stays with its owner while no endpoint is ready`() throws {
     var cluster = Cluster()
-    let records = [record("node1", [3])]
-    _ = try cluster.reconcile(service: key, [addresses[0]], records: records, now: now)
+    let records = [ownershipRecord(node: "node1", terms: [3])]
+    _ = try cluster.reconcile(service: serviceKey, [addresses[0]], records: records, now: now)
     cluster.endpoints = .none
-    let change = try cluster.reconcile(service: key, [addresses[0]], records: records, now: now)
+    let change = try cluster.reconcile(
+      service: serviceKey, [addresses[0]], records: records, now: now)
     #expect(change.outcome == .withheld(.noUsableEndpoint))
     #expect(
-      cluster.ownership.desiredStatus(of: key, exists: true, now: now)
+      cluster.ownership.desiredStatus(of: serviceKey, exists: true, now: now)
         == .standby([addresses[0]: 3]))
   }
 
   @Test func `Ownership records are kept when the speaker shuts down`() throws {
     var cluster = Cluster()
     _ = try cluster.reconcile(
-      service: key, [addresses[0]], records: [record("node1", [3])], now: now)
+      service: serviceKey, [addresses[0]], records: [ownershipRecord(node: "node1", terms: [3])],
+      now: now)
     _ = cluster.ownership.beginShutdown(within: .zero)
     _ = cluster.ownership.stop()
-    #expect(cluster.ownership.desiredStatus(of: key, exists: true, now: now) == .unchanged)
-    #expect(cluster.ownership.desiredStatus(of: key, exists: false, now: now) == .absent)
+    #expect(cluster.ownership.desiredStatus(of: serviceKey, exists: true, now: now) == .unchanged)
+    #expect(cluster.ownership.desiredStatus(of: serviceKey, exists: false, now: now) == .absent)
   }
 
   @Test func `The addresses of one Service are placed on different nodes`() throws {
     var cluster = Cluster()
     cluster.advertisement.isBalanced = false
     let change = try cluster.reconcile(
-      service: key, addresses, hasMultipleAddresses: true, now: now)
+      service: serviceKey, addresses, hasMultipleAddresses: true, now: now)
     let announcement = try #require(change.outcome.announcement)
     #expect(announcement.addresses.count == 1)
     #expect(Set(announcement.otherOwners.values) == ["node2", "node3"])
@@ -152,7 +160,7 @@ import Testing
     cluster.view.members = ["node1", "node2"]
     _ = cluster.ownership.assignOwners(cluster.view)
     let after = try cluster.reconcile(
-      service: key, addresses, hasMultipleAddresses: true, records: records, now: now)
+      service: serviceKey, addresses, hasMultipleAddresses: true, records: records, now: now)
     let own = try #require(after.outcome.announcement)
     #expect(own.addresses.contains(announcement.addresses[0]))
     for (address, node) in announcement.otherOwners where node == "node2" {
@@ -165,7 +173,7 @@ import Testing
     var cluster = Cluster()
     let sixes = ["fd98::1", "fd98::2", "fd98::3"].compactMap { IPAddress($0) }
     let change = try cluster.reconcile(
-      service: key, addresses + sixes, hasMultipleAddresses: true, now: now)
+      service: serviceKey, addresses + sixes, hasMultipleAddresses: true, now: now)
     let announcement = try #require(change.outcome.announcement)
     #expect(announcement.addresses.count == 2)
     let index = try #require(addresses.firstIndex(of: announcement.addresses[0]))
@@ -180,9 +188,10 @@ import Testing
       AddressOwners.Record(
         node: "node2", terms: [addresses[0]: 5], successors: [addresses[0]: "node1"])
     ]
-    let change = try cluster.reconcile(service: key, [addresses[0]], records: records, now: now)
+    let change = try cluster.reconcile(
+      service: serviceKey, [addresses[0]], records: records, now: now)
     #expect(change.outcome.announcement?.addresses == [addresses[0]])
-    #expect(cluster.ownership.owners.terms(of: key) == [addresses[0]: 6])
+    #expect(cluster.ownership.owners.terms(of: serviceKey) == [addresses[0]: 6])
   }
 
   @Test func `Rebalancing makes the fewest moves and reports both nodes`() throws {
@@ -215,9 +224,9 @@ import Testing
     func status(_ node: String, _ term: Int64?, announced: Bool? = nil) -> ServiceL2Status {
       ServiceL2Status(
         metadata: ObjectMeta(
-          name: "l2-\(node)", labels: ServiceL2Status.labels(for: key, node: node)),
+          name: "l2-\(node)", labels: ServiceL2Status.labels(for: serviceKey, node: node)),
         status: .init(
-          node: node, serviceName: key.name, serviceNamespace: key.namespace,
+          node: node, serviceName: serviceKey.name, serviceNamespace: serviceKey.namespace,
           extensions: term.map {
             .init(
               addresses: [.init(address: "192.168.1.240", term: $0)], announced: announced)

@@ -62,7 +62,9 @@ struct BGPScenario: CustomTestStringConvertible {
 
 extension BGPScenario {
   /// Assigns an address to the second node and marks that node as down. This node gets the first address of `network`.
-  fileprivate mutating func placeNodes(_ address: String, on network: String?) {
+  fileprivate mutating func assignNodeAddresses(
+    otherNode address: String, localNetwork network: String?
+  ) {
     cluster.members = ["node1", "node3"]
     cluster.nodes["node2"]?.addresses = [address].compactMap { IPAddress($0) }
     guard let block = network.flatMap({ CIDRBlock($0) }) else { return }
@@ -141,39 +143,39 @@ extension ConfiguredBGPAdvertisement {
       $0.advertisements = [.with { $0.peers = ["a"] }, .aggregationLength(26)]
     },
     BGPScenario("an aggregate that covers an on-link node", .announce(hostRoutes)) {
-      $0.placeNodes("192.168.1.200", on: "192.168.1.0/24")
+      $0.assignNodeAddresses(otherNode: "192.168.1.200", localNetwork: "192.168.1.0/24")
       $0.advertisements = [.aggregationLength(26)]
     },
     BGPScenario("host routes and an aggregate that covers a node", .announce(hostRoutes)) {
-      $0.placeNodes("192.168.1.200", on: "192.168.1.0/24")
+      $0.assignNodeAddresses(otherNode: "192.168.1.200", localNetwork: "192.168.1.0/24")
       $0.advertisements = [ConfiguredBGPAdvertisement(source: .testObject), .aggregationLength(26)]
     },
     BGPScenario("an aggregate that covers no node", .announce(["192.168.1.192/26"])) {
-      $0.placeNodes("192.168.1.100", on: "192.168.1.0/24")
+      $0.assignNodeAddresses(otherNode: "192.168.1.100", localNetwork: "192.168.1.0/24")
       $0.advertisements = [.aggregationLength(26)]
     },
     BGPScenario("an aggregate as long as the link's prefix", .announce(["192.168.1.0/24"])) {
-      $0.placeNodes("192.168.1.200", on: "192.168.1.0/24")
+      $0.assignNodeAddresses(otherNode: "192.168.1.200", localNetwork: "192.168.1.0/24")
       $0.advertisements = [.aggregationLength(24)]
     },
     BGPScenario("an aggregate that covers many subnets", .announce(["192.168.0.0/16"])) {
-      $0.placeNodes("192.168.1.200", on: "192.168.1.0/24")
+      $0.assignNodeAddresses(otherNode: "192.168.1.200", localNetwork: "192.168.1.0/24")
       $0.advertisements = [.aggregationLength(16)]
     },
     BGPScenario("an aggregate within another node's subnet", .announce(hostRoutes)) {
-      $0.placeNodes("192.168.1.200", on: "192.168.9.0/24")
+      $0.assignNodeAddresses(otherNode: "192.168.1.200", localNetwork: "192.168.9.0/24")
       $0.advertisements = [.aggregationLength(26)]
     },
     BGPScenario("an aggregate of remote subnets", .announce(["192.168.0.0/20"])) {
-      $0.placeNodes("192.168.1.200", on: "192.168.9.0/24")
+      $0.assignNodeAddresses(otherNode: "192.168.1.200", localNetwork: "192.168.9.0/24")
       $0.advertisements = [.aggregationLength(20)]
     },
     BGPScenario("nodes with /32 addresses", .announce(["192.168.1.192/26"])) {
-      $0.placeNodes("192.168.1.200", on: "192.168.9.1/32")
+      $0.assignNodeAddresses(otherNode: "192.168.1.200", localNetwork: "192.168.9.1/32")
       $0.advertisements = [.aggregationLength(26)]
     },
     BGPScenario("unknown local subnets", .announce(hostRoutes)) {
-      $0.placeNodes("192.168.1.200", on: nil)
+      $0.assignNodeAddresses(otherNode: "192.168.1.200", localNetwork: nil)
       $0.advertisements = [.aggregationLength(26)]
     },
     BGPScenario("localPref differs by peer", .announce(hostRoutes + hostRoutes)) {
@@ -206,10 +208,10 @@ extension ConfiguredBGPAdvertisement {
     },
     BGPScenario("the address is configured on another node", .withhold(.node(.addressOfOtherNode)))
     {
-      $0.service?.configure(on: ["node2"])
+      $0.service?.markAddressesConfigured(on: ["node2"])
     },
     BGPScenario("the address is configured on this node and another", .announce(hostRoutes)) {
-      $0.service?.configure(on: ["node1", "node2"])
+      $0.service?.markAddressesConfigured(on: ["node1", "node2"])
     },
     BGPScenario("the exclusion is ignored", .announce(hostRoutes)) {
       $0.cluster.nodes["node1"]?.labels[NodeInfo.exclusionLabel] = ""

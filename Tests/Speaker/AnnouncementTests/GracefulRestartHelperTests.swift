@@ -8,9 +8,11 @@ import Testing
 /// Tests an address whose leader, node 3, has a restarting speaker. Node 1 is second in the election order.
 @Suite struct GracefulRestartHelperTests {
   private let start = ContinuousClock.now
-  private let key = NamespacedName(namespace: "default", name: "web")
+  private let serviceKey = NamespacedName(namespace: "default", name: "web")
   private let address = IPAddress("192.168.1.240") ?? .v4(.unspecified)
-  private let macAddresses = NodeMACAddresses(["eth0": MACAddress("02:00:00:00:00:03") ?? .zero])
+  private let ownerMACAddresses = NodeMACAddresses([
+    "eth0": MACAddress("02:00:00:00:00:03") ?? .zero
+  ])
 
   private func reconcile(
     _ ownership: inout Layer2Ownership, restarting: [String: NodeMACAddresses] = [:],
@@ -24,7 +26,7 @@ import Testing
     cluster.restartingMembers = restarting
     let change = ownership.reconcile(
       ServiceSnapshot(
-        key, ServiceInfo(key: key, addresses: [address]),
+        serviceKey, ServiceInfo(key: serviceKey, addresses: [address]),
         endpoints: UsableEndpoints(hasAny: true, nodes: []),
         configuration: ValidatedConfiguration(pools: [
           ConfiguredPool(
@@ -46,13 +48,13 @@ import Testing
     var (first, second) = (ownership("node1"), ownership("node2"))
     _ = try reconcile(&first)
     _ = try reconcile(&second)
-    let begin = try reconcile(&first, restarting: ["node3": macAddresses])
-    #expect(begin.commands == [.assist(address, .all, as: macAddresses)])
+    let begin = try reconcile(&first, restarting: ["node3": ownerMACAddresses])
+    #expect(begin.commands == [.respond(address, .all, onBehalfOf: ownerMACAddresses)])
     #expect(begin.outcome == .withheld(.ownedByOtherNode("node3")))
-    #expect(try reconcile(&first, restarting: ["node3": macAddresses]).commands == [])
+    #expect(try reconcile(&first, restarting: ["node3": ownerMACAddresses]).commands == [])
     #expect(
       try reconcile(&first).commands
-        == [.endAssistance(address, within: GracefulRestartHelper.maximumOverlap)])
+        == [.stopRespondingForOwner(address, within: GracefulRestartHelper.maximumOverlap)])
   }
 
   @Test func `A third node verifies that the helper node's replies arrive`() throws {
@@ -61,7 +63,7 @@ import Testing
       let hasReply = peer != nil
       var ownership = ownership("node2")
       _ = try reconcile(&ownership)
-      let begin = try reconcile(&ownership, restarting: ["node3": macAddresses])
+      let begin = try reconcile(&ownership, restarting: ["node3": ownerMACAddresses])
       #expect(begin.commands == [.watch(address, .all)])
       #expect(begin.isVerifyingReplies)
       if hasReply {
@@ -72,12 +74,13 @@ import Testing
         #expect(reaction.commands == [.withdraw(address)])
       }
       let end = try reconcile(
-        &ownership, restarting: ["node3": macAddresses], after: GracefulRestartHelper.replyTimeout)
-      #expect(end.repliesWereLost == !hasReply)
+        &ownership, restarting: ["node3": ownerMACAddresses],
+        after: GracefulRestartHelper.replyTimeout)
+      #expect(end.didReplyVerificationTimeOut == !hasReply)
       #expect(end.commands == (hasReply ? [] : [.withdraw(address)]))
       #expect(
-        try !reconcile(&ownership, restarting: ["node3": macAddresses], after: .seconds(9))
-          .repliesWereLost)
+        try !reconcile(&ownership, restarting: ["node3": ownerMACAddresses], after: .seconds(9))
+          .didReplyVerificationTimeOut)
       #expect(try reconcile(&ownership).commands == [])
     }
   }
@@ -90,7 +93,7 @@ import Testing
     _ = try reconcile(&ownership)
     _ = ownership.handle(.claimed(claim), now: start)
     #expect(
-      try reconcile(&ownership, restarting: ["node3": macAddresses]).commands == [
+      try reconcile(&ownership, restarting: ["node3": ownerMACAddresses]).commands == [
         .watch(address, .all)
       ])
     let reaction = ownership.handle(.claimed(claim), now: start + .seconds(2))
@@ -99,21 +102,21 @@ import Testing
 
   @Test func `A third node that becomes the helper stops probing and keeps answering`() throws {
     var ownership = ownership("node2")
-    _ = try reconcile(&ownership, restarting: ["node3": macAddresses])
-    let restarting = ["node3": macAddresses, "node1": macAddresses]
+    _ = try reconcile(&ownership, restarting: ["node3": ownerMACAddresses])
+    let restarting = ["node3": ownerMACAddresses, "node1": ownerMACAddresses]
     #expect(
       try reconcile(&ownership, restarting: restarting).commands == [
-        .assist(address, .all, as: macAddresses)
+        .respond(address, .all, onBehalfOf: ownerMACAddresses)
       ])
     let end = try reconcile(
       &ownership, restarting: restarting, after: GracefulRestartHelper.replyTimeout)
     #expect(end.commands == [])
-    #expect(!end.repliesWereLost)
+    #expect(!end.didReplyVerificationTimeOut)
   }
 
   @Test func `The helper node takes over when the owner fails`() throws {
     var ownership = ownership()
-    _ = try reconcile(&ownership, restarting: ["node3": macAddresses])
+    _ = try reconcile(&ownership, restarting: ["node3": ownerMACAddresses])
     #expect(
       try reconcile(&ownership, members: ["node1", "node2"]).commands == [
         .announce(address, .all, .init())
@@ -122,10 +125,10 @@ import Testing
 
   @Test func `The third node answers when two speakers are down at the same time`() throws {
     var ownership = ownership("node2")
-    let restarting = ["node3": macAddresses, "node1": NodeMACAddresses(["eth0": .broadcast])]
+    let restarting = ["node3": ownerMACAddresses, "node1": NodeMACAddresses(["eth0": .broadcast])]
     #expect(
       try reconcile(&ownership, restarting: restarting).commands == [
-        .assist(address, .all, as: macAddresses)
+        .respond(address, .all, onBehalfOf: ownerMACAddresses)
       ])
   }
 
@@ -134,7 +137,7 @@ import Testing
     var advertisement = ConfiguredL2Advertisement.everywhere
     advertisement.staysOnRestart = false
     let change = try reconcile(
-      &ownership, restarting: ["node3": macAddresses], advertisement: advertisement)
+      &ownership, restarting: ["node3": ownerMACAddresses], advertisement: advertisement)
     #expect(change.commands == [.announce(address, .all, .init())])
   }
 
@@ -149,7 +152,7 @@ import Testing
   @Test func `A node keeps an address that would move to a restarting node`() throws {
     var ownership = ownership()
     _ = try reconcile(&ownership, members: ["node1", "node2"])
-    let change = try reconcile(&ownership, restarting: ["node3": macAddresses])
+    let change = try reconcile(&ownership, restarting: ["node3": ownerMACAddresses])
     #expect(change.commands == [])
     #expect(change.outcome.announcement != nil)
     #expect(
@@ -175,7 +178,7 @@ import Testing
 
   @Test func `The helper node stops answering for the owner when its process stops`() throws {
     var ownership = ownership()
-    _ = try reconcile(&ownership, restarting: ["node3": macAddresses])
+    _ = try reconcile(&ownership, restarting: ["node3": ownerMACAddresses])
     #expect(ownership.stop().commands == [.withdraw(address)])
   }
 
@@ -183,7 +186,7 @@ import Testing
     var metadata = SpeakerMetadata(
       version: "1", capabilities: .supported, interfaces: ["eth0": [.ipv4]])
     let silent = metadata.encoded
-    metadata.interfaceMACAddresses = macAddresses
+    metadata.interfaceMACAddresses = ownerMACAddresses
     var leaving = NodeInfo()
     leaving.isShuttingDown = true
     let view = ClusterView(
@@ -191,13 +194,13 @@ import Testing
       metadata: ["a": metadata.encoded, "b": silent, "c": metadata.encoded],
       absentees: ["a", "b", "c"])
     #expect(view.members == ["a"])
-    #expect(view.restartingMembers == ["a": macAddresses])
+    #expect(view.restartingMembers == ["a": ownerMACAddresses])
   }
 
   @Test func `Restarting members are removed if any speaker lacks graceful restart`() {
     var metadata = SpeakerMetadata(
       version: "1", capabilities: .supported, interfaces: ["eth0": [.ipv4]])
-    metadata.interfaceMACAddresses = macAddresses
+    metadata.interfaceMACAddresses = ownerMACAddresses
     let view = ClusterView(
       nodes: ["a": NodeInfo(), "b": NodeInfo()], metadata: ["a": metadata.encoded, "b": []],
       absentees: ["a"])

@@ -4,7 +4,7 @@ import Testing
 
 @Suite struct HandoverChainTests {
   /// The nodes that a packet visits if none has a conntrack entry for it, and the action of the last node.
-  private struct Trip: Equatable {
+  private struct PacketPath: Equatable {
     var nodes: [Int]
     var finalAction: HandoverPolicy.Action
   }
@@ -22,22 +22,26 @@ import Testing
   /// Traces a packet from node to node, applying each node's policy as the nftables rules would.
   ///
   /// - Parameter tag: A tag that the client has chosen as its TTL.
-  private func trip(from origin: Int, tag: UInt8? = nil, policy: (Int) -> HandoverPolicy?) -> Trip {
+  private func tracePacket(from origin: Int, tag: UInt8? = nil, policy: (Int) -> HandoverPolicy?)
+    -> PacketPath
+  {
     var (nodes, tag) = ([origin], tag)
     while nodes.count < 100, let policy = policy(nodes[nodes.count - 1]) {
       let action =
         tag.map { policy.actionsByTag[$0] ?? policy.taggedAction } ?? policy.untaggedAction
       guard case .forward(let address) = action else {
-        return Trip(nodes: nodes, finalAction: action)
+        return PacketPath(nodes: nodes, finalAction: action)
       }
       nodes.append(Int(address.number & 0xffff))
       tag = tag ?? policy.tag
     }
-    return Trip(nodes: nodes, finalAction: .accept)
+    return PacketPath(nodes: nodes, finalAction: .accept)
   }
 
-  private func trip(from origin: Int, tag: UInt8? = nil, in chain: HandoverChain) -> Trip {
-    trip(from: origin, tag: tag) { chain.policy(of: member($0)) }
+  private func tracePacket(from origin: Int, tag: UInt8? = nil, in chain: HandoverChain)
+    -> PacketPath
+  {
+    tracePacket(from: origin, tag: tag) { chain.policy(of: member($0)) }
   }
 
   @Test func `A node that is alone in the chain forwards nothing`() {
@@ -49,8 +53,8 @@ import Testing
   func `A packet visits its origin and then every other member in order`(origin: Int) {
     let members = [1, 2, 4, 5]
     #expect(
-      trip(from: origin, in: chain(members.reversed()))
-        == Trip(nodes: [origin] + members.filter { $0 != origin }, finalAction: .accept))
+      tracePacket(from: origin, in: chain(members.reversed()))
+        == PacketPath(nodes: [origin] + members.filter { $0 != origin }, finalAction: .accept))
   }
 
   @Test func `Nodes whose addresses yield the same tag are all visited`() {
@@ -58,21 +62,23 @@ import Testing
     let members = [count - 1, count, 2 * count - 1, 2 * count, 3 * count - 1]
     for origin in members + [4 * count - 1] {
       #expect(
-        trip(from: origin, in: chain(members)).nodes == [origin] + members.filter { $0 != origin })
+        tracePacket(from: origin, in: chain(members)).nodes == [origin]
+          + members.filter { $0 != origin })
     }
   }
 
   @Test func `The longest chain works and a longer one is not used`() {
     let members = Array(1...HandoverChain.memberLimit)
-    #expect(trip(from: 100, in: chain(members)).nodes == [100] + members)
+    #expect(tracePacket(from: 100, in: chain(members)).nodes == [100] + members)
     #expect(chain(members + [99]).policy(of: member(1)) == nil)
   }
 
   @Test func `A silent node comes last, and skipping it never resets the connection`() {
-    #expect(trip(from: 2, in: chain([2], silent: [1])).nodes == [2, 1])
-    #expect(trip(from: 2, in: chain([1, 2, 3], silent: [4])).nodes == [2, 1, 3, 4])
+    #expect(tracePacket(from: 2, in: chain([2], silent: [1])).nodes == [2, 1])
+    #expect(tracePacket(from: 2, in: chain([1, 2, 3], silent: [4])).nodes == [2, 1, 3, 4])
     #expect(
-      trip(from: 1, in: chain([1, 4], silent: [2, 3])) == Trip(nodes: [1, 4], finalAction: .drop))
+      tracePacket(from: 1, in: chain([1, 4], silent: [2, 3]))
+        == PacketPath(nodes: [1, 4], finalAction: .drop))
     #expect(chain([1, 4], silent: [2]).nodes == ["node1001", "node1004", "node1002"])
   }
 
@@ -80,7 +86,7 @@ import Testing
     let chain = chain([1, 2, 3, 4])
     for tag in HandoverPolicy.tags {
       for origin in 1...4 {
-        let nodes = trip(from: origin, tag: tag, in: chain).nodes
+        let nodes = tracePacket(from: origin, tag: tag, in: chain).nodes
         #expect(nodes == Set(nodes).sorted())
       }
     }

@@ -27,7 +27,8 @@ import Testing
     var peers = HandoverPeers()
     peers.update(members: members, now: start)
     return HandoverPlanner(
-      node: "node1", links: links("10.0.0.1"), held: AddressBitmap(holdsAddress ? [address] : []),
+      localNode: "node1", localLinks: links("10.0.0.1"),
+      held: AddressBitmap(holdsAddress ? [address] : []),
       peers: peers)
   }
 
@@ -146,11 +147,11 @@ import Testing
     held.setAnnounced([address], now: start)
     #expect(held.all == [address] && !held.isDraining)
     held.setAnnounced([], now: start)
-    held.setConnected([], at: start + .seconds(1))
+    held.setAddressesWithConnections([], at: start + .seconds(1))
     #expect(held.all == [address] && held.isDraining)
-    held.setConnected([address], at: start + HeldAddresses.convergenceTime)
+    held.setAddressesWithConnections([address], at: start + HeldAddresses.convergenceTime)
     #expect(held.all == [address] && held.isDraining)
-    held.setConnected([], at: start + HeldAddresses.convergenceTime)
+    held.setAddressesWithConnections([], at: start + HeldAddresses.convergenceTime)
     #expect(held.all.isEmpty && !held.isDraining)
   }
 
@@ -176,7 +177,8 @@ import Testing
         members: ["node2": status("10.0.0.2", holdsAddress: false)], hasSuspects: hasSuspects,
         now: start + delay)
       return HandoverPlanner(
-        node: "node1", links: links("10.0.0.1"), held: AddressBitmap([address]), peers: peers
+        localNode: "node1", localLinks: links("10.0.0.1"), held: AddressBitmap([address]),
+        peers: peers
       ).chain(for: address).nodes
     }
     #expect(chain(hasSuspects: true, after: .zero) == ["node1", "node2"])

@@ -7,7 +7,7 @@ import Testing
   private static let service = NamespacedName(namespace: "default", name: "web")
 
   /// A node that runs its checks on a virtual clock.
-  private struct CheckedNode {
+  private struct HealthCheckHarness {
     var health = KubeProxyHealth()
     var now = ContinuousClock.now
 
@@ -22,14 +22,14 @@ import Testing
         health.recordClusterIPProbe(clusterIP, directResults: direct, now: now)
         health.recordLivenessProbe(liveness, now: now)
         if let name = health.servicesToProbe.first { health.recordProbe(service, of: name) }
-        now += health.interval
+        now += health.nextProbeDelay
       }
       return health.failure
     }
   }
 
-  private func healthyNode() -> CheckedNode {
-    var node = CheckedNode()
+  private func healthyNode() -> HealthCheckHarness {
+    var node = HealthCheckHarness()
     node.run(for: 1)
     return node
   }
@@ -45,7 +45,7 @@ import Testing
   }
 
   @Test func `Checks that have never succeeded are ignored`() {
-    var node = CheckedNode()
+    var node = HealthCheckHarness()
     #expect(node.run(for: 600, clusterIP: .timedOut, liveness: .refused) == nil)
   }
 

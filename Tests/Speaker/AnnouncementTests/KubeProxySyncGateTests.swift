@@ -14,11 +14,11 @@ private struct FakeKubeProxy {
     var end: Duration
   }
 
-  private var changes: [Duration] = []
+  private var changeTimes: [Duration] = []
   private var syncs = [Sync(start: .seconds(-5), end: .seconds(-4.9))]
 
   mutating func recordChange(at time: Duration, syncDuration length: Duration) {
-    changes.append(time)
+    changeTimes.append(time)
     guard let last = syncs.last, last.start < time else { return }
     let start = max(time, last.start + .seconds(1), last.end)
     syncs.append(Sync(start: start, end: start + length))
@@ -31,9 +31,9 @@ private struct FakeKubeProxy {
   /// Returns the metrics page in kube-proxy's format. The test starts one year after the Unix epoch.
   func metricsPage(now: Duration) -> [UInt8] {
     let done = syncs.filter { $0.end <= now }
-    let seconds = { (time: Duration) in "\((time + FakeKubeProxy.epoch) / .seconds(1))" }
+    let seconds = { (time: Duration) in "\((time + FakeKubeProxy.wallClockStart) / .seconds(1))" }
     let busy = done.reduce(Duration.zero) { $0 + $1.end - $1.start } / .seconds(1)
-    let queued = changes.last { $0 <= now } ?? .seconds(-5)
+    let queued = changeTimes.last { $0 <= now } ?? .seconds(-5)
     return Array(
       """
       # HELP kubeproxy_sync_proxy_rules_last_queued_timestamp_seconds [ALPHA] The last time a sync of proxy rules was queued
@@ -50,7 +50,7 @@ private struct FakeKubeProxy {
       """.utf8)
   }
 
-  static let epoch = Duration.seconds(365 * 86_400)
+  static let wallClockStart = Duration.seconds(365 * 86_400)
 }
 
 @Suite struct KubeProxySyncGateTests {
@@ -78,13 +78,13 @@ private struct FakeKubeProxy {
   ) -> Set<IPAddress> {
     gate.pendingAddresses(
       of: snapshot, isPreexisting: isPreexisting, now: start + time,
-      time: FakeKubeProxy.epoch + time)
+      time: FakeKubeProxy.wallClockStart + time)
   }
 
   private static func handleReport(
     _ gate: inout KubeProxySyncGate, _ report: KubeProxySyncStatus?, at time: Duration
   ) -> [NamespacedName] {
-    gate.handle(report, now: start + time, time: FakeKubeProxy.epoch + time)
+    gate.handle(report, now: start + time, time: FakeKubeProxy.wallClockStart + time)
   }
 
   @Test(arguments: 0..<400 as Range<UInt64>)
@@ -195,7 +195,7 @@ private struct FakeKubeProxy {
       """
     let report = try #require(KubeProxySyncStatus(health: response))
     let time = try #require(Timestamp("2026-12-24T07:54:19.452987Z"))
-    #expect(report.statusByFamily[.ipv4]?.lastSynced == .microseconds(time.microseconds))
+    #expect(report.statusByFamily[.ipv4]?.lastSyncTime == .microseconds(time.microseconds))
     var gate = KubeProxySyncGate(node: "node1")
     let web = Self.snapshot(["192.0.2.1"])
     let event = Duration.microseconds(time.microseconds) - .milliseconds(60)

@@ -8,11 +8,11 @@ import Testing
 /// Tests node 1, which is second in the election order for an address whose leader is node 3.
 @Suite struct Layer2OwnershipTests {
   private let start = ContinuousClock.now
-  private let key = NamespacedName(namespace: "default", name: "web")
+  private let serviceKey = NamespacedName(namespace: "default", name: "web")
   private let address = IPAddress("192.168.1.240") ?? .v4(.unspecified)
   private let otherAddress = IPAddress("192.168.1.241") ?? .v4(.unspecified)
   private let ipv6Address = IPAddress("fd98::1") ?? .v4(.unspecified)
-  private let macAddress = MACAddress("02:00:00:00:00:03") ?? .zero
+  private let peerMACAddress = MACAddress("02:00:00:00:00:03") ?? .zero
 
   private func ownership() -> Layer2Ownership {
     Layer2Ownership(policy: Layer2Policy(node: "node1"))
@@ -32,7 +32,7 @@ import Testing
     cluster.aliveNonMembers = partitionedNodes.subtracting(members)
     return ownership.reconcile(
       ServiceSnapshot(
-        service?.key ?? key, service ?? ServiceInfo(key: key, addresses: [address]),
+        service?.key ?? serviceKey, service ?? ServiceInfo(key: serviceKey, addresses: [address]),
         endpoints: UsableEndpoints(hasAny: true, nodes: []),
         configuration: ValidatedConfiguration(pools: [
           ConfiguredPool(
@@ -49,7 +49,7 @@ import Testing
     ownership.handle(
       .claimed(
         AddressClaim(
-          address: address, macAddress: macAddress, interface: "eth0", peer: "node3",
+          address: address, macAddress: peerMACAddress, interface: "eth0", peer: "node3",
           stage: .announcing)), now: start + time)
   }
 
@@ -114,12 +114,12 @@ import Testing
     var ownership = ownership()
     _ = reconcile(&ownership, members: ["node1"], after: .zero)
     // The handover of an address that this node owned earlier completes.
-    _ = ownership.handle(.handedOver(otherAddress, to: macAddress), now: start)
+    _ = ownership.handle(.handedOver(otherAddress, to: peerMACAddress), now: start)
     #expect(!ownership.isHandoverComplete)
     let commands = ownership.beginShutdown(within: .seconds(2))
     #expect(commands == [.handOver(address, within: .seconds(2))])
     #expect(!ownership.isHandoverComplete)
-    _ = ownership.handle(.handedOver(address, to: macAddress), now: start + .seconds(1))
+    _ = ownership.handle(.handedOver(address, to: peerMACAddress), now: start + .seconds(1))
     #expect(ownership.isHandoverComplete)
     #expect(reconcile(&ownership, members: ["node1"], after: .seconds(1)) == nil)
   }
@@ -198,14 +198,14 @@ import Testing
     #expect(
       slower.commands
         == [.announce(address, .all, .init(probesFirst: true, refreshInterval: .seconds(60)))])
-    advertisement.detectsDuplicates = false
+    advertisement.detectsDuplicateAddresses = false
     let edited = try #require(
       reconcile(&ownership, members: ["node1"], after: .zero, advertisement: advertisement))
     #expect(
       edited.commands
         == [.announce(address, .all, .init(probesFirst: false, refreshInterval: .seconds(60)))])
     let reaction = ownership.handle(.announcedAfterProbing(address), now: start)
-    #expect(reaction.services == [key])
+    #expect(reaction.services == [serviceKey])
     let announced = try #require(
       reconcile(&ownership, members: ["node1"], after: .zero, advertisement: advertisement))
     #expect(announced.addresses == [address])
@@ -252,7 +252,7 @@ import Testing
     throws
   {
     var ownership = ownership()
-    let service = ServiceInfo(key: key, addresses: [address, ipv6Address])
+    let service = ServiceInfo(key: serviceKey, addresses: [address, ipv6Address])
     let change = try #require(
       reconcile(&ownership, members: ["node1"], after: .zero, service: service))
     #expect(change.commands == [.announce(address, .all, .init())])

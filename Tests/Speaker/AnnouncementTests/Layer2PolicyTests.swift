@@ -8,7 +8,7 @@ import Testing
 
 /// A test case and the layer 2 decision that the local node is expected to make. Each case modifies a baseline in which
 /// this node announces the Service.
-struct Scenario: CustomTestStringConvertible {
+struct Layer2Scenario: CustomTestStringConvertible {
   var testDescription: String
   var expected: Layer2Decision
   var policy = Layer2Policy(node: "node3")
@@ -26,7 +26,7 @@ struct Scenario: CustomTestStringConvertible {
 
   init(
     _ description: String, _ expected: Layer2Decision = .withhold(.noCandidate),
-    change: (inout Scenario) -> Void = { _ in }
+    change: (inout Layer2Scenario) -> Void = { _ in }
   ) {
     testDescription = description
     self.expected = expected
@@ -84,7 +84,7 @@ extension Node {
 
 extension ServiceInfo {
   /// Marks the Service's addresses as configured on nodes.
-  mutating func configure(on nodes: Set<String>) {
+  mutating func markAddressesConfigured(on nodes: Set<String>) {
     for address in addresses { nodesByConfiguredAddress[address] = nodes }
   }
 }
@@ -132,7 +132,7 @@ extension Set<AddressFamily> {
 }
 
 extension SpeakerMetadata.Capabilities {
-  static let families: Self = [.interfaceAvailability, .familyAvailability]
+  static let interfaceAndFamilyAvailability: Self = [.interfaceAvailability, .familyAvailability]
 }
 
 extension ServiceInfo {
@@ -143,278 +143,301 @@ extension ServiceInfo {
 
 @Suite struct Layer2PolicyTests {
   static let scenarios = [
-    Scenario("this node is the leader", Scenario.announced()),
-    Scenario("another node is the leader", .withhold(.ownedByOtherNode("node3"))) {
+    Layer2Scenario("this node is the leader", Layer2Scenario.announced()),
+    Layer2Scenario("another node is the leader", .withhold(.ownedByOtherNode("node3"))) {
       $0.policy.node = "node1"
     },
-    Scenario("Service is deleted", .withhold(.ineligible(.serviceDeleted))) { $0.service = nil },
-    Scenario("not a LoadBalancer", .withhold(.ineligible(.notLoadBalancer))) {
+    Layer2Scenario("Service is deleted", .withhold(.ineligible(.serviceDeleted))) {
+      $0.service = nil
+    },
+    Layer2Scenario("not a LoadBalancer", .withhold(.ineligible(.notLoadBalancer))) {
       $0.service?.isLoadBalancer = false
     },
-    Scenario("an unexpected class", .withhold(.ineligible(.otherLoadBalancerClass))) {
+    Layer2Scenario("an unexpected class", .withhold(.ineligible(.otherLoadBalancerClass))) {
       $0.service?.loadBalancerClass = "other"
     },
-    Scenario("a missing class", .withhold(.ineligible(.otherLoadBalancerClass))) {
+    Layer2Scenario("a missing class", .withhold(.ineligible(.otherLoadBalancerClass))) {
       $0.loadBalancerClass = "ours"
     },
-    Scenario("the classes match", Scenario.announced()) {
+    Layer2Scenario("the classes match", Layer2Scenario.announced()) {
       $0.loadBalancerClass = "ours"
       $0.service?.loadBalancerClass = "ours"
     },
-    Scenario("has no address", .withhold(.ineligible(.noIPAllocated))) {
+    Layer2Scenario("has no address", .withhold(.ineligible(.noIPAllocated))) {
       $0.service?.addresses = []
     },
-    Scenario("no ingress entry is an IP address", .withhold(.ineligible(.invalidIP))) {
+    Layer2Scenario("no ingress entry is an IP address", .withhold(.ineligible(.invalidIP))) {
       $0.service?.addresses = []
       $0.service?.entriesWithoutAddress = ["lb.example"]
     },
-    Scenario(
-      "has unrelated ingress entries", Scenario.announced(ignoring: ["10.9.9.9", "lb.example"])
+    Layer2Scenario(
+      "has unrelated ingress entries",
+      Layer2Scenario.announced(ignoring: ["10.9.9.9", "lb.example"])
     ) {
       $0.service?.addresses = ["10.9.9.9", "192.168.1.240"].compactMap { IPAddress($0) }
       $0.service?.entriesWithoutAddress = ["lb.example"]
     },
-    Scenario("address is in no pool", .withhold(.ineligible(.ipNotAllowed))) {
+    Layer2Scenario("address is in no pool", .withhold(.ineligible(.ipNotAllowed))) {
       $0.service?.addresses = [IPAddress("192.168.2.1")].compactMap(\.self)
     },
-    Scenario("addresses are in two pools", .withhold(.ineligible(.ipNotAllowed))) {
+    Layer2Scenario("addresses are in two pools", .withhold(.ineligible(.ipNotAllowed))) {
       $0.service?.addresses = ["192.168.1.240", "10.0.0.1"].compactMap { IPAddress($0) }
     },
-    Scenario("no endpoint anywhere", .withhold(.noUsableEndpoint)) { $0.endpoints = .none },
-    Scenario("pool is not advertised", .withhold(.noMatchingAdvertisement(leader: nil))) {
+    Layer2Scenario("no endpoint anywhere", .withhold(.noUsableEndpoint)) { $0.endpoints = .none },
+    Layer2Scenario("pool is not advertised", .withhold(.noMatchingAdvertisement(leader: nil))) {
       $0.advertisements = []
     },
-    Scenario(
+    Layer2Scenario(
       "no advertisement selects the service", .withhold(.noMatchingAdvertisement(leader: nil))
     ) {
       $0.advertisements = [.on(services: LabelSelector(matchLabels: ["app": "db"]))]
     },
-    Scenario("no advertisement selects any node", .withhold(.noMatchingAdvertisement(leader: nil)))
-    {
+    Layer2Scenario(
+      "no advertisement selects any node", .withhold(.noMatchingAdvertisement(leader: nil))
+    ) {
       $0.advertisements = [.on(zone: "c")]
     },
-    Scenario(
+    Layer2Scenario(
       "no advertisement selects this node", .withhold(.noMatchingAdvertisement(leader: "node1"))
     ) {
       $0.advertisements = [.on(zone: "a")]
     },
-    Scenario(
+    Layer2Scenario(
       "this node is unknown", .withhold(.noMatchingAdvertisement(leader: "node1"))
     ) {
       $0.cluster.nodes["node3"] = nil
     },
-    Scenario(
+    Layer2Scenario(
       "shared IP with a matching Service selector",
       .withhold(.sharedIPWithServiceSelector(leader: "node3"))
     ) {
       $0.service?.hasSharingAnnotation = true
       $0.advertisements = [.everywhere, .on(services: LabelSelector(matchLabels: ["app": "web"]))]
     },
-    Scenario("shared IP with a selector for other Services", Scenario.announced()) {
+    Layer2Scenario("shared IP with a selector for other Services", Layer2Scenario.announced()) {
       $0.service?.hasSharingAnnotation = true
       $0.advertisements = [.everywhere, .on(services: LabelSelector(matchLabels: ["app": "db"]))]
     },
-    Scenario("an advertisement selects the service", Scenario.announced()) {
+    Layer2Scenario("an advertisement selects the service", Layer2Scenario.announced()) {
       $0.advertisements = [.on(services: LabelSelector(matchLabels: ["app": "web"]))]
     },
-    Scenario(
+    Layer2Scenario(
       "the first address determines the leader",
-      Scenario.announced(["192.168.1.240", "fc00:f853:ccd:e799::1"])
+      Layer2Scenario.announced(["192.168.1.240", "fc00:f853:ccd:e799::1"])
     ) {
       $0.service?.addresses = ["192.168.1.240", "fc00:f853:ccd:e799::1"]
         .compactMap { IPAddress($0) }
     },
-    Scenario("address order changes the leader", .withhold(.ownedByOtherNode("node2"))) {
+    Layer2Scenario("address order changes the leader", .withhold(.ownedByOtherNode("node2"))) {
       $0.service?.addresses = ["fc00:f853:ccd:e799::1", "192.168.1.240"]
         .compactMap { IPAddress($0) }
     },
-    Scenario("unselected nodes are not candidates", Scenario.announced()) {
+    Layer2Scenario("unselected nodes are not candidates", Layer2Scenario.announced()) {
       // Without the selectors, node2 would be the leader for this address.
       $0.service?.addresses = [IPAddress("fc00:f853:ccd:e799::1")].compactMap(\.self)
       $0.advertisements = [.on(zone: "b")]
-      $0.expected = Scenario.announced(["fc00:f853:ccd:e799::1"])
+      $0.expected = Layer2Scenario.announced(["fc00:f853:ccd:e799::1"])
     },
-    Scenario("no member is alive", .withhold(.noCandidate)) { $0.cluster.members = [] },
-    Scenario("only others are alive", .withhold(.ownedByOtherNode("node1"))) {
+    Layer2Scenario("no member is alive", .withhold(.noCandidate)) { $0.cluster.members = [] },
+    Layer2Scenario("only others are alive", .withhold(.ownedByOtherNode("node1"))) {
       $0.cluster.members = ["node1", "node2"]
     },
-    Scenario("a member without a Node is not a candidate", Scenario.announced()) {
+    Layer2Scenario("a member without a Node is not a candidate", Layer2Scenario.announced()) {
       $0.cluster.members = ["node3", "node9"]
     },
-    Scenario("network of this node is unavailable", .withhold(.ownedByOtherNode("node1"))) {
+    Layer2Scenario("network of this node is unavailable", .withhold(.ownedByOtherNode("node1"))) {
       $0.cluster.nodes["node3"]?.conditions = ["NetworkUnavailable"]
     },
-    Scenario("this node is excluded", .withhold(.ownedByOtherNode("node1"))) {
+    Layer2Scenario("this node is excluded", .withhold(.ownedByOtherNode("node1"))) {
       $0.cluster.nodes["node3"]?.labels[NodeInfo.exclusionLabel] = ""
     },
-    Scenario("the exclusion label is ignored", Scenario.announced()) {
+    Layer2Scenario("the exclusion label is ignored", Layer2Scenario.announced()) {
       $0.cluster.nodes["node3"]?.labels[NodeInfo.exclusionLabel] = "true"
       $0.policy.ignoresExclusionLabel = true
     },
-    Scenario("local, and the endpoint is elsewhere", .withhold(.ownedByOtherNode("node1"))) {
+    Layer2Scenario("local, and the endpoint is elsewhere", .withhold(.ownedByOtherNode("node1"))) {
       $0.service?.hasLocalTrafficPolicy = true
     },
-    Scenario("local, and the endpoint is here", Scenario.announced()) {
+    Layer2Scenario("local, and the endpoint is here", Layer2Scenario.announced()) {
       $0.service?.hasLocalTrafficPolicy = true
       $0.endpoints.nodes = ["node2", "node3"]
     },
-    Scenario("local, and endpoints have no node", .withhold(.noCandidate)) {
+    Layer2Scenario("local, and endpoints have no node", .withhold(.noCandidate)) {
       $0.service?.hasLocalTrafficPolicy = true
       $0.endpoints.nodes = []
     },
-    Scenario("another node is preferred", .withhold(.ownedByOtherNode("node1"))) {
+    Layer2Scenario("another node is preferred", .withhold(.ownedByOtherNode("node1"))) {
       $0.advertisements = [.on(preferring: [(1, zone: "a")])]
     },
-    Scenario("preferences of all advertisements add up", Scenario.announced()) {
+    Layer2Scenario("preferences of all advertisements add up", Layer2Scenario.announced()) {
       $0.advertisements = [
         .on(preferring: [(50, zone: "a")]), .on(preferring: [(30, zone: "b")]),
         .on(preferring: [(30, zone: "b")]),
       ]
     },
-    Scenario("a preference for a node that is not selected does not count", Scenario.announced()) {
+    Layer2Scenario(
+      "a preference for a node that is not selected does not count", Layer2Scenario.announced()
+    ) {
       $0.advertisements = [.everywhere, .on(zone: "b", preferring: [(50, zone: "a")])]
     },
-    Scenario("interfaces are merged", Scenario.announced(on: .named(["eth0", "eth1"]))) {
+    Layer2Scenario("interfaces are merged", Layer2Scenario.announced(on: .named(["eth0", "eth1"])))
+    {
       $0.advertisements = [.on(interfaces: ["eth0"]), .on(zone: "b", interfaces: ["eth1"])]
     },
-    Scenario("interfaces of other nodes do not count", Scenario.announced(on: .named(["eth0"]))) {
+    Layer2Scenario(
+      "interfaces of other nodes do not count", Layer2Scenario.announced(on: .named(["eth0"]))
+    ) {
       $0.advertisements = [.on(interfaces: ["eth0"]), .on(zone: "a")]
     },
-    Scenario(
+    Layer2Scenario(
       "an advertisement without interfaces means all",
-      Scenario.announced(on: .allIncluding(["eth0"]))
+      Layer2Scenario.announced(on: .allIncluding(["eth0"]))
     ) {
       $0.advertisements = [.on(interfaces: ["eth0"]), .everywhere]
     },
-    Scenario("a node that replies on the link is alive", .withhold(.ownedByOtherNode("node3"))) {
+    Layer2Scenario(
+      "a node that replies on the link is alive", .withhold(.ownedByOtherNode("node3"))
+    ) {
       $0.policy.node = "node1"
       $0.cluster.members = ["node1", "node2"]
       $0.observedOwners = ["node3"]
     },
-    Scenario("a replying node with a lower rank has no effect", Scenario.announced()) {
+    Layer2Scenario("a replying node with a lower rank has no effect", Layer2Scenario.announced()) {
       $0.cluster.members = ["node3"]
       $0.observedOwners = ["node1"]
     },
-    Scenario("an ineligible replying node is not a candidate", Scenario.announced()) {
+    Layer2Scenario("an ineligible replying node is not a candidate", Layer2Scenario.announced()) {
       $0.policy.node = "node1"
       $0.cluster.members = ["node1"]
       $0.advertisements = [.on(zone: "a")]
       $0.observedOwners = ["node3", "stranger"]
     },
-    Scenario("another node has the address", .withhold(.ownedByOtherNode("node1"))) {
+    Layer2Scenario("another node has the address", .withhold(.ownedByOtherNode("node1"))) {
       $0.cluster.nodeAddresses = .of("node1", "192.168.1.240")
     },
-    Scenario("this node has the address", Scenario.announced()) {
+    Layer2Scenario("this node has the address", Layer2Scenario.announced()) {
       $0.policy.node = "node1"
       $0.cluster.nodeAddresses = .of("node1", "192.168.1.240")
     },
-    Scenario("a node that runs no speaker has the address", .withhold(.addressOfNode("node1"))) {
+    Layer2Scenario(
+      "a node that runs no speaker has the address", .withhold(.addressOfNode("node1"))
+    ) {
       $0.cluster.members.remove("node1")
       $0.cluster.nodeAddresses = .of("node1", "192.168.1.240")
     },
-    Scenario(
-      "an address that several nodes report is not a node address", Scenario.announced()
+    Layer2Scenario(
+      "an address that several nodes report is not a node address", Layer2Scenario.announced()
     ) {
       $0.cluster.nodeAddresses = NodeAddresses(
         ["node1", "node2"].map { .node($0, "192.168.1.240") })
     },
-    Scenario("kube-proxy has failed on this node", .withhold(.ownedByOtherNode("node1"))) {
+    Layer2Scenario("kube-proxy has failed on this node", .withhold(.ownedByOtherNode("node1"))) {
       $0.cluster.kubeProxyFailedMembers = ["node3"]
     },
-    Scenario("kube-proxy has failed on all nodes", Scenario.announced()) {
+    Layer2Scenario("kube-proxy has failed on all nodes", Layer2Scenario.announced()) {
       $0.cluster.kubeProxyFailedMembers = ["node1", "node2", "node3"]
     },
-    Scenario("kube-proxy has failed on the only node with an interface", Scenario.announced()) {
+    Layer2Scenario(
+      "kube-proxy has failed on the only node with an interface", Layer2Scenario.announced()
+    ) {
       $0.cluster.extensions = .interfaceAvailability
       $0.cluster.interfaces = ["node3": .eth0]
       $0.cluster.kubeProxyFailedMembers = ["node3"]
     },
-    Scenario("the address is configured on another node", .withhold(.ownedByOtherNode("node1"))) {
-      $0.service?.configure(on: ["node1"])
+    Layer2Scenario(
+      "the address is configured on another node", .withhold(.ownedByOtherNode("node1"))
+    ) {
+      $0.service?.markAddressesConfigured(on: ["node1"])
     },
-    Scenario("the address is configured on this node and another", Scenario.announced()) {
-      $0.service?.configure(on: ["node1", "node3"])
+    Layer2Scenario("the address is configured on this node and another", Layer2Scenario.announced())
+    {
+      $0.service?.markAddressesConfigured(on: ["node1", "node3"])
     },
-    Scenario("the address has just left this node") {
-      $0.service?.configure(on: ["node3"])
+    Layer2Scenario("the address has just left this node") {
+      $0.service?.markAddressesConfigured(on: ["node3"])
       $0.service?.correctConfiguredAddresses(of: "node3", to: [])
     },
-    Scenario("the address has just moved to this node", Scenario.announced()) {
-      $0.service?.configure(on: ["node1"])
+    Layer2Scenario("the address has just moved to this node", Layer2Scenario.announced()) {
+      $0.service?.markAddressesConfigured(on: ["node1"])
       $0.service?.correctConfiguredAddresses(of: "node3", to: Set(ServiceInfo.web.addresses))
     },
-    Scenario("this node is drained", .withhold(.ownedByOtherNode("node1"))) {
+    Layer2Scenario("this node is drained", .withhold(.ownedByOtherNode("node1"))) {
       $0.cluster.extensions = .draining
       $0.cluster.nodes["node3"]?.drainTriggers = [.cordoned, .outOfService]
       $0.advertisements = [.draining, .everywhere]
     },
-    Scenario("the drain trigger is not configured", Scenario.announced()) {
+    Layer2Scenario("the drain trigger is not configured", Layer2Scenario.announced()) {
       $0.cluster.extensions = .draining
       $0.cluster.nodes["node3"]?.drainTriggers = [.outOfService]
       $0.advertisements = [.draining]
     },
-    Scenario("not all members support draining", Scenario.announced()) {
+    Layer2Scenario("not all members support draining", Layer2Scenario.announced()) {
       $0.cluster.extensions = .interfaceAvailability
       $0.cluster.interfaces = ["node1": .eth0, "node2": .eth0, "node3": .eth0]
       $0.cluster.nodes["node3"]?.drainTriggers = [.cordoned]
       $0.advertisements = [.draining]
     },
-    Scenario("a condition of the node drains it", .withhold(.ownedByOtherNode("node1"))) {
+    Layer2Scenario("a condition of the node drains it", .withhold(.ownedByOtherNode("node1"))) {
       $0.cluster.extensions = [.draining, .drainConditions]
       $0.cluster.nodes["node3"]?.drainTriggers = [.drainInProgress]
       $0.advertisements = [.draining]
     },
-    Scenario("not all members support drain conditions", Scenario.announced()) {
+    Layer2Scenario("not all members support drain conditions", Layer2Scenario.announced()) {
       $0.cluster.extensions = .draining
       $0.cluster.nodes["node3"]?.drainTriggers = [.drainInProgress]
       $0.advertisements = [.draining]
     },
-    Scenario("the leader keeps announcing if all nodes are drained", Scenario.announced()) {
+    Layer2Scenario(
+      "the leader keeps announcing if all nodes are drained", Layer2Scenario.announced()
+    ) {
       $0.cluster.extensions = .draining
       for node in ["node1", "node2", "node3"] {
         $0.cluster.nodes[node]?.drainTriggers = [.cordoned]
       }
       $0.advertisements = [.draining]
     },
-    Scenario("this node has no usable interface", .withhold(.ownedByOtherNode("node1"))) {
+    Layer2Scenario("this node has no usable interface", .withhold(.ownedByOtherNode("node1"))) {
       $0.cluster.extensions = .interfaceAvailability
       $0.cluster.interfaces = ["node1": .eth0, "node2": .eth0]
     },
-    Scenario("this node lacks the interfaces", .withhold(.ownedByOtherNode("node2"))) {
+    Layer2Scenario("this node lacks the interfaces", .withhold(.ownedByOtherNode("node2"))) {
       $0.cluster.extensions = .interfaceAvailability
       $0.cluster.interfaces = ["node1": .eth0, "node2": ["eth1": .both], "node3": .eth0]
       $0.advertisements = [.on(interfaces: ["eth1", "eth2"])]
     },
-    Scenario("a replying node has a usable interface", .withhold(.ownedByOtherNode("node3"))) {
+    Layer2Scenario("a replying node has a usable interface", .withhold(.ownedByOtherNode("node3")))
+    {
       $0.policy.node = "node1"
       $0.cluster.members = ["node1", "node2"]
       $0.cluster.extensions = .interfaceAvailability
       $0.cluster.interfaces = ["node1": .eth0, "node2": .eth0]
       $0.observedOwners = ["node3"]
     },
-    Scenario("no node has the interfaces", Scenario.announced(on: .named(["eth1"]))) {
+    Layer2Scenario("no node has the interfaces", Layer2Scenario.announced(on: .named(["eth1"]))) {
       $0.cluster.extensions = .interfaceAvailability
       $0.cluster.interfaces = ["node1": .eth0, "node3": .eth0]
       $0.advertisements = [.on(interfaces: ["eth1"])]
     },
-    Scenario("this node cannot serve the family", .withhold(.ownedByOtherNode("node1"))) {
-      $0.cluster.extensions = .families
+    Layer2Scenario("this node cannot serve the family", .withhold(.ownedByOtherNode("node1"))) {
+      $0.cluster.extensions = .interfaceAndFamilyAvailability
       $0.cluster.interfaces = [
         "node1": .eth0, "node2": .eth0, "node3": ["eth0": [.ipv6], "eth1": [.ipv4]],
       ]
       $0.advertisements = [.on(interfaces: ["eth0"])]
     },
-    Scenario("not all members report families", Scenario.announced(on: .named(["eth0"]))) {
+    Layer2Scenario(
+      "not all members report families", Layer2Scenario.announced(on: .named(["eth0"]))
+    ) {
       $0.cluster.extensions = .interfaceAvailability
       $0.cluster.interfaces = ["node1": .eth0, "node2": .eth0, "node3": ["eth0": [.ipv6]]]
       $0.advertisements = [.on(interfaces: ["eth0"])]
     },
-    Scenario("no node can serve the family", Scenario.announced()) {
-      $0.cluster.extensions = .families
+    Layer2Scenario("no node can serve the family", Layer2Scenario.announced()) {
+      $0.cluster.extensions = .interfaceAndFamilyAvailability
       $0.cluster.interfaces = ["node1": ["eth0": [.ipv6]], "node3": ["eth0": [.ipv6]]]
     },
-    Scenario("one node can serve both families", .withhold(.ownedByOtherNode("node2"))) {
-      $0.cluster.extensions = .families
+    Layer2Scenario("one node can serve both families", .withhold(.ownedByOtherNode("node2"))) {
+      $0.cluster.extensions = .interfaceAndFamilyAvailability
       $0.cluster.interfaces = [
         "node1": ["eth0": [.ipv4]], "node2": ["eth0": [.ipv4], "eth1": [.ipv6]],
         "node3": ["eth0": [.ipv4]],
@@ -423,17 +446,17 @@ extension ServiceInfo {
         IPAddress($0)
       }
     },
-    Scenario(
+    Layer2Scenario(
       "no node can serve both families",
-      Scenario.announced(["192.168.1.240", "fc00:f853:ccd:e799::1"])
+      Layer2Scenario.announced(["192.168.1.240", "fc00:f853:ccd:e799::1"])
     ) {
-      $0.cluster.extensions = .families
+      $0.cluster.extensions = .interfaceAndFamilyAvailability
       $0.cluster.interfaces = ["node1": [:], "node2": [:], "node3": ["eth0": [.ipv4]]]
       $0.service?.addresses = ["192.168.1.240", "fc00:f853:ccd:e799::1"].compactMap {
         IPAddress($0)
       }
     },
-    Scenario("not all members report their interfaces", Scenario.announced()) {
+    Layer2Scenario("not all members report their interfaces", Layer2Scenario.announced()) {
       $0.cluster.interfaces = ["node1": .eth0, "node2": .eth0]
     },
   ]
@@ -443,8 +466,8 @@ extension ServiceInfo {
     quick.refreshInterval = .seconds(30)
     var slow = quick
     slow.refreshInterval = .seconds(60)
-    slow.detectsDuplicates = false
-    let scenario = Scenario("refreshed", Scenario.announced()) {
+    slow.detectsDuplicateAddresses = false
+    let scenario = Layer2Scenario("refreshed", Layer2Scenario.announced()) {
       $0.advertisements = [slow, quick]
     }
     guard case .announce(let announcement) = scenario.decision else {
@@ -461,7 +484,7 @@ extension ServiceInfo {
     for (advertisement, expected) in [
       (quick, 30), (ConfiguredL2Advertisement.everywhere, 90),
     ] {
-      var scenario = Scenario("refreshed", Scenario.announced())
+      var scenario = Layer2Scenario("refreshed", Layer2Scenario.announced())
       scenario.advertisements = [advertisement]
       scenario.policy.refreshInterval = .seconds(90)
       guard case .announce(let announcement) = scenario.decision else {
@@ -473,14 +496,14 @@ extension ServiceInfo {
   }
 
   @Test(arguments: scenarios)
-  func `Makes the expected decision`(scenario: Scenario) {
+  func `Makes the expected decision`(scenario: Layer2Scenario) {
     #expect(scenario.decision == scenario.expected)
   }
 
   /// The explanation shown to users must be consistent with the decision.
   @Test(arguments: scenarios)
   func `The eligibility lists the announcing node first and rejects no candidate`(
-    scenario: Scenario
+    scenario: Layer2Scenario
   ) {
     guard scenario.observedOwners.isEmpty, let eligibility = scenario.eligibility else { return }
     #expect(Set(eligibility.order).isDisjoint(with: eligibility.rejections.keys))
@@ -502,40 +525,44 @@ extension ServiceInfo {
   }
 
   /// Cases in which node1 is ineligible, with the expected reason.
-  static let rejections: [(NodeRejection, Scenario)] = [
-    (.noSpeaker, Scenario("has no speaker") { $0.cluster.members.remove("node1") }),
-    (.notSelected, Scenario("is not selected") { $0.advertisements = [.on(zone: "b")] }),
+  static let rejectionScenarios: [(NodeRejection, Layer2Scenario)] = [
+    (.noSpeaker, Layer2Scenario("has no speaker") { $0.cluster.members.remove("node1") }),
+    (.notSelected, Layer2Scenario("is not selected") { $0.advertisements = [.on(zone: "b")] }),
     (
       .excluded,
-      Scenario("is excluded") { $0.cluster.nodes["node1"]?.labels[NodeInfo.exclusionLabel] = "" }
+      Layer2Scenario("is excluded") {
+        $0.cluster.nodes["node1"]?.labels[NodeInfo.exclusionLabel] = ""
+      }
     ),
     (
       .networkUnavailable,
-      Scenario("has no network") { $0.cluster.nodes["node1"]?.conditions = ["NetworkUnavailable"] }
+      Layer2Scenario("has no network") {
+        $0.cluster.nodes["node1"]?.conditions = ["NetworkUnavailable"]
+      }
     ),
     (
       .noLocalEndpoint,
-      Scenario("has no endpoint") {
+      Layer2Scenario("has no endpoint") {
         $0.service?.hasLocalTrafficPolicy = true
         $0.endpoints.nodes = ["node2"]
       }
     ),
     (
       .noInterface,
-      Scenario("has no interface") {
-        $0.cluster.extensions = .families
+      Layer2Scenario("has no interface") {
+        $0.cluster.extensions = .interfaceAndFamilyAvailability
         $0.cluster.interfaces = ["node1": [:], "node2": .eth0, "node3": .eth0]
       }
     ),
     (
       .addressOfOtherNode,
-      Scenario("would take the address of another node") {
+      Layer2Scenario("would take the address of another node") {
         $0.cluster.nodeAddresses = .of("node2", "192.168.1.240")
       }
     ),
     (
       .draining,
-      Scenario("is being drained") {
+      Layer2Scenario("is being drained") {
         $0.advertisements = [.draining]
         $0.cluster.extensions = [.draining]
         $0.cluster.nodes["node1"]?.drainTriggers = [.cordoned]
@@ -543,8 +570,8 @@ extension ServiceInfo {
     ),
   ]
 
-  @Test(arguments: rejections)
-  func `Reports why a node may not announce`(rejection: NodeRejection, scenario: Scenario) {
+  @Test(arguments: rejectionScenarios)
+  func `Reports why a node may not announce`(rejection: NodeRejection, scenario: Layer2Scenario) {
     #expect(scenario.eligibility?.rejections["node1"] == rejection)
   }
 
@@ -552,7 +579,7 @@ extension ServiceInfo {
     for number in 0..<200 as Range<UInt128> {
       let address = IPAddress(family: .ipv4, number: 0xc0a8_0100 + number)
       let announcing = ["node1", "node2", "node3"].filter { node in
-        var scenario = Scenario("", .withhold(.noCandidate))
+        var scenario = Layer2Scenario("", .withhold(.noCandidate))
         scenario.policy.node = node
         scenario.service?.addresses = [address].compactMap(\.self)
         if case .announce = scenario.decision { return true }
@@ -573,11 +600,11 @@ extension ServiceInfo {
         "node1": ["eth0": [.ipv4]], "node2": .eth0,
       ]
       let announcing = ["node1", "node2"].filter { node in
-        var scenario = Scenario("", .withhold(.noCandidate))
+        var scenario = Layer2Scenario("", .withhold(.noCandidate))
         scenario.policy.node = node
         scenario.service?.addresses = addresses
         scenario.cluster.members = [node]
-        scenario.cluster.extensions = .families
+        scenario.cluster.extensions = .interfaceAndFamilyAvailability
         scenario.cluster.interfaces =
           remembersLostPeers ? interfaces : interfaces.filter { $0.key == node }
         scenario.observedOwners = Set(["node1", "node2"]).subtracting([node])

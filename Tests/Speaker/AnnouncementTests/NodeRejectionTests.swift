@@ -12,13 +12,13 @@ import Testing
     var node = Node(metadata: ObjectMeta(name: "node1", labels: [name: ""]), status: .init())
     node.status?.conditions = [NodeCondition(type: name, status: "True")]
     let info = NodeInfo(node)
-    let layer2 = Scenario("") {
-      $0.cluster.extensions = NodeRejection.capabilities
+    let layer2 = Layer2Scenario("") {
+      $0.cluster.extensions = NodeRejection.nodeMarkerCapabilities
       $0.cluster.nodes["node1"] = info
     }
     #expect(layer2.eligibility?.rejections["node1"] == rejection)
     let bgp = BGPScenario("", .withhold(.node(rejection))) {
-      $0.cluster.extensions = NodeRejection.capabilities
+      $0.cluster.extensions = NodeRejection.nodeMarkerCapabilities
       $0.cluster.nodes["node1"] = info
     }
     #expect(bgp.outcome == bgp.expected)

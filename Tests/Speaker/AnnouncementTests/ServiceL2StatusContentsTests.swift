@@ -9,7 +9,7 @@ import Testing
 @Suite struct ServiceL2StatusContentsTests {
   let service = NamespacedName(namespace: "ns", name: "web")
 
-  func contents(_ interfaces: NameSelection) -> ServiceL2Status.Status {
+  func status(selecting interfaces: NameSelection) -> ServiceL2Status.Status {
     ServiceL2Status.makeStatus(
       of: Layer2Announcement(
         pool: "gold", addresses: [], settings: AnnouncementSettings(interfaces: interfaces)),
@@ -17,12 +17,14 @@ import Testing
   }
 
   @Test func `Lists the interfaces in use unless all interfaces are selected`() {
-    #expect(contents(.all).interfaces == nil)
+    #expect(status(selecting: .all).interfaces == nil)
     #expect(
-      contents(.named(["eth2", "eth0", "gone"])).interfaces?.map(\.name) == ["eth0", "eth2"])
-    #expect(contents(.all).node == "node1")
-    #expect(contents(.all).serviceName == "web")
-    #expect(contents(.all).serviceNamespace == "ns")
+      status(selecting: .named(["eth2", "eth0", "gone"])).interfaces?.map(\.name) == [
+        "eth0", "eth2",
+      ])
+    #expect(status(selecting: .all).node == "node1")
+    #expect(status(selecting: .all).serviceName == "web")
+    #expect(status(selecting: .all).serviceNamespace == "ns")
   }
 
   @Test func `Recovers the Service and node from the labels`() {

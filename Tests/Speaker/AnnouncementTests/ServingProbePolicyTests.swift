@@ -29,7 +29,7 @@ import Testing
     var activeProbes: [ServingProbePolicy.Probe] = []
 
     mutating func setTarget(_ target: ServingProbePolicy.Target) {
-      activeProbes = policy.setTarget(target, of: target.service)
+      activeProbes = policy.updateTarget(target, of: target.service)
     }
 
     /// Runs rounds of probes. Returns the first round after which the owner is considered failed, or nil if there is
@@ -49,52 +49,66 @@ import Testing
 
   struct Row: Sendable, CustomTestStringConvertible {
     var testDescription: String
-    var absence: ServingSummary.Absence? = .down
-    var isLocal = true
-    var tcp: UInt16? = 80
-    var syn = ProbeResult.success
-    var health = ProbeResult.success
+    var absence: ServingSummary.SpeakerUnavailability? = .down
+    var hasLocalTrafficPolicy = true
+    var tcpPort: UInt16? = 80
+    var synResult = ProbeResult.success
+    var healthCheckResult = ProbeResult.success
     /// The round after which the owner is considered failed, or nil if that never happens.
-    var failureRound: Int?
+    var expectedFailureRound: Int?
   }
 
   private static let rows = [
     Row(testDescription: "only the speaker is down"),
-    Row(testDescription: "the Pods have stopped", syn: .refused, failureRound: 2),
-    Row(testDescription: "the Cluster policy", isLocal: false, syn: .refused, failureRound: 5),
-    Row(testDescription: "kube-proxy restarts at the same time", health: .refused),
+    Row(testDescription: "the Pods have stopped", synResult: .refused, expectedFailureRound: 2),
     Row(
-      testDescription: "kube-proxy has stopped, UDP only", tcp: nil, health: .refused,
-      failureRound: 2),
+      testDescription: "the Cluster policy", hasLocalTrafficPolicy: false, synResult: .refused,
+      expectedFailureRound: 5),
+    Row(testDescription: "kube-proxy restarts at the same time", healthCheckResult: .refused),
     Row(
-      testDescription: "everything has stopped", syn: .timedOut, health: .refused, failureRound: 1),
-    Row(testDescription: "packets are lost", syn: .timedOut, health: .timedOut, failureRound: 9),
-    Row(testDescription: "this node has no link", syn: .notSent, health: .notSent),
-    Row(testDescription: "the node hangs", absence: .suspected, health: .stalled, failureRound: 1),
-    Row(testDescription: "a partition", absence: .suspected, syn: .timedOut, health: .timedOut),
-    Row(testDescription: "a Pod crashes during a suspicion", absence: .suspected, syn: .refused),
-    Row(testDescription: "the speaker is healthy", absence: nil, syn: .refused, health: .stalled),
+      testDescription: "kube-proxy has stopped, UDP only", tcpPort: nil,
+      healthCheckResult: .refused,
+      expectedFailureRound: 2),
+    Row(
+      testDescription: "everything has stopped", synResult: .timedOut, healthCheckResult: .refused,
+      expectedFailureRound: 1),
+    Row(
+      testDescription: "packets are lost", synResult: .timedOut, healthCheckResult: .timedOut,
+      expectedFailureRound: 9),
+    Row(testDescription: "this node has no link", synResult: .notSent, healthCheckResult: .notSent),
+    Row(
+      testDescription: "the node hangs", absence: .suspected, healthCheckResult: .stalled,
+      expectedFailureRound: 1),
+    Row(
+      testDescription: "a partition", absence: .suspected, synResult: .timedOut,
+      healthCheckResult: .timedOut),
+    Row(
+      testDescription: "a Pod crashes during a suspicion", absence: .suspected, synResult: .refused),
+    Row(
+      testDescription: "the speaker is healthy", absence: nil, synResult: .refused,
+      healthCheckResult: .stalled),
   ]
 
   @Test(arguments: rows)
   func `Owner failure depends on the speaker's state and the probe results`(row: Row) throws {
     var prober = Prober()
-    prober.setTarget(try Self.target(isLocal: row.isLocal, tcp: row.tcp))
+    prober.setTarget(try Self.target(isLocal: row.hasLocalTrafficPolicy, tcp: row.tcpPort))
     prober.run(1, syn: .success, health: .success)
-    _ = prober.policy.setAbsences(row.absence.map { ["node1": $0] } ?? [:])
-    #expect(prober.run(60, syn: row.syn, health: row.health) == row.failureRound)
-    _ = prober.policy.setAbsences([:])
+    _ = prober.policy.updateUnavailableSpeakers(row.absence.map { ["node1": $0] } ?? [:])
+    #expect(
+      prober.run(60, syn: row.synResult, health: row.healthCheckResult) == row.expectedFailureRound)
+    _ = prober.policy.updateUnavailableSpeakers([:])
     #expect(prober.policy.failedOwners == [])
   }
 
   @Test(arguments: rows)
   func `Probes that already failed while the owner was healthy do not count`(row: Row) throws {
     var prober = Prober()
-    prober.setTarget(try Self.target(isLocal: row.isLocal, tcp: row.tcp))
+    prober.setTarget(try Self.target(isLocal: row.hasLocalTrafficPolicy, tcp: row.tcpPort))
     prober.run(1, syn: .success, health: .success)
-    prober.run(2, syn: row.syn, health: row.health)
-    _ = prober.policy.setAbsences(["node1": .down])
-    #expect(prober.run(60, syn: row.syn, health: row.health) == nil)
+    prober.run(2, syn: row.synResult, health: row.healthCheckResult)
+    _ = prober.policy.updateUnavailableSpeakers(["node1": .down])
+    #expect(prober.run(60, syn: row.synResult, health: row.healthCheckResult) == nil)
   }
 
   @Test func `An earlier success does not count after the source ranges have changed`() throws {
@@ -102,7 +116,7 @@ import Testing
     prober.setTarget(try Self.target())
     prober.run(1, syn: .success, health: .success)
     prober.setTarget(try Self.target(sourceRanges: ["198.51.100.0/24"]))
-    _ = prober.policy.setAbsences(["node1": .down])
+    _ = prober.policy.updateUnavailableSpeakers(["node1": .down])
     #expect(prober.run(60, syn: .timedOut, health: .success) == nil)
   }
 
@@ -112,16 +126,16 @@ import Testing
     var probes = ServingProbePolicy()
     for index in 0..<20 {
       let target = try Self.target("web\(index)", isLocal: index == 10)
-      _ = probes.setTarget(target, of: target.service)
+      _ = probes.updateTarget(target, of: target.service)
     }
     func sample() -> Set<NamespacedName> {
-      _ = probes.setAbsences([:])
-      return Set(probes.setAbsences(["node1": .down]).map(\.target.service))
+      _ = probes.updateUnavailableSpeakers([:])
+      return Set(probes.updateUnavailableSpeakers(["node1": .down]).map(\.target.service))
     }
     let local = NamespacedName(namespace: "default", name: "web10")
     let first = sample()
     #expect(first.count == ServingProbePolicy.sampleSize && first.contains(local))
-    _ = probes.setTarget(nil, of: local)
+    _ = probes.updateTarget(nil, of: local)
     let second = sample()
     #expect(second.count == ServingProbePolicy.sampleSize && !second.contains(local))
   }

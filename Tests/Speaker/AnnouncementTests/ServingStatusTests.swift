@@ -22,25 +22,26 @@ import Testing
     var status = ServingStatus()
     (status.proxyFailure, status.isStopping) = (failure, true)
     status.setFailedOwners(Set((0..<10).map { "node\($0)" }))
-    #expect(SpeakerMetadata(decoding: metadata { $0.serving = status })?.serving == status)
+    #expect(
+      SpeakerMetadata(decoding: metadata { $0.servingStatus = status })?.servingStatus == status)
   }
 
   @Test func `A node reported as failed stays a member while its speaker is healthy`() {
-    var all = ["a": metadata(), "b": metadata { $0.serving.setFailedOwners(["a"]) }]
+    var all = ["a": metadata(), "b": metadata { $0.servingStatus.setFailedOwners(["a"]) }]
     #expect(ClusterView(nodes: nodes, metadata: all).members == ["a", "b"])
     #expect(ClusterView(nodes: nodes, metadata: all, suspects: ["a"]).members == ["b"])
     let view = ClusterView(nodes: nodes, metadata: all, absentees: ["a"])
     #expect(view.members == ["b"] && view.restartingMembers.isEmpty)
-    all["a"] = metadata { $0.serving.isStopping = true }
+    all["a"] = metadata { $0.servingStatus.isStopping = true }
     #expect(ClusterView(nodes: nodes, metadata: all).members == ["b"])
   }
 
   @Test func `Failure reports do not affect the election while an older speaker is a member`() {
     var all = [
-      "a": metadata { $0.serving.proxyFailure = .rulesMissing },
+      "a": metadata { $0.servingStatus.proxyFailure = .rulesMissing },
       "b": metadata {
-        $0.serving.proxyFailure = .notResponding
-        $0.serving.setFailedOwners(["a"])
+        $0.servingStatus.proxyFailure = .notResponding
+        $0.servingStatus.setFailedOwners(["a"])
       },
     ]
     #expect(ClusterView(nodes: nodes, metadata: all).kubeProxyFailedMembers == ["a"])

@@ -9,7 +9,7 @@ struct SpeakerMetadataTests {
 
   @Test func `Encodes to the documented format`() {
     let metadata = SpeakerMetadata(
-      version: "1.0", capabilities: .supported.subtracting(NodeRejection.capabilities),
+      version: "1.0", capabilities: .supported.subtracting(NodeRejection.nodeMarkerCapabilities),
       interfaces: ["eth1": [.ipv4], "br0": .both],
       macAddresses: [Self.secondMAC, Self.firstMAC])
     #expect(
@@ -73,7 +73,7 @@ struct SpeakerMetadataTests {
     let names = (0..<40).map { ("interface-name\($0)", Set<AddressFamily>.both) }
     let metadata = SpeakerMetadata(
       version: String(repeating: "v", count: 300),
-      capabilities: .supported.subtracting(NodeRejection.capabilities),
+      capabilities: .supported.subtracting(NodeRejection.nodeMarkerCapabilities),
       interfaces: Dictionary(uniqueKeysWithValues: names), macAddresses: [Self.firstMAC])
     #expect(metadata.encoded.count <= SpeakerMetadata.maximumSize)
     let read = try #require(SpeakerMetadata(decoding: metadata.encoded))

@@ -32,7 +32,7 @@ import Testing
   }
 
   /// A test case that describes a stopping speaker Pod and its DaemonSet, which is at template generation 3.
-  struct Update: Sendable, CustomTestStringConvertible {
+  struct RolloutCase: Sendable, CustomTestStringConvertible {
     var testDescription: String
     /// The template generation and revision hash of the stopping Pod.
     var pod: (template: String, hash: String) = ("3", "c")
@@ -44,26 +44,26 @@ import Testing
   }
 
   @Test(arguments: [
-    Update(testDescription: "current revision", expected: false),
-    Update(testDescription: "first Pod of an update", pod: ("2", "b"), expected: true),
-    Update(
+    RolloutCase(testDescription: "current revision", expected: false),
+    RolloutCase(testDescription: "first Pod of an update", pod: ("2", "b"), expected: true),
+    RolloutCase(
       testDescription: "a later Pod of an update", pod: ("2", "b"), otherPods: [("3", "c")],
       expected: true),
-    Update(
+    RolloutCase(
       testDescription: "kept by a rollback", pod: ("1", "a"), otherPods: [("3", "a"), ("2", "b")],
       expected: false),
-    Update(
+    RolloutCase(
       testDescription: "kept by a rollback that replaced no Pods", pod: ("1", "a"),
       isRolloutComplete: true,
       expected: false),
-    Update(
+    RolloutCase(
       testDescription: "unreadable DaemonSet", isDaemonSetReadable: false,
       expected: true),
-    Update(
+    RolloutCase(
       testDescription: "unreadable DaemonSet, Pod not deleted", isDaemonSetReadable: false,
       isPodDeleted: false, expected: false),
   ])
-  func `An update replaces Pods of older revisions`(update: Update) {
+  func `An update replaces Pods of older revisions`(update: RolloutCase) {
     func pod(_ version: (template: String, hash: String)) -> Pod {
       Pod(
         metadata: ObjectMeta(

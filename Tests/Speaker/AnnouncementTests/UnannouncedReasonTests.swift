@@ -13,8 +13,8 @@ struct ReasonCase: CustomTestStringConvertible {
   var expectedMessage: String?
   var service = ServiceInfo.web
   var endpoints = UsableEndpoints(hasAny: true, nodes: ["node1", "node2"])
-  var layer2 = [ConfiguredL2Advertisement(source: .testObject)]
-  var bgp: [ConfiguredBGPAdvertisement] = []
+  var l2Advertisements = [ConfiguredL2Advertisement(source: .testObject)]
+  var bgpAdvertisements: [ConfiguredBGPAdvertisement] = []
   var cluster = ClusterView(
     nodes: ["node1": NodeInfo(), "node2": NodeInfo()], members: ["node1", "node2"])
 
@@ -36,12 +36,12 @@ struct ReasonCase: CustomTestStringConvertible {
       $0.service.addresses = ["198.51.100.1"].compactMap { IPAddress($0) }
     },
     ReasonCase("no advertisement", "L2Advertisement") {
-      $0.layer2 = []
+      $0.l2Advertisements = []
     },
     ReasonCase(
       "an advertisement for other Services",
       "serviceSelectors"
-    ) { $0.layer2[0].serviceSelectors = [LabelSelector(matchLabels: ["app": "other"])] },
+    ) { $0.l2Advertisements[0].serviceSelectors = [LabelSelector(matchLabels: ["app": "other"])] },
     ReasonCase("no endpoint", Layer2WithholdReason.noUsableEndpoint.descriptor.message) {
       $0.endpoints = .none
     },
@@ -56,16 +56,16 @@ struct ReasonCase: CustomTestStringConvertible {
       $0.cluster.members = ["node1"]
     },
     ReasonCase("announced over BGP alone", nil) {
-      $0.layer2 = []
-      $0.bgp = [ConfiguredBGPAdvertisement(source: .testObject)]
+      $0.l2Advertisements = []
+      $0.bgpAdvertisements = [ConfiguredBGPAdvertisement(source: .testObject)]
       $0.cluster.nodes["node1"] = Self.excludedNode
     },
     ReasonCase(
       "BGP on excluded nodes",
       NodeRejection.excluded.descriptor.message
     ) {
-      $0.layer2 = []
-      $0.bgp = [ConfiguredBGPAdvertisement(source: .testObject)]
+      $0.l2Advertisements = []
+      $0.bgpAdvertisements = [ConfiguredBGPAdvertisement(source: .testObject)]
       $0.cluster.nodes = ["node1": Self.excludedNode, "node2": Self.excludedNode]
     },
   ]
@@ -90,8 +90,9 @@ struct ReasonCase: CustomTestStringConvertible {
   private func unannouncedReason(_ row: ReasonCase) -> UnannouncedReason? {
     let pool = ConfiguredPool(
       name: "gold", source: .testObject,
-      ranges: ["192.168.1.0/24"].compactMap { AddressRange($0) }, l2Advertisements: row.layer2,
-      bgpAdvertisements: row.bgp)
+      ranges: ["192.168.1.0/24"].compactMap { AddressRange($0) },
+      l2Advertisements: row.l2Advertisements,
+      bgpAdvertisements: row.bgpAdvertisements)
     let snapshot = ServiceSnapshot(
       row.service.key, row.service, endpoints: row.endpoints,
       configuration: ValidatedConfiguration(pools: [pool]))

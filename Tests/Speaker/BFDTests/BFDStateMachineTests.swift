@@ -43,7 +43,7 @@ private struct Harness {
     stateMachine.receive(
       bytes.span.bytes,
       .init(
-        source: source, destination: destination, kind: kind, interface: interface,
+        source: source, destination: destination, kind: kind, interfaceIndex: interface,
         timeToLive: timeToLive, vrf: vrf),
       now: now, using: &generator, into: &actions)
     return actions
@@ -55,7 +55,7 @@ extension [Action] {
     compactMap { if case .send(let packet, _, _) = $0 { packet } else { nil } }
   }
 
-  fileprivate var kinds: [SessionKind] {
+  fileprivate var sentKinds: [SessionKind] {
     compactMap { if case .send(_, _, let kind) = $0 { kind } else { nil } }
   }
 }
@@ -131,8 +131,8 @@ struct BFDStateMachineTests {
   @Test func `A session that is down adopts the kind of its peer`() throws {
     var harness = Harness()
     _ = harness.setSessions(Self.settings)
-    #expect(harness.advance().kinds == [.singleHop])
-    #expect(harness.receive(.down, kind: .multihop, timeToLive: 64).kinds == [.multihop])
+    #expect(harness.advance().sentKinds == [.singleHop])
+    #expect(harness.receive(.down, kind: .multihop, timeToLive: 64).sentKinds == [.multihop])
     let localDiscriminator = try #require(
       harness.advance(by: .seconds(1)).sentPackets.first?.myDiscr)
     _ = harness.receive(.up, kind: .multihop, timeToLive: 64, yourDiscr: localDiscriminator)
@@ -236,7 +236,8 @@ struct BFDStateMachineTests {
       harness.stateMachine.receive(
         bytes.span.bytes,
         .init(
-          source: Harness.peer, destination: Harness.localAddress, kind: .singleHop, interface: 2,
+          source: Harness.peer, destination: Harness.localAddress, kind: .singleHop,
+          interfaceIndex: 2,
           timeToLive: Bool.random(using: &generator) ? 255 : 1),
         now: harness.now, using: &harness.generator, into: &actions)
       // No packet triggers more than one response and one state change.

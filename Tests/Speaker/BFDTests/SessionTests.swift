@@ -62,7 +62,7 @@ private struct Harness {
   }
 
   /// Returns a session that is up and has completed its first poll.
-  static func up(_ change: (inout SessionSettings) -> Void = { _ in }) -> Harness {
+  static func makeUpSession(_ change: (inout SessionSettings) -> Void = { _ in }) -> Harness {
     var harness = Harness(change)
     harness.advance()
     harness.receive(.initialize)
@@ -86,38 +86,42 @@ struct SessionTests {
 
   struct Transition: CustomTestStringConvertible {
     var from: BFDSessionState
-    var received: BFDSessionState
+    var receivedState: BFDSessionState
     var to: BFDSessionState
     var event: SessionTransition.Event?
     var diagnostic: Diagnostic = .none
 
-    var testDescription: String { "\(from) receives \(received)" }
+    var testDescription: String { "\(from) receives \(receivedState)" }
 
     /// Every transition of RFC 5880 §6.8.6.
     static let all: [Transition] = [
-      .init(from: .down, received: .adminDown, to: .down),
-      .init(from: .down, received: .down, to: .initialize),
-      .init(from: .down, received: .initialize, to: .up, event: .up),
-      .init(from: .down, received: .up, to: .down),
+      .init(from: .down, receivedState: .adminDown, to: .down),
+      .init(from: .down, receivedState: .down, to: .initialize),
+      .init(from: .down, receivedState: .initialize, to: .up, event: .up),
+      .init(from: .down, receivedState: .up, to: .down),
       .init(
-        from: .initialize, received: .adminDown, to: .down, diagnostic: .neighborSignaledDown),
-      .init(from: .initialize, received: .down, to: .initialize),
-      .init(from: .initialize, received: .initialize, to: .up, event: .up),
-      .init(from: .initialize, received: .up, to: .up, event: .up),
+        from: .initialize, receivedState: .adminDown, to: .down, diagnostic: .neighborSignaledDown),
+      .init(from: .initialize, receivedState: .down, to: .initialize),
+      .init(from: .initialize, receivedState: .initialize, to: .up, event: .up),
+      .init(from: .initialize, receivedState: .up, to: .up, event: .up),
       .init(
-        from: .up, received: .adminDown, to: .down,
+        from: .up, receivedState: .adminDown, to: .down,
         event: .down(.neighborAdministrativelyDown), diagnostic: .neighborSignaledDown),
       .init(
-        from: .up, received: .down, to: .down, event: .down(.neighborRestarted),
+        from: .up, receivedState: .down, to: .down, event: .down(.neighborRestarted),
         diagnostic: .neighborSignaledDown),
-      .init(from: .up, received: .initialize, to: .up),
-      .init(from: .up, received: .up, to: .up),
+      .init(from: .up, receivedState: .initialize, to: .up),
+      .init(from: .up, receivedState: .up, to: .up),
       .init(
-        from: .adminDown, received: .adminDown, to: .adminDown, diagnostic: .administrativelyDown),
-      .init(from: .adminDown, received: .down, to: .adminDown, diagnostic: .administrativelyDown),
+        from: .adminDown, receivedState: .adminDown, to: .adminDown,
+        diagnostic: .administrativelyDown),
       .init(
-        from: .adminDown, received: .initialize, to: .adminDown, diagnostic: .administrativelyDown),
-      .init(from: .adminDown, received: .up, to: .adminDown, diagnostic: .administrativelyDown),
+        from: .adminDown, receivedState: .down, to: .adminDown, diagnostic: .administrativelyDown),
+      .init(
+        from: .adminDown, receivedState: .initialize, to: .adminDown,
+        diagnostic: .administrativelyDown),
+      .init(
+        from: .adminDown, receivedState: .up, to: .adminDown, diagnostic: .administrativelyDown),
     ]
   }
 
@@ -138,7 +142,7 @@ struct SessionTests {
       harness.session.shutDown(now: harness.now)
     }
     #expect(harness.session.sessionState == transition.from)
-    let actions = harness.receive(transition.received)
+    let actions = harness.receive(transition.receivedState)
     #expect(harness.session.sessionState == transition.to)
     #expect(actions.events == [transition.event].compactMap { $0 })
     #expect(harness.session.localDiag == transition.diagnostic)
@@ -214,7 +218,7 @@ struct SessionTests {
   }
 
   @Test func `A running timer is shortened when the peer accepts a shorter interval`() throws {
-    var harness = Harness.up { $0.transmitInterval = .milliseconds(50) }
+    var harness = Harness.makeUpSession { $0.transmitInterval = .milliseconds(50) }
     harness.receive(.up, receive: 2_000_000)
     harness.advance(atMost: .milliseconds(100))
     harness.receive(.up, receive: 300_000)
@@ -262,7 +266,7 @@ struct SessionTests {
   }
 
   @Test func `A longer transmit interval takes effect after the poll`() throws {
-    var harness = Harness.up()
+    var harness = Harness.makeUpSession()
     let updatePackets = harness.update { $0.transmitInterval = .seconds(2) }.packets
     #expect(updatePackets.map(\.desiredMinTxInterval) == [2_000_000])
     #expect(updatePackets.map(\.isPoll) == [true])
@@ -275,7 +279,7 @@ struct SessionTests {
   }
 
   @Test func `A shorter receive interval takes effect after the poll`() {
-    var harness = Harness.up { $0.receiveInterval = .seconds(1) }
+    var harness = Harness.makeUpSession { $0.receiveInterval = .seconds(1) }
     #expect(harness.session.detectionTime == .seconds(3))
     _ = harness.update { $0.receiveInterval = .milliseconds(100) }
     #expect(harness.session.detectionTime == .seconds(3))
@@ -287,7 +291,7 @@ struct SessionTests {
   }
 
   @Test func `A change during a poll is followed by another poll`() {
-    var harness = Harness.up()
+    var harness = Harness.makeUpSession()
     _ = harness.update { $0.transmitInterval = .seconds(1) }
     _ = harness.update { $0.transmitInterval = .seconds(2) }
     harness.receive(.up, isFinal: true)
@@ -298,12 +302,12 @@ struct SessionTests {
   }
 
   @Test func `Applying unchanged settings sends nothing`() {
-    var harness = Harness.up()
+    var harness = Harness.makeUpSession()
     #expect(harness.update { _ in } == [])
   }
 
   @Test func `The longer of both ends' intervals is used for sending and for detection`() {
-    var harness = Harness.up {
+    var harness = Harness.makeUpSession {
       $0.transmitInterval = .milliseconds(100)
       $0.receiveInterval = .milliseconds(200)
     }
@@ -327,10 +331,10 @@ struct SessionTests {
   }
 
   @Test func `A peer that requests no periodic packets gets only poll responses`() {
-    var harness = Harness.up()
+    var harness = Harness.makeUpSession()
     harness.receive(.up, receive: 0)
     #expect(harness.advance().events == [.down(.detectionTimeExpired)])
-    harness = Harness.up()
+    harness = Harness.makeUpSession()
     harness.receive(.up, isDemand: true)
     #expect(harness.receive(.up, isPoll: true, isDemand: true).packets.map(\.isFinal) == [true])
     #expect(harness.advance().events == [.down(.detectionTimeExpired)])
@@ -339,7 +343,7 @@ struct SessionTests {
   // MARK: Shutdown
 
   @Test func `AdminDown is sent three times within 100 ms`() {
-    var harness = Harness.up()
+    var harness = Harness.makeUpSession()
     harness.session.shutDown(now: harness.now)
     let startTime = harness.now
     var times: [Duration] = []
@@ -363,7 +367,7 @@ struct SessionTests {
   // MARK: Echoes
 
   private func makeEchoHarness() -> Harness {
-    var harness = Harness.up { $0.isEchoEnabled = true }
+    var harness = Harness.makeUpSession { $0.isEchoEnabled = true }
     harness.receive(.up, echo: 20_000)
     return harness
   }
@@ -380,7 +384,7 @@ struct SessionTests {
     harness.receive(.up, echo: 0)
     last = harness.now
     while harness.session.sessionState == .up { #expect(!hasEcho(harness.advance())) }
-    harness = .up()
+    harness = .makeUpSession()
     harness.receive(.up, echo: 20_000)
     #expect(!hasEcho(harness.advance()))
   }
@@ -404,7 +408,7 @@ struct SessionTests {
   @Test func `The session goes down when echo packets stop returning`() {
     var harness = makeEchoHarness()
     harness.advance()
-    harness.session.receivedEcho(now: harness.now)
+    harness.session.recordReturnedEcho(now: harness.now)
     let returned = harness.now
     var events: [SessionTransition.Event] = []
     while events.isEmpty {
@@ -420,9 +424,9 @@ struct SessionTests {
     var harness = makeEchoHarness()
     for round in 0..<100 {
       harness.receive(.up, echo: 20_000)
-      if round == 50 { harness.session.receivedEcho(now: harness.now) }
+      if round == 50 { harness.session.recordReturnedEcho(now: harness.now) }
       #expect(harness.advance().events == [])
-      if round >= 50 { harness.session.echoSendFailed() }
+      if round >= 50 { harness.session.recordEchoSendFailure() }
     }
   }
 }

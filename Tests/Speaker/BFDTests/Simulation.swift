@@ -14,7 +14,7 @@ struct Simulation {
     var stateMachine = BFDStateMachine()
     var isAlive = true
     /// When this endpoint last received a packet.
-    var lastReceived: Instant?
+    var lastReceiveTime: Instant?
     var state = BFDSessionState.down
     /// The earliest time at which the next packet can arrive.
     fileprivate var nextArrival: Instant?
@@ -43,7 +43,7 @@ struct Simulation {
   var lossPerMille = 0
   var isLinkDown = false
   /// The one-way delay in microseconds.
-  var delay: ClosedRange<Int> = 10...1_000
+  var oneWayDelayMicroseconds: ClosedRange<Int> = 10...1_000
   var generator: SeededGenerator
   private var inFlightPackets: [InFlightPacket] = []
 
@@ -119,9 +119,9 @@ struct Simulation {
       flight.bytes.span.bytes,
       .init(
         source: endpoints[1 - flight.destination].address,
-        destination: endpoints[flight.destination].address, kind: flight.kind, interface: 1,
+        destination: endpoints[flight.destination].address, kind: flight.kind, interfaceIndex: 1,
         timeToLive: 255), now: now, using: &generator, into: &actions)
-    endpoints[flight.destination].lastReceived = now
+    endpoints[flight.destination].lastReceiveTime = now
     perform(actions, of: flight.destination)
   }
 
@@ -134,7 +134,8 @@ struct Simulation {
         }
         var bytes: [UInt8] = []
         packet.encode(into: &bytes)
-        let delay = Duration.microseconds(Int.random(in: delay, using: &generator))
+        let delay = Duration.microseconds(
+          Int.random(in: oneWayDelayMicroseconds, using: &generator))
         // Packets in one direction are not reordered.
         let arrival = max(now + delay, endpoints[1 - index].nextArrival ?? now)
         endpoints[1 - index].nextArrival = arrival + .microseconds(1)
@@ -145,9 +146,9 @@ struct Simulation {
         events.append(
           Event(
             time: now, endpointIndex: index, event: report.event,
-            timeSinceLastPacket: endpoints[index].lastReceived.map { now - $0 } ?? .zero))
+            timeSinceLastPacket: endpoints[index].lastReceiveTime.map { now - $0 } ?? .zero))
       case .sendEcho(let session):
-        endpoints[index].stateMachine.echoSendFailed(session: session)
+        endpoints[index].stateMachine.recordEchoSendFailure(session: session)
       case .close:
         break
       }
@@ -159,7 +160,7 @@ struct Simulation {
   var downEvents: [Event] { events.filter { $0.event != .up } }
 
   /// Returns the negotiated detection time of the endpoint at `index`.
-  func detectionTime(_ index: Int) -> Duration {
+  func detectionTime(of index: Int) -> Duration {
     max(endpoints[index].settings.receiveInterval, endpoints[1 - index].settings.transmitInterval)
       * Int(endpoints[1 - index].settings.detectMultiplier)
   }

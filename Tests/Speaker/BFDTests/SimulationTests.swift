@@ -47,7 +47,8 @@ struct SimulationTests {
       for down in simulation.downEvents where down.event == .down(.detectionTimeExpired) {
         downs += 1
         #expect(
-          down.timeSinceLastPacket >= simulation.detectionTime(down.endpointIndex), "seed \(seed)")
+          down.timeSinceLastPacket >= simulation.detectionTime(of: down.endpointIndex),
+          "seed \(seed)")
       }
     }
     // Make sure that sessions did go down, or the test would prove nothing.
@@ -66,7 +67,8 @@ struct SimulationTests {
         #expect(down?.event == .down(.detectionTimeExpired), "seed \(seed)")
         let latency = Duration.milliseconds(1)
         #expect(
-          (down?.time ?? simulation.now) - linkDownTime <= simulation.detectionTime(end) + latency,
+          (down?.time ?? simulation.now) - linkDownTime <= simulation.detectionTime(of: end)
+            + latency,
           "seed \(seed)")
       }
       simulation.isLinkDown = false
@@ -95,7 +97,7 @@ struct SimulationTests {
     for seed in 0..<1_000 as Range<UInt64> {
       var kinds: [SessionKind] = [.singleHop, .multihop]
       var simulation = Simulation(seed: seed) { settings, _ in settings.kind = kinds.removeFirst() }
-      simulation.delay = 10...50_000
+      simulation.oneWayDelayMicroseconds = 10...50_000
       simulation.run(for: .seconds(10)) { $0.isUp }
       #expect(simulation.isUp, "seed \(seed)")
       simulation.run(for: .seconds(20))

@@ -38,13 +38,13 @@ struct BFDDaemonNamespaceTests {
         try await link.router.ip("addr", "replace", "fd00::2/64", "dev", "b0", "nodad")
         #expect(await node.nextEvent() == .up)
         try await TestProcess.waitUntil("metrics") {
-          try node.counter("session_up_events", peer: far) == 2
+          try node.counterValue("session_up_events", peer: far) == 2
         }
-        #expect(try node.counter("session_down_events", peer: far) == 1)
-        #expect(try node.counter("zebra_notifications", peer: far) == 3)
+        #expect(try node.counterValue("session_down_events", peer: far) == 1)
+        #expect(try node.counterValue("zebra_notifications", peer: far) == 3)
         // A session can be up after the first packet from its peer, so wait for more.
         try await TestProcess.waitUntil("packets") {
-          try node.counter("control_packet_input", peer: far) > 3
+          try node.counterValue("control_packet_input", peer: far) > 3
         }
       }
     }

@@ -70,7 +70,7 @@ struct RunningBFDDaemon {
     try await TestProcess.waitUntil(description) { condition(daemon.statuses) }
   }
 
-  func counter(_ name: String, peer: String = "192.0.2.2") throws -> Int64 {
+  func counterValue(_ name: String, peer: String = "192.0.2.2") throws -> Int64 {
     try metrics.expectCounter(
       "metallb_bfd_\(name)", [("peer", peer), ("vrf", "default")]
     ).totalValue
@@ -104,10 +104,10 @@ func session(
 /// The BFD implementation of a real router.
 struct Router {
   /// Runs a command in the router's CLI and returns the output.
-  let cliCommand: @Sendable (String) async throws -> String
+  let runCLICommand: @Sendable (String) async throws -> String
 
   /// Runs FRR's `bfdd` while `body` runs. `configuration` is the content of the `bfd` section.
-  static func frr(
+  static func withFRR(
     in namespace: TestNamespace, _ configuration: String,
     _ body: @Sendable @escaping (Router) async throws -> Void
   ) async throws {
@@ -138,7 +138,7 @@ struct Router {
       }
       try await TestProcess.run(bfdd) {
         try await TestProcess.waitUntil("bfdd") {
-          try await router.cliCommand("show bfd peers json").contains("[")
+          try await router.runCLICommand("show bfd peers json").contains("[")
         }
         try await body(router)
       }
@@ -146,7 +146,7 @@ struct Router {
   }
 
   /// Runs BIRD while `body` runs. `configuration` is the content of the `protocol bfd` block.
-  static func bird(
+  static func withBIRD(
     in namespace: TestNamespace, _ configuration: String,
     _ body: @Sendable @escaping (Router) async throws -> Void
   ) async throws {
@@ -167,7 +167,7 @@ struct Router {
       "ip", "netns", "exec", namespace.name, "bird", "-f", "-c", file, "-s", socket,
     ]) {
       try await TestProcess.waitUntil("BIRD") {
-        try await router.cliCommand("show status").contains("up and running")
+        try await router.runCLICommand("show status").contains("up and running")
       }
       try await body(router)
     }

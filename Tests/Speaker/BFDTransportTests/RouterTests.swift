@@ -12,10 +12,11 @@ struct RouterNamespaceTests {
   @Test func `FRR: the session survives new intervals and recovers after a restart`() async throws {
     try await BFDLink.with { link in
       try await RunningBFDDaemon.with(in: link.node, [try session()]) { node in
-        try await Router.frr(in: link.router, " peer 192.0.2.1\n  \(Self.fastTimers)") { router in
+        try await Router.withFRR(in: link.router, " peer 192.0.2.1\n  \(Self.fastTimers)") {
+          router in
           #expect(await node.nextEvent() == .up)
           try await TestProcess.waitUntil("FRR is up") {
-            try await router.cliCommand("show bfd peers json").contains("\"status\":\"up\"")
+            try await router.runCLICommand("show bfd peers json").contains("\"status\":\"up\"")
           }
           node.daemon.setSessions([
             try session {
@@ -24,13 +25,13 @@ struct RouterNamespaceTests {
             }
           ])
           try await TestProcess.waitUntil("FRR has the intervals") {
-            let output = try await router.cliCommand("show bfd peers json")
+            let output = try await router.runCLICommand("show bfd peers json")
             return output.contains("\"remote-transmit-interval\":400")
               && output.contains("\"remote-detect-multiplier\":7")
           }
         }
         #expect(await node.nextEvent() == .down(.detectionTimeExpired))
-        try await Router.frr(in: link.router, " peer 192.0.2.1") { _ in
+        try await Router.withFRR(in: link.router, " peer 192.0.2.1") { _ in
           #expect(await node.nextEvent() == .up)
         }
       }
@@ -43,7 +44,7 @@ struct RouterNamespaceTests {
       let settings = try session { $0.isPassive = isSpeaker }
       try await RunningBFDDaemon.with(in: link.node, [settings]) { node in
         let mode = isSpeaker ? "" : "\n  passive-mode"
-        try await Router.frr(in: link.router, " peer 192.0.2.1\(mode)") { _ in
+        try await Router.withFRR(in: link.router, " peer 192.0.2.1\(mode)") { _ in
           #expect(await node.nextEvent() == .up)
         }
       }
@@ -56,13 +57,13 @@ struct RouterNamespaceTests {
       let settings = try session { ($0.isEchoEnabled, $0.detectMultiplier) = (true, 30) }
       let peer = " peer 192.0.2.1\n  echo-mode\n  detect-multiplier 30"
       try await RunningBFDDaemon.with(in: link.node, [settings]) { node in
-        try await Router.frr(in: link.router, peer) { router in
+        try await Router.withFRR(in: link.router, peer) { router in
           #expect(await node.nextEvent() == .up)
           try await node.waitUntil("echoes return") {
             ($0.first?.counters.echoPacketsReceived ?? 0) > 20
           }
           try await TestProcess.waitUntil("FRR's echoes return") {
-            let output = try await router.cliCommand("show bfd peers counters json")
+            let output = try await router.runCLICommand("show bfd peers counters json")
             let rest = output.split(separator: "\"echo-packet-input\":").dropFirst().first ?? ""
             return (Int(rest.prefix { $0.isNumber }) ?? 0) > 20
           }
@@ -79,10 +80,10 @@ struct RouterNamespaceTests {
     try await BFDLink.with { link in
       let peer = " peer 192.0.2.1\n  echo-mode\n  detect-multiplier 30"
       try await RunningBFDDaemon.with(in: link.node, [try session()]) { node in
-        try await Router.frr(in: link.router, peer) { router in
+        try await Router.withFRR(in: link.router, peer) { router in
           #expect(await node.nextEvent() == .up)
           try await TestProcess.waitUntil("FRR's echo packets return") {
-            let output = try await router.cliCommand("show bfd peers counters json")
+            let output = try await router.runCLICommand("show bfd peers counters json")
             let rest = output.split(separator: "\"echo-packet-input\":").dropFirst().first ?? ""
             return (Int(rest.prefix { $0.isNumber }) ?? 0) > 0
           }
@@ -103,7 +104,7 @@ struct RouterNamespaceTests {
         try await link.node.ip("route", "add", "default", "via", "192.0.2.2")
         let settings = try session("198.51.100.1", kind: .multihop)
         try await RunningBFDDaemon.with(in: link.node, [settings]) { node in
-          try await Router.frr(
+          try await Router.withFRR(
             in: far[0], " peer 192.0.2.1 multihop local-address 198.51.100.1\n  \(Self.fastTimers)"
           ) { _ in
             #expect(await node.nextEvent() == .up)
@@ -117,13 +118,13 @@ struct RouterNamespaceTests {
 
   @Test func `FRR: AdminDown is sent on shutdown`() async throws {
     try await BFDLink.with { link in
-      try await Router.frr(in: link.router, " peer 192.0.2.1") { router in
+      try await Router.withFRR(in: link.router, " peer 192.0.2.1") { router in
         try await RunningBFDDaemon.with(in: link.node, [try session()]) { node in
           #expect(await node.nextEvent() == .up)
           await node.daemon.shutDown(.adminDown)
         }
         try await TestProcess.waitUntil("FRR knows") {
-          let output = try await router.cliCommand("show bfd peers json")
+          let output = try await router.runCLICommand("show bfd peers json")
           return output.contains("\"status\":\"down\"")
             && output.contains("\"remote-diagnostic\":\"administratively down\"")
         }
@@ -137,7 +138,7 @@ struct RouterNamespaceTests {
       let hosts = 11...60
       for host in hosts { try await link.node.ip("addr", "add", "192.0.2.\(host)/24", "dev", "a0") }
       let peers = hosts.map { " peer 192.0.2.\($0) local-address 192.0.2.2" }
-      try await Router.frr(in: link.router, peers.joined(separator: "\n")) { _ in
+      try await Router.withFRR(in: link.router, peers.joined(separator: "\n")) { _ in
         for _ in 0..<4 {
           let sessions = try hosts.map { host in
             try session(local: "192.0.2.\(host)") {
@@ -165,12 +166,12 @@ struct RouterNamespaceTests {
     try await BFDLink.with { link in
       let peer = address.contains(":") ? "fd00::2" : "192.0.2.2"
       try await RunningBFDDaemon.with(in: link.node, [try session(peer)]) { node in
-        try await Router.bird(
+        try await Router.withBIRD(
           in: link.router, "interface \"b0\" { interval 50 ms; };\nneighbor \(address) dev \"b0\";"
         ) { router in
           #expect(await node.nextEvent() == .up)
           try await TestProcess.waitUntil("BIRD is up") {
-            try await router.cliCommand("show bfd sessions").contains("Up")
+            try await router.runCLICommand("show bfd sessions").contains("Up")
           }
         }
         #expect(await node.nextEvent() == .down(.detectionTimeExpired))
@@ -182,7 +183,7 @@ struct RouterNamespaceTests {
   @Test func `BIRD: a single-hop session adopts multihop with TTL 64`() async throws {
     try await BFDLink.with { link in
       try await RunningBFDDaemon.with(in: link.node, [try session()]) { node in
-        try await Router.bird(
+        try await Router.withBIRD(
           in: link.router, "neighbor 192.0.2.1 local 192.0.2.2 multihop yes;"
         ) { _ in
           #expect(await node.nextEvent() == .up)

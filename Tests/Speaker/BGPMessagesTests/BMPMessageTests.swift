@@ -8,7 +8,7 @@ import Testing
     address: .v4(IPv4Address(rawValue: 0xc000_0201)), asNumber: 64512,
     identifier: IPv4Address(rawValue: 0x0a00_0001), time: .seconds(1) + .microseconds(2))
 
-  private func header(_ flags: UInt8) -> [UInt8] {
+  private func peerHeaderBytes(flags: UInt8) -> [UInt8] {
     [0, flags] + [UInt8](repeating: 0, count: 8) + [UInt8](repeating: 0, count: 12)
       + [192, 0, 2, 1, 0, 0, 0xfc, 0, 10, 0, 0, 1, 0, 0, 0, 1, 0, 0, 0, 2]
   }
@@ -33,7 +33,7 @@ import Testing
         sentOpen: [1, 2], receivedOpen: [3]))
     #expect(
       encode(message)
-        == [3, 0, 0, 0, 71, 3] + header(0) + [UInt8](repeating: 0, count: 15)
+        == [3, 0, 0, 0, 71, 3] + peerHeaderBytes(flags: 0) + [UInt8](repeating: 0, count: 15)
         + [1, 0x9c, 0x40, 0, 179, 1, 2, 3])
   }
 
@@ -46,7 +46,8 @@ import Testing
     ),
   ]) func `Peer Down contains the reason`(end: BMPMessage.PeerDownReason, bytes: [UInt8]) {
     let length = UInt8(6 + 42 + bytes.count)
-    #expect(encode(.peerDown(peer, end)) == [3, 0, 0, 0, length, 2] + header(0) + bytes)
+    #expect(
+      encode(.peerDown(peer, end)) == [3, 0, 0, 0, length, 2] + peerHeaderBytes(flags: 0) + bytes)
   }
 
   @Test func `Each UPDATE is forwarded separately and other messages are skipped`() {
@@ -55,7 +56,7 @@ import Testing
     let keepalive = marker + [0, 19, 4]
     var bytes: [UInt8] = []
     BMPMessage.encodeRouteMonitoring(for: peer, messages: update + keepalive + update, into: &bytes)
-    let one = [3, 0, 0, 0, 71, 0] + header(0x50) + update
+    let one = [3, 0, 0, 0, 71, 0] + peerHeaderBytes(flags: 0x50) + update
     #expect(bytes == one + one)
     // A truncated message is skipped.
     bytes = []

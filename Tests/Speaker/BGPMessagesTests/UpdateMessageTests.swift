@@ -18,12 +18,14 @@ struct UpdateMessageTests {
     return message
   }
 
-  private static let host = IPv4Address(rawValue: 0x0a62_000e)
-  private static let ipv4 = ["203.0.113.1/32", "198.51.100.0/25", "0.0.0.0/0"].compactMap {
+  private static let hostAddress = IPv4Address(rawValue: 0x0a62_000e)
+  private static let ipv4Prefixes = ["203.0.113.1/32", "198.51.100.0/25", "0.0.0.0/0"].compactMap {
     CIDRBlock($0)
   }
-  private static let ipv6 = ["2001:db8::1/128", "2001:db8::/33"].compactMap { CIDRBlock($0) }
-  private static let global = IPv6Address("2001:db8:9::e") ?? .unspecified
+  private static let ipv6Prefixes = ["2001:db8::1/128", "2001:db8::/33"].compactMap {
+    CIDRBlock($0)
+  }
+  private static let globalAddress = IPv6Address("2001:db8:9::e") ?? .unspecified
   private static let linkLocal = IPv6Address("fe80::e") ?? .unspecified
 
   private static let fixtures = [
@@ -37,19 +39,19 @@ struct UpdateMessageTests {
         """),
       message: message {
         $0.attributes = PathAttributes(
-          asPath: ASPath(sequence: [64512, 4_200_000_001]), nextHop: host,
+          asPath: ASPath(sequence: [64512, 4_200_000_001]), nextHop: hostAddress,
           multiExitDiscriminator: 7,
           communities: [
             .standard(65001, 100), .standard(0xffff, 0xff01), .large(64512, 1, 2),
           ], extendedCommunities: [.linkBandwidth(250_000, of: 64512)])
-        $0.announced = PrefixList(.ipv4, ipv4)
+        $0.announced = PrefixList(.ipv4, ipv4Prefixes)
       }),
     Fixture(
       testDescription: "iBGP", format: MessageFormat(isInternal: true),
       body: hex("0000 0015 40010100 400200 400304 0a62000e 400504 00000064 00"),
       message: message {
-        $0.attributes = PathAttributes(nextHop: host, localPref: 100)
-        $0.announced = PrefixList(.ipv4, [ipv4[2]])
+        $0.attributes = PathAttributes(nextHop: hostAddress, localPref: 100)
+        $0.announced = PrefixList(.ipv4, [ipv4Prefixes[2]])
       }),
     Fixture(
       testDescription: "a peer that supports only two-octet ASNs",
@@ -61,13 +63,13 @@ struct UpdateMessageTests {
         """),
       message: message {
         $0.attributes = PathAttributes(
-          asPath: ASPath(sequence: [64512, 4_200_000_001]), nextHop: host)
-        $0.attributes.aggregator = .init(asNumber: 4_200_000_001, address: host)
-        $0.announced = PrefixList(.ipv4, [ipv4[2]])
+          asPath: ASPath(sequence: [64512, 4_200_000_001]), nextHop: hostAddress)
+        $0.attributes.aggregator = .init(asNumber: 4_200_000_001, address: hostAddress)
+        $0.announced = PrefixList(.ipv4, [ipv4Prefixes[2]])
       }),
     Fixture(
       testDescription: "withdrawn", body: hex("000b 20 cb007101 19 c6336400 00 0000"),
-      message: message { $0.withdrawn = PrefixList(.ipv4, ipv4) }),
+      message: message { $0.withdrawn = PrefixList(.ipv4, ipv4Prefixes) }),
     Fixture(
       testDescription: "IPv6 from a peer on the link",
       body: hex(
@@ -78,7 +80,8 @@ struct UpdateMessageTests {
       message: message {
         $0.attributes = PathAttributes(asPath: ASPath(sequence: [64512]))
         $0.reachable = .init(
-          nextHop: .ipv6(global, linkLocal: linkLocal), prefixes: PrefixList(.ipv6, ipv6))
+          nextHop: .ipv6(globalAddress, linkLocal: linkLocal),
+          prefixes: PrefixList(.ipv6, ipv6Prefixes))
       }),
     Fixture(
       testDescription: "IPv4 with an IPv6 next hop",
@@ -89,11 +92,12 @@ struct UpdateMessageTests {
         """),
       message: message {
         $0.attributes = PathAttributes(asPath: ASPath(sequence: [64512]))
-        $0.reachable = .init(nextHop: .ipv6(global), prefixes: PrefixList(.ipv4, [ipv4[0]]))
+        $0.reachable = .init(
+          nextHop: .ipv6(globalAddress), prefixes: PrefixList(.ipv4, [ipv4Prefixes[0]]))
       }),
     Fixture(
       testDescription: "IPv6 withdrawn", body: hex("0000 000c 800f09 0002 01 21 20010db800"),
-      message: message { $0.unreachable = PrefixList(.ipv6, [ipv6[1]]) }),
+      message: message { $0.unreachable = PrefixList(.ipv6, [ipv6Prefixes[1]]) }),
     Fixture(
       testDescription: "End-of-RIB of IPv4", body: hex("0000 0000"), message: .endOfRIB(.ipv4)),
     Fixture(

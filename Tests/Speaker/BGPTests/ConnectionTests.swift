@@ -20,7 +20,7 @@ struct ConnectionTests {
     var session = TestSession()
     session.start()
     for _ in 0..<20 {
-      session.closed(nil, error)
+      session.simulateClose(nil, error)
       #expect(session.timers[.connectRetry(peer)] == .milliseconds(500)...(.seconds(1)))
       session.fire(.connectRetry(peer))
     }
@@ -35,43 +35,43 @@ struct ConnectionTests {
     settings.connectRetryTime = .seconds(20)
     var session = TestSession()
     session.start(settings)
-    session.closed()
+    session.simulateClose()
     #expect(session.timers[.connectRetry(peer)] == .seconds(15)...(.seconds(20)))
   }
 
   @Test func `Retries slow down after the peer rejects the OPEN with a NOTIFICATION`() {
     var session = TestSession()
     session.start()
-    session.connected()
+    session.simulateConnect()
     session.receive(.badPeerAS)
     #expect(session.timers[.connectRetry(peer)] == .seconds(3)...(.seconds(5)))
     #expect(session.status.lastNotification == .badPeerAS)
     #expect(session.status.lastFailure == .notification(.badPeerAS))
     // The peer now closes connections silently, but its earlier NOTIFICATION still explains the failure.
     session.fire(.connectRetry(peer))
-    session.connected()
-    session.closed()
+    session.simulateConnect()
+    session.simulateClose()
     #expect(session.timers[.connectRetry(peer)] == .milliseconds(500)...(.seconds(1)))
     #expect(session.status.lastFailure == .rejected)
     #expect(session.status.mostRelevantFailure == .notification(.badPeerAS))
     // An established session shows that the problem was fixed.
     session.fire(.connectRetry(peer))
     session.completeHandshake()
-    session.closed()
+    session.simulateClose()
     #expect(session.status.mostRelevantFailure == .connectionLost)
   }
 
   @Test func `A network change or BFD coming up triggers an immediate connection attempt`() {
     var session = TestSession()
     session.start()
-    session.closed()
+    session.simulateClose()
     _ = session.takeActions()
     session.perform { $0.networkChanged(now: $1) }
     #expect(session.takeActions() == ["connect"])
     // An earlier attempt may be stuck because its SYN was lost.
     session.perform { $0.bfdChanged(peer: "router", to: .up, now: $1) }
     #expect(session.takeActions() == ["close", "connect"])
-    session.connected()
+    session.simulateConnect()
     _ = session.takeActions()
     session.perform { $0.networkChanged(now: $1) }
     session.perform { $0.bfdChanged(peer: "router", to: .up, now: $1) }
@@ -92,12 +92,12 @@ struct ConnectionTests {
   @Test func `An incoming connection is accepted while waiting to retry`() {
     var session = TestSession()
     session.start()
-    session.closed()
+    session.simulateClose()
     _ = session.takeActions()
     session.accept()
     #expect(session.takeActions() == ["OPEN"])
     #expect(session.timers[.connectRetry(peer)] == nil)
-    session.receive(TestSession.open())
+    session.receive(TestSession.openMessage())
     session.receiveKeepalive()
     #expect(session.status.state == .established)
   }
@@ -162,7 +162,7 @@ struct ConnectionTests {
     #expect(session.status.state == .active)
     session.fire(.openDelay(theirs))
     #expect(session.takeActions() == ["OPEN"])
-    session.receive(TestSession.open())
+    session.receive(TestSession.openMessage())
     session.receiveKeepalive()
     #expect(session.takeActions() == ["KEEPALIVE", "close"])
     // The outgoing attempt completes too late.
@@ -198,10 +198,11 @@ struct ConnectionTests {
     var session = TestSession()
     session.start(settings)
     let ours = session.connection
-    session.connected()
+    session.simulateConnect()
     session.accept()
     let theirs = session.connection
-    let open = TestSession.open(asNumber: collision.asNumber, identifier: collision.identifier)
+    let open = TestSession.openMessage(
+      asNumber: collision.asNumber, identifier: collision.identifier)
     let order = ourOpenIsFirst ? [ours, theirs] : [theirs, ours]
     session.receive(open, on: order[0])
     #expect(!session.actions.contains { if case .close = $0 { true } else { false } })
@@ -220,9 +221,9 @@ struct ConnectionTests {
     var session = TestSession()
     session.start()
     let ours = session.connection
-    session.connected()
+    session.simulateConnect()
     session.accept()
-    session.receive(TestSession.open())
+    session.receive(TestSession.openMessage())
     session.receiveKeepalive()
     #expect(session.actions.contains(.close(ours)))
     #expect(session.status.state == .established)
@@ -236,7 +237,7 @@ struct ConnectionTests {
     session.accept()
     // If the old session were dead, the peer would respond to this KEEPALIVE with a RST.
     #expect(session.takeActions() == ["KEEPALIVE"])
-    session.receive(TestSession.open())
+    session.receive(TestSession.openMessage())
     #expect(session.takeActions() == ["6/7", "close"])
     session.receiveKeepalive(on: old)
     #expect(session.status.state == .established)
@@ -252,7 +253,7 @@ struct ConnectionTests {
     `A new connection replaces the session of a gracefully restarting peer (RFC 4724 section 5)`()
   {
     var session = TestSession()
-    let open = TestSession.open(
+    let open = TestSession.openMessage(
       capabilities: TestSession.capabilities + [TestSession.gracefulRestart])
     session.establish(TestSession.settings, open)
     session.announce("203.0.113.1/32")
@@ -275,7 +276,7 @@ struct ConnectionTests {
     seconds: Int
   ) {
     var session = TestSession()
-    let open = TestSession.open(
+    let open = TestSession.openMessage(
       capabilities: TestSession.capabilities + [TestSession.gracefulRestart])
     session.establish(TestSession.settings, open)
     let first = session.connection
@@ -300,8 +301,8 @@ struct ConnectionTests {
     #expect(
       session.status.mostRelevantFailure == .notification(.cease(.administrativeShutdown)))
     session.fire(.connectRetry(peer))
-    session.connected()
-    session.closed()
+    session.simulateConnect()
+    session.simulateClose()
     #expect(
       session.status.mostRelevantFailure == .rejectedAfterCease(.cease(.administrativeShutdown)))
   }
@@ -312,8 +313,8 @@ struct ConnectionTests {
     let cease = NotificationMessage.cease(.administrativeShutdown, text: "maintenance")
     session.receive(cease)
     session.fire(.connectRetry(peer))
-    session.connected()
-    session.closed()
+    session.simulateConnect()
+    session.simulateClose()
     #expect(session.status.mostRelevantFailure == .notification(cease))
   }
 
@@ -322,10 +323,10 @@ struct ConnectionTests {
     session.establish()
     session.receive(.cease(.administrativeShutdown))
     session.fire(.connectRetry(peer))
-    session.closed(nil, .refused)
+    session.simulateClose(nil, .refused)
     session.fire(.connectRetry(peer))
-    session.connected()
-    session.closed()
+    session.simulateConnect()
+    session.simulateClose()
     #expect(session.status.mostRelevantFailure == .rejected)
   }
 
@@ -333,8 +334,8 @@ struct ConnectionTests {
   @Test func `A peer that does not confirm our OPEN is reported before the hold timer expires`() {
     var session = TestSession()
     session.start()
-    session.connected()
-    session.receive(TestSession.open())
+    session.simulateConnect()
+    session.receive(TestSession.openMessage())
     session.now += .seconds(2)
     session.fire(.keepalive(session.connection))
     #expect(session.takeReports().isEmpty)
@@ -346,7 +347,7 @@ struct ConnectionTests {
     session.fire(.hold(session.connection))
     #expect(session.takeReports() == [.failed(.noResponse)])
     session.fire(.connectRetry(peer))
-    session.connected()
+    session.simulateConnect()
     session.now += .seconds(30)
     session.fire(.hold(session.connection))
     #expect(session.status.lastFailure == .noOpen)
@@ -367,8 +368,8 @@ struct ConnectionTests {
       #expect(session.status.lastFailure == failure)
       // BIRD rejects the node's connections for a while afterward.
       session.fire(.connectRetry(peer))
-      session.connected()
-      session.closed()
+      session.simulateConnect()
+      session.simulateClose()
       #expect(session.status.mostRelevantFailure == (hasReceivedMessage ? .rejected : .noResponse))
     }
   }
@@ -394,7 +395,7 @@ struct ConnectionTests {
 
   @Test func `A hold time of zero disables the hold and keepalive timers`() {
     var session = TestSession()
-    session.establish(TestSession.settings, TestSession.open(holdTime: 0))
+    session.establish(TestSession.settings, TestSession.openMessage(holdTime: 0))
     let connection = session.connection
     #expect(session.timers[.hold(connection)] == nil)
     #expect(session.timers[.keepalive(connection)] == nil)

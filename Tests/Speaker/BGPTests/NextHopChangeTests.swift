@@ -20,7 +20,7 @@ struct NextHopChangeTests {
     }
     session.establish(
       settings,
-      TestSession.open(
+      TestSession.openMessage(
         capabilities: AddressFamily.allCases.map { .multiprotocol(RouteFamily($0)) }))
     return session
   }
@@ -56,7 +56,7 @@ struct NextHopChangeTests {
     #expect(appeared.map(\.reachable?.nextHop) == [.ipv6(Self.firstNextHop, linkLocal: nil)])
     #expect(appeared.map(\.announced.count) == [0])
     #expect(session.status.withheldFamilies.isEmpty)
-    #expect(session.status.announcedPrefixes == 2)
+    #expect(session.status.announcedPrefixCount == 2)
 
     setIPv6Address(on: &session, to: Self.firstNextHop)
     #expect(session.takeUpdates().isEmpty)
@@ -70,7 +70,7 @@ struct NextHopChangeTests {
     #expect(session.takeUpdates().map(\.unreachable?.count) == [1])
     #expect(session.takeReports().last == .synchronized)
     #expect(session.status.withheldFamilies == [.ipv6])
-    #expect(session.status.announcedPrefixes == 1)
+    #expect(session.status.announcedPrefixCount == 1)
     #expect(session.status.sessionCount == 1)
     #expect(session.status.state == .established)
   }

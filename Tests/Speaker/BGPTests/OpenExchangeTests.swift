@@ -5,7 +5,7 @@ import Testing
 @testable import BGP
 
 struct OpenExchangeTests {
-  private func negotiated(
+  private func negotiate(
     _ settings: PeerSettings = TestSession.settings, _ open: OpenMessage,
     isOverIPv6: Bool = false
   ) throws(SessionFailure) -> NegotiatedParameters {
@@ -58,11 +58,11 @@ struct OpenExchangeTests {
   ) throws {
     var settings = TestSession.settings
     settings.remoteAS = remoteAS
-    let open = TestSession.open(asNumber: number)
+    let open = TestSession.openMessage(asNumber: number)
     if isAccepted {
-      #expect(try negotiated(settings, open).isInternal == (number == 64512))
+      #expect(try negotiate(settings, open).isInternal == (number == 64512))
     } else {
-      #expect(throws: SessionFailure.unexpectedAS(number)) { try negotiated(settings, open) }
+      #expect(throws: SessionFailure.unexpectedAS(number)) { try negotiate(settings, open) }
     }
   }
 
@@ -70,21 +70,22 @@ struct OpenExchangeTests {
     var settings = TestSession.settings
     settings.remoteAS = .internal
     #expect(throws: SessionFailure.duplicateRouterID(TestSession.localAddress)) {
-      try negotiated(
-        settings, TestSession.open(asNumber: 64512, identifier: TestSession.localAddress))
+      try negotiate(
+        settings, TestSession.openMessage(asNumber: 64512, identifier: TestSession.localAddress))
     }
-    #expect(try !negotiated(TestSession.open(identifier: TestSession.localAddress)).isInternal)
+    #expect(
+      try !negotiate(TestSession.openMessage(identifier: TestSession.localAddress)).isInternal)
   }
 
-  private func negotiated(_ open: OpenMessage) throws -> NegotiatedParameters {
-    try negotiated(TestSession.settings, open)
+  private func negotiate(_ open: OpenMessage) throws -> NegotiatedParameters {
+    try negotiate(TestSession.settings, open)
   }
 
   @Test(arguments: [(90, 30), (9, 9), (0, 0)] as [(UInt16, Int)])
   func `The lower hold time is used`(peer: UInt16, expected: Int) throws {
     var settings = TestSession.settings
     settings.holdTime = .seconds(30)
-    let hold = try negotiated(settings, TestSession.open(holdTime: peer)).holdTime
+    let hold = try negotiate(settings, TestSession.openMessage(holdTime: peer)).holdTime
     #expect(hold == .seconds(expected))
   }
 
@@ -102,7 +103,7 @@ struct OpenExchangeTests {
     var settings = TestSession.settings
     settings.families = [.ipv4, .ipv6]
     func families(_ capabilities: [Capability]) throws -> Set<AddressFamily> {
-      try negotiated(settings, TestSession.open(capabilities: capabilities)).families
+      try negotiate(settings, TestSession.openMessage(capabilities: capabilities)).families
     }
     #expect(try families([]) == [.ipv4])
     #expect(try families([.multiprotocol(RouteFamily(.ipv6))]) == [.ipv6])
@@ -116,20 +117,20 @@ struct OpenExchangeTests {
 
   @Test func `A capability that only one side offers is not used`() throws {
     let plain = OpenMessage(
-      asNumber: 64513, holdTime: 90, identifier: TestSession.router, capabilities: [])
+      asNumber: 64513, holdTime: 90, identifier: TestSession.routerAddress, capabilities: [])
     var old = plain
     old.capabilities = []
-    #expect(try negotiated(old).format == MessageFormat(hasFourOctetASNumbers: false))
-    #expect(try negotiated(plain).format == MessageFormat())
-    #expect(try !negotiated(plain).retainsRoutes)
+    #expect(try negotiate(old).format == MessageFormat(hasFourOctetASNumbers: false))
+    #expect(try negotiate(plain).format == MessageFormat())
+    #expect(try !negotiate(plain).retainsRoutes)
     var rich = plain
     rich.capabilities += [.extendedMessage, .extendedNextHop, TestSession.gracefulRestart]
-    #expect(try negotiated(rich).format == MessageFormat(hasExtendedMessages: true))
-    #expect(try negotiated(rich).retainsRoutes)
-    #expect(try !negotiated(rich).hasExtendedNextHop)
-    #expect(try negotiated(TestSession.settings, rich, isOverIPv6: true).hasExtendedNextHop)
+    #expect(try negotiate(rich).format == MessageFormat(hasExtendedMessages: true))
+    #expect(try negotiate(rich).retainsRoutes)
+    #expect(try !negotiate(rich).hasExtendedNextHop)
+    #expect(try negotiate(TestSession.settings, rich, isOverIPv6: true).hasExtendedNextHop)
     var settings = TestSession.settings
     settings.restartTime = nil
-    #expect(try !negotiated(settings, rich).retainsRoutes)
+    #expect(try !negotiate(settings, rich).retainsRoutes)
   }
 }

@@ -7,7 +7,7 @@ import Testing
 struct PeeringSimulationTests {
   /// Returns a single-node simulation in which the router has already learned the node's only route.
   private func makeSimulation(
-    _ behavior: BGPSimulation.Behavior,
+    _ behavior: BGPSimulation.RouterBehavior,
     onTick: @escaping (inout BGPSimulation) throws -> Void = { _ in }
   ) throws -> BGPSimulation {
     var simulation = BGPSimulation(nodes: 1, router: behavior, seed: 1, onTick: onTick)
@@ -35,9 +35,9 @@ struct PeeringSimulationTests {
     return (route, session)
   }
 
-  @Test(arguments: BGPSimulation.Behavior.all)
+  @Test(arguments: BGPSimulation.RouterBehavior.all)
   func `A quick restart does not lose the route if the router supports graceful restart`(
-    behavior: BGPSimulation.Behavior
+    behavior: BGPSimulation.RouterBehavior
   )
     throws
   {
@@ -59,9 +59,9 @@ struct PeeringSimulationTests {
     }
   }
 
-  @Test(arguments: BGPSimulation.Behavior.all)
+  @Test(arguments: BGPSimulation.RouterBehavior.all)
   func `The routes of a failed node are removed after the hold time`(
-    behavior: BGPSimulation.Behavior
+    behavior: BGPSimulation.RouterBehavior
   ) throws {
     var simulation = try makeSimulation(behavior)
     simulation.cutPower(0)
@@ -69,9 +69,9 @@ struct PeeringSimulationTests {
     #expect(simulation.routes(of: 0).isEmpty)
   }
 
-  @Test(arguments: BGPSimulation.Behavior.all)
+  @Test(arguments: BGPSimulation.RouterBehavior.all)
   func `The routes of a killed speaker are removed after the restart time`(
-    behavior: BGPSimulation.Behavior
+    behavior: BGPSimulation.RouterBehavior
   ) throws {
     var simulation = try makeSimulation(behavior)
     simulation.kill(0)
@@ -79,9 +79,9 @@ struct PeeringSimulationTests {
     #expect(simulation.routes(of: 0).isEmpty)
   }
 
-  @Test(arguments: BGPSimulation.Behavior.all)
+  @Test(arguments: BGPSimulation.RouterBehavior.all)
   func `The routes of a node that shuts down permanently are removed immediately`(
-    behavior: BGPSimulation.Behavior
+    behavior: BGPSimulation.RouterBehavior
   )
     throws
   {
@@ -91,9 +91,9 @@ struct PeeringSimulationTests {
     #expect(simulation.routes(of: 0).isEmpty)
   }
 
-  @Test(arguments: BGPSimulation.Behavior.all)
+  @Test(arguments: BGPSimulation.RouterBehavior.all)
   func `A node reconnects after a power loss as soon as the router allows it`(
-    behavior: BGPSimulation.Behavior
+    behavior: BGPSimulation.RouterBehavior
   ) throws {
     var simulation = try makeSimulation(behavior)
     let outage = try measureOutage(in: &simulation) {

@@ -20,12 +20,12 @@ struct RouteAdvertisementTests {
     session.perform { $0.completeInitialRoutes(now: $1) }
     #expect(session.takeActions() == ["End-of-RIB IPv4"])
     // Every new session gets its own End-of-RIB.
-    session.closed()
+    session.simulateClose()
     session.fire(.connectRetry(session.connection.peer))
     session.completeHandshake()
     #expect(
       session.takeActions() == ["connect", "OPEN", "KEEPALIVE", "UPDATE", "End-of-RIB IPv4"])
-    #expect(session.status.announcedPrefixes == 2)
+    #expect(session.status.announcedPrefixCount == 2)
   }
 
   /// Without End-of-RIB, routers wait for minutes and use none of the routes in the meantime.
@@ -36,7 +36,7 @@ struct RouteAdvertisementTests {
     session.perform { $0.completeInitialRoutes(now: $1) }
     session.establish(
       settings,
-      TestSession.open(
+      TestSession.openMessage(
         capabilities: AddressFamily.allCases.map { .multiprotocol(RouteFamily($0)) }))
     #expect(session.takeActions().suffix(2) == ["End-of-RIB IPv4", "End-of-RIB IPv6"])
     #expect(session.status.familiesWithoutNextHop == [.ipv6])
@@ -55,19 +55,19 @@ struct RouteAdvertisementTests {
       }
       return nil
     }
-    session.connected()
+    session.simulateConnect()
     #expect(isRestarting() == true)
     // The first session is lost before the initial routes are complete.
-    session.receive(TestSession.open())
+    session.receive(TestSession.openMessage())
     session.receiveKeepalive()
-    session.closed()
+    session.simulateClose()
     session.fire(.connectRetry(session.connection.peer))
     session.completeHandshake()
     #expect(isRestarting() == true)
     session.perform { $0.completeInitialRoutes(now: $1) }
-    session.closed()
+    session.simulateClose()
     session.fire(.connectRetry(session.connection.peer))
-    session.connected()
+    session.simulateConnect()
     #expect(isRestarting() == false)
   }
 
@@ -91,7 +91,7 @@ struct RouteAdvertisementTests {
     session.announce()
     #expect(
       session.takeUpdates().map(\.withdrawn) == [prefixes("203.0.113.2/32", "203.0.113.3/32")])
-    #expect(session.status.announcedPrefixes == 0)
+    #expect(session.status.announcedPrefixCount == 0)
   }
 
   /// FRR and GoBGP drop a route that is both withdrawn and announced in the same UPDATE.
@@ -110,13 +110,13 @@ struct RouteAdvertisementTests {
     session.perform {
       $0.setRoutes([(RouteSource(namespace: "default", name: "many"), others)], now: $1)
     }
-    #expect(session.status.pendingPrefixes > 0)
+    #expect(session.status.pendingPrefixCount > 0)
     session.announce()
     session.announce("203.0.113.1/32", attributes: .init(communities: [.standard(1, 2)]))
     session.announce()
     session.announce("203.0.113.1/32", "203.0.113.2/32")
     var updates = session.takeUpdates()
-    while session.status.pendingPrefixes > 0 {
+    while session.status.pendingPrefixCount > 0 {
       session.perform { $0.sent(1 << 17, on: connection, now: $1) }
       updates += session.takeUpdates()
     }
@@ -139,7 +139,7 @@ struct RouteAdvertisementTests {
     }
     for connection in connections {
       session.perform { $0.connected(connection, TestSession.addresses, now: $1) }
-      session.receive(TestSession.open(), on: connection)
+      session.receive(TestSession.openMessage(), on: connection)
       session.receiveKeepalive(on: connection)
     }
     let routes = (0..<100_000).compactMap { index in
@@ -157,7 +157,7 @@ struct RouteAdvertisementTests {
     #expect(bytes(on: connections[0]) < 400 << 10)
     #expect(bytes(on: connections[0]) == bytes(on: connections[1]))
     while session.stateMachine.statuses.contains(where: {
-      $0.name == "quick" && $0.pendingPrefixes > 0
+      $0.name == "quick" && $0.pendingPrefixCount > 0
     }) {
       session.perform { $0.sent(1 << 16, on: connections[1], now: $1) }
     }
@@ -212,7 +212,7 @@ struct RouteAdvertisementTests {
     requestRefresh(RouteFamily(afi: 1, safi: 128))
     requestRefresh(RouteFamily(.ipv4), subtype: 1)
     #expect(session.takeUpdates().isEmpty)
-    #expect(session.status.announcedPrefixes == 2)
+    #expect(session.status.announcedPrefixCount == 2)
   }
 
   @Test func `Routes whose attributes do not fit in a message are withdrawn`() {
@@ -223,7 +223,7 @@ struct RouteAdvertisementTests {
     let communities = (0..<1100).map { BGPCommunity.standard(1, UInt16($0)) }
     session.announce("203.0.113.1/32", attributes: .init(communities: communities))
     #expect(session.takeUpdates().map(\.withdrawn) == [prefixes("203.0.113.1/32")])
-    #expect(session.status.announcedPrefixes == 0)
+    #expect(session.status.announcedPrefixCount == 0)
     #expect(session.stateMachine.peers(announcing: TestSession.service).isEmpty)
     session.announce("203.0.113.1/32")
     #expect(session.takeUpdates().map(\.announced) == [prefixes("203.0.113.1/32")])
@@ -282,7 +282,7 @@ struct RouteAdvertisementTests {
     for _ in 0..<2000 {
       switch Int.random(in: 0..<100, using: &generator) {
       case 0:
-        session.closed()
+        session.simulateClose()
         learnedRoutes = [:]
         session.fire(.connectRetry(session.connection.peer))
         session.completeHandshake()
@@ -310,6 +310,6 @@ struct RouteAdvertisementTests {
       expected[route.prefix, default: []].formUnion(route.attributes.communities)
     }
     #expect(learnedRoutes == expected.mapValues { $0.sorted() })
-    #expect(session.status.announcedPrefixes == expected.count)
+    #expect(session.status.announcedPrefixCount == expected.count)
   }
 }

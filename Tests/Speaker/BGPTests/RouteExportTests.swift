@@ -5,8 +5,8 @@ import Testing
 @testable import BGP
 
 struct RouteExportTests {
-  private static let global = IPv6Address("2001:db8::1") ?? .unspecified
-  private static let otherGlobal = IPv6Address("2001:db8::5") ?? .unspecified
+  private static let globalAddress = IPv6Address("2001:db8::1") ?? .unspecified
+  private static let otherGlobalAddress = IPv6Address("2001:db8::5") ?? .unspecified
   private static let linkLocal = IPv6Address("fe80::1") ?? .unspecified
   private static let router = IPAddress("2001:db8::2") ?? .v4(.unspecified)
 
@@ -17,7 +17,7 @@ struct RouteExportTests {
     var settings = TestSession.settings
     settings.families = [.ipv4, .ipv6]
     if isInternal { settings.remoteAS = .internal }
-    let open = TestSession.open(
+    let open = TestSession.openMessage(
       asNumber: isInternal ? 64512 : 64513,
       capabilities: AddressFamily.allCases.map { .multiprotocol(RouteFamily($0)) } + capabilities)
     let negotiated = try settings.negotiate(with: open, isOverIPv6: addresses.isOverIPv6)
@@ -30,53 +30,57 @@ struct RouteExportTests {
     var testDescription: String
     var addresses: ConnectionAddresses
     var capabilities: [Capability] = []
-    var ipv4: NextHop?
-    var ipv6: NextHop?
+    var expectedIPv4NextHop: NextHop?
+    var expectedIPv6NextHop: NextHop?
   }
 
   @Test(arguments: [
     Row(
       testDescription: "over IPv4, without IPv6", addresses: TestSession.addresses,
-      ipv4: .ipv4(TestSession.localAddress)),
+      expectedIPv4NextHop: .ipv4(TestSession.localAddress)),
     Row(
       testDescription: "over IPv4, on the link",
       addresses: ConnectionAddresses(
-        local: .v4(TestSession.localAddress), remote: .v4(TestSession.router),
+        local: .v4(TestSession.localAddress), remote: .v4(TestSession.routerAddress),
         ipv4: TestSession.localAddress,
-        ipv6: global, linkLocal: linkLocal),
+        ipv6: globalAddress, linkLocal: linkLocal),
       // The extended next hop capability has no effect on a session over IPv4.
-      capabilities: [.extendedNextHop], ipv4: .ipv4(TestSession.localAddress),
-      ipv6: .ipv6(global, linkLocal: linkLocal)),
+      capabilities: [.extendedNextHop], expectedIPv4NextHop: .ipv4(TestSession.localAddress),
+      expectedIPv6NextHop: .ipv6(globalAddress, linkLocal: linkLocal)),
     Row(
       testDescription: "over IPv6, several hops away",
-      addresses: ConnectionAddresses(local: .v6(global), remote: router, ipv6: otherGlobal),
-      ipv6: .ipv6(global)),
+      addresses: ConnectionAddresses(
+        local: .v6(globalAddress), remote: router, ipv6: otherGlobalAddress),
+      expectedIPv6NextHop: .ipv6(globalAddress)),
     Row(
       testDescription: "over IPv6, on the link",
       addresses: ConnectionAddresses(
-        local: .v6(global), remote: router, ipv4: TestSession.localAddress, ipv6: otherGlobal,
+        local: .v6(globalAddress), remote: router, ipv4: TestSession.localAddress,
+        ipv6: otherGlobalAddress,
         linkLocal: linkLocal),
-      ipv4: .ipv4(TestSession.localAddress), ipv6: .ipv6(global, linkLocal: linkLocal)),
+      expectedIPv4NextHop: .ipv4(TestSession.localAddress),
+      expectedIPv6NextHop: .ipv6(globalAddress, linkLocal: linkLocal)),
     Row(
       testDescription: "over IPv6, with IPv6 next hops for IPv4",
       addresses: ConnectionAddresses(
-        local: .v6(global), remote: router, ipv4: TestSession.localAddress),
-      capabilities: [.extendedNextHop], ipv4: .ipv6(global), ipv6: .ipv6(global)),
+        local: .v6(globalAddress), remote: router, ipv4: TestSession.localAddress),
+      capabilities: [.extendedNextHop], expectedIPv4NextHop: .ipv6(globalAddress),
+      expectedIPv6NextHop: .ipv6(globalAddress)),
     Row(
       testDescription: "unnumbered",
       addresses: ConnectionAddresses(
-        local: .v6(linkLocal), remote: router, ipv6: global, linkLocal: linkLocal),
-      capabilities: [.extendedNextHop], ipv4: .ipv6(linkLocal, linkLocal: linkLocal),
-      ipv6: .ipv6(linkLocal, linkLocal: linkLocal)),
+        local: .v6(linkLocal), remote: router, ipv6: globalAddress, linkLocal: linkLocal),
+      capabilities: [.extendedNextHop], expectedIPv4NextHop: .ipv6(linkLocal, linkLocal: linkLocal),
+      expectedIPv6NextHop: .ipv6(linkLocal, linkLocal: linkLocal)),
   ])
   func `The next hop is an address that the peer can reach`(row: Row) throws {
     let export = try export(row.addresses, row.capabilities)
-    #expect(export.nextHop(for: .ipv4) == row.ipv4)
-    #expect(export.nextHop(for: .ipv6) == row.ipv6)
-    #expect(export.families.contains(.ipv6) == (row.ipv6 != nil))
+    #expect(export.nextHop(for: .ipv4) == row.expectedIPv4NextHop)
+    #expect(export.nextHop(for: .ipv6) == row.expectedIPv6NextHop)
+    #expect(export.families.contains(.ipv6) == (row.expectedIPv6NextHop != nil))
     #expect(!export.usesNLRIField(for: .ipv6))
     // IPv4 routes without a next hop are withdrawn in the Withdrawn Routes field.
-    let usesOwnField = if case .ipv6? = row.ipv4 { false } else { true }
+    let usesOwnField = if case .ipv6? = row.expectedIPv4NextHop { false } else { true }
     #expect(export.usesNLRIField(for: .ipv4) == usesOwnField)
   }
 

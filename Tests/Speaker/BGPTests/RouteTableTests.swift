@@ -41,7 +41,8 @@ struct RouteTableTests {
     #expect(last.count == 1000)
     rib.markDirty(last)
     let batch = rib.takeBatch(from: &table, for: "router", families: [.ipv4], size: .max)
-    #expect(Set(batch.withdrawn[.ipv4] ?? []) == Set((49_000..<50_000).map { route($0).prefix }))
+    #expect(
+      Set(batch.withdrawnPrefixes[.ipv4] ?? []) == Set((49_000..<50_000).map { route($0).prefix }))
   }
 
   @Test func `A prefix that reclaims its free slot does not share it with a new prefix`() {

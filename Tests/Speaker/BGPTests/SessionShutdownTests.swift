@@ -18,7 +18,7 @@ struct SessionShutdownTests {
   }
 
   private func openMessage(retainsRoutes: Bool) -> OpenMessage {
-    TestSession.open(
+    TestSession.openMessage(
       capabilities: TestSession.capabilities + (retainsRoutes ? [TestSession.gracefulRestart] : []))
   }
 
@@ -90,8 +90,8 @@ struct SessionShutdownTests {
     var session = TestSession()
     session.start()
     for _ in 0...10 {
-      session.connected()
-      session.closed()
+      session.simulateConnect()
+      session.simulateClose()
       session.now += .seconds(1)
       session.fire(.connectRetry(session.connection.peer))
     }
@@ -203,15 +203,15 @@ struct SessionShutdownTests {
     #expect(session.timers.isEmpty)
     // Deliver events that were already in flight when the peer was removed.
     session.receiveKeepalive()
-    session.closed()
-    session.connected()
+    session.simulateClose()
+    session.simulateConnect()
     #expect(session.takeActions() == ["close"])
   }
 
   @Test func `A settings change immediately restarts a pending attempt`() {
     var session = TestSession()
     session.start()
-    session.connected()
+    session.simulateConnect()
     _ = session.takeActions()
     var settings = TestSession.settings
     settings.connection.password = BGPPassword("right")

@@ -58,10 +58,10 @@ struct SessionStateTests {
       session.perform { $0.setPeers([TestSession.settings], now: $1) }
     } else {
       session.start()
-      if state == .active { session.closed() }
+      if state == .active { session.simulateClose() }
     }
-    if [.openSent, .openConfirm, .established].contains(state) { session.connected() }
-    if [.openConfirm, .established].contains(state) { session.receive(TestSession.open()) }
+    if [.openSent, .openConfirm, .established].contains(state) { session.simulateConnect() }
+    if [.openConfirm, .established].contains(state) { session.receive(TestSession.openMessage()) }
     if state == .established { session.receiveKeepalive() }
     // Advance past any hold time, so that the hold timer really expires when it fires.
     session.now += .seconds(600)
@@ -74,15 +74,15 @@ struct SessionStateTests {
     switch event {
     case .start: session.perform { $0.start(now: $1) }
     case .stop: session.perform { $0.shutDown(.withdraw, now: $1) }
-    case .connected: session.connected()
+    case .connected: session.simulateConnect()
     case .accepted: session.accept()
-    case .closed: session.closed()
+    case .closed: session.simulateClose()
     case .retryTimer: session.fire(.connectRetry(connection.peer))
     case .delayTimer: session.fire(.openDelay(connection))
     case .holdTimer: session.fire(.hold(connection))
     case .keepaliveTimer: session.fire(.keepalive(connection))
-    case .open: session.receive(TestSession.open())
-    case .badOpen: session.receive(TestSession.open(asNumber: 64999))
+    case .open: session.receive(TestSession.openMessage())
+    case .badOpen: session.receive(TestSession.openMessage(asNumber: 64999))
     case .keepalive: session.receiveKeepalive()
     case .update: session.receive(Self.update([0, 0, 0, 0]))
     case .badUpdate: session.receive(Self.update([0, 9, 0, 0]))

@@ -17,14 +17,15 @@ struct TestSession {
   private(set) var reports: [PeerReport.Event] = []
 
   static let localAddress = IPv4Address(rawValue: 0x0a00_0001)
-  static let router = IPv4Address(rawValue: 0x0a00_0002)
+  static let routerAddress = IPv4Address(rawValue: 0x0a00_0002)
   static let addresses = ConnectionAddresses(
-    local: .v4(localAddress), remote: .v4(router), ipv4: localAddress)
+    local: .v4(localAddress), remote: .v4(routerAddress), ipv4: localAddress)
 
   /// The settings for an eBGP session between AS 64512 and AS 64513, in which either side may connect.
   static let settings = {
     var settings = PeerSettings(
-      name: "router", endpoint: .address(.v4(router)), localAS: 64512, remoteAS: .number(64513),
+      name: "router", endpoint: .address(.v4(routerAddress)), localAS: 64512,
+      remoteAS: .number(64513),
       identifier: localAddress, families: [.ipv4])
     settings.acceptsConnections = true
     return settings
@@ -34,8 +35,8 @@ struct TestSession {
   static let gracefulRestart = Capability.gracefulRestart(
     .init(isRestarting: false, restartTime: 120, families: []))
 
-  static func open(
-    asNumber: ASNumber = 64513, holdTime: UInt16 = 90, identifier: IPv4Address = router,
+  static func openMessage(
+    asNumber: ASNumber = 64513, holdTime: UInt16 = 90, identifier: IPv4Address = routerAddress,
     capabilities: [Capability] = capabilities
   ) -> OpenMessage {
     OpenMessage(
@@ -65,7 +66,7 @@ struct TestSession {
     perform { $0.start(now: $1) }
   }
 
-  mutating func connected(_ addresses: ConnectionAddresses = addresses) {
+  mutating func simulateConnect(_ addresses: ConnectionAddresses = addresses) {
     let id = connection
     perform { $0.connected(id, addresses, now: $1) }
   }
@@ -80,7 +81,7 @@ struct TestSession {
     if let accepted { connection = accepted }
   }
 
-  mutating func closed(
+  mutating func simulateClose(
     _ id: ConnectionID? = nil, _ error: SessionFailure.ConnectionError? = nil
   ) {
     let id = id ?? connection
@@ -116,13 +117,14 @@ struct TestSession {
   }
 
   /// Starts the state machine and takes the session to Established.
-  mutating func establish(_ settings: PeerSettings = settings, _ open: OpenMessage = open()) {
+  mutating func establish(_ settings: PeerSettings = settings, _ open: OpenMessage = openMessage())
+  {
     start(settings)
     completeHandshake(open)
   }
 
-  mutating func completeHandshake(_ open: OpenMessage = open()) {
-    connected()
+  mutating func completeHandshake(_ open: OpenMessage = openMessage()) {
+    simulateConnect()
     receive(open)
     receiveKeepalive()
   }
@@ -150,7 +152,7 @@ struct TestSession {
       switch action {
       case .connect: ["connect"]
       case .close: ["close"]
-      case .send(let bytes, _): Self.summaries(bytes)
+      case .send(let bytes, _): Self.messageSummaries(in: bytes)
       case .setTimer, .cancelTimer, .report: []
       }
     }
@@ -161,7 +163,7 @@ struct TestSession {
     return reports
   }
 
-  private static func summaries(_ bytes: [UInt8]) -> [String] {
+  private static func messageSummaries(in bytes: [UInt8]) -> [String] {
     messages(bytes).map { message in
       switch message {
       case .open: "OPEN"

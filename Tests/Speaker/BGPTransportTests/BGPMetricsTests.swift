@@ -21,7 +21,7 @@ struct BGPMetricsTests {
       registry.render().split(separator: "\n").filter { $0.hasPrefix("metallb_bgp_\(name)") }
     }
     var first = status("a", "192.0.2.1")
-    (first.announcedPrefixes, first.pendingPrefixes) = (3, 2)
+    (first.announcedPrefixCount, first.pendingPrefixCount) = (3, 2)
     first.counters.sent.updates = 4
     metrics.update([first, status("b", "2001:db8::1", .active)])
     #expect(

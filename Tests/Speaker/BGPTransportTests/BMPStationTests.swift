@@ -52,8 +52,9 @@ struct BMPStationTests {
     try await RouterLink.with { link in
       try await router.run(in: link.router) {
         let first = try RouterLink.route("203.0.113.1/32")
-        try await link.runSpeaker([RouterLink.settings(router)], routes: [first], station: station)
-        {
+        try await link.runSpeaker(
+          [RouterLink.peerSettings(for: router)], routes: [first], station: station
+        ) {
           speaker in
           try await router.waitForRoute("203.0.113.1/32", in: link.router)
           try await TestProcess.run(

@@ -58,7 +58,7 @@ struct HostileRouterTests {
       let bad = ["ip", "netns", "exec", link.router.name, "python3", "-c", Self.script]
       try await TestProcess.run(bad) {
         try await good.run(in: link.router) {
-          let settings = try RouterLink.settings(good)
+          let settings = try RouterLink.peerSettings(for: good)
           let ports: [(String, UInt16)] = [("router", 179), ("mute", 1179), ("flood", 1180)]
           let peers = ports.map { name, port in
             var peer = settings

@@ -17,7 +17,7 @@ struct ListeningTests {
 
   @Test func `The port and the lock are held only while a peer needs them`() async throws {
     try await RouterLink.with { link in
-      let outgoing = try RouterLink.settings(Router(implementation: .bird))
+      let outgoing = try RouterLink.peerSettings(for: Router(implementation: .bird))
       var accepted = outgoing
       accepted.acceptsConnections = true
       try await link.runSpeaker([]) { [accepted] speaker in
@@ -46,11 +46,11 @@ struct ListeningTests {
   @Test func `A routing daemon on the node never loses its port`() async throws {
     try await RouterLink.with { link in
       let daemon = Router(
-        implementation: .bird, asNumber: 64600, peer: "10.99.0.2", address: "10.99.0.1")
+        implementation: .bird, asNumber: 64600, neighborAddress: "10.99.0.2", address: "10.99.0.1")
       let hasPort = { @Sendable in
         try await link.node.run("ss", "-Hltnp").contains("\"bird\"")
       }
-      var settings = try RouterLink.settings(Router(implementation: .frr))
+      var settings = try RouterLink.peerSettings(for: Router(implementation: .frr))
       settings.acceptsConnections = true
       try await link.runSpeaker([]) { [settings] speaker in
         try await daemon.run(in: link.node) {
@@ -76,7 +76,7 @@ struct ListeningTests {
     let router = Router(implementation: implementation)
     try await RouterLink.with { link in
       try await router.run(in: link.router) {
-        var settings = try RouterLink.settings(router)
+        var settings = try RouterLink.peerSettings(for: router)
         settings.acceptsConnections = true
         for round in 0..<3 {
           try await link.runSpeaker([settings], routes: [try RouterLink.route(Self.prefix)]) {
@@ -85,7 +85,8 @@ struct ListeningTests {
             try await TestProcess.waitUntil("a connection collision to be resolved") {
               try await link.routerConnectionCount() == 1
             }
-            try await link.flush(speaker, marker: "203.0.113.\(10 + round)/32")
+            try await link.waitUntilRouterCatchesUp(
+              with: speaker, marker: "203.0.113.\(10 + round)/32")
             #expect(speaker.peers.map(\.state) == [.established])
             #expect(speaker.peers.map(\.sessionCount) == [1])
             await speaker.shutDown(.withdraw, within: .seconds(2))

@@ -13,6 +13,6 @@ extension Trait where Self == ConditionTrait {
   }
 
   static var needsVRFs: Self {
-    .enabled("the kernel has no VRFs") { await TestNamespace.hasVRFs() }
+    .enabled("the kernel has no VRFs") { await TestNamespace.kernelSupportsVRFs() }
   }
 }

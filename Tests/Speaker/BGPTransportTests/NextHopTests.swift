@@ -17,7 +17,7 @@ struct NextHopTests {
     try await RouterLink.with { link in
       try await prepare(link)
       try await router.run(in: link.router) {
-        var settings = try RouterLink.settings(router)
+        var settings = try RouterLink.peerSettings(for: router)
         settings.connection.sourceAddress = source.flatMap { IPAddress($0) }
         let routes = [
           try RouterLink.route(Self.prefix), try RouterLink.route("203.0.113.1/32"),
@@ -52,7 +52,7 @@ struct NextHopTests {
   @Test func `A session from a loopback address uses the link's address as the IPv6 next hop`()
     async throws
   {
-    let router = Router(implementation: .frr, peer: "10.99.1.1", isMultihop: true)
+    let router = Router(implementation: .frr, neighborAddress: "10.99.1.1", isMultihop: true)
     try await withSession(router, from: "10.99.1.1") { link, _ in
       try await router.waitForRoute(Self.prefix, ["fd99::1"], in: link.router)
       try await router.waitForRoute("203.0.113.1/32", ["10.99.1.1"], in: link.router)

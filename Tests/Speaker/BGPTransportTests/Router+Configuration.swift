@@ -12,7 +12,7 @@ extension Router {
     }
   }
 
-  private var neighbor: String { peer ?? "" }
+  private var neighbor: String { neighborAddress ?? "" }
   private var isOverIPv6: Bool { neighbor.contains(":") }
 
   private func line(_ text: String, if condition: Bool) -> String { condition ? text : "" }
@@ -38,8 +38,8 @@ extension Router {
   }
 
   private var frrConfiguration: String {
-    let neighbor = peer ?? "r0 interface"
-    let name = peer ?? "r0"
+    let neighbor = neighborAddress ?? "r0 interface"
+    let name = neighborAddress ?? "r0"
     return """
       router bgp \(asNumber)
        no bgp ebgp-requires-policy

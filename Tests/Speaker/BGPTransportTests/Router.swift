@@ -17,7 +17,7 @@ struct Router: Sendable, CustomTestStringConvertible {
   var asNumber: UInt32 = 64513
   var peerAS: UInt32 = 64512
   /// The address of the router's neighbor (the speaker), or nil for an unnumbered link.
-  var peer: String? = "10.99.0.1"
+  var neighborAddress: String? = "10.99.0.1"
   var address = "10.99.0.2"
   var password: String?
   var hasTTLSecurity = false

@@ -40,9 +40,9 @@ struct RouterLink: Sendable {
   }
 
   /// Returns the speaker's settings for a session with `router`.
-  static func settings(_ router: Router) throws -> PeerSettings {
+  static func peerSettings(for router: Router) throws -> PeerSettings {
     let endpoint: PeerSettings.Endpoint =
-      router.peer == nil
+      router.neighborAddress == nil
       ? .interface("eth0") : .address(try #require(IPAddress(router.address)))
     var settings = PeerSettings(
       name: "router", endpoint: endpoint, localAS: ASNumber(router.peerAS),
@@ -95,9 +95,9 @@ struct RouterLink: Sendable {
   /// Returns once the router has processed everything that the speaker has sent so far.
   ///
   /// Advertises one more route and waits until the router has installed it in its kernel.
-  func flush(_ speaker: BGPDaemon, marker: String) async throws {
+  func waitUntilRouterCatchesUp(with speaker: BGPDaemon, marker: String) async throws {
     try await speaker.waitForPeer("all routes to be sent") {
-      $0.announcedPrefixes > 0 && $0.pendingPrefixes == 0
+      $0.announcedPrefixCount > 0 && $0.pendingPrefixCount == 0
     }
     speaker.setRoutes(
       [try Self.route(marker)], of: RouteSource(namespace: "default", name: "marker"))

@@ -17,7 +17,7 @@ struct RouterOptionTests {
   ) async throws {
     try await RouterLink.with { link in
       try await router.run(in: link.router) {
-        var settings = try RouterLink.settings(router)
+        var settings = try RouterLink.peerSettings(for: router)
         change(&settings)
         let routes = [try RouterLink.route(Self.prefix, attributes)]
         try await link.runSpeaker([settings], routes: routes) { try await body(link, $0) }
@@ -39,7 +39,7 @@ struct RouterOptionTests {
       try await speaker.waitForPeer("silence") {
         $0.lastFailure == .notConnected(.timedOut) && $0.state != .established
       }
-      var settings = try RouterLink.settings(router)
+      var settings = try RouterLink.peerSettings(for: router)
       settings.acceptsConnections = isInitiator
       speaker.setPeers([settings])
       try await router.waitForRoute(Self.prefix, in: link.router)
@@ -93,7 +93,7 @@ struct RouterOptionTests {
   }
 
   @Test func `A session comes up over an unnumbered link`() async throws {
-    let router = Router(implementation: .frr, peer: nil)
+    let router = Router(implementation: .frr, neighborAddress: nil)
     try await withSession(router) { link, _ in
       try await router.waitForRoute(Self.prefix, in: link.router)
       try await TestProcess.waitUntil("a route of the kernel over the link", within: .seconds(20)) {
@@ -155,12 +155,12 @@ struct RouterOptionTests {
   {
     let router = Router(implementation: .bird)
     try await RouterLink.with { link in
-      try await link.runSpeaker([RouterLink.settings(router)]) { speaker in
+      try await link.runSpeaker([RouterLink.peerSettings(for: router)]) { speaker in
         try await router.run(in: link.router) {
           try await speaker.waitForPeer("a session") { $0.state == .established }
         }
         var other = router
-        other.peer = "10.99.0.77"
+        other.neighborAddress = "10.99.0.77"
         try await other.run(in: link.router) {
           try await speaker.waitForPeer("the cause") {
             switch $0.mostRelevantFailure {

@@ -51,7 +51,8 @@ struct RouterTests {
     let router = Router(implementation: .bird)
     try await RouterLink.with { link in
       try await router.run(in: link.router) {
-        try await link.runSpeaker([RouterLink.settings(router)], hasAllRoutes: false) { speaker in
+        try await link.runSpeaker([RouterLink.peerSettings(for: router)], hasAllRoutes: false) {
+          speaker in
           try await speaker.waitForPeer("a session") { $0.state == .established }
           let start = ContinuousClock.now
           for index in 1...200 {
@@ -61,7 +62,7 @@ struct RouterTests {
             try await Task.sleep(for: .milliseconds(1))
           }
           let batches = Int((.now - start) / .milliseconds(20)) + 2
-          try await speaker.waitForPeer("all routes") { $0.announcedPrefixes == 200 }
+          try await speaker.waitForPeer("all routes") { $0.announcedPrefixCount == 200 }
           #expect(try #require(speaker.peers.first).counters.sent.updates <= batches)
         }
       }
@@ -78,7 +79,8 @@ struct RouterTests {
           try RouterLink.route(Self.ipv4Prefix, Self.attributes),
           try RouterLink.route(Self.ipv6Prefix),
         ]
-        try await link.runSpeaker([RouterLink.settings(router)], routes: routes) { speaker in
+        try await link.runSpeaker([RouterLink.peerSettings(for: router)], routes: routes) {
+          speaker in
           try await router.waitForRoute(
             Self.ipv4Prefix, Self.expectedOutput(of: router.implementation), in: link.router)
           try await router.waitForRoute(Self.ipv6Prefix, in: link.router)
@@ -96,7 +98,7 @@ struct RouterTests {
             ],
             in: link.router)
           try await router.waitForWithdrawal(Self.ipv6Prefix, in: link.router)
-          var settings = try RouterLink.settings(router)
+          var settings = try RouterLink.peerSettings(for: router)
           settings.holdTime = .seconds(30)
           speaker.setPeers([settings])
           speaker.setRoutes([], of: RouterLink.service)
@@ -111,7 +113,7 @@ struct RouterTests {
   @Test(arguments: Router.all)
   func `Sessions over IPv6 carry both families`(router: Router) async throws {
     var router = router
-    (router.peer, router.address) = ("fd99::1", "fd99::2")
+    (router.neighborAddress, router.address) = ("fd99::1", "fd99::2")
     try await expectRoutes(router)
   }
 
@@ -121,7 +123,8 @@ struct RouterTests {
     try await RouterLink.with { link in
       try await router.run(in: link.router) {
         let routes = [try RouterLink.route(Self.ipv4Prefix), try RouterLink.route(Self.ipv6Prefix)]
-        try await link.runSpeaker([RouterLink.settings(router)], routes: routes) { speaker in
+        try await link.runSpeaker([RouterLink.peerSettings(for: router)], routes: routes) {
+          speaker in
           try await router.waitForRoute(Self.ipv4Prefix, in: link.router)
           try await router.waitForRoute(Self.ipv6Prefix, in: link.router)
         }

@@ -23,7 +23,7 @@ struct RouterVRFTests {
       var router = Router(implementation: .bird)
       router.password = "secret"
       try await router.run(in: link.router) { [router] in
-        var settings = try RouterLink.settings(router)
+        var settings = try RouterLink.peerSettings(for: router)
         settings.connection.device = "red"
         settings.acceptsConnections = true
         try await link.runSpeaker([settings], routes: [try RouterLink.route(Self.prefix)]) { _ in

@@ -45,7 +45,7 @@ struct SpeakerShutdownTests {
     let router = Router(implementation: implementation)
     try await RouterLink.with { link in
       try await router.run(in: link.router) {
-        let settings = try RouterLink.settings(router)
+        let settings = try RouterLink.peerSettings(for: router)
         let routes = [try RouterLink.route(Self.prefix)]
         let changes = try await recordRouteChanges(in: link.router) {
           try await link.runSpeaker([settings], routes: routes) { speaker in
@@ -61,7 +61,7 @@ struct SpeakerShutdownTests {
           try await link.runSpeaker([settings], routes: routes) { speaker in
             try await speaker.waitForPeer("a new session") { $0.state == .established }
             // The router purges stale routes when it processes End-of-RIB.
-            try await link.flush(speaker, marker: "203.0.113.2/32")
+            try await link.waitUntilRouterCatchesUp(with: speaker, marker: "203.0.113.2/32")
             try await router.waitForRoute(Self.prefix, in: link.router)
           }
         }
@@ -77,7 +77,7 @@ struct SpeakerShutdownTests {
     let router = Router(implementation: implementation)
     try await RouterLink.with { link in
       try await router.run(in: link.router) {
-        let settings = try RouterLink.settings(router)
+        let settings = try RouterLink.peerSettings(for: router)
         let routes = [try RouterLink.route(Self.prefix)]
         try await link.runSpeaker([settings], routes: routes) { speaker in
           try await router.waitForRoute(Self.prefix, in: link.router)
@@ -101,7 +101,8 @@ struct SpeakerShutdownTests {
     try await RouterLink.with { link in
       try await router.run(in: link.router) {
         let routes = [try RouterLink.route(Self.prefix)]
-        try await link.runSpeaker([RouterLink.settings(router)], routes: routes) { speaker in
+        try await link.runSpeaker([RouterLink.peerSettings(for: router)], routes: routes) {
+          speaker in
           try await router.waitForRoute(Self.prefix, in: link.router)
           async let end: Void = speaker.shutDown(.drain, within: .seconds(10))
           try await router.waitForRoute(
@@ -117,7 +118,7 @@ struct SpeakerShutdownTests {
     let router = Router(implementation: .bird)
     try await RouterLink.with { link in
       try await router.run(in: link.router) {
-        let settings = try RouterLink.settings(router)
+        let settings = try RouterLink.peerSettings(for: router)
         try await link.runSpeaker([settings], routes: [try RouterLink.route(Self.prefix)]) {
           first in
           try await first.waitForPeer("a session") { $0.state == .established }
@@ -132,7 +133,7 @@ struct SpeakerShutdownTests {
           }
           // The second speaker's first log entry reports that it is waiting for the lock.
           try await TestProcess.waitUntil("the second speaker to start") { !log.entries.isEmpty }
-          try await link.flush(first, marker: "203.0.113.2/32")
+          try await link.waitUntilRouterCatchesUp(with: first, marker: "203.0.113.2/32")
           #expect(log.entries.count == 1, "\(log.entries)")
           #expect(try await link.routerConnectionCount() == 1)
           #expect(first.peers.map(\.sessionCount) == [1])

@@ -44,9 +44,9 @@ import Testing
   @Test func `Each call waits for a new result, even if the status text is unchanged`()
     async throws
   {
-    try await withReloader { directory, handover in
+    try await withReloader { directory, client in
       for text in ["first", "second", "third"] {
-        let outcome = try await handover.apply(text)
+        let outcome = try await client.apply(text)
         #expect(outcome == .applied)
         let taken = directory.appending(path: "taken")
         #expect(try String(contentsOf: taken, encoding: .utf8) == text)
@@ -55,12 +55,12 @@ import Testing
   }
 
   @Test func `A rejection includes the reason if the reloader provides it`() async throws {
-    try await withReloader(response: "failure") { directory, handover in
-      let first = try await handover.apply("a")
+    try await withReloader(response: "failure") { directory, client in
+      let first = try await client.apply("a")
       #expect(first == .rejected("check the logs of the reloader container"))
       try "line 3".write(
         to: directory.appending(path: ".problem"), atomically: true, encoding: .utf8)
-      let second = try await handover.apply("a")
+      let second = try await client.apply("a")
       #expect(second == .rejected("line 3"))
     }
   }
@@ -82,10 +82,10 @@ import Testing
       FRRReloadError(output: stack).description
         == #"vtysh returned status 1 for command "configure""#
     )
-    try await withReloader(response: "failure") { directory, handover in
+    try await withReloader(response: "failure") { directory, client in
       try reloadError.description.write(
         to: directory.appending(path: ".problem"), atomically: true, encoding: .utf8)
-      #expect(try await handover.apply("a") == .unavailable(reloadError.description))
+      #expect(try await client.apply("a") == .unavailable(reloadError.description))
     }
   }
 

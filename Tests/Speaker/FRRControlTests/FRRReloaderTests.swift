@@ -40,7 +40,7 @@ import Testing
       return (text ?? "").split(separator: "\n").map(String.init)
     }
 
-    func fail(_ command: String) throws {
+    func injectFailure(for command: String) throws {
       try Data().write(to: directory.appending(path: "refuse \(command)"))
     }
 
@@ -114,7 +114,7 @@ import Testing
     try await withFixture { fixture in
       _ = try await fixture.apply("198.51.100.1")
       _ = fixture.takeCommands()
-      try fixture.fail("vtysh -f .changes")
+      try fixture.injectFailure(for: "vtysh -f .changes")
       #expect(try await fixture.apply("198.51.100.2") == .applied)
       #expect(
         fixture.takeCommands() == [
@@ -131,7 +131,7 @@ import Testing
       _ = try await fixture.apply("198.51.100.1")
       let good = fixture.contents(ofFile: fixture.reloader.startupFile)
       _ = fixture.takeCommands()
-      try fixture.fail("vtysh -C -f frr.conf")
+      try fixture.injectFailure(for: "vtysh -C -f frr.conf")
       guard case .rejected(let problem) = try await fixture.apply("198.51.100.1", extras: "x")
       else {
         Issue.record("it is taken")
@@ -151,7 +151,7 @@ import Testing
       _ = try await fixture.apply("198.51.100.1")
       let good = fixture.contents(ofFile: fixture.reloader.startupFile)
       _ = fixture.takeCommands()
-      try fixture.fail("tool --reload --stdout .wanted")
+      try fixture.injectFailure(for: "tool --reload --stdout .wanted")
       #expect(try await fixture.apply("198.51.100.1", extras: "x") != .applied)
       #expect(
         fixture.takeCommands() == [

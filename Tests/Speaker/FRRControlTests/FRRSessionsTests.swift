@@ -5,7 +5,7 @@ import Testing
 
 /// Tests the parsing of `vtysh` JSON output. The fixtures contain the parsed fields and only a few others.
 @Suite struct FRRSessionsTests {
-  private static let bgp = """
+  private static let bgpOutput = """
     {"default": {"vrfId": 0, "vrfName": "default",
       "192.0.2.254": {"remoteAs": 64513, "bgpState": "Established", "portForeign": 1179,
         "messageStats": {"opensSent": 1, "opensRecv": 2, "notificationsSent": 3, "updatesSent": 4,
@@ -16,21 +16,22 @@ import Testing
       "2001:db8::1": {"bgpState": "Active"}},
      "red": {"vrfId": 7, "eth1.100": {"bgpState": "Idle"}}}
     """
-  private static let bfd = """
+  private static let bfdOutput = """
     [{"multihop": false, "peer": "192.0.2.254", "vrf": "default", "status": "up"},
      {"peer": "192.0.2.254", "vrf": "red", "status": "down"}]
     """
-  private static let counters = """
+  private static let bfdCountersOutput = """
     [{"peer": "192.0.2.254", "vrf": "default", "control-packet-input": 11, "session-down": 1}]
     """
 
   @Test func `Parses the sessions of every VRF`() throws {
-    let sessions = try FRRSessions(bgp: Self.bgp, bfd: Self.bfd, bfdCounters: Self.counters)
+    let sessions = try FRRSessions(
+      bgp: Self.bgpOutput, bfd: Self.bfdOutput, bfdCounters: Self.bfdCountersOutput)
     let bgp = sessions.bgp.sorted { $0.peer < $1.peer }
     #expect(bgp.map(\.peer) == ["192.0.2.254:1179", "[2001:db8::1]:179", "eth1.100"])
     #expect(bgp.map(\.vrf) == ["default", "default", "red"])
     #expect(bgp.map(\.isUp) == [true, false, false])
-    #expect(bgp[0].announcedPrefixes == 5)
+    #expect(bgp[0].announcedPrefixCount == 5)
     #expect(bgp[0].messageCounters["opens_received"] == 2)
     #expect(bgp[0].messageCounters["total_received"] == 10)
     #expect(sessions.bfd.map(\.isUp) == [true, false])
@@ -48,7 +49,8 @@ import Testing
 
   @Test func `The metrics use upstream's names`() throws {
     let page = FRRExporter.renderMetrics(
-      try FRRSessions(bgp: Self.bgp, bfd: Self.bfd, bfdCounters: Self.counters))
+      try FRRSessions(bgp: Self.bgpOutput, bfd: Self.bfdOutput, bfdCounters: Self.bfdCountersOutput)
+    )
     for line in [
       "# TYPE metallb_bgp_session_up gauge", "# TYPE metallb_bgp_opens_sent counter",
       #"metallb_bgp_session_up{peer="192.0.2.254:1179",vrf="default"} 1"#,

@@ -127,7 +127,7 @@ struct LiveFRRTests {
         bgp: node.shell.run(FRRSessions.bgpCommand), bfd: node.shell.run(FRRSessions.bfdCommand),
         bfdCounters: node.shell.run(FRRSessions.bfdCountersCommand))
       #expect(Set(sessions.bgp.map(\.peer)) == ["192.0.2.2:179", "up0"])
-      #expect(sessions.bgp.allSatisfy { $0.isUp && $0.announcedPrefixes == 2 })
+      #expect(sessions.bgp.allSatisfy { $0.isUp && $0.announcedPrefixCount == 2 })
       #expect(sessions.bfd.map(\.isUp) == [true])
     }
   }

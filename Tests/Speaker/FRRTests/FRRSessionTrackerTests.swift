@@ -10,7 +10,7 @@ import Testing
 
 @Suite struct FRRSessionTrackerTests {
   private let start = ContinuousClock.now
-  private let epoch = Duration.seconds(1_700_000_000)
+  private let startTimeSinceEpoch = Duration.seconds(1_700_000_000)
 
   private func session(
     _ state: BGPSessionState.BGPStatus, since: Int64? = nil, _ reset: String? = nil
@@ -29,7 +29,7 @@ import Testing
     func update(_ session: FRRSessionState, after seconds: Int64) -> [PeerReport.Event] {
       tracker.update(
         [session], of: peers, now: start + .seconds(seconds),
-        timeSinceEpoch: epoch + .seconds(seconds)
+        timeSinceEpoch: startTimeSinceEpoch + .seconds(seconds)
       ).map(\.event)
     }
     #expect(update(session(.active, "Waiting for NHT"), after: 0) == [])
@@ -60,7 +60,7 @@ import Testing
     let reports = tracker.update(
       [session(.established, since: 1_699_999_000)], of: try configuredPeers([peer("a")]),
       now: start,
-      timeSinceEpoch: epoch)
+      timeSinceEpoch: startTimeSinceEpoch)
     #expect(reports.map(\.event) == [.synchronized])
     #expect(tracker.peers.first?.stateChangedAt == start - .seconds(1000))
   }
@@ -73,7 +73,8 @@ import Testing
     func update(_ state: BGPSessionState.BGPStatus, isPathUp: Bool) -> [PeerReport.Event] {
       var session = session(state, since: state == .established ? 1_700_000_000 : nil)
       session.isPathUp = isPathUp
-      return tracker.update([session], of: peers, now: start, timeSinceEpoch: epoch).map(\.event)
+      return tracker.update([session], of: peers, now: start, timeSinceEpoch: startTimeSinceEpoch)
+        .map(\.event)
     }
     _ = update(.established, isPathUp: false)
     #expect(update(.established, isPathUp: true) == [.synchronized])

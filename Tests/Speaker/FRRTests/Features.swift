@@ -13,7 +13,7 @@ struct Feature: Sendable, CustomTestStringConvertible {
   var peers: [BGPPeer]
   var profiles: [BFDProfile] = []
   var routes: [RouteAnnouncement] = [route("198.51.100.1")]
-  var identifier: String?
+  var routerID: String?
   var logLevel = IntegratedConfiguration.LogLevel.informational
   var extras = ""
   var testDescription: String { name }
@@ -23,14 +23,14 @@ struct Feature: Sendable, CustomTestStringConvertible {
   ) throws -> IntegratedConfiguration {
     IntegratedConfiguration(
       hostname: "worker-1", logLevel: logLevel, peers: try configuredPeers(peers, profiles),
-      identifier: identifier.flatMap { IPv4Address($0) }, announcements: routes, extras: extras,
+      identifier: routerID.flatMap { IPv4Address($0) }, announcements: routes, extras: extras,
       consumer: consumer)
   }
 
   static let all = [
     Feature(
       name: "one-neighbor", peers: [peer("a")],
-      routes: [route("198.51.100.2"), route("198.51.100.1")], identifier: "192.0.2.9"),
+      routes: [route("198.51.100.2"), route("198.51.100.1")], routerID: "192.0.2.9"),
     Feature(
       name: "neighbor-options",
       peers: [
@@ -105,7 +105,9 @@ struct Feature: Sendable, CustomTestStringConvertible {
             localPref: 150, multiExitDiscriminator: 7, asPathPrepend: 2,
             communities: [
               .standard(64_512, 7), .standard(65_535, 65_281), .large(64_512, 1, 2),
-            ], extendedCommunities: extended("rt:64512:7", "rt:192.0.2.1:8", "soo:4200000000:9"),
+            ],
+            extendedCommunities: extendedCommunities(
+              "rt:64512:7", "rt:192.0.2.1:8", "soo:4200000000:9"),
             linkBandwidth: 3)),
         route("198.51.100.2", peers: "b"),
         route(
@@ -149,7 +151,7 @@ struct Feature: Sendable, CustomTestStringConvertible {
     Feature(name: "nothing-announced", peers: [peer("a")], routes: []),
   ]
 
-  private static func extended(_ texts: String...) -> [BGPExtendedCommunity] {
+  private static func extendedCommunities(_ texts: String...) -> [BGPExtendedCommunity] {
     texts.compactMap { try? BGPExtendedCommunity($0) }
   }
 }

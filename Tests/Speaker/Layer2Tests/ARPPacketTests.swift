@@ -5,8 +5,8 @@ import Testing
 
 @Suite struct ARPPacketTests {
   @Test func `Every recorded ARP packet encodes back to the same bytes`() throws {
-    #expect(WireRecording.arp.count > 50)
-    for frame in WireRecording.arp {
+    #expect(WireRecording.arpFrames.count > 50)
+    for frame in WireRecording.arpFrames {
       let packet = try ARPPacket(
         decoding: frame.bytes.span.bytes.extracting(14..<frame.bytes.count))
       var bytes: [UInt8] = []
@@ -34,7 +34,7 @@ import Testing
   }
 
   @Test func `A packet shorter than 28 bytes is rejected as truncated`() {
-    let bytes = Array(WireRecording.arp[0].bytes[14..<42])
+    let bytes = Array(WireRecording.arpFrames[0].bytes[14..<42])
     for length in 0..<ARPPacket.length {
       #expect(throws: ARPPacket.DecodingError.truncated(actual: length)) {
         try ARPPacket(decoding: bytes.span.bytes.extracting(0..<length))
@@ -44,7 +44,7 @@ import Testing
 
   @Test(arguments: 0..<6)
   func `A wrong hardware type, protocol or address length is rejected`(offset: Int) {
-    var bytes = Array(WireRecording.arp[0].bytes[14..<42])
+    var bytes = Array(WireRecording.arpFrames[0].bytes[14..<42])
     bytes[offset] ^= 0x10
     #expect(throws: ARPPacket.DecodingError.notEthernetIPv4) {
       try ARPPacket(decoding: bytes.span.bytes)

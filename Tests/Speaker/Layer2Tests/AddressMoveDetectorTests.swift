@@ -29,11 +29,12 @@ import Testing
 
   @Test func `Only an announcement by a different host is a move`() {
     let before = (0.0, announcement(by: firstOwner))
-    #expect(detectMove(in: [before]) == .init(address: target, from: nil, to: firstOwner))
+    #expect(
+      detectMove(in: [before]) == .init(address: target, previousOwner: nil, newOwner: firstOwner))
     #expect(detectMove(in: [before, (1, announcement(by: firstOwner))]) == nil)
     #expect(
       detectMove(in: [before, (1, announcement(by: secondOwner))])
-        == .init(address: target, from: firstOwner, to: secondOwner))
+        == .init(address: target, previousOwner: firstOwner, newOwner: secondOwner))
   }
 
   @Test func `Repeated requests show how long an address was unanswered`() {
@@ -42,13 +43,16 @@ import Testing
       detectMove(in: [
         before, (10, request()), (11, request()), (12, request()),
         (12.5, announcement(by: secondOwner)),
-      ]) == .init(address: target, from: firstOwner, to: secondOwner, outage: .seconds(2.5)))
+      ])
+        == .init(
+          address: target, previousOwner: firstOwner, newOwner: secondOwner, outage: .seconds(2.5)))
     // The same owner returns after an outage.
     #expect(
       detectMove(in: [
         before, (10, request()), (11, request()), (11.5, announcement(by: firstOwner)),
       ])
-        == .init(address: target, from: firstOwner, to: firstOwner, outage: .seconds(1.5)))
+        == .init(
+          address: target, previousOwner: firstOwner, newOwner: firstOwner, outage: .seconds(1.5)))
   }
 
   @Test func `A request that is not repeated counts as answered`() {

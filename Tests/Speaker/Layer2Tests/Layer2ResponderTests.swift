@@ -26,7 +26,7 @@ import Testing
     return responder
   }
 
-  private func reply(
+  private func handleFrame(
     _ responder: Layer2Responder, _ frame: [UInt8], on index: Int32 = 1
   ) -> (outcome: Layer2Responder.Outcome, bytes: [UInt8]) {
     var responder = responder
@@ -71,11 +71,11 @@ import Testing
   @Test func `Recorded ARP requests get the recorded replies, byte for byte`() throws {
     // Act as node3 for the part of the capture before node3 is killed.
     let responder = try makeResponder(["10.98.0.150"])
-    let frames = WireRecording.arp.filter { $0.time < .seconds(40) }
+    let frames = WireRecording.arpFrames.filter { $0.time < .seconds(40) }
     let client = mac(0x64).bytes
     var replies = 0
     for (frame, next) in zip(frames, frames.dropFirst()) where frame.sourceMAC != mac(0x0d).bytes {
-      let (outcome, bytes) = reply(responder, frame.bytes)
+      let (outcome, bytes) = handleFrame(responder, frame.bytes)
       let isRecordedReply =
         next.sourceMAC == mac(0x0d).bytes && Array(next.bytes.prefix(6)) == client
         && next.bytes[20...21] == [0, 2] && next.bytes[28..<32] == [10, 98, 0, 150]
@@ -99,9 +99,9 @@ import Testing
         index: 1, name: "eth0", macAddress: mac(0x0c),
         linkLocalAddress: try ipv6("fe80::ff:fe00:c")), now: start)
     responder.announce(try address("fd98::1000"), on: .all, now: start)
-    let frames = WireRecording.ipv6.filter { $0.time < .seconds(40) }
+    let frames = WireRecording.ipv6Frames.filter { $0.time < .seconds(40) }
     var recorded: [[UInt8]] = []
-    for frame in WireRecording.neighborDiscovery(type: 136) where frame.time < .seconds(40) {
+    for frame in WireRecording.neighborDiscoveryFrames(type: 136) where frame.time < .seconds(40) {
       guard frame.sourceMAC == mac(0x0c).bytes, frame.bytes[58] == 0x40,
         Array(frame.bytes[62..<78]) == (try ipv6("fd98::1000")).bytes
       else { continue }
@@ -109,7 +109,7 @@ import Testing
     }
     var replies: [[UInt8]] = []
     for frame in frames {
-      let (_, bytes) = reply(responder, frame.bytes)
+      let (_, bytes) = handleFrame(responder, frame.bytes)
       // Skip multicast replies to duplicate address detection, which upstream does not send.
       if let first = bytes.first, first & 1 == 0 { replies.append(bytes) }
     }
@@ -166,7 +166,7 @@ import Testing
     responder.update(try makeInterface(2, mac: try #require(MACAddress(text))), now: start)
     let isNamed = selection.names.contains("eth2")
     #expect(takeDueTargets(&responder).contains { $0.interface == 2 } == isNamed)
-    #expect(reply(responder, Self.request(), on: 2).bytes.isEmpty != isNamed)
+    #expect(handleFrame(responder, Self.request(), on: 2).bytes.isEmpty != isNamed)
   }
 
   // MARK: Replies
@@ -176,13 +176,13 @@ import Testing
     var probe = Self.request()
     probe.replaceSubrange(28..<32, with: [0, 0, 0, 0])
     for frame in [Self.request(), Self.request(to: mac(0x0d)), probe] {
-      #expect(reply(responder, frame).outcome == .replied(try address("10.98.0.150")))
+      #expect(handleFrame(responder, frame).outcome == .replied(try address("10.98.0.150")))
     }
   }
 
   @Test func `The reply goes to the sender's MAC address`() throws {
     let frame = Self.request(from: mac(0xaa), sender: mac(0x64))
-    let bytes = reply(try makeResponder(["10.98.0.150"]), frame).bytes
+    let bytes = handleFrame(try makeResponder(["10.98.0.150"]), frame).bytes
     #expect(Array(bytes.prefix(6)) == mac(0x64).bytes)
     #expect(bytes.count == 60)
   }
@@ -230,22 +230,23 @@ import Testing
 
   @Test(arguments: ignoredRequests)
   func `The reason for ignoring an ARP request is reported`(row: IgnoredRequest) throws {
-    let (outcome, bytes) = reply(try makeResponder(["10.98.0.150"]), row.frame)
+    let (outcome, bytes) = handleFrame(try makeResponder(["10.98.0.150"]), row.frame)
     #expect(outcome == .ignored(row.reason))
     #expect(bytes.isEmpty)
   }
 
   @Test func `Only announced addresses get replies, and only on their interfaces`() throws {
     #expect(
-      reply(try makeResponder(["10.98.0.151"]), Self.request()).outcome == .ignored(.notAnnounced))
+      handleFrame(try makeResponder(["10.98.0.151"]), Self.request()).outcome
+        == .ignored(.notAnnounced))
     let elsewhere = try makeResponder(["10.98.0.150"], on: .named(["eth7"]))
-    #expect(reply(elsewhere, Self.request()).outcome == .ignored(.otherInterface))
+    #expect(handleFrame(elsewhere, Self.request()).outcome == .ignored(.otherInterface))
     let here = try makeResponder(["10.98.0.150"], on: .named(["eth1"]))
-    #expect(reply(here, Self.request()).outcome == .replied(try address("10.98.0.150")))
-    #expect(reply(here, Self.request(), on: 9).outcome == .ignored(.unusedInterface))
+    #expect(handleFrame(here, Self.request()).outcome == .replied(try address("10.98.0.150")))
+    #expect(handleFrame(here, Self.request(), on: 9).outcome == .ignored(.unusedInterface))
     var withdrawn = here
     withdrawn.withdraw(try address("10.98.0.150"))
-    #expect(reply(withdrawn, Self.request()).outcome == .ignored(.notAnnounced))
+    #expect(handleFrame(withdrawn, Self.request()).outcome == .ignored(.notAnnounced))
   }
 
   @Test func `An interface needs broadcast for ARP and a link-local address for NDP replies`()
@@ -258,8 +259,8 @@ import Testing
       ResponderInterface(
         index: 1, name: "eth1", macAddress: mac(0x0d), supportsARP: false,
         linkLocalAddress: nil), now: start)
-    #expect(reply(responder, Self.request()).outcome == .ignored(.unusedInterface))
-    #expect(reply(responder, try Self.solicitation()).outcome == .ignored(.unusedInterface))
+    #expect(handleFrame(responder, Self.request()).outcome == .ignored(.unusedInterface))
+    #expect(handleFrame(responder, try Self.solicitation()).outcome == .ignored(.unusedInterface))
   }
 
   @Test func `Multicast and unicast solicitations are answered`() throws {
@@ -269,7 +270,7 @@ import Testing
       try Self.solicitation(to: group), try Self.solicitation(unicast: true),
       try Self.solicitation(unicast: true, option: nil),
     ] {
-      let (outcome, bytes) = reply(responder, frame)
+      let (outcome, bytes) = handleFrame(responder, frame)
       #expect(outcome == .replied(try address("fd98::1000")))
       #expect(Array(bytes.prefix(12)) == mac(0x64).bytes + mac(0x0d).bytes)
       let advertisement = try NeighborAdvertisement(
@@ -287,7 +288,7 @@ import Testing
     let frame = try Self.solicitation(
       to: try ipv6("fd98::1000").solicitedNodeGroup.multicastMACAddress, source: "::",
       option: nil)
-    let (outcome, bytes) = reply(try makeResponder(["fd98::1000"]), frame)
+    let (outcome, bytes) = handleFrame(try makeResponder(["fd98::1000"]), frame)
     #expect(outcome == .replied(try address("fd98::1000")))
     #expect(Array(bytes.prefix(6)) == [0x33, 0x33, 0, 0, 0, 1])
     let advertisement = try NeighborAdvertisement(
@@ -299,7 +300,7 @@ import Testing
 
   @Test func `The reason for ignoring a solicitation is reported`() throws {
     let responder = try makeResponder(["fd98::1000"])
-    let outcome = { (frame: [UInt8]) in reply(responder, frame).outcome }
+    let outcome = { (frame: [UInt8]) in handleFrame(responder, frame).outcome }
     #expect(outcome(try Self.solicitation(option: nil)) == .ignored(.noSourceLinkLayerAddress))
     #expect(outcome(try Self.solicitation(target: "fd98:1::1000")) == .ignored(.notAnnounced))
     #expect(outcome(try Self.solicitation(to: mac(0x99))) == .ignored(.otherDestination))
@@ -338,7 +339,7 @@ import Testing
         }
         frame = Array(frame.prefix(.random(in: 0...frame.count, using: &generator)))
       }
-      let (outcome, bytes) = reply(responder, frame)
+      let (outcome, bytes) = handleFrame(responder, frame)
       switch outcome {
       case .replied: #expect(bytes.count == 60 || bytes.count == 86)
       case .ignored: #expect(bytes.isEmpty)
@@ -456,7 +457,8 @@ import Testing
     #expect(takeDueTargets(&responder).count == 2)
     let frames = responder.gratuitousFrames(for: try target("10.0.0.1", 1))
     #expect(frames.map { Array($0[6..<12]) } == Array(repeating: mac(0x77).bytes, count: 3))
-    #expect(reply(responder, Self.request(to: mac(0x0d))).outcome == .ignored(.otherDestination))
+    #expect(
+      handleFrame(responder, Self.request(to: mac(0x0d))).outcome == .ignored(.otherDestination))
   }
 
   @Test func `A renamed interface is matched by its new name`() throws {

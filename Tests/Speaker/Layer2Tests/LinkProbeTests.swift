@@ -8,23 +8,23 @@ import Testing
   private let start = ContinuousClock.now
   private let localMAC = MACAddress(number: 0x0200_5e00_0001) ?? .zero
   private let ownerMAC = MACAddress(number: 0x0200_5e00_0002) ?? .zero
-  private let target = IPAddress.v4(IPv4Address(rawValue: 0xc000_0203))
-  private let source = IPv4Address(rawValue: 0xc000_02fe)
+  private let targetAddress = IPAddress.v4(IPv4Address(rawValue: 0xc000_0203))
+  private let sourceAddress = IPv4Address(rawValue: 0xc000_02fe)
 
   private func makeLinkProbe(ports: [UInt16] = [80]) -> LinkProbe {
     var generator = SeededGenerator(seed: 7)
     return LinkProbe(
-      [target], ports: ports,
+      [targetAddress], ports: ports,
       on: [
         .init(
           interface: ResponderInterface(index: 2, name: "eth0", macAddress: localMAC),
-          ipv4Address: source)
+          ipv4Address: sourceAddress)
       ], now: start, using: &generator)
   }
 
-  private func reply(from host: MACAddress) -> [UInt8] {
+  private func arpReply(from host: MACAddress) -> [UInt8] {
     var frame: [UInt8] = []
-    guard case .v4(let address) = target else { return [] }
+    guard case .v4(let address) = targetAddress else { return [] }
     ARPPacket(
       operation: .reply, senderHardwareAddress: host, senderProtocolAddress: address,
       targetHardwareAddress: localMAC, targetProtocolAddress: .unspecified
@@ -41,7 +41,7 @@ import Testing
   }
 
   /// Returns the owner's response to the SYN in a frame.
-  private func reply(to frame: [UInt8], _ flags: TCPSegment.Flags) throws -> [UInt8] {
+  private func tcpReply(to frame: [UInt8], flags: TCPSegment.Flags) throws -> [UInt8] {
     let syn = try #require(segment(in: frame))
     var reply = TCPSegment(
       source: syn.destination, destination: syn.source, sourcePort: syn.destinationPort,
@@ -56,12 +56,13 @@ import Testing
   @Test func `A link probe of a specific node skips address resolution`() throws {
     var generator = SeededGenerator(seed: 7)
     var direct = LinkProbe(
-      [target], ports: [80], on: makeLinkProbe().links, node: NodeMACAddresses(["eth0": ownerMAC]),
+      [targetAddress], ports: [80], on: makeLinkProbe().links,
+      node: NodeMACAddresses(["eth0": ownerMAC]),
       now: start,
       using: &generator)
     let frames = direct.takeFrames(now: start).map(\.bytes)
     #expect(frames.map(destinationMAC(of:)) == [ownerMAC])
-    let reset = try reply(to: try #require(frames.first), [.rst, .ack])
+    let reset = try tcpReply(to: try #require(frames.first), flags: [.rst, .ack])
     _ = direct.receive(reset.span.bytes, receivedOn: 2, now: start)
     _ = direct.takeFrames(now: start)
     #expect(direct.isFinished)
@@ -89,7 +90,8 @@ import Testing
     let link = LinkProbe.Link(
       interface: ResponderInterface(index: 2, name: "eth0", macAddress: localMAC))
     var linkProbe = LinkProbe(
-      [target], ports: [], on: [link], knownHosts: [target: ownerMAC], stopsAtFirstReply: true,
+      [targetAddress], ports: [], on: [link], knownHosts: [targetAddress: ownerMAC],
+      stopsAtFirstReply: true,
       now: start,
       using: &generator)
     let requests = [0, 100, 200].flatMap { delay in
@@ -98,7 +100,7 @@ import Testing
     // The last request is broadcast, because the host's MAC address may have changed.
     #expect(requests.map { destinationMAC(of: $0.bytes) } == [ownerMAC, ownerMAC, .broadcast])
     _ = linkProbe.receive(
-      reply(from: ownerMAC).span.bytes, receivedOn: 2, now: start + .milliseconds(201))
+      arpReply(from: ownerMAC).span.bytes, receivedOn: 2, now: start + .milliseconds(201))
     #expect(linkProbe.takeFrames(now: start + .milliseconds(201)).isEmpty)
     #expect(linkProbe.isFinished)
   }
@@ -109,16 +111,16 @@ import Testing
     _ = linkProbe.takeFrames(now: start)
     let replyTime = start + .microseconds(210)
     #expect(
-      linkProbe.receive(reply(from: ownerMAC).span.bytes, receivedOn: 2, now: replyTime) == [])
+      linkProbe.receive(arpReply(from: ownerMAC).span.bytes, receivedOn: 2, now: replyTime) == [])
     #expect(linkProbe.replies.map(\.macAddress) == [ownerMAC])
     #expect(linkProbe.replies.map(\.delay) == [.microseconds(210)])
     #expect(linkProbe.nextDeadline == replyTime)
     let syn = try #require(linkProbe.takeFrames(now: replyTime).first)
     let segment = try #require(self.segment(in: syn.bytes))
     #expect(segment.flags == .syn)
-    #expect(segment.source == .v4(source))
+    #expect(segment.source == .v4(sourceAddress))
     #expect(destinationMAC(of: syn.bytes) == ownerMAC)
-    let frame = try reply(to: syn.bytes, isOpen ? [.syn, .ack] : [.rst, .ack])
+    let frame = try tcpReply(to: syn.bytes, flags: isOpen ? [.syn, .ack] : [.rst, .ack])
     let last = linkProbe.receive(
       frame.span.bytes, receivedOn: 2, now: replyTime + .microseconds(390))
     #expect(
@@ -132,7 +134,7 @@ import Testing
   @Test func `A SYN without a response is retransmitted once`() {
     var linkProbe = makeLinkProbe()
     _ = linkProbe.takeFrames(now: start)
-    _ = linkProbe.receive(reply(from: ownerMAC).span.bytes, receivedOn: 2, now: start)
+    _ = linkProbe.receive(arpReply(from: ownerMAC).span.bytes, receivedOn: 2, now: start)
     var segments = 0
     var now = start
     while let next = linkProbe.nextDeadline {
@@ -150,10 +152,10 @@ import Testing
     _ = linkProbe.takeFrames(now: start)
     let other = MACAddress(number: 0x0200_5e10_0001) ?? .zero
     for host in [ownerMAC, localMAC, other, ownerMAC] {
-      _ = linkProbe.receive(reply(from: host).span.bytes, receivedOn: 2, now: start)
+      _ = linkProbe.receive(arpReply(from: host).span.bytes, receivedOn: 2, now: start)
     }
     // This frame arrives on an interface that is not being probed.
-    _ = linkProbe.receive(reply(from: localMAC).span.bytes, receivedOn: 3, now: start)
+    _ = linkProbe.receive(arpReply(from: localMAC).span.bytes, receivedOn: 3, now: start)
     #expect(linkProbe.replies.map(\.macAddress) == [ownerMAC, other])
   }
 

@@ -4,13 +4,13 @@ import Testing
 @testable import Layer2
 
 @Suite struct NeighborDiscoveryTests {
-  private func packet(_ frame: WireRecording.Frame) -> [UInt8] {
+  private func ipv6Packet(in frame: WireRecording.Frame) -> [UInt8] {
     Array(frame.withoutFlowLabel.dropFirst(14))
   }
 
   /// A recorded solicitation that includes the source link-layer address option.
   private var solicitation: [UInt8] {
-    WireRecording.neighborDiscovery(type: 135).map(packet).first { $0.count == 72 } ?? []
+    WireRecording.neighborDiscoveryFrames(type: 135).map(ipv6Packet).first { $0.count == 72 } ?? []
   }
 
   /// Recomputes the checksum of a modified packet, so that the decoder reports the modified field instead of a checksum
@@ -32,10 +32,10 @@ import Testing
   }
 
   @Test func `Every recorded solicitation encodes back to the same bytes`() throws {
-    let frames = WireRecording.neighborDiscovery(type: 135)
+    let frames = WireRecording.neighborDiscoveryFrames(type: 135)
     #expect(frames.count > 10)
     var encoded = 0
-    for bytes in frames.map(packet) where bytes[7] == 255 {
+    for bytes in frames.map(ipv6Packet) where bytes[7] == 255 {
       var again: [UInt8] = []
       try decode(bytes).encode(into: &again)
       #expect(again == bytes)
@@ -45,9 +45,9 @@ import Testing
   }
 
   @Test func `Every recorded advertisement encodes back to the same bytes`() throws {
-    let frames = WireRecording.neighborDiscovery(type: 136)
+    let frames = WireRecording.neighborDiscoveryFrames(type: 136)
     #expect(frames.count > 50)
-    for bytes in frames.map(packet) {
+    for bytes in frames.map(ipv6Packet) {
       var again: [UInt8] = []
       try NeighborAdvertisement(decoding: bytes.span.bytes).encode(into: &again)
       #expect(again == bytes)
@@ -86,27 +86,35 @@ import Testing
 
   struct RuleViolation: CustomTestStringConvertible {
     var testDescription: String
-    var error: NeighborDiscoveryError
-    var change: @Sendable (inout [UInt8]) -> Void
+    var expectedError: NeighborDiscoveryError
+    var corruptPacket: @Sendable (inout [UInt8]) -> Void
   }
 
   @Test(arguments: [
-    RuleViolation(testDescription: "hop limit below 255", error: .hopLimit(254)) { $0[7] = 254 },
-    RuleViolation(testDescription: "code", error: .code(1)) { $0[41] = 1 },
-    RuleViolation(testDescription: "multicast target", error: .multicastTarget) { $0[48] = 0xff },
-    RuleViolation(testDescription: "option of length 0", error: .option) { $0[65] = 0 },
-    RuleViolation(testDescription: "option past the end", error: .option) { $0[65] = 2 },
-    RuleViolation(testDescription: "unspecified source with option", error: .unspecifiedSource) {
+    RuleViolation(testDescription: "hop limit below 255", expectedError: .hopLimit(254)) {
+      $0[7] = 254
+    },
+    RuleViolation(testDescription: "code", expectedError: .code(1)) { $0[41] = 1 },
+    RuleViolation(testDescription: "multicast target", expectedError: .multicastTarget) {
+      $0[48] = 0xff
+    },
+    RuleViolation(testDescription: "option of length 0", expectedError: .option) { $0[65] = 0 },
+    RuleViolation(testDescription: "option past the end", expectedError: .option) { $0[65] = 2 },
+    RuleViolation(
+      testDescription: "unspecified source with option", expectedError: .unspecifiedSource
+    ) {
       $0.replaceSubrange(8..<24, with: [UInt8](repeating: 0, count: 16))
     },
-    RuleViolation(testDescription: "IPv4", error: .notNeighborDiscovery) { $0[0] = 0x40 },
-    RuleViolation(testDescription: "UDP", error: .notNeighborDiscovery) { $0[6] = 17 },
-    RuleViolation(testDescription: "advertisement", error: .notNeighborDiscovery) { $0[40] = 136 },
+    RuleViolation(testDescription: "IPv4", expectedError: .notNeighborDiscovery) { $0[0] = 0x40 },
+    RuleViolation(testDescription: "UDP", expectedError: .notNeighborDiscovery) { $0[6] = 17 },
+    RuleViolation(testDescription: "advertisement", expectedError: .notNeighborDiscovery) {
+      $0[40] = 136
+    },
   ])
   func `Each violation of RFC 4861 throws the matching error`(rule: RuleViolation) {
     var bytes = solicitation
-    rule.change(&bytes)
-    #expect(throws: rule.error) { try decode(withValidChecksum(bytes)) }
+    rule.corruptPacket(&bytes)
+    #expect(throws: rule.expectedError) { try decode(withValidChecksum(bytes)) }
   }
 
   @Test func `Any single-bit error in the message is detected`() {

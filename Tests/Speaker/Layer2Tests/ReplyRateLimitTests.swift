@@ -16,8 +16,8 @@ import Testing
   }
 
   /// Sends `count` simultaneous requests and returns how many of them get a reply.
-  private func replyCount(
-    _ responder: inout Layer2Responder, to sender: MACAddress, _ count: Int, at time: Duration
+  private func sendRequests(
+    _ responder: inout Layer2Responder, from sender: MACAddress, count: Int, at time: Duration
   ) -> Int {
     let frame = request(from: sender)
     var bytes: [UInt8] = []
@@ -35,10 +35,10 @@ import Testing
     responder.update(
       ResponderInterface(index: 1, name: "eth0", macAddress: mac(0x0d)), now: start)
     responder.announce(try address("10.98.0.150"), on: .all, now: start)
-    #expect(replyCount(&responder, to: mac(0x64), 1000, at: .zero) == 10)
-    #expect(replyCount(&responder, to: mac(0x65), 5, at: .zero) == 5)
-    #expect(replyCount(&responder, to: mac(0x64), 1000, at: .milliseconds(50)) == 5)
-    #expect(replyCount(&responder, to: mac(0x64), 1000, at: .seconds(60)) == 10)
+    #expect(sendRequests(&responder, from: mac(0x64), count: 1000, at: .zero) == 10)
+    #expect(sendRequests(&responder, from: mac(0x65), count: 5, at: .zero) == 5)
+    #expect(sendRequests(&responder, from: mac(0x64), count: 1000, at: .milliseconds(50)) == 5)
+    #expect(sendRequests(&responder, from: mac(0x64), count: 1000, at: .seconds(60)) == 10)
   }
 
   @Test func `A flood of forged MAC addresses does not throttle other hosts`() throws {
@@ -48,8 +48,8 @@ import Testing
     responder.announce(try address("10.98.0.150"), on: .all, now: start)
     for number in 0..<20_000 as Range<UInt64> {
       let sender = try #require(MACAddress(number: 0x0200_0001_0000 + number))
-      #expect(replyCount(&responder, to: sender, 1, at: .zero) == 1)
+      #expect(sendRequests(&responder, from: sender, count: 1, at: .zero) == 1)
     }
-    #expect(replyCount(&responder, to: mac(0x64), 1, at: .zero) == 1)
+    #expect(sendRequests(&responder, from: mac(0x64), count: 1, at: .zero) == 1)
   }
 }

@@ -46,12 +46,12 @@ enum WireRecording {
     return frames
   }()
 
-  static let arp = frames.filter { $0.etherType == EthernetHeader.arp }
-  static let ipv6 = frames.filter { $0.etherType == EthernetHeader.ipv6 }
+  static let arpFrames = frames.filter { $0.etherType == EthernetHeader.arp }
+  static let ipv6Frames = frames.filter { $0.etherType == EthernetHeader.ipv6 }
 
   /// Returns the recorded frames with the given ICMPv6 type: 135 for solicitations, 136 for advertisements.
-  static func neighborDiscovery(type: UInt8) -> [Frame] {
-    ipv6.filter { $0.bytes[20] == 58 && $0.bytes[54] == type }
+  static func neighborDiscoveryFrames(type: UInt8) -> [Frame] {
+    ipv6Frames.filter { $0.bytes[20] == 58 && $0.bytes[54] == type }
   }
 }
 

@@ -18,9 +18,9 @@ final class ARPClient {
     try poller.add(socket.descriptor, token: 0)
   }
 
-  /// Sends a request for every address, with up to `outstanding` requests in flight, and returns the number of replies.
+  /// Sends a request for every address, with up to `maxInFlight` requests in flight, and returns the number of replies.
   /// Gives up after five seconds without a reply.
-  func sendRequests(_ addresses: [IPv4Address], outstanding: Int) throws -> Int {
+  func sendRequests(for addresses: [IPv4Address], maxInFlight: Int) throws -> Int {
     var next = 0
     var replyCount = 0
     var tokens: [UInt64] = []
@@ -28,7 +28,7 @@ final class ARPClient {
     var outgoing = OutgoingFrames()
     while replyCount < addresses.count {
       outgoing.removeAll()
-      while next < addresses.count, next - replyCount < outstanding {
+      while next < addresses.count, next - replyCount < maxInFlight {
         ARPPacket(
           operation: .request, senderHardwareAddress: macAddress,
           senderProtocolAddress: IPv4Address(rawValue: 0x0a62_0064), targetHardwareAddress: .zero,

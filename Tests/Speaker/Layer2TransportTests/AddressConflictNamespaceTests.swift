@@ -118,7 +118,7 @@ struct AddressConflictNamespaceTests {
       try await link.client.run("sh", "-c", "echo 1 > /proc/sys/net/ipv6/conf/c0/accept_dad")
       try await link.capture(EthernetHeader.ipv6) { frames in
         try await link.client.ip("addr", "add", "fd98::1000/64", "dev", "c0")
-        let answer = try #require(await frames.advertisement(for: "fd98::1000"))
+        let answer = try #require(await frames.nextAdvertisement(for: "fd98::1000"))
         #expect(!answer.isSolicited && answer.destination == .allNodes)
       }
     }
@@ -131,7 +131,7 @@ struct AddressConflictNamespaceTests {
         // ndisc6 fails, because it accepts only replies whose source is the requested address, which is how kernels
         // reply. Speakers reply from their link-local address.
         try await link.client.run("sh", "-c", "ndisc6 -1 -r 1 -w 100 fd98::1000 c0 || true")
-        let answer = try #require(await frames.advertisement(for: "fd98::1000"))
+        let answer = try #require(await frames.nextAdvertisement(for: "fd98::1000"))
         #expect(answer.isSolicited && answer.isOverride)
         #expect(answer.targetLinkLayerAddress == MACAddress(Layer2Link.nodeMAC))
       }
@@ -187,7 +187,7 @@ struct AddressConflictNamespaceTests {
         name: "flood", in: link.client.networkNamespace
       ) {
         try ARPClient(interface: "c0").sendRequests(
-          Array(repeating: flooded, count: 20_000), outstanding: 512)
+          for: Array(repeating: flooded, count: 20_000), maxInFlight: 512)
       }
       #expect(replyCount >= 1_000)
       #expect(
@@ -207,7 +207,7 @@ struct AddressConflictNamespaceTests {
       let replyCount = try await NetworkThread.run(name: "asker", in: link.client.networkNamespace)
       {
         try ARPClient(interface: "c0").sendRequests(
-          Array(repeating: target, count: 60_000), outstanding: 64)
+          for: Array(repeating: target, count: 60_000), maxInFlight: 64)
       }
       #expect(replyCount > 0)
       #expect(throws: (any Error).self) {

@@ -86,8 +86,8 @@ struct EVPNNamespaceTests {
         metricsFactory: TestMetrics())
       try await FRRTestInstance.with(in: leaves[0], listens: true) { first in
         try await FRRTestInstance.with(in: leaves[1], listens: true) { second in
-          try await first.configure(Self.configuration(of: 1, peer: 2))
-          try await second.configure(Self.configuration(of: 2, peer: 1))
+          try await first.configure(Self.frrConfiguration(forLeaf: 1, peer: 2))
+          try await second.configure(Self.frrConfiguration(forLeaf: 2, peer: 1))
           try await TestProcess.waitUntil("the fabric to forward frames") {
             try await node.run("ping", "-c", "1", "-W", "1", "10.98.0.11").isEmpty == false
           }
@@ -105,7 +105,7 @@ struct EVPNNamespaceTests {
     }
   }
 
-  private static func configuration(of leaf: Int, peer: Int) -> String {
+  private static func frrConfiguration(forLeaf leaf: Int, peer: Int) -> String {
     """
     router bgp 65000
      bgp router-id 10.0.0.\(leaf)

@@ -12,28 +12,30 @@ import Testing
 
   struct UnusableCase: CustomTestStringConvertible {
     var testDescription: String
-    var reason: UnusableInterface
-    var change: @Sendable (inout NetworkInterface) -> Void
+    var expectedReason: UnusableInterface
+    var makeUnusable: @Sendable (inout NetworkInterface) -> Void
   }
 
   @Test(arguments: [
-    UnusableCase(testDescription: "down", reason: .isDown) { $0.flags.remove(.up) },
-    UnusableCase(testDescription: "bridge port", reason: .hasMaster) { $0.master = 3 },
-    UnusableCase(testDescription: "NOARP", reason: .hasNoAddressResolution) {
+    UnusableCase(testDescription: "down", expectedReason: .isDown) { $0.flags.remove(.up) },
+    UnusableCase(testDescription: "bridge port", expectedReason: .hasMaster) { $0.master = 3 },
+    UnusableCase(testDescription: "NOARP", expectedReason: .hasNoAddressResolution) {
       $0.flags.insert(.noARP)
     },
-    UnusableCase(testDescription: "no MAC", reason: .hasNoHardwareAddress) { $0.macAddress = nil },
-    UnusableCase(testDescription: "zero MAC", reason: .hasNoHardwareAddress) {
+    UnusableCase(testDescription: "no MAC", expectedReason: .hasNoHardwareAddress) {
+      $0.macAddress = nil
+    },
+    UnusableCase(testDescription: "zero MAC", expectedReason: .hasNoHardwareAddress) {
       $0.macAddress = .zero
     },
-    UnusableCase(testDescription: "no family", reason: .answersNoFamily) {
+    UnusableCase(testDescription: "no family", expectedReason: .answersNoFamily) {
       $0.flags.remove(.broadcast)
     },
   ])
   func `The reason why an interface is unusable is reported`(rule: UnusableCase) {
     var interface = Self.usableInterface
-    rule.change(&interface)
-    #expect(InterfaceStatus.Usability.of(interface) == .unusable(rule.reason))
+    rule.makeUnusable(&interface)
+    #expect(InterfaceStatus.Usability.of(interface) == .unusable(rule.expectedReason))
   }
 
   @Test func `ARP needs broadcast and neighbor discovery needs a link-local address`() throws {

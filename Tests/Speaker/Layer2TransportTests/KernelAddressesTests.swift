@@ -16,17 +16,19 @@ import Testing
     arpIgnore: Int, holder: String, isExposed: Bool
   ) throws {
     let kernel = KernelAddresses(
-      interfaceNames: [Self.target: holder], arpIgnore: ["eth0": arpIgnore])
+      interfaceNamesByAddress: [Self.target: holder], arpIgnoreByLink: ["eth0": arpIgnore])
     #expect(
-      kernel.exposure(of: .v4(Self.target))
+      kernel.arpExposure(of: .v4(Self.target))
         == (isExposed
-          ? KernelAddresses.Exposure(interface: holder, link: "eth0", arpIgnore: arpIgnore) : nil))
-    #expect(kernel.exposure(of: .v4(IPv4Address(rawValue: 0xcb00_7108))) == nil)
+          ? KernelAddresses.ARPExposure(interface: holder, link: "eth0", arpIgnore: arpIgnore)
+          : nil))
+    #expect(kernel.arpExposure(of: .v4(IPv4Address(rawValue: 0xcb00_7108))) == nil)
   }
 
   @Test func `No exposure is reported if the node has no links to announce on`() {
-    let kernel = KernelAddresses(interfaceNames: [Self.target: "kube-ipvs0"], arpIgnore: [:])
-    #expect(kernel.exposure(of: .v4(Self.target)) == nil)
+    let kernel = KernelAddresses(
+      interfaceNamesByAddress: [Self.target: "kube-ipvs0"], arpIgnoreByLink: [:])
+    #expect(kernel.arpExposure(of: .v4(Self.target)) == nil)
   }
 
   @Test(
@@ -50,7 +52,7 @@ import Testing
       let kernel = try await NetworkThread.run(name: "reader", in: node.networkNamespace) {
         KernelAddresses(try NetworkInterface.all(), links: ["eth0"])
       }
-      #expect((kernel.exposure(of: .v4(Self.target))?.interface == "br9") == isExposed)
+      #expect((kernel.arpExposure(of: .v4(Self.target))?.interface == "br9") == isExposed)
       // Confirm the result against the kernel, which replies only to hosts that it has a route to.
       try await node.ip("addr", "add", "10.98.0.13/24", "dev", "eth0")
       try await client.ip("addr", "add", "10.98.0.100/24", "dev", "c0")

@@ -10,8 +10,8 @@ import Testing
 
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct Layer2DaemonNamespaceTests {
-  private static let arp = EthernetHeader.arp
-  private static let ipv6 = EthernetHeader.ipv6
+  private static let arpEtherType = EthernetHeader.arp
+  private static let ipv6EtherType = EthernetHeader.ipv6
 
   // MARK: Replies
 
@@ -28,8 +28,8 @@ struct Layer2DaemonNamespaceTests {
       let lost = try await link.client.run(
         "sh", "-c", "arping -c 1 -w 1 -I c0 10.98.0.150 || true")
       #expect(lost.contains("Received 0 response(s)"))
-      #expect(try link.counterValue("requests_received", "10.98.0.150") == 4)
-      #expect(try link.counterValue("responses_sent", "10.98.0.150") == 4)
+      #expect(try link.counterValue("requests_received", forAddress: "10.98.0.150") == 4)
+      #expect(try link.counterValue("responses_sent", forAddress: "10.98.0.150") == 4)
     }
   }
 
@@ -67,11 +67,11 @@ struct Layer2DaemonNamespaceTests {
       // solicitations so that it sends no others.
       try await link.client.run(
         "sh", "-c", "echo 0 > /proc/sys/net/ipv6/neigh/c0/mcast_solicit")
-      try await link.capture(Self.ipv6) { frames in
+      try await link.capture(Self.ipv6EtherType) { frames in
         try await link.client.ip(
           "neigh", "replace", "fd98::1000", "lladdr", Layer2Link.nodeMAC, "dev", "c0",
           "nud", "probe")
-        let answer = try #require(await frames.advertisement(for: "fd98::1000"))
+        let answer = try #require(await frames.nextAdvertisement(for: "fd98::1000"))
         #expect(answer.isSolicited && answer.isOverride)
       }
     }
@@ -82,14 +82,14 @@ struct Layer2DaemonNamespaceTests {
     try await Layer2Link.with { link in
       let groups = { try await link.node.run("cat", "/proc/net/igmp6") }
       let group = "ff0200000000000000000001ff001000"
-      try await link.capture(Self.ipv6) { frames in
+      try await link.capture(Self.ipv6EtherType) { frames in
         // Group memberships are updated before the first advertisement is sent.
         link.daemon.announce(try address("fd98::1000"), interfaces: .all)
-        _ = await frames.advertisement(for: "fd98::1000")
+        _ = await frames.nextAdvertisement(for: "fd98::1000")
         #expect(try await groups().contains(group))
         link.daemon.withdraw(try address("fd98::1000"))
         link.daemon.announce(try address("fd98::2000"), interfaces: .all)
-        _ = await frames.advertisement(for: "fd98::2000")
+        _ = await frames.nextAdvertisement(for: "fd98::2000")
         #expect(try await !groups().contains(group))
       }
     }
@@ -106,7 +106,7 @@ struct Layer2DaemonNamespaceTests {
         name: "client", in: link.client.networkNamespace
       ) {
         try ARPClient(interface: "c0").sendRequests(
-          (0..<10_000).map { IPv4Address(rawValue: first + $0) }, outstanding: 64)
+          for: (0..<10_000).map { IPv4Address(rawValue: first + $0) }, maxInFlight: 64)
       }
       #expect(replyCount == 10_000)
     }
@@ -116,7 +116,7 @@ struct Layer2DaemonNamespaceTests {
 
   @Test func `A burst has exactly the expected bytes`() async throws {
     try await Layer2Link.with { link in
-      try await link.capture(Self.arp) { frames in
+      try await link.capture(Self.arpEtherType) { frames in
         link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
         // As recorded from upstream: a request and a reply, padded to 60 bytes.
         let mac: [UInt8] = [2, 0, 0, 0, 0, 0x0d]
@@ -139,16 +139,16 @@ struct Layer2DaemonNamespaceTests {
         link.daemon.announce(try address("10.98.0.151"), interfaces: .all)
         #expect(await frames.next()?[28..<32] == [10, 98, 0, 151])
       }
-      #expect(try link.counterValue("gratuitous_sent", "10.98.0.150") == 15)
+      #expect(try link.counterValue("gratuitous_sent", forAddress: "10.98.0.150") == 15)
     }
   }
 
   @Test func `An IPv6 burst has one advertisement in each round`() async throws {
     try await Layer2Link.with(rounds: 3) { link in
-      try await link.capture(Self.ipv6) { frames in
+      try await link.capture(Self.ipv6EtherType) { frames in
         link.daemon.announce(try address("fd98::1000"), interfaces: .all)
         for _ in 0..<3 {
-          let advertisement = try #require(await frames.advertisement(for: "fd98::1000"))
+          let advertisement = try #require(await frames.nextAdvertisement(for: "fd98::1000"))
           #expect(advertisement.destination == .allNodes)
           #expect(advertisement.isOverride && !advertisement.isSolicited)
           #expect(advertisement.source.description == "fe80::ff:fe00:d")
@@ -156,14 +156,16 @@ struct Layer2DaemonNamespaceTests {
       }
       // A frame is counted after it is sent.
       try await TestProcess.waitUntil("the last frame to be counted") {
-        try link.counterValue("gratuitous_sent", "fd98::1000") == 6
+        try link.counterValue("gratuitous_sent", forAddress: "fd98::1000") == 6
       }
     }
   }
 
   @Test func `A client that cached the old owner learns the new one`() async throws {
     try await Layer2Link.with { link in
-      for (ip, etherType) in [("10.98.0.150", Self.arp), ("fd98::1000", Self.ipv6)] {
+      for (ip, etherType) in [
+        ("10.98.0.150", Self.arpEtherType), ("fd98::1000", Self.ipv6EtherType),
+      ] {
         try await link.client.ip(
           "neigh", "replace", ip, "lladdr", "02:00:00:00:00:aa", "dev", "c0", "nud", "stale")
         try await link.capture(etherType) { frames in
@@ -189,7 +191,7 @@ struct Layer2DaemonNamespaceTests {
       #expect(silent.contains("Received 0 response(s)"))
       try await link.client.ip("link", "add", "c1", "type", "veth", "peer", "name", "p1")
       try await link.client.ip("link", "set", "c1", "up")
-      try await link.capture(Self.arp, on: "c1") { frames in
+      try await link.capture(Self.arpEtherType, on: "c1") { frames in
         try await link.client.ip("link", "set", "p1", "netns", link.node.name)
         try await link.node.ip("link", "set", "p1", "name", "eth1")
         try await link.node.ip("link", "set", "eth1", "up")
@@ -209,7 +211,7 @@ struct Layer2DaemonNamespaceTests {
 
   @Test func `A new MAC address triggers a burst and is used in replies`() async throws {
     try await Layer2Link.with(rounds: 1) { link in
-      try await link.capture(Self.arp) { frames in
+      try await link.capture(Self.arpEtherType) { frames in
         link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
         for _ in 0..<3 { _ = await frames.next() }
         try await link.node.ip("link", "set", "eth0", "address", "02:00:00:00:00:77")
@@ -224,7 +226,7 @@ struct Layer2DaemonNamespaceTests {
 
   @Test func `An interface that goes down and up again gets a new burst`() async throws {
     try await Layer2Link.with(rounds: 1) { link in
-      try await link.capture(Self.arp) { frames in
+      try await link.capture(Self.arpEtherType) { frames in
         link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
         for _ in 0..<3 { _ = await frames.next() }
         try await link.node.ip("link", "set", "eth0", "down")
@@ -241,7 +243,7 @@ struct Layer2DaemonNamespaceTests {
 
   @Test func `A restored carrier triggers a burst`() async throws {
     try await Layer2Link.with(rounds: 1) { link in
-      try await link.capture(Self.arp) { frames in
+      try await link.capture(Self.arpEtherType) { frames in
         link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
         for _ in 0..<3 { _ = await frames.next() }
         try await link.client.ip("link", "set", "c0", "down")
@@ -264,7 +266,7 @@ struct Layer2DaemonNamespaceTests {
       try await link.waitForInterface("eth0") { $0 == nil }
       let port = link.daemon.interfaces.first { $0.name == "eth0" }
       #expect(port?.usability == .unusable(.hasMaster))
-      #expect(port?.master == "br0")
+      #expect(port?.masterName == "br0")
       try await link.node.ip("link", "add", "veth9", "type", "veth", "peer", "name", "lxc9")
       link.daemon.announce(try address("10.98.0.150"), interfaces: .named(["br0"]))
       let found = try await link.client.run("arping", "-f", "-w", "20", "-I", "c0", "10.98.0.150")
@@ -280,7 +282,7 @@ struct Layer2DaemonNamespaceTests {
       configure: { $0.resynchronizationInterval = .milliseconds(100) }
     ) { link in
       link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
-      let monitor = try #require(try await routeSocket(in: link.node))
+      let monitor = try #require(try await findNetlinkSocket(in: link.node))
       let other = open("/dev/null", O_RDWR | O_CLOEXEC)
       #expect(dup2(other, monitor) == monitor)
       close(other)
@@ -294,7 +296,7 @@ struct Layer2DaemonNamespaceTests {
   }
 
   /// Returns this process's netlink socket that monitors the interfaces of a namespace.
-  private func routeSocket(in namespace: TestNamespace) async throws -> Int32? {
+  private func findNetlinkSocket(in namespace: TestNamespace) async throws -> Int32? {
     try await NetworkThread.run(name: "search", in: namespace.networkNamespace) {
       // Option 71 is SO_NETNS_COOKIE, which identifies the socket's network namespace.
       func cookie(_ descriptor: Int32) -> UInt64? {

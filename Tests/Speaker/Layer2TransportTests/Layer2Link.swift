@@ -34,8 +34,8 @@ struct Layer2Link {
       try await client.ip("addr", "add", "fd98::100/64", "dev", "c0", "nodad")
       var configuration = Layer2Daemon.Configuration()
       configuration.namespace = node.networkNamespace
-      configuration.timing.period = .milliseconds(20)
-      configuration.timing.rounds = rounds
+      configuration.gratuitousTiming.period = .milliseconds(20)
+      configuration.gratuitousTiming.rounds = rounds
       configure(&configuration)
       let metrics = TestMetrics()
       let daemon = try Layer2Daemon(
@@ -68,7 +68,7 @@ struct Layer2Link {
     return nil
   }
 
-  func counterValue(_ name: String, _ ip: String) throws -> Int64 {
+  func counterValue(_ name: String, forAddress ip: String) throws -> Int64 {
     try metrics.expectCounter("metallb_layer2_\(name)", [("ip", ip)]).totalValue
   }
 
@@ -145,7 +145,7 @@ struct CapturedFrames: Sendable {
   }
 
   /// Waits for the next neighbor advertisement for an address.
-  func advertisement(for target: String) async -> NeighborAdvertisement? {
+  func nextAdvertisement(for target: String) async -> NeighborAdvertisement? {
     for await frame in stream where frame.count > EthernetHeader.length {
       let packet = frame.span.bytes.extracting(EthernetHeader.length..<frame.count)
       if let advertisement = try? NeighborAdvertisement(decoding: packet),

@@ -58,7 +58,7 @@ struct LinkProbeNamespaceTests {
           Issue.record("\(probeResult)")
           return
         }
-        #expect(link.daemon.sentFrames(for: [address]).replies >= 3)
+        #expect(link.daemon.sentFrameCount(for: [address]).replies >= 3)
       }
     }
   }

@@ -4,7 +4,7 @@ import Testing
 @testable import Membership
 
 struct BroadcastQueueTests {
-  private func message(_ letter: Character, _ length: Int) -> [UInt8] {
+  private func makeMessage(repeating letter: Character, length: Int) -> [UInt8] {
     [UInt8](repeating: letter.asciiValue ?? 0, count: length)
   }
 
@@ -18,19 +18,19 @@ struct BroadcastQueueTests {
 
   @Test func `Broadcasts are ordered by fewest transmissions, then longest, then newest`() {
     var queue = BroadcastQueue()
-    queue.add(message("a", 10), about: "a")
-    queue.add(message("b", 20), about: "b")
-    queue.add(message("c", 10), about: "c")
+    queue.add(makeMessage(repeating: "a", length: 10), about: "a")
+    queue.add(makeMessage(repeating: "b", length: 20), about: "b")
+    queue.add(makeMessage(repeating: "c", length: 10), about: "c")
     #expect(take(&queue) == "bca")
-    queue.add(message("d", 5), about: "d")
+    queue.add(makeMessage(repeating: "d", length: 5), about: "d")
     #expect(take(&queue) == "dbca")
   }
 
   @Test func `A broadcast that does not fit waits while shorter ones are sent`() {
     var queue = BroadcastQueue()
-    queue.add(message("a", 100), about: "a")
-    queue.add(message("b", 60), about: "b")
-    queue.add(message("c", 30), about: "c")
+    queue.add(makeMessage(repeating: "a", length: 100), about: "a")
+    queue.add(makeMessage(repeating: "b", length: 60), about: "b")
+    queue.add(makeMessage(repeating: "c", length: 30), about: "c")
     #expect(take(&queue, limit: 134) == "ac")
     #expect(take(&queue, limit: 133) == "bc")
     // Broadcast "c" has been sent most often, but it is included because only it fits alongside "a".
@@ -42,7 +42,7 @@ struct BroadcastQueueTests {
 
   @Test func `A broadcast is removed when it reaches the transmit limit`() {
     var queue = BroadcastQueue()
-    queue.add(message("a", 10), about: "a")
+    queue.add(makeMessage(repeating: "a", length: 10), about: "a")
     for _ in 0..<4 {
       #expect(queue.contains("a"))
       #expect(take(&queue) == "a")
@@ -54,9 +54,9 @@ struct BroadcastQueueTests {
 
   @Test func `A new broadcast about a member replaces the previous one`() {
     var queue = BroadcastQueue()
-    queue.add(message("a", 10), about: "x")
-    queue.add(message("b", 9), about: "x")
-    queue.add(message("c", 9), about: "y")
+    queue.add(makeMessage(repeating: "a", length: 10), about: "x")
+    queue.add(makeMessage(repeating: "b", length: 9), about: "x")
+    queue.add(makeMessage(repeating: "c", length: 9), about: "y")
     #expect(queue.count == 2)
     #expect(take(&queue) == "cb")
   }
@@ -65,7 +65,7 @@ struct BroadcastQueueTests {
 
   private let now = ContinuousClock.now
 
-  private func table(_ states: [MemberState], seed: UInt64 = 1) throws -> MemberTable {
+  private func makeTable(states: [MemberState], seed: UInt64 = 1) throws -> MemberTable {
     var table = MemberTable()
     var generator = SeededGenerator(seed: seed)
     for (index, state) in states.enumerated() {
@@ -78,11 +78,11 @@ struct BroadcastQueueTests {
   }
 
   @Test func `Every present member is probed once per round`() throws {
-    var table = try table([.alive, .alive, .suspect, .dead, .left, .alive])
+    var table = try makeTable(states: [.alive, .alive, .suspect, .dead, .left, .alive])
     var last: [String] = []
     for _ in 0..<5 {
       let round = (0..<3).map { _ in
-        table.nextToProbe(except: "n0", now: now, retention: .seconds(30))?.member.name
+        table.takeNextProbeTarget(except: "n0", now: now, retention: .seconds(30))?.member.name
       }
       #expect(Set(round) == ["n1", "n2", "n5"])
       if !last.isEmpty { #expect(round == last) }
@@ -91,30 +91,31 @@ struct BroadcastQueueTests {
   }
 
   @Test func `No member is probed when no other member is present`() throws {
-    var alone = try table([.alive])
-    #expect(alone.nextToProbe(except: "n0", now: now, retention: .zero) == nil)
-    var withoutPeers = try table([.alive, .dead, .left])
-    #expect(withoutPeers.nextToProbe(except: "n0", now: now, retention: .seconds(30)) == nil)
+    var alone = try makeTable(states: [.alive])
+    #expect(alone.takeNextProbeTarget(except: "n0", now: now, retention: .zero) == nil)
+    var withoutPeers = try makeTable(states: [.alive, .dead, .left])
+    #expect(
+      withoutPeers.takeNextProbeTarget(except: "n0", now: now, retention: .seconds(30)) == nil)
     #expect(withoutPeers.count == 3)
     var empty = MemberTable()
-    #expect(empty.nextToProbe(except: "n0", now: now, retention: .zero) == nil)
+    #expect(empty.takeNextProbeTarget(except: "n0", now: now, retention: .zero) == nil)
   }
 
   @Test func `Only departed members are removed, and only after the retention period`() throws {
-    var table = try table([.alive, .dead, .left, .suspect])
+    var table = try makeTable(states: [.alive, .dead, .left, .suspect])
     for _ in 0..<4 {
-      _ = table.nextToProbe(except: "n0", now: now + .seconds(30), retention: .seconds(30))
+      _ = table.takeNextProbeTarget(except: "n0", now: now + .seconds(30), retention: .seconds(30))
     }
     #expect(table.count == 4)
     for _ in 0..<4 {
-      _ = table.nextToProbe(except: "n0", now: now + .seconds(31), retention: .seconds(30))
+      _ = table.takeNextProbeTarget(except: "n0", now: now + .seconds(31), retention: .seconds(30))
     }
     #expect(Set(table.allRecords.map(\.member.name)) == ["n0", "n3"])
     #expect(table["n1"] == nil)
   }
 
   @Test func `Random members are distinct and uniformly distributed`() throws {
-    let table = try table(Array(repeating: .alive, count: 10))
+    let table = try makeTable(states: Array(repeating: .alive, count: 10))
     var generator = SeededGenerator(seed: 7)
     var counts: [String: Int] = [:]
     for _ in 0..<10_000 {

@@ -6,7 +6,7 @@ import Testing
 /// Checks that one gossip exchange restores a live member's state, no matter which messages an attacker forges with the
 /// key.
 struct ForgedMessageTests {
-  private static let incarnations: [UInt32] = [
+  private static let boundaryIncarnations: [UInt32] = [
     1, 2, 3, 1 << 16, 1 << 30 - 1, 1 << 30, 1 << 30 + 1, 1 << 31 - 1, 1 << 31, 1 << 31 + 1,
     3 << 30, .max - 1, .max,
   ]
@@ -49,12 +49,12 @@ struct ForgedMessageTests {
     }
   }
 
-  private func expectCorrectState(_ other: MembershipHarness, _ history: [String]) {
+  private func expectStateRestored(in other: MembershipHarness, history: [String]) {
     #expect(other.state("me") == .alive, "\(history)")
     #expect(other.member("me")?.metadata == Self.realMetadata, "\(history)")
   }
 
-  @Test(arguments: incarnations)
+  @Test(arguments: boundaryIncarnations)
   func `Forged alive and dead messages with equal incarnations are refuted`(incarnation: UInt32)
     throws
   {
@@ -68,7 +68,7 @@ struct ForgedMessageTests {
         .dead(Accusation(incarnation: incarnation, node: "me", accuser: accuser)),
         from: Self.attackerHost)
       exchangeGossip(&member, &other)
-      expectCorrectState(other, ["\(incarnation) \(accuser)"])
+      expectStateRestored(in: other, history: ["\(incarnation) \(accuser)"])
     }
   }
 
@@ -79,7 +79,7 @@ struct ForgedMessageTests {
       var (member, other) = try makeMembers(seed: seed)
       var history: [String] = []
       for _ in 0..<Int.random(in: 1...8, using: &generator) {
-        let incarnation = Self.incarnations.randomElement(using: &generator) ?? 1
+        let incarnation = Self.boundaryIncarnations.randomElement(using: &generator) ?? 1
         let message = try forgedMessage(incarnation, &generator)
         // Sometimes spoof the member's own address.
         let source =
@@ -91,7 +91,7 @@ struct ForgedMessageTests {
         if isForBoth { member.receiveDatagram(message, from: Self.attackerHost) }
       }
       exchangeGossip(&member, &other)
-      expectCorrectState(other, history)
+      expectStateRestored(in: other, history: history)
     }
   }
 

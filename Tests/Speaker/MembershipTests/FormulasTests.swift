@@ -108,17 +108,17 @@ struct FormulasTests {
 
   @Test func `The health score stays in its range`() {
     var awareness = Awareness(maxMultiplier: 8)
-    awareness.apply(-1)
+    awareness.adjustScore(by: -1)
     #expect(awareness.score == 0)
     #expect(awareness.scale(.seconds(1)) == .seconds(1))
-    awareness.apply(3)
+    awareness.adjustScore(by: 3)
     #expect(awareness.scale(.seconds(1)) == .seconds(4))
-    awareness.apply(100)
+    awareness.adjustScore(by: 100)
     #expect(awareness.score == 7)
-    awareness.apply(-1)
+    awareness.adjustScore(by: -1)
     #expect(awareness.score == 6)
     var off = Awareness(maxMultiplier: 0)
-    off.apply(1)
+    off.adjustScore(by: 1)
     #expect(off.score == 0)
   }
 }

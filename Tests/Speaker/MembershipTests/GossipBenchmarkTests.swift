@@ -13,7 +13,9 @@ import Testing
     + [ProcessInfo.processInfo.environment["METALLB_GOSSIP_NODES"].flatMap { Int($0) }]
     .compactMap(\.self)
 
-  private static func makeCluster(_ profile: SimulatedProfile, _ count: Int) throws -> Simulation {
+  private static func makeCluster(profile: SimulatedProfile, nodeCount count: Int) throws
+    -> Simulation
+  {
     guard count <= 100 else {
       return try .prepopulated(nodes: count, parameters: profile.parameters, seed: 1)
     }
@@ -27,7 +29,7 @@ import Testing
 
   @Test(arguments: [SimulatedProfile.lan, .fast], clusterSizes)
   func `Low traffic and timely detection (long)`(profile: SimulatedProfile, count: Int) throws {
-    var simulation = try Self.makeCluster(profile, count)
+    var simulation = try Self.makeCluster(profile: profile, nodeCount: count)
     try simulation.run(
       until: { simulation in
         simulation.nodes.allSatisfy { node in
@@ -91,7 +93,7 @@ struct MixedClusterTests {
     }
   }
 
-  private static let metadata = (0..<Limits.maximumMetadataSize).map {
+  private static let maximumSizeMetadata = (0..<Limits.maximumMetadataSize).map {
     UInt8(truncatingIfNeeded: $0 * 7)
   }
 
@@ -100,13 +102,15 @@ struct MixedClusterTests {
     var simulation = try Simulation.converged(
       nodes: 6, parameters: profile.parameters, seed: seed
     ) { configuration, index in
-      if index % 2 == 0 { configuration.metadata = Self.metadata }
+      if index % 2 == 0 { configuration.metadata = Self.maximumSizeMetadata }
     }
     func expectMetadata(_ changed: [UInt8]? = nil) {
       for node in simulation.nodes {
         for member in node.stateMachine?.members ?? [] {
           let index = simulation.nodes.firstIndex { $0.configuration.name == member.name } ?? 0
-          let expected = index % 2 == 1 ? [] : index == 2 ? changed ?? Self.metadata : Self.metadata
+          let expected =
+            index % 2 == 1
+            ? [] : index == 2 ? changed ?? Self.maximumSizeMetadata : Self.maximumSizeMetadata
           #expect(member.metadata == expected)
         }
       }
@@ -114,10 +118,10 @@ struct MixedClusterTests {
     expectMetadata()
     // Missing metadata is forwarded as it was received: as nil rather than as an empty value.
     for node in simulation.nodes {
-      #expect(node.stateMachine?.table["node1"]?.metadata == nil)
+      #expect(node.stateMachine?.table["node1"]?.wireMetadata == nil)
     }
 
-    simulation.call(2) { stateMachine, now, generator in
+    simulation.callStateMachine(of: 2) { stateMachine, now, generator in
       (try? stateMachine.setMetadata([1, 2, 3], now: now, using: &generator)) ?? []
     }
     simulation.run(for: profile.parameters.gossipInterval * 40)

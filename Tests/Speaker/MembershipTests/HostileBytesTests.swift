@@ -6,7 +6,7 @@ import Testing
 /// Checks that decoding arbitrary bytes terminates with an error or a value, and that any decoded value can be encoded
 /// again.
 struct HostileBytesTests {
-  private let samples: [[UInt8]]
+  private let recordedDatagrams: [[UInt8]]
   private let encryptedFormat: WireFormat
   private let plaintextFormat = WireFormat()
 
@@ -15,7 +15,7 @@ struct HostileBytesTests {
     let key = try #require(GossipKey(bytes: Array(repeating: 1, count: 32)))
     format.cipher = GossipCipher(keys: [key])
     self.encryptedFormat = format
-    samples = try Recording("plain").datagrams.prefix(300).map(\.bytes)
+    recordedDatagrams = try Recording("plain").datagrams.prefix(300).map(\.bytes)
   }
 
   private func runDecoders(on bytes: [UInt8]) {
@@ -49,7 +49,7 @@ struct HostileBytesTests {
   func `Mutated recordings do not crash the decoders`(seed: Int) {
     var generator = SeededGenerator(seed: UInt64(1000 + seed))
     for _ in 0..<2000 {
-      guard var bytes = samples.randomElement(using: &generator) else { continue }
+      guard var bytes = recordedDatagrams.randomElement(using: &generator) else { continue }
       // Remove the checksum, which would reject almost every mutation.
       if bytes.first == MessageType.checksum.rawValue { bytes.removeFirst(5) }
       for _ in 0..<Int.random(in: 1...4, using: &generator) {

@@ -92,17 +92,17 @@ struct MembershipHarness {
     -> [Effect]
   {
     // Advance in small steps, because the state machine treats a long gap between events as a stall.
-    while delay > .zero, now + .milliseconds(100) < now + delay, elapsed < delay {
-      elapsed += .milliseconds(100)
+    while delay > .zero, now + .milliseconds(100) < now + delay, elapsedDelay < delay {
+      elapsedDelay += .milliseconds(100)
       now += .milliseconds(100)
-      tick()
+      deliverEmptyEvent()
     }
-    now += delay - elapsed
-    elapsed = .zero
+    now += delay - elapsedDelay
+    elapsedDelay = .zero
     return Self.effects(of: stateMachine.timerFired(timer, now: now, using: &generator))
   }
 
-  private var elapsed = Duration.zero
+  private var elapsedDelay = Duration.zero
 
   /// Advances the clock without firing any timers.
   mutating func advanceTime(by duration: Duration) {
@@ -111,15 +111,15 @@ struct MembershipHarness {
       let step = min(left, .milliseconds(100))
       now += step
       left -= step
-      tick()
+      deliverEmptyEvent()
     }
   }
 
-  private mutating func tick() {
+  private mutating func deliverEmptyEvent() {
     _ = stateMachine.perform(now: now, using: &generator) { _, _ in }
   }
 
-  mutating func call(
+  mutating func callStateMachine(
     _ event: (inout MembershipStateMachine, ContinuousClock.Instant, inout SeededGenerator) ->
       [MembershipStateMachine
       .Action]
@@ -129,13 +129,13 @@ struct MembershipHarness {
 
   // MARK: Streams
 
-  mutating func accept() throws -> Int {
-    let stream = acceptIfPossible()
+  mutating func acceptStream() throws -> Int {
+    let stream = acceptStreamIfPossible()
     return try #require(stream)
   }
 
   /// Returns nil if the state machine rejects the stream.
-  mutating func acceptIfPossible() -> Int? {
+  mutating func acceptStreamIfPossible() -> Int? {
     stateMachine.acceptStream(now: now, using: &generator).id.map { Int($0.number) }
   }
 

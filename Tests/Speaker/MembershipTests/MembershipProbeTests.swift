@@ -14,7 +14,7 @@ struct MembershipProbeTests {
     .ping(Ping(sequenceNumber: sequenceNumber, node: node, origin: origin))
   }
 
-  private func suspect(_ node: String) -> Message {
+  private func suspectMessage(about node: String) -> Message {
     .suspect(Accusation(incarnation: 1, node: node, accuser: "me"))
   }
 
@@ -27,7 +27,7 @@ struct MembershipProbeTests {
       var ahead = harness.stateMachine.table
       let now = harness.now
       func next(_ table: inout MemberTable) -> String? {
-        table.nextToProbe(except: "me", now: now, retention: .seconds(30))?.member.name
+        table.takeNextProbeTarget(except: "me", now: now, retention: .seconds(30))?.member.name
       }
       let coming = others.map { _ in next(&ahead) }
       if coming.starts(with: ["b", "c"].prefix(others.count)) { return harness }
@@ -42,7 +42,7 @@ struct MembershipProbeTests {
 
   @Test func `A direct ack completes the probe and improves the health score`() throws {
     var harness = try makeHarness(["b", "c"])
-    harness.stateMachine.awareness.apply(2)
+    harness.stateMachine.awareness.adjustScore(by: 2)
     #expect(
       harness.fire(.probe) == [
         .timer(.probe, .seconds(1)), .send([ping(1, "b")], to: "10.0.0.2"),
@@ -73,7 +73,7 @@ struct MembershipProbeTests {
     harness.receiveDatagram(.suspect(Accusation(incarnation: 1, node: "b", accuser: "x")))
     harness.drainBroadcasts()
     let effects = harness.fire(.probe)
-    #expect(effects.contains(.send([ping(1, "b"), suspect("b")], to: "10.0.0.2")))
+    #expect(effects.contains(.send([ping(1, "b"), suspectMessage(about: "b")], to: "10.0.0.2")))
   }
 
   @Test func `An unresponsive member is pinged indirectly and over TCP`() throws {
@@ -93,7 +93,7 @@ struct MembershipProbeTests {
           .ping(Ping(sequenceNumber: 1, node: "b", origin: origin))),
       ])
     // An indirect ack completes the probe but does not improve the health score.
-    harness.stateMachine.awareness.apply(1)
+    harness.stateMachine.awareness.adjustScore(by: 1)
     #expect(
       harness.receiveDatagram(.ack(sequenceNumber: 1), from: "10.0.0.3") == [
         .cancel(.probeDeadline), .cancel(.stream(StreamID(number: 1))), .close(1),
@@ -115,7 +115,7 @@ struct MembershipProbeTests {
     #expect(harness.state("b") == .suspect)
     #expect(effects.contains(.event(.suspected(try #require(harness.member("b")), by: "me"))))
     #expect(effects.contains(.close(1)))
-    #expect(harness.broadcasts == [suspect("b")])
+    #expect(harness.broadcasts == [suspectMessage(about: "b")])
   }
 
   @Test func `A failed probe without helpers worsens the health score by one`() throws {
@@ -177,7 +177,7 @@ struct MembershipProbeTests {
 
   @Test func `After a probe outlasts the interval, the next probe starts immediately`() throws {
     var harness = try makeHarness(["b", "c"])
-    harness.stateMachine.awareness.apply(1)
+    harness.stateMachine.awareness.adjustScore(by: 1)
     #expect(harness.fire(.probe).contains(.timer(.probeDeadline, .seconds(2))))
     #expect(harness.fire(.probe, after: .seconds(1)) == [.timer(.probe, .seconds(1))])
     #expect(harness.fire(.probe, after: .seconds(1)) == [.timer(.probe, .seconds(1))])

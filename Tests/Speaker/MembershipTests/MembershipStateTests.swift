@@ -140,7 +140,7 @@ struct MembershipStateTests {
     case .alive, .left: break
     }
     let (new, old) = (try address("10.0.0.99"), try address("10.0.0.2"))
-    _ = harness.call { stateMachine, now, generator in
+    _ = harness.callStateMachine { stateMachine, now, generator in
       stateMachine.setPeers([new], names: ["b": new], now: now, using: &generator)
     }
     let third = Message.alive(try MembershipHarness.alive("b", "10.0.0.98", incarnation: 9))
@@ -331,7 +331,7 @@ struct MembershipStateTests {
       let ignored = MembershipHarness.Effect.event(.ignored(.invalidIncarnation(name), from: nil))
       // The sender has accepted the impossible incarnation. If the accusation is about the local member, the sender
       // gets a correction.
-      let responses = name == "me" ? [try correction(for: incarnation)] : []
+      let responses = name == "me" ? [try expectedCorrection(for: incarnation)] : []
       for message in [
         Message.suspect(accusation(name, by: "c", incarnation)),
         .dead(accusation(name, by: "c", incarnation)),
@@ -346,7 +346,7 @@ struct MembershipStateTests {
 
   /// Returns the expected correction: an alive message with a higher incarnation (unless it would overflow) for other
   /// implementations, followed by one with the real incarnation.
-  private func correction(for incarnation: UInt32, realIncarnation: UInt32 = 1) throws
+  private func expectedCorrection(for incarnation: UInt32, realIncarnation: UInt32 = 1) throws
     -> MembershipHarness.Effect
   {
     let numbers = incarnation < .max ? [incarnation + 1, realIncarnation] : [realIncarnation]
@@ -366,7 +366,7 @@ struct MembershipStateTests {
           name: name, address: try address(host), metadata: [7], incarnation: incarnation,
           state: state, versions: ProtocolVersions())
       }
-      let stream = try harness.accept()
+      let stream = try harness.acceptStream()
       _ = harness.receive(.pushPull(PushPull(isJoin: false, rows: rows)), on: stream)
       for name in ["me", "b"] {
         #expect(harness.state(name) == .alive)
@@ -403,7 +403,8 @@ struct MembershipStateTests {
       try MembershipHarness.alive(
         "me", MembershipHarness.localHost, incarnation: .max, metadata: [1]))
     for _ in 0..<2 {
-      #expect(harness.receiveDatagram(last, from: "10.0.0.3").last == (try correction(for: .max)))
+      #expect(
+        harness.receiveDatagram(last, from: "10.0.0.3").last == (try expectedCorrection(for: .max)))
     }
     // The maximum can still be reached in several steps.
     for incarnation in [1 << 30, 2 << 30, 3 << 30, .max] as [UInt32] {
@@ -422,7 +423,7 @@ struct MembershipStateTests {
     #expect(
       harness.receiveDatagram(.alive(alive)) == [.event(.ignored(.otherFamily("six"), from: nil))])
     #expect(harness.state("six") == nil)
-    let effects = harness.call { stateMachine, now, generator in
+    let effects = harness.callStateMachine { stateMachine, now, generator in
       stateMachine.setPeers([address], now: now, using: &generator)
     }
     #expect(effects == [])
@@ -461,7 +462,7 @@ struct MembershipStateTests {
     var harness = try MembershipHarness()
     let longest = [UInt8](repeating: 1, count: 512)
     #expect(
-      harness.call { stateMachine, now, generator in
+      harness.callStateMachine { stateMachine, now, generator in
         (try? stateMachine.setMetadata(longest, now: now, using: &generator)) ?? []
       } == [])
     #expect(harness.member("me")?.metadata == longest)
@@ -477,7 +478,7 @@ struct MembershipStateTests {
         longest + [1], now: harness.now, using: &harness.generator)
     }
     harness.drainBroadcasts()
-    _ = harness.call { stateMachine, now, generator in
+    _ = harness.callStateMachine { stateMachine, now, generator in
       (try? stateMachine.setMetadata(longest, now: now, using: &generator)) ?? []
     }
     #expect(harness.broadcasts == [])
@@ -485,7 +486,7 @@ struct MembershipStateTests {
 
   @Test func `Other members are notified directly of changed metadata`() throws {
     var harness = try MembershipHarness(others: ["b", "c", "d"])
-    let effects = harness.call { stateMachine, now, generator in
+    let effects = harness.callStateMachine { stateMachine, now, generator in
       (try? stateMachine.setMetadata([1], now: now, using: &generator)) ?? []
     }
     let message = Message.alive(
@@ -532,7 +533,7 @@ struct MembershipStateTests {
     harness.receiveDatagram(.dead(accusation("d")))
     harness.drainBroadcasts()
     let leaveMessage = Message.dead(accusation("me", by: "me"))
-    let effects = harness.call { stateMachine, now, generator in
+    let effects = harness.callStateMachine { stateMachine, now, generator in
       stateMachine.leave(now: now, using: &generator)
     }
     #expect(
@@ -551,13 +552,14 @@ struct MembershipStateTests {
     #expect(last.suffix(2) == [.cancel(.leave), .event(.hasLeft)])
     #expect(harness.fire(.leave) == [])
     #expect(
-      harness.call { stateMachine, now, generator in stateMachine.leave(now: now, using: &generator)
+      harness.callStateMachine { stateMachine, now, generator in
+        stateMachine.leave(now: now, using: &generator)
       } == [])
   }
 
   @Test func `Leaving takes no longer than a second`() throws {
     var harness = try MembershipHarness(others: ["b"])
-    _ = harness.call { stateMachine, now, generator in
+    _ = harness.callStateMachine { stateMachine, now, generator in
       stateMachine.leave(now: now, using: &generator)
     }
     #expect(harness.fire(.leave, after: .seconds(1)) == [.cancel(.leave), .event(.hasLeft)])
@@ -565,7 +567,7 @@ struct MembershipStateTests {
 
   @Test func `A leaving member refutes nothing`() throws {
     var harness = try MembershipHarness(others: ["b"])
-    _ = harness.call { stateMachine, now, generator in
+    _ = harness.callStateMachine { stateMachine, now, generator in
       stateMachine.leave(now: now, using: &generator)
     }
     harness.drainBroadcasts()

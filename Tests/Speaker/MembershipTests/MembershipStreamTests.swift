@@ -12,7 +12,7 @@ struct MembershipStreamTests {
       state: state, versions: versions)
   }
 
-  private func table(_ rows: PushPull.Row..., isJoin: Bool = false) -> StreamMessage {
+  private func pushPullMessage(_ rows: PushPull.Row..., isJoin: Bool = false) -> StreamMessage {
     .pushPull(PushPull(isJoin: isJoin, rows: rows))
   }
 
@@ -22,7 +22,7 @@ struct MembershipStreamTests {
     -> [MembershipHarness.Effect]
   {
     let addresses = try hosts.map { try address($0) }
-    return harness.call { stateMachine, now, generator in
+    return harness.callStateMachine { stateMachine, now, generator in
       stateMachine.setPeers(addresses, now: now, using: &generator)
     }
   }
@@ -31,13 +31,13 @@ struct MembershipStreamTests {
 
   @Test func `A push-pull response contains the local table from before the merge`() throws {
     var harness = try MembershipHarness()
-    let stream = try harness.accept()
+    let stream = try harness.acceptStream()
     let effects = harness.receive(
-      table(try row("b", "10.0.0.2"), isJoin: true), on: stream)
+      pushPullMessage(try row("b", "10.0.0.2"), isJoin: true), on: stream)
     let member = try #require(harness.member("b"))
     #expect(
       effects == [
-        .finish(stream, table(try row("me", MembershipHarness.localHost), isJoin: true)),
+        .finish(stream, pushPullMessage(try row("me", MembershipHarness.localHost), isJoin: true)),
         .event(.joined(member)),
       ])
     #expect(harness.broadcasts == [.alive(try MembershipHarness.alive("b", "10.0.0.2"))])
@@ -46,9 +46,9 @@ struct MembershipStreamTests {
 
   @Test func `Rows are merged by state and dead rows only cause a suspicion`() throws {
     var harness = try MembershipHarness(others: ["b", "c", "d", "e", "f"])
-    let stream = try harness.accept()
+    let stream = try harness.acceptStream()
     _ = harness.receive(
-      table(
+      pushPullMessage(
         try row("b", "10.0.0.2", .dead), try row("c", "10.0.0.3", .suspect),
         try row("d", "10.0.0.4", .left), try row("e", "10.0.0.5", incarnation: 4),
         try row("g", "10.0.0.9", .dead),
@@ -67,21 +67,22 @@ struct MembershipStreamTests {
 
   @Test func `Tables with incompatible versions are not merged`() throws {
     var harness = try MembershipHarness()
-    let stream = try harness.accept()
+    let stream = try harness.acceptStream()
     var serf = ProtocolVersions()
     (serf.delegateMin, serf.delegateMax, serf.delegateCurrent) = (2, 5, 4)
-    let effects = harness.receive(table(try row("b", "10.0.0.2", versions: serf)), on: stream)
+    let effects = harness.receive(
+      pushPullMessage(try row("b", "10.0.0.2", versions: serf)), on: stream)
     #expect(effects.count == 2)
     #expect(effects.last == .event(.ignored(.invalidVersions("b"), from: nil)))
     #expect(harness.member("b") == nil)
 
     serf.delegateMin = 0
-    let next = try harness.accept()
-    _ = harness.receive(table(try row("b", "10.0.0.2", versions: serf)), on: next)
+    let next = try harness.acceptStream()
+    _ = harness.receive(pushPullMessage(try row("b", "10.0.0.2", versions: serf)), on: next)
     #expect(harness.member("b") == nil, "4 is more than we understand")
     serf.delegateCurrent = 0
-    let last = try harness.accept()
-    _ = harness.receive(table(try row("b", "10.0.0.2", versions: serf)), on: last)
+    let last = try harness.acceptStream()
+    _ = harness.receive(pushPullMessage(try row("b", "10.0.0.2", versions: serf)), on: last)
     #expect(harness.state("b") == .alive)
   }
 
@@ -96,23 +97,24 @@ struct MembershipStreamTests {
       ProtocolVersions(bytes: [$0[0], $0[1], $0[2], 0, 0, 0])
     }
     func conflict(_ states: [Bool]) -> String? {
-      ProtocolVersions.conflict(among: [
+      ProtocolVersions.firstIncompatibleMember(among: [
         ("l", states[0], versions[0]), ("r", states[1], versions[1]),
       ])?.name
     }
     #expect((conflict([true, true]) == nil) == fits)
     // A member without versions uses version 0, which members with a minimum of 1 do not support.
     #expect(
-      ProtocolVersions.conflict(among: [("l", true, versions[0]), ("r", true, nil)])?.name == "r")
+      ProtocolVersions.firstIncompatibleMember(among: [("l", true, versions[0]), ("r", true, nil)])?
+        .name == "r")
   }
 
   @Test func `A TCP ping is acknowledged only if it is addressed to this member`() throws {
     var harness = try MembershipHarness()
-    let stream = try harness.accept()
+    let stream = try harness.acceptStream()
     #expect(
       harness.receive(.ping(Ping(sequenceNumber: 7, node: "me", origin: nil)), on: stream)
         == [.finish(stream, .ack(sequenceNumber: 7))])
-    let other = try harness.accept()
+    let other = try harness.acceptStream()
     #expect(
       harness.receive(.ping(Ping(sequenceNumber: 7, node: "you", origin: nil)), on: other) == [
         .event(.ignored(.wrongRecipient("you"), from: nil)), .cancel(.stream(StreamID(number: 2))),
@@ -122,7 +124,7 @@ struct MembershipStreamTests {
 
   @Test func `An invalid stream message gets an error response`() throws {
     var harness = try MembershipHarness()
-    let stream = try harness.accept()
+    let stream = try harness.acceptStream()
     #expect(
       harness.receive([MessageType.alive.rawValue, 0x80], on: stream) == [
         .event(.ignored(.undecodable(.unexpectedType(4)), from: nil)),
@@ -130,7 +132,7 @@ struct MembershipStreamTests {
       ])
     #expect(harness.receive([1, 2, 3], on: stream) == [])
     // A member of another cluster gets no response.
-    let other = try harness.accept()
+    let other = try harness.acceptStream()
     #expect(
       harness.receive(bytes("f4 03 726564 06"), on: other) == [
         .event(.ignored(.undecodable(.labelMismatch), from: nil)),
@@ -140,7 +142,7 @@ struct MembershipStreamTests {
 
   @Test func `User messages are read and ignored`() throws {
     var harness = try MembershipHarness()
-    let stream = try harness.accept()
+    let stream = try harness.acceptStream()
     #expect(harness.receive(bytes("08 81 aa557365724d73674c656e 03 01"), on: stream) == [])
     #expect(
       harness.receive(bytes("0203"), on: stream)
@@ -155,14 +157,14 @@ struct MembershipStreamTests {
 
   @Test func `Inbound streams time out and their number is limited`() throws {
     var harness = try MembershipHarness()
-    let stream = try harness.accept()
+    let stream = try harness.acceptStream()
     #expect(harness.fire(.stream(firstStreamID), after: .seconds(10)) == [.close(stream)])
     #expect(harness.receive([6], on: stream) == [])
-    for _ in 0..<Limits.maximumInboundStreams { _ = try harness.accept() }
-    let refused = harness.acceptIfPossible()
+    for _ in 0..<Limits.maximumInboundStreams { _ = try harness.acceptStream() }
+    let refused = harness.acceptStreamIfPossible()
     #expect(refused == nil)
     _ = harness.simulateClose(of: 5)
-    _ = try harness.accept()
+    _ = try harness.acceptStream()
   }
 
   // MARK: Outbound streams
@@ -188,7 +190,7 @@ struct MembershipStreamTests {
     #expect(harness.fire(.rejoin) == [.timer(.rejoin, .seconds(10))])
 
     let response = harness.receive(
-      table(try row("c", "10.0.0.3"), try row("me", MembershipHarness.localHost)), on: 1)
+      pushPullMessage(try row("c", "10.0.0.3"), try row("me", MembershipHarness.localHost)), on: 1)
     #expect(
       response == [
         .cancel(.stream(firstStreamID)), .close(1),
@@ -242,7 +244,7 @@ struct MembershipStreamTests {
       try failure { $0.receive(.ack(sequenceNumber: 1), on: 1) } == .unexpectedMessage)
     #expect(try failure { $0.receive([99], on: 1) } == .undecodable(.unexpectedType(99)))
     let old = ProtocolVersions(bytes: [3, 5, 3, 0, 0, 0])
-    let rows = table(try row("b", "10.0.0.3", versions: old))
+    let rows = pushPullMessage(try row("b", "10.0.0.3", versions: old))
     #expect(
       try failure { $0.receive(rows, on: 1) } == .incompatible(member: "me", ProtocolVersions()))
   }

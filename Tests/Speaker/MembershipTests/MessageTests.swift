@@ -3,19 +3,19 @@ import Testing
 @testable import Membership
 
 struct MessageTests {
-  struct Row: CustomTestStringConvertible {
+  struct EncodingCase: CustomTestStringConvertible {
     var testDescription: String
     var message: Message
     var bytes: [UInt8]
   }
 
-  static func rows() throws -> [Row] {
+  static func encodingCases() throws -> [EncodingCase] {
     let node1 = try address("10.0.0.1")
     let mapped = try #require(
       MemberAddress(bytes: Array(repeating: 0, count: 10) + [255, 255, 10, 0, 0, 1], port: 80))
     let origin = PingOrigin(address: node1, node: "node1")
     return [
-      Row(
+      EncodingCase(
         testDescription: "ping",
         message: .ping(Ping(sequenceNumber: 1, node: "node2", origin: origin)),
         bytes: bytes(
@@ -23,11 +23,11 @@ struct MessageTests {
           00 85 a44e6f6465 a56e6f646532 a55365714e6f 01 aa536f7572636541646472 a40a000001
           aa536f757263654e6f6465 a56e6f646531 aa536f75726365506f7274 cd1f0a
           """)),
-      Row(
+      EncodingCase(
         testDescription: "ping without origin",
         message: .ping(Ping(sequenceNumber: 0xffff_ffff, node: "", origin: nil)),
         bytes: bytes("00 82 a44e6f6465 a0 a55365714e6f ceffffffff")),
-      Row(
+      EncodingCase(
         testDescription: "indirect ping",
         message: .indirectPing(
           IndirectPing(
@@ -39,21 +39,21 @@ struct MessageTests {
           aa536f7572636541646472 a40a000001 aa536f757263654e6f6465 a56e6f646531
           aa536f75726365506f7274 cd1f0a a6546172676574 a40a000003
           """)),
-      Row(
+      EncodingCase(
         testDescription: "ack", message: .ack(sequenceNumber: 1),
         bytes: bytes("02 82 a75061796c6f6164 c0 a55365714e6f 01")),
-      Row(
+      EncodingCase(
         testDescription: "ack with payload",
         message: .ack(sequenceNumber: 70000, payload: [1, 2]),
         bytes: bytes("02 82 a75061796c6f6164 a20102 a55365714e6f ce00011170")),
-      Row(
+      EncodingCase(
         testDescription: "nack", message: .nack(sequenceNumber: 127),
         bytes: bytes("0b 81 a55365714e6f 7f")),
-      Row(
+      EncodingCase(
         testDescription: "suspect",
         message: .suspect(Accusation(incarnation: 3, node: "b", accuser: "a")),
         bytes: bytes("03 83 a446726f6d a161 ab496e6361726e6174696f6e 03 a44e6f6465 a162")),
-      Row(
+      EncodingCase(
         testDescription: "alive",
         message: .alive(
           Alive(
@@ -64,7 +64,7 @@ struct MessageTests {
           04 86 a441646472 a40a000001 ab496e6361726e6174696f6e 01 a44d657461 c0
           a44e6f6465 a56e6f646531 a4506f7274 cd1f0a a356736e a6010502000000
           """)),
-      Row(
+      EncodingCase(
         testDescription: "alive with a mapped address, metadata and no versions",
         message: .alive(
           Alive(
@@ -76,25 +76,25 @@ struct MessageTests {
           a44d657461 da0028 \(String(repeating: "07", count: 40))
           a44e6f6465 a16e a4506f7274 50 a356736e c0
           """)),
-      Row(
+      EncodingCase(
         testDescription: "dead",
         message: .dead(Accusation(incarnation: 3, node: "b", accuser: "b")),
         bytes: bytes("05 83 a446726f6d a162 ab496e6361726e6174696f6e 03 a44e6f6465 a162")),
-      Row(
+      EncodingCase(
         testDescription: "user", message: .user([0xff, 0, 1]), bytes: bytes("08 ff0001")),
     ]
   }
 
-  @Test(arguments: try rows())
-  func `Each message encodes to and decodes from the expected bytes`(row: Row) throws {
+  @Test(arguments: try encodingCases())
+  func `Each message encodes to and decodes from the expected bytes`(row: EncodingCase) throws {
     #expect(row.message.encoded == row.bytes)
     let read = try message(row.bytes)
     #expect(read == row.message)
     #expect(read.encoded == row.bytes)
   }
 
-  @Test(arguments: try rows())
-  func `Every incomplete prefix of a message is reported as truncated`(row: Row) throws {
+  @Test(arguments: try encodingCases())
+  func `Every incomplete prefix of a message is reported as truncated`(row: EncodingCase) throws {
     guard case .user = row.message else {
       for length in 1..<row.bytes.count {
         #expect(throws: WireError.truncated, "\(length)") {

@@ -60,7 +60,7 @@ struct NodeFailureDetectorTests {
   func `Fast failover can be turned on and off while the members run`(staysOn: Bool) throws {
     var simulation = try makeCluster(3, seed: 0)
     for node in 0..<3 {
-      simulation.call(node) { stateMachine, _, _ in
+      simulation.callStateMachine(of: node) { stateMachine, _, _ in
         stateMachine.setFastFailover(true)
         stateMachine.setFastFailover(staysOn)
         return []
@@ -87,7 +87,7 @@ struct NodeFailureDetectorTests {
 
   @Test func `A leaving speaker is reported as down, then dead once its node fails`() throws {
     var simulation = try makeCluster(3, seed: 1)
-    simulation.call(1) { stateMachine, now, generator in
+    simulation.callStateMachine(of: 1) { stateMachine, now, generator in
       stateMachine.leave(now: now, using: &generator)
     }
     try simulation.run(until: { $0.allReportHealth(1, \.isSpeakerDown) }, within: .milliseconds(10))
@@ -181,7 +181,7 @@ struct NodeFailureDetectorTests {
     throws
   {
     var simulation = try makeCluster(3, seed: 1) { $0.network.dropsKernelProbes = true }
-    simulation.call(1) { stateMachine, now, generator in
+    simulation.callStateMachine(of: 1) { stateMachine, now, generator in
       stateMachine.leave(now: now, using: &generator)
     }
     try simulation.run(
@@ -247,7 +247,7 @@ extension NodeHealth {
 
 extension Simulation {
   fileprivate mutating func enableKernelProbes(_ index: Int) {
-    call(index) { stateMachine, now, generator in
+    callStateMachine(of: index) { stateMachine, now, generator in
       stateMachine.setKernelProbesEnabled(true, now: now, using: &generator)
     }
   }
@@ -258,7 +258,7 @@ extension Simulation {
 
   /// Returns whether every other running node reports a matching health for the given node.
   fileprivate func allReportHealth(_ other: Int, _ predicate: (NodeHealth) -> Bool) -> Bool {
-    nodes.indices.filter { $0 != other && nodes[$0].power == .running }
+    nodes.indices.filter { $0 != other && nodes[$0].runState == .running }
       .allSatisfy { health(seenBy: $0, of: other).map(predicate) ?? false }
   }
 
@@ -271,7 +271,7 @@ extension Simulation {
 
   /// All changes of node health since the last `clearEvents()`.
   fileprivate var nodeHealthChanges: [MembershipStateMachine.Event] {
-    nodes.flatMap(\.events).map(\.event).filter {
+    nodes.flatMap(\.reportedEvents).map(\.event).filter {
       if case .nodeHealthChanged = $0 { true } else { false }
     }
   }

@@ -6,13 +6,13 @@ import Testing
 /// The datagrams and streams of a packet capture in `Fixtures`, in order.
 struct Recording {
   struct Datagram {
-    var frame: Int
+    var frameNumber: Int
     var bytes: [UInt8]
   }
 
   /// The bytes that one side of a TCP connection sent.
   struct Stream {
-    var frame: Int
+    var frameNumber: Int
     var isInitiator: Bool
     var bytes: [UInt8]
   }
@@ -52,7 +52,7 @@ struct Recording {
       switch file[start + 23] {
       case 17:
         datagrams.append(
-          Datagram(frame: frame, bytes: Array(file[transport + 8..<transport + length])))
+          Datagram(frameNumber: frame, bytes: Array(file[transport + 8..<transport + length])))
       case 6:
         let payload = transport + Int(file[transport + 12] >> 4) * 4
         guard payload < transport + length else { continue }
@@ -70,7 +70,7 @@ struct Recording {
     }
     streams = order.compactMap { segments[$0] }.map { side in
       Stream(
-        frame: side.frame, isInitiator: side.isDialler,
+        frameNumber: side.frame, isInitiator: side.isDialler,
         bytes: side.bySequence.sorted { $0.key < $1.key }.flatMap(\.value))
     }
   }

@@ -16,7 +16,7 @@ struct ReplayTests {
     for node in 0..<count { try simulation.boot(node) }
     try simulation.run(until: { $0.isConverged }, within: .seconds(30))
     // The recording includes a leave, a death and a false accusation.
-    simulation.call(2) { stateMachine, now, generator in
+    simulation.callStateMachine(of: 2) { stateMachine, now, generator in
       stateMachine.leave(now: now, using: &generator)
     }
     simulation.run(for: .seconds(1))
@@ -40,7 +40,7 @@ struct ReplayTests {
     let unknownHost = try address("10.0.0.66")
     for bytes in recorded.shuffled(using: &simulation.randomness) {
       for node in 0..<count {
-        simulation.call(node) { stateMachine, now, generator in
+        simulation.callStateMachine(of: node) { stateMachine, now, generator in
           stateMachine.receive(datagram: bytes, from: unknownHost, now: now, using: &generator)
         }
       }

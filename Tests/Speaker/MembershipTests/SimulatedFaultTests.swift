@@ -88,7 +88,7 @@ struct SimulatedFaultTests {
     var simulation = try Simulation.converged(
       nodes: 5, parameters: profile.parameters, seed: seed)
     let time = simulation.now
-    simulation.call(3) { stateMachine, now, generator in
+    simulation.callStateMachine(of: 3) { stateMachine, now, generator in
       stateMachine.leave(now: now, using: &generator)
     }
     simulation.run(for: .milliseconds(2))
@@ -99,7 +99,7 @@ struct SimulatedFaultTests {
       #expect(departure.delay <= .milliseconds(1))
     }
     try simulation.run(
-      until: { $0.nodes[3].events.contains { $0.event == .hasLeft } }, within: .seconds(1))
+      until: { $0.nodes[3].reportedEvents.contains { $0.event == .hasLeft } }, within: .seconds(1))
     simulation.kill(3)
     simulation.run(for: .seconds(60))
     #expect(simulation.isConverged)
@@ -113,7 +113,7 @@ struct SimulatedFaultTests {
   func `A leave is detected quickly with 50 percent datagram loss`(seed: Int) throws {
     var simulation = try Simulation.converged(nodes: 5, seed: seed)
     simulation.network.lossRate = 0.5
-    simulation.call(3) { stateMachine, now, generator in
+    simulation.callStateMachine(of: 3) { stateMachine, now, generator in
       stateMachine.leave(now: now, using: &generator)
     }
     simulation.run(for: .seconds(1))
@@ -127,10 +127,10 @@ struct SimulatedFaultTests {
   @Test func `A lone member leaves immediately`() throws {
     var simulation = try Simulation(nodes: 1, seed: 1)
     try simulation.boot(0)
-    simulation.call(0) { stateMachine, now, generator in
+    simulation.callStateMachine(of: 0) { stateMachine, now, generator in
       stateMachine.leave(now: now, using: &generator)
     }
-    #expect(simulation.nodes[0].events.map(\.event) == [.hasLeft])
+    #expect(simulation.nodes[0].reportedEvents.map(\.event) == [.hasLeft])
   }
 
   // MARK: Refutations
@@ -163,7 +163,7 @@ struct SimulatedFaultTests {
       until: {
         $0.isConverged && $0.nodes.allSatisfy { $0.memberState(of: "node1") == .alive }
       }, within: profile.parameters.gossipInterval * 10)
-    #expect(simulation.nodes[1].events.contains { $0.event == .refuted(incarnation: 2) })
+    #expect(simulation.nodes[1].reportedEvents.contains { $0.event == .refuted(incarnation: 2) })
   }
 
   // MARK: Partitions and pauses

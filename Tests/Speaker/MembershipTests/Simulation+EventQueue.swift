@@ -8,10 +8,10 @@ extension Simulation {
   struct EventQueue {
     private struct Key {
       var time: ContinuousClock.Instant
-      var number: Int
+      var sequenceNumber: Int
 
       func precedes(_ other: Key) -> Bool {
-        time == other.time ? number < other.number : time < other.time
+        time == other.time ? sequenceNumber < other.sequenceNumber : time < other.time
       }
     }
 
@@ -21,8 +21,8 @@ extension Simulation {
     var nextTime: ContinuousClock.Instant? { heap.first?.time }
 
     mutating func insert(_ entry: Entry) {
-      let key = Key(time: entry.time, number: entry.number)
-      entries[entry.number] = entry
+      let key = Key(time: entry.time, sequenceNumber: entry.sequenceNumber)
+      entries[entry.sequenceNumber] = entry
       heap.append(key)
       var child = heap.count - 1
       while child > 0, key.precedes(heap[(child - 1) / 2]) {
@@ -43,7 +43,7 @@ extension Simulation {
         parent = child
       }
       if !heap.isEmpty { heap[parent] = last }
-      return entries.removeValue(forKey: first.number)
+      return entries.removeValue(forKey: first.sequenceNumber)
     }
   }
 }
@@ -68,7 +68,7 @@ extension Simulation {
   ) -> [(node: Int, delay: Duration, state: MemberState)] {
     let name = nodes[index].configuration.name
     return nodes.indices.compactMap { node in
-      for (when, event) in nodes[node].events {
+      for (when, event) in nodes[node].reportedEvents {
         if case .left(let member) = event, member.name == name {
           return (node, when - time, member.state)
         }
@@ -80,7 +80,7 @@ extension Simulation {
   /// A description of every departure that any node observed.
   var allDepartures: [String] {
     nodes.flatMap { node in
-      node.events.compactMap { entry in
+      node.reportedEvents.compactMap { entry in
         if case .left(let member) = entry.event {
           "\(node.configuration.name) lost \(member.name) at \(entry.time - start)"
         } else {
@@ -101,8 +101,8 @@ extension Simulation {
   /// Delivers a message to a node as if it came from the network.
   mutating func inject(_ message: Message, into index: Int) {
     let format = nodes[index].stateMachine?.format ?? WireFormat()
-    call(index) { stateMachine, now, generator in
-      let datagram = format.datagram(message.encoded, withChecksum: true, using: &generator)
+    callStateMachine(of: index) { stateMachine, now, generator in
+      let datagram = format.encodeDatagram(message.encoded, withChecksum: true, using: &generator)
       return stateMachine.receive(
         datagram: datagram, from: stateMachine.localMember.address, now: now, using: &generator)
     }

@@ -11,13 +11,13 @@ struct Simulation {
     /// The fraction of datagrams that are lost.
     var lossRate = 0.0
     /// The one-way paths on which datagrams are dropped.
-    var blockedDatagrams: Set<Pair> = []
+    var blockedDatagrams: Set<DirectedPath> = []
     /// The one-way paths on which new and existing streams are blocked.
-    var blockedStreams: Set<Pair> = []
+    var blockedStreams: Set<DirectedPath> = []
     /// Whether a firewall drops kernel probes.
     var dropsKernelProbes = false
 
-    struct Pair: Hashable {
+    struct DirectedPath: Hashable {
       var from: Int
       var to: Int
     }
@@ -25,7 +25,7 @@ struct Simulation {
     /// Blocks all traffic between two groups of nodes.
     mutating func partition(_ left: [Int], from right: [Int]) {
       for (one, other) in left.flatMap({ one in right.map { (one, $0) } }) {
-        for pair in [Pair(from: one, to: other), Pair(from: other, to: one)] {
+        for pair in [DirectedPath(from: one, to: other), DirectedPath(from: other, to: one)] {
           blockedDatagrams.insert(pair)
           blockedStreams.insert(pair)
         }
@@ -39,7 +39,7 @@ struct Simulation {
   }
 
   struct Node {
-    enum Power {
+    enum RunState {
       /// The process is gone: connections are refused.
       case stopped
       /// The host is down and does not respond.
@@ -51,12 +51,12 @@ struct Simulation {
 
     var configuration: MembershipStateMachine.Configuration
     var stateMachine: MembershipStateMachine?
-    var power = Power.stopped
+    var runState = RunState.stopped
     /// Incremented when the process starts or stops, so that events scheduled for an earlier process are dropped.
     var processGeneration = 0
-    var timers: [MembershipStateMachine.Timer: Int] = [:]
+    var timerGenerations: [MembershipStateMachine.Timer: Int] = [:]
     var queuedEvents: [SimulationEvent] = []
-    var events: [(time: ContinuousClock.Instant, event: MembershipStateMachine.Event)] = []
+    var reportedEvents: [(time: ContinuousClock.Instant, event: MembershipStateMachine.Event)] = []
     var bytesSent = 0
 
     func memberState(of name: String) -> MemberState? {
@@ -80,15 +80,15 @@ struct Simulation {
   /// One end of a stream.
   struct ConnectionEnd: Hashable {
     var node: Int
-    var process: Int
+    var processGeneration: Int
     var stream: StreamID
   }
 
   struct Entry {
     var time: ContinuousClock.Instant
-    var number: Int
+    var sequenceNumber: Int
     var node: Int
-    var process: Int
+    var processGeneration: Int
     var event: SimulationEvent
   }
 
@@ -161,13 +161,13 @@ struct Simulation {
 
   /// Whether every running node lists exactly the running nodes as present members.
   var isConverged: Bool {
-    let running = nodes.filter { $0.power == .running }
+    let running = nodes.filter { $0.runState == .running }
     let names = Set(running.map(\.configuration.name))
     return running.allSatisfy { $0.presentMembers == names }
   }
 
   mutating func clearEvents() {
-    for index in nodes.indices { nodes[index].events = [] }
+    for index in nodes.indices { nodes[index].reportedEvents = [] }
   }
 
   /// Returns the number of UDP and TCP payload bytes that all nodes have sent since the last call.
@@ -188,28 +188,30 @@ struct Simulation {
   ) throws {
     let addresses = nodes[peers ?? nodes.indices].map(\.configuration.address)
     nodes[index].processGeneration += 1
-    nodes[index].power = .running
+    nodes[index].runState = .running
     var stateMachine = try MembershipStateMachine(nodes[index].configuration)
     for record in members where record.member.name != stateMachine.name {
       stateMachine.table.insert(record, using: &generator)
     }
     nodes[index].stateMachine = stateMachine
-    nodes[index].timers = [:]
+    nodes[index].timerGenerations = [:]
     nodes[index].queuedEvents = []
-    call(index) { stateMachine, now, generator in stateMachine.start(now: now, using: &generator) }
-    call(index) { stateMachine, now, generator in
+    callStateMachine(of: index) { stateMachine, now, generator in
+      stateMachine.start(now: now, using: &generator)
+    }
+    callStateMachine(of: index) { stateMachine, now, generator in
       stateMachine.setPeers(addresses, now: now, using: &generator)
     }
   }
 
   mutating func kill(_ index: Int) {
     terminateProcess(index)
-    nodes[index].power = .stopped
+    nodes[index].runState = .stopped
   }
 
   mutating func powerOff(_ index: Int) {
     terminateProcess(index)
-    nodes[index].power = .off
+    nodes[index].runState = .off
   }
 
   private mutating func terminateProcess(_ index: Int) {
@@ -220,7 +222,8 @@ struct Simulation {
       guard let link = connections[end] else { continue }
       connections[end] = nil
       connections[link.other] = nil
-      schedule(.closed(link.other.stream), at: link.other.node, process: link.other.process)
+      schedule(
+        .closed(link.other.stream), at: link.other.node, process: link.other.processGeneration)
     }
   }
 
@@ -232,12 +235,12 @@ struct Simulation {
   }
 
   mutating func pause(_ index: Int) {
-    nodes[index].power = .paused
+    nodes[index].runState = .paused
   }
 
   /// Resumes a stalled process. Its queued input is delivered either before or after its timers.
   mutating func resume(_ index: Int, timersFirst: Bool) {
-    nodes[index].power = .running
+    nodes[index].runState = .running
     let waiting = nodes[index].queuedEvents
     nodes[index].queuedEvents = []
     func isTimer(_ event: SimulationEvent) -> Bool {
@@ -256,7 +259,7 @@ struct Simulation {
   }
 
   private mutating func run(to end: ContinuousClock.Instant) {
-    while let time = eventQueue.nextTime, time <= end { step() }
+    while let time = eventQueue.nextTime, time <= end { processNextEvent() }
     now = end
   }
 
@@ -272,14 +275,16 @@ struct Simulation {
     }
   }
 
-  private mutating func step() {
+  private mutating func processNextEvent() {
     guard let entry = eventQueue.popFirst() else { return }
     now = max(now, entry.time)
-    guard nodes[entry.node].processGeneration == entry.process else {
-      if case .accept(let initiator) = entry.event { refuse(initiator, at: entry.node) }
+    guard nodes[entry.node].processGeneration == entry.processGeneration else {
+      if case .accept(let initiator) = entry.event {
+        refuseConnection(from: initiator, at: entry.node)
+      }
       return
     }
-    if nodes[entry.node].power == .paused {
+    if nodes[entry.node].runState == .paused {
       nodes[entry.node].queuedEvents.append(entry.event)
     } else {
       deliver(entry.event, to: entry.node)
@@ -301,14 +306,15 @@ struct Simulation {
     lastSequenceNumber += 1
     eventQueue.insert(
       Entry(
-        time: time, number: lastSequenceNumber, node: node, process: process, event: event))
+        time: time, sequenceNumber: lastSequenceNumber, node: node, processGeneration: process,
+        event: event))
   }
 
   // MARK: Events and actions
 
   /// Calls a node's state machine and performs the resulting actions.
-  mutating func call(
-    _ index: Int,
+  mutating func callStateMachine(
+    of index: Int,
     _ event: (inout MembershipStateMachine, ContinuousClock.Instant, inout SeededGenerator) ->
       [MembershipStateMachine
       .Action]
@@ -323,72 +329,75 @@ struct Simulation {
   private mutating func deliver(_ event: SimulationEvent, to index: Int) {
     switch event {
     case .kernelProbeResult(let kernelProbeResult, let probeID):
-      call(index) { stateMachine, now, generator in
+      callStateMachine(of: index) { stateMachine, now, generator in
         stateMachine.kernelProbeCompleted(
           kernelProbeResult, for: probeID, now: now, using: &generator)
       }
     case .datagram(let bytes, let sender):
-      call(index) { stateMachine, now, generator in
+      callStateMachine(of: index) { stateMachine, now, generator in
         stateMachine.receive(datagram: bytes, from: sender, now: now, using: &generator)
       }
     case .timer(let timer, let generation):
-      guard nodes[index].timers[timer] == generation else { return }
-      nodes[index].timers[timer] = nil
-      call(index) { stateMachine, now, generator in
+      guard nodes[index].timerGenerations[timer] == generation else { return }
+      nodes[index].timerGenerations[timer] = nil
+      callStateMachine(of: index) { stateMachine, now, generator in
         stateMachine.timerFired(timer, now: now, using: &generator)
       }
     case .accept(let initiator):
       var accepted: StreamID?
-      call(index) { stateMachine, now, generator in
+      callStateMachine(of: index) { stateMachine, now, generator in
         let (id, actions) = stateMachine.acceptStream(now: now, using: &generator)
         accepted = id
         return actions
       }
-      guard let accepted else { return refuse(initiator, at: index) }
+      guard let accepted else { return refuseConnection(from: initiator, at: index) }
       let end = ConnectionEnd(
-        node: index, process: nodes[index].processGeneration, stream: accepted)
+        node: index, processGeneration: nodes[index].processGeneration, stream: accepted)
       let early = connections[initiator]?.busyUntil ?? now
       connections[end] = (initiator, now)
       connections[initiator] = (end, early)
       sendInitialBytes(from: initiator, to: end)
     case .bytes(let bytes, let stream):
-      call(index) { stateMachine, now, generator in
+      callStateMachine(of: index) { stateMachine, now, generator in
         stateMachine.receive(bytes, on: stream, now: now, using: &generator)
       }
     case .closed(let stream):
       connections[
-        ConnectionEnd(node: index, process: nodes[index].processGeneration, stream: stream)] = nil
-      call(index) { stateMachine, now, generator in
+        ConnectionEnd(
+          node: index, processGeneration: nodes[index].processGeneration, stream: stream)] = nil
+      callStateMachine(of: index) { stateMachine, now, generator in
         stateMachine.streamClosed(stream, now: now, using: &generator)
       }
     }
   }
 
-  private var initialBytes: [ConnectionEnd: [UInt8]] = [:]
+  private var pendingInitialBytes: [ConnectionEnd: [UInt8]] = [:]
 
   private mutating func sendInitialBytes(from initiator: ConnectionEnd, to end: ConnectionEnd) {
-    transmit(initialBytes.removeValue(forKey: initiator) ?? [], from: initiator)
+    transmit(pendingInitialBytes.removeValue(forKey: initiator) ?? [], from: initiator)
   }
 
-  private mutating func refuse(_ initiator: ConnectionEnd, at index: Int) {
-    initialBytes[initiator] = nil
-    guard nodes[index].power != .off else { return }
-    schedule(.closed(initiator.stream), at: initiator.node, process: initiator.process)
+  private mutating func refuseConnection(from initiator: ConnectionEnd, at index: Int) {
+    pendingInitialBytes[initiator] = nil
+    guard nodes[index].runState != .off else { return }
+    schedule(.closed(initiator.stream), at: initiator.node, process: initiator.processGeneration)
   }
 
   private mutating func transmit(_ bytes: [UInt8], from end: ConnectionEnd, thenClose: Bool = false)
   {
     guard let link = connections[end] else { return }
-    let pair = Network.Pair(from: end.node, to: link.other.node)
+    let pair = Network.DirectedPath(from: end.node, to: link.other.node)
     guard !network.blockedStreams.contains(pair) else { return }
     let time = max(now + network.delay.upperBound, link.busyUntil)
     connections[end]?.busyUntil = time
     schedule(
-      .bytes(bytes, link.other.stream), at: link.other.node, process: link.other.process, time: time
+      .bytes(bytes, link.other.stream), at: link.other.node, process: link.other.processGeneration,
+      time: time
     )
     if thenClose {
       schedule(
-        .closed(link.other.stream), at: link.other.node, process: link.other.process, time: time)
+        .closed(link.other.stream), at: link.other.node, process: link.other.processGeneration,
+        time: time)
     }
   }
 
@@ -399,7 +408,7 @@ struct Simulation {
       nodes[index].bytesSent += bytes.count
       recordedDatagrams?.append(bytes)
       guard let target = nodesByAddress[address],
-        !network.blockedDatagrams.contains(Network.Pair(from: index, to: target)),
+        !network.blockedDatagrams.contains(Network.DirectedPath(from: index, to: target)),
         network.lossRate == 0 || Double.random(in: 0..<1, using: &generator) >= network.lossRate
       else { return }
       schedule(
@@ -407,47 +416,48 @@ struct Simulation {
         process: nodes[target].processGeneration)
     case .openStream(let id, let address, let bytes):
       nodes[index].bytesSent += bytes.count
-      let initiator = ConnectionEnd(node: index, process: process, stream: id)
+      let initiator = ConnectionEnd(node: index, processGeneration: process, stream: id)
       guard let target = nodesByAddress[address],
-        !network.blockedStreams.contains(Network.Pair(from: index, to: target))
+        !network.blockedStreams.contains(Network.DirectedPath(from: index, to: target))
       else { return }
-      initialBytes[initiator] = bytes
+      pendingInitialBytes[initiator] = bytes
       schedule(
         .accept(initiator), at: target,
-        process: nodes[target].power == .running || nodes[target].power == .paused
+        process: nodes[target].runState == .running || nodes[target].runState == .paused
           ? nodes[target].processGeneration : -1)
     case .finishStream(let id, let bytes):
       nodes[index].bytesSent += bytes.count
-      let end = ConnectionEnd(node: index, process: process, stream: id)
+      let end = ConnectionEnd(node: index, processGeneration: process, stream: id)
       transmit(bytes, from: end, thenClose: true)
       schedule(.closed(id), at: index, process: process)
     case .closeStream(let id):
-      let end = ConnectionEnd(node: index, process: process, stream: id)
+      let end = ConnectionEnd(node: index, processGeneration: process, stream: id)
       if let link = connections.removeValue(forKey: end) {
         schedule(
-          .closed(link.other.stream), at: link.other.node, process: link.other.process,
+          .closed(link.other.stream), at: link.other.node, process: link.other.processGeneration,
           time: max(now + network.delay.upperBound, link.busyUntil))
       }
     case .probeKernel(let probeID, let address):
-      guard let target = nodesByAddress[address], nodes[target].power != .off,
+      guard let target = nodesByAddress[address], nodes[target].runState != .off,
         !network.dropsKernelProbes,
         network.blockedStreams.isDisjoint(with: [
-          Network.Pair(from: index, to: target), Network.Pair(from: target, to: index),
+          Network.DirectedPath(from: index, to: target),
+          Network.DirectedPath(from: target, to: index),
         ])
       else { return }
       let kernelProbeResult =
-        nodes[target].power == .stopped ? KernelProbeResult.refused : .accepted
+        nodes[target].runState == .stopped ? KernelProbeResult.refused : .accepted
       schedule(.kernelProbeResult(kernelProbeResult, probeID), at: index, process: process)
     case .setTimer(let timer, let delay):
       lastSequenceNumber += 1
       let generation = lastSequenceNumber
-      nodes[index].timers[timer] = generation
+      nodes[index].timerGenerations[timer] = generation
       schedule(
         .timer(timer, generation: generation), at: index, process: process, time: now + delay)
     case .cancelTimer(let timer):
-      nodes[index].timers[timer] = nil
+      nodes[index].timerGenerations[timer] = nil
     case .report(let event):
-      nodes[index].events.append((now, event))
+      nodes[index].reportedEvents.append((now, event))
     }
   }
 }

@@ -15,7 +15,7 @@ struct SimulationTests {
     }
     try simulation.run(until: { $0.isConverged }, within: .seconds(2))
     for node in simulation.nodes {
-      let joined = node.events.filter { if case .joined = $0.event { true } else { false } }
+      let joined = node.reportedEvents.filter { if case .joined = $0.event { true } else { false } }
       #expect(joined.count == count - 1)
     }
   }
@@ -53,7 +53,7 @@ struct SimulationTests {
     }
     for ring in [[keys[0], keys[1]], [keys[1], keys[0]], [keys[1]]] {
       for node in 0..<5 {
-        simulation.call(node) { stateMachine, _, _ in
+        simulation.callStateMachine(of: node) { stateMachine, _, _ in
           stateMachine.setKeys(ring)
           return []
         }
@@ -61,7 +61,7 @@ struct SimulationTests {
       }
     }
     for node in simulation.nodes {
-      for (_, event) in node.events {
+      for (_, event) in node.reportedEvents {
         Issue.record("\(node.configuration.name): \(event)")
       }
     }
@@ -75,7 +75,7 @@ struct SimulationTests {
       nodes: 5, parameters: profile.parameters, seed: seed)
     simulation.run(for: profile.parameters.probeInterval * 300)
     #expect(simulation.allDepartures == [])
-    for node in simulation.nodes { #expect(node.events.isEmpty) }
+    for node in simulation.nodes { #expect(node.reportedEvents.isEmpty) }
   }
 
   @Test(arguments: [SimulatedProfile.lan, .fast], 0..<3)
@@ -104,7 +104,7 @@ struct SimulationTests {
     simulation.network.blockedStreams = []
     simulation.run(for: .seconds(120))
     #expect(simulation.allDepartures == [])
-    let matchingEvents = simulation.nodes[0].events.filter {
+    let matchingEvents = simulation.nodes[0].reportedEvents.filter {
       if case .reachableOnlyOverTCP = $0.event { true } else { false }
     }
     #expect(matchingEvents.count > 50)
@@ -115,14 +115,14 @@ struct SimulationTests {
   @Test(arguments: 0..<5)
   func `Changed metadata reaches all members`(seed: Int) throws {
     var simulation = try Simulation.converged(nodes: 10, seed: seed)
-    simulation.call(4) { stateMachine, now, generator in
+    simulation.callStateMachine(of: 4) { stateMachine, now, generator in
       (try? stateMachine.setMetadata([1, 2, 3], now: now, using: &generator)) ?? []
     }
     simulation.run(for: .seconds(5))
     for (index, node) in simulation.nodes.enumerated() {
       let member = try #require(node.stateMachine?.members.first { $0.name == "node4" })
       #expect(member.metadata == [1, 2, 3])
-      #expect(node.events.map(\.event) == (index == 4 ? [] : [.updated(member)]))
+      #expect(node.reportedEvents.map(\.event) == (index == 4 ? [] : [.updated(member)]))
     }
   }
 
@@ -131,7 +131,7 @@ struct SimulationTests {
     var simulation = try Simulation.converged(nodes: 9, seed: 1)
     for change in 0..<200 as Range<UInt8> {
       let index = Int(change) % 9
-      simulation.call(index) { stateMachine, now, generator in
+      simulation.callStateMachine(of: index) { stateMachine, now, generator in
         (try? stateMachine.setMetadata([change], now: now, using: &generator)) ?? []
       }
       simulation.run(for: .seconds(1))
@@ -150,7 +150,7 @@ struct SimulationTests {
       simulation.kill(1)
       simulation.run(for: .seconds(60))
       return simulation.nodes.flatMap { node in
-        node.events.map { "\($0.time - simulation.start) \($0.event)" }
+        node.reportedEvents.map { "\($0.time - simulation.start) \($0.event)" }
       }
     }
     let first = try run()

@@ -4,17 +4,17 @@ import Testing
 @testable import Membership
 
 struct StreamDecoderTests {
-  private func table(rows: Int, userState: Int = 0) throws -> PushPull {
+  private func makeTable(rowCount: Int, userStateLength: Int = 0) throws -> PushPull {
     PushPull(
       isJoin: true,
-      rows: try (0..<rows).map { index in
+      rows: try (0..<rowCount).map { index in
         PushPull.Row(
           name: "node\(index)", address: try address("10.0.\(index / 250).\(index % 250)"),
           metadata: index % 2 == 0 ? nil : [1, 2], incarnation: UInt32(index),
           state: try #require(MemberState(rawValue: index % 4)),
           versions: index % 5 == 0 ? nil : ProtocolVersions())
       },
-      userState: [UInt8](repeating: 3, count: userState))
+      userState: [UInt8](repeating: 3, count: userStateLength))
   }
 
   /// Returns a wire format for every combination of compression, encryption and label.
@@ -37,14 +37,16 @@ struct StreamDecoderTests {
 
   @Test func `A message decodes with every framing and every chunk size`() throws {
     let messages: [StreamMessage] = [
-      .pushPull(try table(rows: 0)), .pushPull(try table(rows: 300, userState: 1000)),
+      .pushPull(try makeTable(rowCount: 0)),
+      .pushPull(try makeTable(rowCount: 300, userStateLength: 1000)),
       .ping(Ping(sequenceNumber: 3, node: "n", origin: nil)), .ack(sequenceNumber: 3),
       .error("no"),
     ]
     var generator = SeededGenerator(seed: 1)
     for format in try allFormats() {
       for message in messages {
-        let sent = format.labelHeader + format.streamMessage(message.encoded, using: &generator)
+        let sent =
+          format.labelHeader + format.encodeStreamMessage(message.encoded, using: &generator)
         for size in [1, 13, sent.count] {
           var decoder = StreamDecoder(format: format, isInitiator: false)
           var read: [StreamMessage] = []
@@ -64,8 +66,8 @@ struct StreamDecoderTests {
     for format in try allFormats() {
       let sent =
         format.labelHeader
-        + format.streamMessage(
-          StreamMessage.pushPull(try table(rows: 3)).encoded, using: &generator)
+        + format.encodeStreamMessage(
+          StreamMessage.pushPull(try makeTable(rowCount: 3)).encoded, using: &generator)
       for length in 0..<sent.count {
         var decoder = StreamDecoder(format: format, isInitiator: false)
         #expect(try decoder.receive(Array(sent.prefix(length))) == nil)
@@ -74,7 +76,7 @@ struct StreamDecoderTests {
   }
 
   @Test func `Unusable rows are skipped`() throws {
-    let good = StreamMessage.pushPull(try table(rows: 1)).encoded
+    let good = StreamMessage.pushPull(try makeTable(rowCount: 1)).encoded
     // A row without an address, a row with an invalid state, and an empty map.
     let odd =
       bytes("06 83 a44a6f696e c2 a54e6f646573 04 ac5573657253746174654c656e 00")
@@ -85,7 +87,7 @@ struct StreamDecoderTests {
     var decoder = StreamDecoder(format: WireFormat(), isInitiator: true)
     #expect(
       try decoder.receive(sent)
-        == .pushPull(PushPull(isJoin: false, rows: try table(rows: 1).rows)))
+        == .pushPull(PushPull(isJoin: false, rows: try makeTable(rowCount: 1).rows)))
   }
 
   @Test func `User messages are read completely and discarded`() throws {
@@ -102,69 +104,74 @@ struct StreamDecoderTests {
     #expect(try singleChunk.receive(bytes("08 81 aa557365724d73674c656e 02 0909")) == .user)
     var compressed = StreamDecoder(format: WireFormat(), isInitiator: false)
     var generator = SeededGenerator(seed: 3)
-    let sent = WireFormat().streamMessage(
+    let sent = WireFormat().encodeStreamMessage(
       bytes("08 81 aa557365724d73674c656e 02 0909"), using: &generator)
     #expect(try compressed.receive(sent) == .user)
   }
 
-  struct Rejection: CustomTestStringConvertible {
+  struct InvalidStream: CustomTestStringConvertible {
     var testDescription: String
     var bytes: [UInt8]
-    var error: WireError
+    var expectedError: WireError
     var label = ""
     var hasKey = false
   }
 
-  static let rejections: [Rejection] = [
-    Rejection(
-      testDescription: "datagram-only type", bytes: bytes("04 80"), error: .unexpectedType(4)),
-    Rejection(testDescription: "unknown type", bytes: [77], error: .unexpectedType(77)),
-    Rejection(
+  static let invalidStreams: [InvalidStream] = [
+    InvalidStream(
+      testDescription: "datagram-only type", bytes: bytes("04 80"),
+      expectedError: .unexpectedType(4)),
+    InvalidStream(testDescription: "unknown type", bytes: [77], expectedError: .unexpectedType(77)),
+    InvalidStream(
       testDescription: "second label", bytes: bytes("f40162 f40162"),
-      error: .unexpectedType(244), label: "b"),
-    Rejection(testDescription: "no label", bytes: [6], error: .labelMismatch, label: "b"),
-    Rejection(testDescription: "wrong label", bytes: bytes("f40163 06"), error: .labelMismatch),
-    Rejection(testDescription: "empty label", bytes: bytes("f400 06"), error: .malformed),
-    Rejection(testDescription: "encrypted", bytes: bytes("0a 00000020"), error: .noKey),
-    Rejection(testDescription: "unencrypted", bytes: [6], error: .notEncrypted, hasKey: true),
-    Rejection(
+      expectedError: .unexpectedType(244), label: "b"),
+    InvalidStream(
+      testDescription: "no label", bytes: [6], expectedError: .labelMismatch, label: "b"),
+    InvalidStream(
+      testDescription: "wrong label", bytes: bytes("f40163 06"), expectedError: .labelMismatch),
+    InvalidStream(
+      testDescription: "empty label", bytes: bytes("f400 06"), expectedError: .malformed),
+    InvalidStream(testDescription: "encrypted", bytes: bytes("0a 00000020"), expectedError: .noKey),
+    InvalidStream(
+      testDescription: "unencrypted", bytes: [6], expectedError: .notEncrypted, hasKey: true),
+    InvalidStream(
       testDescription: "too long", bytes: bytes("0a 00400000"),
-      error: .tooLarge(limit: Limits.maximumStreamMessageSize), hasKey: true),
-    Rejection(
+      expectedError: .tooLarge(limit: Limits.maximumStreamMessageSize), hasKey: true),
+    InvalidStream(
       testDescription: "wrong key", bytes: bytes("0a 0000001e") + Array(repeating: 1, count: 30),
-      error: .notDecryptable, hasKey: true),
-    Rejection(
+      expectedError: .notDecryptable, hasKey: true),
+    InvalidStream(
       testDescription: "truncated ciphertext", bytes: bytes("0a 00000001 01"),
-      error: .notDecryptable, hasKey: true),
-    Rejection(
+      expectedError: .notDecryptable, hasKey: true),
+    InvalidStream(
       testDescription: "negative number of rows",
-      bytes: bytes("06 81 a54e6f646573 ff"), error: .malformed),
-    Rejection(
+      bytes: bytes("06 81 a54e6f646573 ff"), expectedError: .malformed),
+    InvalidStream(
       testDescription: "user state beyond the limit",
       bytes: bytes("06 81 ac557365725374617465 4c656e ce7fffffff"),
-      error: .tooLarge(limit: Limits.maximumStreamMessageSize)),
-    Rejection(
+      expectedError: .tooLarge(limit: Limits.maximumStreamMessageSize)),
+    InvalidStream(
       testDescription: "negative length of a user message",
-      bytes: bytes("08 81 aa557365724d73674c656e ff"), error: .malformed),
-    Rejection(
+      bytes: bytes("08 81 aa557365724d73674c656e ff"), expectedError: .malformed),
+    InvalidStream(
       testDescription: "compressed twice",
       bytes: CompressedMessage.encode(CompressedMessage.encode(bytes("0d 80"))),
-      error: .nestedTooDeep),
-    Rejection(
+      expectedError: .nestedTooDeep),
+    InvalidStream(
       testDescription: "truncated message in a compressed payload",
-      bytes: CompressedMessage.encode(bytes("06 83 a44a6f696e")), error: .malformed),
-    Rejection(
+      bytes: CompressedMessage.encode(bytes("06 83 a44a6f696e")), expectedError: .malformed),
+    InvalidStream(
       testDescription: "empty compressed payload", bytes: CompressedMessage.encode([]),
-      error: .malformed),
-    Rejection(
+      expectedError: .malformed),
+    InvalidStream(
       testDescription: "decompression bomb",
       bytes: CompressedMessage.encode(
         [UInt8](repeating: 6, count: Limits.maximumStreamMessageSize + 1)),
-      error: .tooLarge(limit: Limits.maximumStreamMessageSize)),
+      expectedError: .tooLarge(limit: Limits.maximumStreamMessageSize)),
   ]
 
-  @Test(arguments: rejections)
-  func `Invalid streams are rejected with the expected error`(rejection: Rejection) throws {
+  @Test(arguments: invalidStreams)
+  func `Invalid streams are rejected with the expected error`(rejection: InvalidStream) throws {
     var format = WireFormat()
     format.label = Array(rejection.label.utf8)
     if rejection.hasKey {
@@ -172,7 +179,7 @@ struct StreamDecoderTests {
       format.cipher = GossipCipher(keys: [key])
     }
     var decoder = StreamDecoder(format: format, isInitiator: false)
-    #expect(throws: rejection.error) { try decoder.receive(rejection.bytes) }
+    #expect(throws: rejection.expectedError) { try decoder.receive(rejection.bytes) }
   }
 
   @Test func `A stream with an endless value is rejected at the size limit`() throws {

@@ -93,7 +93,7 @@ struct WireFormatTests {
     let (old, new) = (try key(1), try key(2, length: 24))
     var generator = SeededGenerator(seed: 1)
     let sender = format(keys: [new, old])
-    let sent = sender.datagram(ack.encoded, withChecksum: false, using: &generator)
+    let sent = sender.encodeDatagram(ack.encoded, withChecksum: false, using: &generator)
     #expect(try format(keys: [old, new]).messages(of: sent).messages == [ack])
     #expect(try format(keys: [new]).messages(of: sent).messages == [ack])
     #expect(throws: WireError.notDecryptable) { try format(keys: [old]).messages(of: sent) }
@@ -102,7 +102,7 @@ struct WireFormatTests {
   @Test func `Any flipped bit in a sealed datagram is detected`() throws {
     let format = format(label: "blue", keys: [try key(1)])
     var generator = SeededGenerator(seed: 2)
-    let sent = format.datagram(ack.encoded, withChecksum: true, using: &generator)
+    let sent = format.encodeDatagram(ack.encoded, withChecksum: true, using: &generator)
     for bit in 0..<sent.count * 8 {
       var changed = sent
       changed[bit / 8] ^= 1 << UInt8(bit % 8)
@@ -116,12 +116,12 @@ struct WireFormatTests {
   @Test func `With a key, unencrypted messages are accepted only if verification is off`() throws {
     var guarded = format(keys: [try key(1)])
     var generator = SeededGenerator(seed: 3)
-    let clear = WireFormat().datagram(ack.encoded, withChecksum: true, using: &generator)
+    let clear = WireFormat().encodeDatagram(ack.encoded, withChecksum: true, using: &generator)
     #expect(throws: WireError.notDecryptable) { try guarded.messages(of: clear) }
     guarded.verifiesIncoming = false
     #expect(try guarded.messages(of: clear).messages == [ack])
     guarded.verifiesOutgoing = false
-    #expect(guarded.datagram(ack.encoded, withChecksum: true, using: &generator) == clear)
+    #expect(guarded.encodeDatagram(ack.encoded, withChecksum: true, using: &generator) == clear)
     #expect(guarded.datagramOverhead == 0)
   }
 
@@ -136,7 +136,7 @@ struct WireFormatTests {
 
   @Test func `A checksum has the expected bytes and is verified`() throws {
     var generator = SeededGenerator(seed: 4)
-    let sent = WireFormat().datagram(ack.encoded, withChecksum: true, using: &generator)
+    let sent = WireFormat().encodeDatagram(ack.encoded, withChecksum: true, using: &generator)
     #expect(sent == bytes("0c41a888da") + ack.encoded)
     #expect(try WireFormat().messages(of: sent).messages == [ack])
     for index in 1..<sent.count {
@@ -149,7 +149,7 @@ struct WireFormatTests {
   @Test func `The label must match the local label`() throws {
     var generator = SeededGenerator(seed: 5)
     let blue = format(label: "blue")
-    let sent = blue.datagram(ack.encoded, withChecksum: false, using: &generator)
+    let sent = blue.encodeDatagram(ack.encoded, withChecksum: false, using: &generator)
     #expect(sent == bytes("f404") + Array("blue".utf8) + ack.encoded)
     #expect(try blue.messages(of: sent).messages == [ack])
     for other in [WireFormat(), format(label: "red"), format(label: "blues")] {
@@ -209,15 +209,15 @@ struct WireFormatTests {
   @Test func `Compression is used only when it saves bytes`() throws {
     var generator = SeededGenerator(seed: 6)
     let repetitive = Message.user([UInt8](repeating: 1, count: 500)).encoded
-    let sent = WireFormat().datagram(repetitive, withChecksum: false, using: &generator)
+    let sent = WireFormat().encodeDatagram(repetitive, withChecksum: false, using: &generator)
     #expect(sent.first == MessageType.compressed.rawValue)
     #expect(sent.count < repetitive.count)
     #expect(try WireFormat().messages(of: sent).messages.map(\.encoded) == [repetitive])
     let noise = Message.user(generator.bytes(500)).encoded
-    #expect(WireFormat().datagram(noise, withChecksum: false, using: &generator) == noise)
+    #expect(WireFormat().encodeDatagram(noise, withChecksum: false, using: &generator) == noise)
     var plain = WireFormat()
     plain.isCompressionEnabled = false
-    #expect(plain.datagram(repetitive, withChecksum: false, using: &generator) == repetitive)
+    #expect(plain.encodeDatagram(repetitive, withChecksum: false, using: &generator) == repetitive)
   }
 
   @Test func `The nesting depth of messages is limited`() throws {

@@ -21,7 +21,7 @@ struct FailingSocketTests {
   }
 
   /// Checks that another member can still join the member at host 1.
-  private func expectHealthy() async throws {
+  private func expectMemberIsJoinable() async throws {
     try await ObservedMember.run(configuration(2), peers: [addressBlock.memberAddress(1)]) {
       other in
       try await other.waitForView { $0.presentMembers.contains { $0.name == "node1" } }
@@ -48,9 +48,9 @@ struct FailingSocketTests {
         AddressedEnvelope(remoteAddress: target, data: ByteBuffer(bytes: alive)))
       try await channel.close()
       try await TestProcess.waitUntil("some are counted") {
-        member.metric("metallb_memberlist_datagrams_unsent_total") >= 3
+        member.metricValue("metallb_memberlist_datagrams_unsent_total") >= 3
       }
-      try await expectHealthy()
+      try await expectMemberIsJoinable()
     }
   }
 
@@ -64,10 +64,10 @@ struct FailingSocketTests {
       let address = try #require(six.view.members.first?.address)
       try await ObservedMember.run(self.configuration(1), peers: [address]) { first in
         #expect(first.view.unreachablePeers == [address])
-        try await expectHealthy()
+        try await expectMemberIsJoinable()
         #expect(first.memberNames.isSubset(of: ["node1", "node2"]))
         #expect(six.memberNames == ["six"])
-        #expect(six.metric("metallb_memberlist_peers_out_of_reach") == 1)
+        #expect(six.metricValue("metallb_memberlist_peers_out_of_reach") == 1)
       }
     }
   }
@@ -78,9 +78,9 @@ struct FailingSocketTests {
       // Shut down the socket so that it no longer accepts connections.
       #expect(shutdown(socket, CInt(SHUT_RDWR)) == 0)
       try await TestProcess.waitUntil("the loss is counted") {
-        member.metric("metallb_memberlist_socket_losses_total") == 1
+        member.metricValue("metallb_memberlist_socket_losses_total") == 1
       }
-      try await expectHealthy()
+      try await expectMemberIsJoinable()
     }
   }
 

@@ -24,12 +24,12 @@ struct HostilePeerTests {
     return configuration
   }
 
-  private var target: SocketAddress {
+  private var memberSocketAddress: SocketAddress {
     get throws { try SocketAddress(ipAddress: "\(addressBlock.host(1))", port: 7946) }
   }
 
   /// Checks that another member can still join the member at host 1.
-  private func expectHealthy(keys: [GossipKey] = []) async throws {
+  private func expectMemberIsJoinable(keys: [GossipKey] = []) async throws {
     let other = try configuration(2) { $0.keys = keys }
     try await ObservedMember.run(other, peers: [addressBlock.memberAddress(1)]) { other in
       try await other.waitForView { $0.presentMembers.contains { $0.name == "node1" } }
@@ -42,7 +42,7 @@ struct HostilePeerTests {
       .bind(to: SocketAddress(ipAddress: "\(addressBlock.host(8))", port: 0)).get()
     for bytes in datagrams {
       let envelope = AddressedEnvelope(
-        remoteAddress: try target, data: ByteBuffer(bytes: bytes))
+        remoteAddress: try memberSocketAddress, data: ByteBuffer(bytes: bytes))
       // Sending fails for payloads that are too large for a datagram.
       try? await channel.writeAndFlush(envelope)
     }
@@ -51,7 +51,7 @@ struct HostilePeerTests {
 
   private func connect() async throws -> any Channel {
     try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
-      .connect(to: target).get()
+      .connect(to: memberSocketAddress).get()
   }
 
   @Test func `Invalid datagrams of every kind are counted and change nothing`() async throws {
@@ -76,12 +76,12 @@ struct HostilePeerTests {
     try await ObservedMember.run(configuration()) { member in
       try await send(bad)
       try await TestProcess.waitUntil("all are counted") {
-        member.metric("metallb_memberlist_datagrams_received_total") >= Double(bad.count) - 5
+        member.metricValue("metallb_memberlist_datagrams_received_total") >= Double(bad.count) - 5
       }
       #expect(member.memberNames == ["node1"])
-      #expect(member.metric("metallb_memberlist_ignored_total", label: "nestedTooDeep") > 0)
-      #expect(member.metric("metallb_memberlist_ignored_total", label: "checksumMismatch") > 0)
-      try await expectHealthy()
+      #expect(member.metricValue("metallb_memberlist_ignored_total", label: "nestedTooDeep") > 0)
+      #expect(member.metricValue("metallb_memberlist_ignored_total", label: "checksumMismatch") > 0)
+      try await expectMemberIsJoinable()
     }
   }
 
@@ -98,10 +98,10 @@ struct HostilePeerTests {
     try await ObservedMember.run(configuration { $0.keys = [Self.key] }) { member in
       try await send([alive, [1] + Array(repeating: 0, count: 60), [0] + alive])
       try await TestProcess.waitUntil("all are refused") {
-        member.metric("metallb_memberlist_ignored_total", label: "notDecryptable") >= 3
+        member.metricValue("metallb_memberlist_ignored_total", label: "notDecryptable") >= 3
       }
       #expect(member.memberNames == ["node1"])
-      try await expectHealthy(keys: [Self.key])
+      try await expectMemberIsJoinable(keys: [Self.key])
     }
     // Without a key the same message adds a member, which shows that it is otherwise valid.
     try await ObservedMember.run(configuration()) { member in
@@ -120,10 +120,10 @@ struct HostilePeerTests {
       // This host has reached its connection limit, which does not affect other hosts.
       let refused = try await connect()
       try await refused.closeFuture.get()
-      #expect(member.metric("metallb_memberlist_streams_refused_total") >= 1)
+      #expect(member.metricValue("metallb_memberlist_streams_refused_total") >= 1)
       // Each connection is closed after the stream timeout, which a peer cannot extend.
       for channel in silent { try await channel.closeFuture.get() }
-      try await expectHealthy()
+      try await expectMemberIsJoinable()
     }
   }
 
@@ -148,8 +148,8 @@ struct HostilePeerTests {
         for _ in 0..<200 where channel.isActive { try? await channel.writeAndFlush(chunk) }
         try? await channel.close()
       }
-      try await expectHealthy()
-      #expect(member.metric("metallb_memberlist_streams_open") <= 2)
+      try await expectMemberIsJoinable()
+      #expect(member.metricValue("metallb_memberlist_streams_open") <= 2)
     }
   }
 
@@ -165,8 +165,8 @@ struct HostilePeerTests {
         }
         try await group.waitForAll()
       }
-      #expect(member.metric("metallb_memberlist_streams_refused_total") > 0)
-      try await expectHealthy()
+      #expect(member.metricValue("metallb_memberlist_streams_refused_total") > 0)
+      try await expectMemberIsJoinable()
     }
   }
 }

@@ -20,7 +20,9 @@ struct LastSeenTrackerTests {
     // Datagrams from hosts that are not members are ignored.
     tracker.recordDatagram(from: try member(2).address, now: start + .seconds(10))
     tracker.record(.suspected(try member(1), by: "node3"), now: start + .seconds(12))
-    let last = tracker.lastSeen(of: [try member(1, .dead), try member(2, .dead), try member(3)])
+    let last = tracker.pruneAndEstimateLastSeen(of: [
+      try member(1, .dead), try member(2, .dead), try member(3),
+    ])
     #expect(last == ["node1": start + .seconds(10)])
   }
 
@@ -28,13 +30,18 @@ struct LastSeenTrackerTests {
     var tracker = LastSeenTracker(probeInterval: .seconds(1))
     tracker.record(.joined(try member(1)), now: start)
     tracker.record(.suspected(try member(1), by: "node3"), now: start + .seconds(60))
-    #expect(tracker.lastSeen(of: [try member(1, .dead)]) == ["node1": start + .seconds(55)])
+    #expect(
+      tracker.pruneAndEstimateLastSeen(of: [try member(1, .dead)]) == [
+        "node1": start + .seconds(55)
+      ])
   }
 
   @Test func `A leave message is a sign of life`() throws {
     var tracker = LastSeenTracker(probeInterval: .seconds(1))
     tracker.record(.joined(try member(1)), now: start)
     tracker.record(.left(try member(1, .left)), now: start + .seconds(9))
-    #expect(tracker.lastSeen(of: [try member(1, .left)]) == ["node1": start + .seconds(9)])
+    #expect(
+      tracker.pruneAndEstimateLastSeen(of: [try member(1, .left)]) == ["node1": start + .seconds(9)]
+    )
   }
 }

@@ -23,7 +23,7 @@ struct MembershipDaemonTests {
     try await ObservedMember.run(configuration(1)) { member in
       #expect(member.memberNames == ["node1"])
       #expect(member.view.isInitialJoinComplete)
-      #expect(member.metric("metallb_memberlist_members") == 1)
+      #expect(member.metricValue("metallb_memberlist_members") == 1)
     }
   }
 
@@ -135,8 +135,9 @@ struct MembershipDaemonTests {
           #expect(first.memberNames == ["node1"])
           #expect(second.memberNames == ["node2"])
           #expect(third.memberNames == ["node3"])
-          #expect(first.metric("metallb_memberlist_ignored_total", label: "notDecryptable") > 0)
-          #expect(first.metric("metallb_memberlist_ignored_total", label: "labelMismatch") > 0)
+          #expect(
+            first.metricValue("metallb_memberlist_ignored_total", label: "notDecryptable") > 0)
+          #expect(first.metricValue("metallb_memberlist_ignored_total", label: "labelMismatch") > 0)
         }
       }
     }

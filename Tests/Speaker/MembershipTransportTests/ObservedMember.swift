@@ -10,11 +10,11 @@ import Testing
 
 /// A block of loopback addresses that no other test uses. All of 127.0.0.0/8 is local, so they need no setup.
 struct LoopbackBlock {
-  private static let counter = Atomic<UInt8>(0)
+  private static let allocatedBlockCount = Atomic<UInt8>(0)
   private let prefix: [UInt8]
 
   init() {
-    let number = Self.counter.wrappingAdd(1, ordering: .relaxed).newValue
+    let number = Self.allocatedBlockCount.wrappingAdd(1, ordering: .relaxed).newValue
     let process = ProcessInfo.processInfo.processIdentifier
     prefix = [127, UInt8(process >> 8 & 0x3f) + 64, UInt8(process & 0xff), number]
   }
@@ -128,7 +128,7 @@ final class ObservedMember: Sendable {
   }
 
   /// Returns the sum of all series of a metric that contain `label`.
-  func metric(_ name: String, label: String = "") -> Double {
+  func metricValue(_ name: String, label: String = "") -> Double {
     registry.render().split(separator: "\n").reduce(0) { sum, line in
       guard line.hasPrefix("\(name) ") || line.hasPrefix("\(name){"),
         label.isEmpty || line.contains(label),

@@ -16,7 +16,8 @@ struct SerfTests {
   private static let firstKey = Array("serf-key-1-of-thirty-two-bytes-x".utf8)
   private static let secondKey = Array("serf-key-2-of-thirty-two-bytes-y".utf8)
 
-  private func command(_ number: UInt8, join: UInt8? = nil, key: [UInt8]? = nil) throws -> [String]
+  private func agentCommand(host number: UInt8, join: UInt8? = nil, key: [UInt8]? = nil) throws
+    -> [String]
   {
     let host = try addressBlock.host(number)
     var command = [
@@ -61,7 +62,7 @@ struct SerfTests {
   @Test(arguments: [true, false])
   func `Both sides observe joins, deaths, leaves and rejoins`(isEncrypted: Bool) async throws {
     let keys = isEncrypted ? [Self.firstKey] : []
-    try await TestProcess.run(command(1, key: keys.first)) {
+    try await TestProcess.run(agentCommand(host: 1, key: keys.first)) {
       try await waitForAgent(1)
       let peers: Set<MemberAddress> = [try addressBlock.memberAddress(1)]
       try await ObservedMember.run(memberConfiguration(3, keys: keys), peers: peers) { member in
@@ -70,20 +71,20 @@ struct SerfTests {
           try await status(of: "ours", at: 1) == "alive"
         }
 
-        try await TestProcess.run(command(2, join: 1, key: keys.first)) {
+        try await TestProcess.run(agentCommand(host: 2, join: 1, key: keys.first)) {
           try await member.waitForView { $0.presentMembers.count == 3 }
           // Serf events arrive as user messages.
           try await TestProcess.run(
             "serf", "event", "-rpc-addr=\(try addressBlock.host(2)):7373", "deploy", "now")
           try await TestProcess.waitUntil("a user message") {
-            member.metric("metallb_memberlist_ignored_total", label: "userMessage") > 0
+            member.metricValue("metallb_memberlist_ignored_total", label: "userMessage") > 0
           }
         }
         // The second agent has been killed.
         try await member.waitForView {
           $0.members.contains { $0.name == "serf2" && $0.state == .dead }
         }
-        try await TestProcess.run(command(2, join: 1, key: keys.first)) {
+        try await TestProcess.run(agentCommand(host: 2, join: 1, key: keys.first)) {
           try await member.waitForView { $0.presentMembers.count == 3 }
           try await waitForAgent(2)
           try await TestProcess.run("serf", "leave", "-rpc-addr=\(try addressBlock.host(2)):7373")
@@ -111,22 +112,22 @@ struct SerfTests {
   }
 
   @Test func `Joining succeeds only if Serf has the member's primary key`() async throws {
-    try await TestProcess.run(command(1, key: Self.secondKey)) {
+    try await TestProcess.run(agentCommand(host: 1, key: Self.secondKey)) {
       try await waitForAgent(1)
       let peers: Set<MemberAddress> = [try addressBlock.memberAddress(1)]
       try await ObservedMember.run(memberConfiguration(3, keys: [Self.firstKey]), peers: peers) {
         member in
         #expect(member.memberNames == ["ours"])
-        #expect(member.metric("metallb_memberlist_join_failures_total") > 0)
+        #expect(member.metricValue("metallb_memberlist_join_failures_total") > 0)
         #expect(try await status(of: "ours", at: 1) == nil)
         // With Serf's key in second position, our member can decrypt Serf's messages, but not vice versa.
         let keys = try [Self.firstKey, Self.secondKey].map { try #require(GossipKey(bytes: $0)) }
-        let failures = member.metric("metallb_memberlist_join_failures_total")
+        let failures = member.metricValue("metallb_memberlist_join_failures_total")
         member.daemon.setKeys(keys)
         member.daemon.setPeers([])
         member.daemon.setPeers(peers)
         try await TestProcess.waitUntil("another attempt to join") {
-          member.metric("metallb_memberlist_join_failures_total") > failures
+          member.metricValue("metallb_memberlist_join_failures_total") > failures
         }
         #expect(member.memberNames == ["ours"])
         // With the key in first position, both directions work.
@@ -142,7 +143,7 @@ struct SerfTests {
   }
 
   @Test func `Serf can rotate its key while our member has both keys`() async throws {
-    try await TestProcess.run(command(1, key: Self.firstKey)) {
+    try await TestProcess.run(agentCommand(host: 1, key: Self.firstKey)) {
       try await waitForAgent(1)
       let peers: Set<MemberAddress> = [try addressBlock.memberAddress(1)]
       let rpc = "-rpc-addr=\(try addressBlock.host(1)):7373"
@@ -163,7 +164,7 @@ struct SerfTests {
         try await ours.waitForEvent { event in
           if case .updated(let member) = event { member.name == "serf1" } else { false }
         }
-        #expect(ours.metric("metallb_memberlist_ignored_total", label: "notDecryptable") == 0)
+        #expect(ours.metricValue("metallb_memberlist_ignored_total", label: "notDecryptable") == 0)
       }
     }
   }

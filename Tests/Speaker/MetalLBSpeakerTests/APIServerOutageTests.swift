@@ -34,7 +34,7 @@ import Testing
         await log.waitForFailure(of: "services")
         await log.waitForFailure(of: "nodes")
         #expect(speaker.announcer.current.announcedAddresses == [fixture.address: .all])
-        #expect(speaker.announcer.current.withdrawals.isEmpty)
+        #expect(speaker.announcer.current.withdrawalCounts.isEmpty)
 
         // A change during the outage is picked up afterward.
         try await fixture.client.delete(Service.self, "web", namespace: fixture.namespace)

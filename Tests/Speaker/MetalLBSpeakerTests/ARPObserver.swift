@@ -30,18 +30,18 @@ final class ARPObserver: Sendable {
       [(holds: @Sendable (Observations) -> Bool, continuation: AsyncStream<Void>.Continuation)] = []
   }
 
-  private static let interval = Duration.milliseconds(5)
+  private static let requestInterval = Duration.milliseconds(5)
   /// The first source address, from the RFC 2544 range. Each request uses its own source address so that its reply can
   /// be identified.
-  private static let firstSource: UInt32 = 0xc612_0000
+  private static let firstSourceAddress: UInt32 = 0xc612_0000
 
   private let state = Mutex(State())
-  private let signal: ThreadSignal
+  private let stopSignal: ThreadSignal
   private let address: IPv4Address
 
   private init(_ address: IPv4Address) throws {
     self.address = address
-    signal = try ThreadSignal()
+    stopSignal = try ThreadSignal()
   }
 
   /// Sends ARP requests for `address` from an interface in a namespace while `body` runs.
@@ -53,7 +53,7 @@ final class ARPObserver: Sendable {
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask {
         try await NetworkThread.run(
-          name: "witness", in: namespace.networkNamespace, signal: observer.signal
+          name: "witness", in: namespace.networkNamespace, signal: observer.stopSignal
         ) { try observer.run(interface) }
       }
       try await body(observer)
@@ -112,14 +112,14 @@ final class ARPObserver: Sendable {
       interface: interface.index, filter: .allFrames(etherType: EthernetHeader.arp))
     let poller = try Poller()
     try poller.add(socket.descriptor, token: 0)
-    try poller.add(signal.descriptor, token: 1)
+    try poller.add(stopSignal.descriptor, token: 1)
     var tokens: [UInt64] = []
     var received = ReceivedFrames()
     var outgoing = OutgoingFrames()
     var next = ContinuousClock.now
-    while !signal.isStopped {
+    while !stopSignal.isStopped {
       if ContinuousClock.now >= next {
-        next = ContinuousClock.now + Self.interval
+        next = ContinuousClock.now + Self.requestInterval
         outgoing.removeAll()
         sendRequest(from: macAddress, &outgoing)
         _ = try socket.send(outgoing)
@@ -145,7 +145,7 @@ final class ARPObserver: Sendable {
     guard let number else { return }
     ARPPacket(
       operation: .request, senderHardwareAddress: macAddress,
-      senderProtocolAddress: IPv4Address(rawValue: Self.firstSource + number),
+      senderProtocolAddress: IPv4Address(rawValue: Self.firstSourceAddress + number),
       targetHardwareAddress: .zero, targetProtocolAddress: address
     ).encodeFrame(to: .broadcast, into: &outgoing.bytes)
     outgoing.endFrame()
@@ -159,7 +159,7 @@ final class ARPObserver: Sendable {
         state.observations.owners.append(packet.senderHardwareAddress)
       }
       state.observations.unansweredRequests.remove(
-        packet.targetProtocolAddress.rawValue &- Self.firstSource)
+        packet.targetProtocolAddress.rawValue &- Self.firstSourceAddress)
     }
   }
 }

@@ -5,18 +5,18 @@ import Testing
 
 struct AdvertisedPeersScheduleTests {
   private let start = ContinuousClock.now
-  private let web = NamespacedName(namespace: "default", name: "web")
-  private let mail = NamespacedName(namespace: "default", name: "mail")
+  private let webService = NamespacedName(namespace: "default", name: "web")
+  private let mailService = NamespacedName(namespace: "default", name: "mail")
 
   @Test func `Recent undelivered changes are rechecked when a peer catches up`() {
     var schedule = AdvertisedPeersSchedule()
-    schedule.recordChange(of: web, now: start)
-    schedule.recordChange(of: mail, now: start)
-    #expect(schedule.takeDueServices(now: start) == [web, mail])
+    schedule.recordChange(of: webService, now: start)
+    schedule.recordChange(of: mailService, now: start)
+    #expect(schedule.takeDueServices(now: start) == [webService, mailService])
     #expect(schedule.takeDueServices(now: start) == [])
-    schedule.recordDelivery(of: [mail])
+    schedule.recordDelivery(of: [mailService])
     schedule.hasPeerCaughtUp = true
-    #expect(schedule.takeDueServices(now: start + .seconds(1)) == [web])
+    #expect(schedule.takeDueServices(now: start + .seconds(1)) == [webService])
     schedule.hasPeerCaughtUp = true
     #expect(schedule.takeDueServices(now: start + .seconds(5)) == [])
   }

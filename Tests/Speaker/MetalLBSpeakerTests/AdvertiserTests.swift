@@ -53,7 +53,9 @@ import Testing
     let advertiser = RecordingAdvertiser()
     try await SpeakerFixture.with(nodes: 1) { fixture in
       try await withAdvertiser(advertiser, fixture) { speaker in
-        for await service in advertiser.deferredChecks where service == fixture.service { break }
+        for await service in advertiser.deferredCheckStream where service == fixture.service {
+          break
+        }
         let page = speaker.registry.render()
         #expect(page.contains("metallb_speaker_services{state=\"announced\"} 1\n"))
         #expect(page.contains("metallb_speaker_services{state=\"waiting\"} 0\n"))
@@ -62,7 +64,7 @@ import Testing
   }
 
   @Test func `A hung advertiser blocks neither other advertisers nor shutdown`() async throws {
-    let advertiser = RecordingAdvertiser(hangs: true)
+    let advertiser = RecordingAdvertiser(hangsAfterInitialSync: true)
     try await SpeakerFixture.with(nodes: 1) { fixture in
       let other = try #require(IPAddress("203.0.113.200"))
       let announcer = FakeLayer2Daemon()
@@ -99,7 +101,7 @@ import Testing
         advertiser.callsExcludingViewUpdates.suffix(3) == [
           .beganShutdown(within: .seconds(2)), .finishedShutdown, .stopped,
         ])
-      #expect(announcer.current.handovers == [fixture.address: 1])
+      #expect(announcer.current.handoverCounts == [fixture.address: 1])
       #expect(announcer.current.isStopped)
     }
   }

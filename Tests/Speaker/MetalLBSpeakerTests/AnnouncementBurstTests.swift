@@ -6,12 +6,12 @@ import Testing
   @Test func `Backlog processing pauses for a second after a change`() {
     var now = ContinuousClock.now
     var burst = AnnouncementBurst()
-    #expect(!burst.pausesBacklogs(now: now))
+    #expect(!burst.shouldPauseBacklogs(now: now))
     burst.recordChange(now: now)
     now += .milliseconds(999)
-    #expect(burst.pausesBacklogs(now: now))
+    #expect(burst.shouldPauseBacklogs(now: now))
     now += .milliseconds(1)
-    #expect(!burst.pausesBacklogs(now: now))
+    #expect(!burst.shouldPauseBacklogs(now: now))
   }
 
   @Test(arguments: [20, 900, 1100])
@@ -21,7 +21,7 @@ import Testing
     let free = stride(from: 0, to: 60_000, by: 10).count { time in
       if time.isMultiple(of: milliseconds) { burst.recordChange(now: now) }
       defer { now += .milliseconds(10) }
-      return !burst.pausesBacklogs(now: now)
+      return !burst.shouldPauseBacklogs(now: now)
     }
     #expect(3000...3300 ~= free)
   }

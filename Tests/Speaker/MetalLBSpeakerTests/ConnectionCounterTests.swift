@@ -13,6 +13,6 @@ import Testing
     for service in [web, mail] { counter.add(from: pod, to: service) }
     for client in 0..<clientCount { counter.add(from: address(100 + client), to: web) }
     counter.add(from: pod, to: web)
-    #expect(counter.connections(excluding: { $0 == pod }) == [web: clientCount])
+    #expect(counter.connectionCounts(excluding: { $0 == pod }) == [web: clientCount])
   }
 }

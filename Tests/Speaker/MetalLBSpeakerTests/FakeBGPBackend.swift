@@ -20,8 +20,8 @@ final class FakeBGPBackend: BGPBackend {
     var notifications: [String: NotificationMessage] = [:]
     var withheldFamilies: [String: Set<AddressFamily>] = [:]
     /// The BFD state of each peer that uses BFD.
-    var isPathUp: [String: Bool] = [:]
-    var shutdown: BGPShutdownMode?
+    var isBFDUpByPeer: [String: Bool] = [:]
+    var shutdownMode: BGPShutdownMode?
     /// The reason why peers cannot connect to this node, if any.
     var listenError: String?
   }
@@ -31,13 +31,13 @@ final class FakeBGPBackend: BGPBackend {
     var description: String { "timed out in state \(state)" }
   }
 
-  let reports: AsyncStream<PeerReport>
+  let peerReports: AsyncStream<PeerReport>
   private let reportContinuation: AsyncStream<PeerReport>.Continuation
   private let state = Mutex(State())
   private let waiters = Mutex<[AsyncStream<State>.Continuation]>([])
   private let start = ContinuousClock.now
 
-  init() { (reports, reportContinuation) = AsyncStream.makeStream() }
+  init() { (peerReports, reportContinuation) = AsyncStream.makeStream() }
 
   var current: State { state.withLock { $0 } }
 
@@ -85,8 +85,8 @@ final class FakeBGPBackend: BGPBackend {
   }
 
   /// Simulates a change of a peer's BFD state.
-  func setPath(to peer: String, isUp: Bool) {
-    update { $0.isPathUp[peer] = isUp }
+  func setBFDState(of peer: String, isUp: Bool) {
+    update { $0.isBFDUpByPeer[peer] = isUp }
     reportContinuation.yield(PeerReport(peer: peer, event: .synchronized))
   }
 
@@ -106,7 +106,7 @@ final class FakeBGPBackend: BGPBackend {
 
   // MARK: BGPBackend
 
-  var services: [any ServiceLifecycle.Service] { [] }
+  var backgroundServices: [any ServiceLifecycle.Service] { [] }
 
   var peers: [PeerStatus] {
     let state = current
@@ -116,7 +116,7 @@ final class FakeBGPBackend: BGPBackend {
         name: peer.name, port: peer.port, state: failure == nil ? .established : .active,
         stateChangedAt: start)
       status.lastFailure = failure
-      status.isPathUp = state.isPathUp[peer.name]
+      status.isPathUp = state.isBFDUpByPeer[peer.name]
       status.listenError = state.listenError
       status.withheldFamilies = state.withheldFamilies[peer.name] ?? []
       status.lastNotification = state.notifications[peer.name]
@@ -163,6 +163,6 @@ final class FakeBGPBackend: BGPBackend {
   }
 
   func shutDown(_ shutdown: BGPShutdownMode, within duration: Duration) {
-    update { $0.shutdown = $0.shutdown ?? shutdown }
+    update { $0.shutdownMode = $0.shutdownMode ?? shutdown }
   }
 }

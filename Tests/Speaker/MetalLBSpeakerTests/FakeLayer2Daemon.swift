@@ -11,15 +11,15 @@ final class FakeLayer2Daemon: Layer2Backend {
   struct State: Equatable {
     var announcedAddresses: [IPAddress: NameSelection] = [:]
     /// The number of times that each address was withdrawn.
-    var withdrawals: [IPAddress: Int] = [:]
+    var withdrawalCounts: [IPAddress: Int] = [:]
     /// The options with which each address was last announced.
-    var options: [IPAddress: AnnouncementOptions] = [:]
-    var handovers: [IPAddress: Int] = [:]
+    var options: [IPAddress: AddressOptions] = [:]
+    var handoverCounts: [IPAddress: Int] = [:]
     var watchedAddresses: Set<IPAddress> = []
     /// The addresses that this node answers for while their owner's speaker is down, mapped to the owner's MAC
     /// addresses.
     var assistedAddresses: [IPAddress: NodeMACAddresses] = [:]
-    var defenses: [IPAddress: Int] = [:]
+    var defenseCounts: [IPAddress: Int] = [:]
     var peers = Layer2Peers()
     /// The link probes that users requested.
     var probeRequests: [LinkProbeRequest] = []
@@ -47,19 +47,19 @@ final class FakeLayer2Daemon: Layer2Backend {
 
   let interfaceChanges: AsyncStream<[InterfaceStatus]>
   private let interfaceContinuation: AsyncStream<[InterfaceStatus]>.Continuation
-  private let shutdown = AsyncStream<Void>.makeStream()
+  private let shutdownSignal = AsyncStream<Void>.makeStream()
   let events: AsyncStream<AddressEvent>
-  private let reportContinuation: AsyncStream<AddressEvent>.Continuation
+  private let eventContinuation: AsyncStream<AddressEvent>.Continuation
   /// Whether probes and handovers complete immediately, as on a link without other hosts.
   private let completesImmediately: Bool
   private let interfaceStatuses: Mutex<[InterfaceStatus]>
-  private let kernel = Mutex(KernelAddresses())
+  private let storedKernelAddresses = Mutex(KernelAddresses())
   private let state = Mutex(State())
   private let waiters = Mutex<[Waiter]>([])
 
   init(interfaces: [String] = ["eth0"], completesImmediately: Bool = true) {
     self.completesImmediately = completesImmediately
-    (events, reportContinuation) = AsyncStream.makeStream()
+    (events, eventContinuation) = AsyncStream.makeStream()
     (interfaceChanges, interfaceContinuation) = AsyncStream.makeStream()
     interfaceStatuses = Mutex([])
     setInterfaces(interfaces)
@@ -80,9 +80,9 @@ final class FakeLayer2Daemon: Layer2Backend {
   var interfaces: [InterfaceStatus] { interfaceStatuses.withLock { $0 } }
 
   var kernelAddresses: KernelAddresses {
-    get { kernel.withLock { $0 } }
+    get { storedKernelAddresses.withLock { $0 } }
     set {
-      kernel.withLock { $0 = newValue }
+      storedKernelAddresses.withLock { $0 = newValue }
       interfaceContinuation.yield(interfaces)
     }
   }
@@ -90,7 +90,7 @@ final class FakeLayer2Daemon: Layer2Backend {
   var current: State { state.withLock { $0 } }
 
   func announce(
-    _ address: IPAddress, interfaces: NameSelection, options: AnnouncementOptions
+    _ address: IPAddress, interfaces: NameSelection, options: AddressOptions
   ) {
     let wasProbed = current.options[address]?.probesFirst == true && !completesImmediately
     updateState {
@@ -107,7 +107,7 @@ final class FakeLayer2Daemon: Layer2Backend {
   func handOver(_ address: IPAddress, within duration: Duration) {
     updateState {
       $0.announcedAddresses[address] = nil
-      $0.handovers[address, default: 0] += 1
+      $0.handoverCounts[address, default: 0] += 1
     }
     if completesImmediately { report(.handedOver(address, to: nil)) }
   }
@@ -119,27 +119,29 @@ final class FakeLayer2Daemon: Layer2Backend {
     }
   }
 
-  func assist(_ address: IPAddress, interfaces: NameSelection, as owner: NodeMACAddresses) {
+  func respond(
+    for address: IPAddress, interfaces: NameSelection, onBehalfOf owner: NodeMACAddresses
+  ) {
     updateState { $0.assistedAddresses[address] = owner }
   }
 
-  func endAssistance(_ address: IPAddress, within duration: Duration) {
+  func stopRespondingForOwner(of address: IPAddress, within duration: Duration) {
     updateState { $0.assistedAddresses[address] = nil }
   }
 
-  func defend(_ address: IPAddress) { updateState { $0.defenses[address, default: 0] += 1 } }
+  func defend(_ address: IPAddress) { updateState { $0.defenseCounts[address, default: 0] += 1 } }
 
   func setPeers(_ peers: Layer2Peers) { updateState { $0.peers = peers } }
 
   /// Delivers a link event to the speaker.
-  func report(_ report: AddressEvent) { reportContinuation.yield(report) }
+  func report(_ report: AddressEvent) { eventContinuation.yield(report) }
 
   func withdraw(_ address: IPAddress) {
     updateState {
       $0.announcedAddresses[address] = nil
       $0.watchedAddresses.remove(address)
       $0.assistedAddresses[address] = nil
-      $0.withdrawals[address, default: 0] += 1
+      $0.withdrawalCounts[address, default: 0] += 1
     }
   }
 
@@ -156,7 +158,7 @@ final class FakeLayer2Daemon: Layer2Backend {
     return probeResult.withLock { $0 }
   }
 
-  func sentFrames(for addresses: [IPAddress]) -> SentFrameCount {
+  func sentFrameCount(for addresses: [IPAddress]) -> SentFrameCount {
     SentFrameCount(replies: 7, gratuitousFrames: 10)
   }
 
@@ -166,14 +168,14 @@ final class FakeLayer2Daemon: Layer2Backend {
   func recordedFrames(for addresses: [IPAddress]) -> [LinkFrame] { frames.withLock { $0 } }
 
   func run() async throws {
-    for await _ in shutdown.stream {}
+    for await _ in shutdownSignal.stream {}
     interfaceContinuation.finish()
-    reportContinuation.finish()
+    eventContinuation.finish()
   }
 
   func stop() {
     updateState { $0.isStopped = true }
-    shutdown.continuation.finish()
+    shutdownSignal.continuation.finish()
   }
 
   private func updateState(_ body: (inout State) -> Void) {

@@ -15,13 +15,13 @@ import Testing
 final class HandoverNetwork {
   /// Both ends of a TCP connection through one node.
   struct Connection {
-    var client: Int32
-    var server: Int32
+    var clientSocket: Int32
+    var serverSocket: Int32
     var clientPort: UInt16
   }
 
   let family: AddressFamily
-  let service: IPAddress
+  let serviceAddress: IPAddress
   let client: TestNamespace
   private let nodes: [TestNamespace]
   private var tables: [HandoverTable]
@@ -30,7 +30,7 @@ final class HandoverNetwork {
 
   private init(_ family: AddressFamily, _ namespaces: [TestNamespace]) throws {
     self.family = family
-    service = try #require(IPAddress(family == .ipv4 ? "192.0.2.200" : "fd00:2::200"))
+    serviceAddress = try #require(IPAddress(family == .ipv4 ? "192.0.2.200" : "fd00:2::200"))
     client = namespaces[0]
     nodes = Array(namespaces.dropFirst())
     tables = nodes.map { _ in HandoverTable(family: family) }
@@ -80,16 +80,17 @@ final class HandoverNetwork {
         nft 'table \(ip) test {
           counter visits {}; counter related {}; counter routed {}
           chain arrival { type filter hook prerouting priority -160
-            \(ip) daddr \(service) counter name visits
-            \(ip) daddr \(service) ct state related counter name related; }
+            \(ip) daddr \(serviceAddress) counter name visits
+            \(ip) daddr \(serviceAddress) ct state related counter name related; }
           chain services { type nat hook prerouting priority dstnat
-            \(ip) daddr \(service) tcp dport 80 dnat to \(target):8080; }
+            \(ip) daddr \(serviceAddress) tcp dport 80 dnat to \(target):8080; }
           chain routing { type filter hook forward priority 10; counter name routed; }
         }'
         """)
-      let listener = try await socket(in: node)
+      let listener = try await makeSocket(in: node)
       listeners.append(listener)
-      try #require(withAddress(address(of: number), 8080) { bind(listener, $0, $1) } == 0)
+      try #require(
+        withSocketAddress(address(of: number), port: 8080) { bind(listener, $0, $1) } == 0)
       try #require(listen(listener, 16) == 0)
     }
     try await client.waitForCarrier("br0")
@@ -97,11 +98,11 @@ final class HandoverNetwork {
 
   /// Points the client's route for the Service address at a node.
   func route(to node: Int) async throws {
-    try await client.ip("route", "replace", "\(service)", "via", address(of: node))
+    try await client.ip("route", "replace", "\(serviceAddress)", "via", address(of: node))
   }
 
   /// Returns each node's packet count for an nftables counter: `visits`, `related` or `routed`.
-  func counts(of counter: String) async throws -> [Int] {
+  func packetCounts(of counter: String) async throws -> [Int] {
     var counts: [Int] = []
     for node in nodes {
       let words = try await node.run(
@@ -117,7 +118,7 @@ final class HandoverNetwork {
 
   /// Simulates a speaker restart by discarding the node's in-memory record of its nftables table.
   func restartSpeaker(on node: Int, lifetime: Duration = .seconds(60)) {
-    tables[node - 1] = HandoverTable(family: family, lifetime: lifetime)
+    tables[node - 1] = HandoverTable(family: family, elementLifetime: lifetime)
   }
 
   /// Returns whether a node's table still has the rules from before ``restartSpeaker(on:lifetime:)``.
@@ -130,7 +131,7 @@ final class HandoverNetwork {
 
   /// Installs the handover rules for a chain of `members` on each node in `targets`, and returns the update results.
   @discardableResult
-  func install(
+  func installRules(
     _ members: [Int], silent: [Int] = [], on targets: [Int] = [1, 2, 3],
     now: ContinuousClock.Instant = .now
   ) async throws -> [HandoverTable.UpdateResult] {
@@ -142,7 +143,7 @@ final class HandoverNetwork {
     let chain = HandoverChain(try (members + silent).map(member))
     var reports: [HandoverTable.UpdateResult] = []
     for node in targets {
-      let policies = chain.policy(of: try member(node)).map { [service: $0] } ?? [:]
+      let policies = chain.policy(of: try member(node)).map { [serviceAddress: $0] } ?? [:]
       let (table, report) = try await NetworkThread.run(
         name: "table", in: self[node].networkNamespace
       ) { [old = tables[node - 1]] in
@@ -162,34 +163,34 @@ final class HandoverNetwork {
   /// Opens a connection to the Service through a node.
   func connect(through node: Int) async throws -> Connection {
     try await route(to: node)
-    let (descriptor, listener) = (try await socket(in: client), listeners[node - 1])
+    let (descriptor, listener) = (try await makeSocket(in: client), listeners[node - 1])
     let port = UInt16(20_000 + descriptors.count)
     descriptors.append(descriptor)
-    try #require(withAddress(address(of: 9), port) { bind(descriptor, $0, $1) } == 0)
-    _ = withAddress("\(service)", 80) { Glibc.connect(descriptor, $0, $1) }
+    try #require(withSocketAddress(address(of: 9), port: port) { bind(descriptor, $0, $1) } == 0)
+    _ = withSocketAddress("\(serviceAddress)", port: 80) { Glibc.connect(descriptor, $0, $1) }
     let server = try await NetworkThread.run(name: "accept") {
       var event = pollfd(fd: listener, events: Int16(POLLIN), revents: 0)
       return poll(&event, 1, 30_000) == 1 ? accept(listener, nil, nil) : -1
     }
     try #require(server >= 0)
     descriptors.append(server)
-    return Connection(client: descriptor, server: server, clientPort: port)
+    return Connection(clientSocket: descriptor, serverSocket: server, clientPort: port)
   }
 
   /// Sends a byte from the client.
   func send(on connection: Connection) throws {
-    try #require(Glibc.send(connection.client, [UInt8(1)], 1, Int32(MSG_NOSIGNAL)) == 1)
+    try #require(Glibc.send(connection.clientSocket, [UInt8(1)], 1, Int32(MSG_NOSIGNAL)) == 1)
   }
 
   /// Returns whether the client's byte or FIN reaches the server. Returns false if the client receives a reset first.
   func isDelivered(on connection: Connection) async throws -> Bool {
     try await NetworkThread.run(name: "receive") {
-      var events = [connection.server, connection.client].map {
+      var events = [connection.serverSocket, connection.clientSocket].map {
         pollfd(fd: $0, events: Int16(POLLIN), revents: 0)
       }
       try #require(poll(&events, 2, 30_000) > 0)
       var byte: UInt8 = 0
-      return events[0].revents != 0 && recv(connection.server, &byte, 1, 0) >= 0
+      return events[0].revents != 0 && recv(connection.serverSocket, &byte, 1, 0) >= 0
     }
   }
 
@@ -199,7 +200,7 @@ final class HandoverNetwork {
     return try await isDelivered(on: connection)
   }
 
-  private func socket(in namespace: TestNamespace) async throws -> Int32 {
+  private func makeSocket(in namespace: TestNamespace) async throws -> Int32 {
     let domain = family == .ipv4 ? AF_INET : AF_INET6
     let type = SOCK_STREAM.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue
     return try await NetworkThread.run(name: "socket", in: namespace.networkNamespace) {
@@ -207,8 +208,8 @@ final class HandoverNetwork {
     }
   }
 
-  private func withAddress(
-    _ address: String, _ port: UInt16, _ body: (UnsafePointer<sockaddr>?, socklen_t) -> Int32
+  private func withSocketAddress(
+    _ address: String, port: UInt16, _ body: (UnsafePointer<sockaddr>?, socklen_t) -> Int32
   ) -> Int32 {
     var (hints, result): (addrinfo, UnsafeMutablePointer<addrinfo>?) = (addrinfo(), nil)
     hints.ai_flags = AI_NUMERICHOST

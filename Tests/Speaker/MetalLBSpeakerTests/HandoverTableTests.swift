@@ -47,13 +47,13 @@ struct HandoverTableTests {
     try await TestProcess.run(
       "ip",
       ["netns", "exec", network.client.name, "python3", "-c", Self.injectionScript]
-        + [network.address(of: 9), "\(network.service)"] + arguments)
+        + [network.address(of: 9), "\(network.serviceAddress)"] + arguments)
   }
 
   private func waitForCounts(
     of counter: String, _ expected: [Int], in network: HandoverNetwork
   ) async throws {
-    while try await network.counts(of: counter) != expected { try Task.checkCancellation() }
+    while try await network.packetCounts(of: counter) != expected { try Task.checkCancellation() }
   }
 
   @Test(arguments: AddressFamily.allCases)
@@ -61,15 +61,15 @@ struct HandoverTableTests {
     family: AddressFamily
   ) async throws {
     try await HandoverNetwork.with(family) { network in
-      try await network.install([1, 2, 3])
+      try await network.installRules([1, 2, 3])
       var connections: [HandoverNetwork.Connection] = []
       for node in 1...3 { connections.append(try await network.connect(through: node)) }
-      #expect(try await network.install([1, 2, 3]).map(\.forwardedPackets) == [0, 0, 0])
+      #expect(try await network.installRules([1, 2, 3]).map(\.forwardedPackets) == [0, 0, 0])
       for node in 1...3 {
         try await network.route(to: node)
         for connection in connections { #expect(try await network.isAlive(connection)) }
       }
-      #expect(try await network.install([1, 2, 3]).allSatisfy { $0.forwardedPackets > 0 })
+      #expect(try await network.installRules([1, 2, 3]).allSatisfy { $0.forwardedPackets > 0 })
       let interfaces = try await NetworkThread.run(name: "links", in: network[2].networkNamespace) {
         try NetworkInterface.all()
       }
@@ -85,16 +85,16 @@ struct HandoverTableTests {
           counter.add(from: $0.source, to: $0.destination)
         }
         return (
-          try counter.externalConnections(links: links),
-          counter.connections(excluding: { "\($0)".hasSuffix("9") })
+          try counter.externalConnectionCounts(links: links),
+          counter.connectionCounts(excluding: { "\($0)".hasSuffix("9") })
         )
       }
-      #expect(held == [network.service: 1])
+      #expect(held == [network.serviceAddress: 1])
       #expect(withoutClient.isEmpty)
 
-      shutdown(connections[1].client, Int32(SHUT_WR))
+      shutdown(connections[1].clientSocket, Int32(SHUT_WR))
       #expect(try await network.isDelivered(on: connections[1]))
-      try await network.install([3])
+      try await network.installRules([3])
       #expect(try await !network.isAlive(connections[0]))
     }
   }
@@ -104,10 +104,10 @@ struct HandoverTableTests {
     family: AddressFamily
   ) async throws {
     try await HandoverNetwork.with(family) { network in
-      try await network.install([1, 2, 3])
+      try await network.installRules([1, 2, 3])
       try await network.route(to: 2)
       try await inject(["ack", "1", "64", "128", "221", "255"], into: network)
-      #expect(try await network.counts(of: "visits") == [5, 5, 5])
+      #expect(try await network.packetCounts(of: "visits") == [5, 5, 5])
       for node in [1, 2] {
         let entries = try await network[node].run(
           "cat", "/proc/sys/net/netfilter/nf_conntrack_count")
@@ -118,7 +118,7 @@ struct HandoverTableTests {
       let (tags, expired) = (HandoverPolicy.tags, HandoverPolicy.expiredTags)
       try await inject(["ack"] + (Array(expired) + tags).map { "\($0)" }, into: network)
       #expect(
-        try await network.counts(of: "visits")
+        try await network.packetCounts(of: "visits")
           == [5, 5 + expired.count + tags.count, 5 + tags.count - 1])
     }
   }
@@ -126,11 +126,11 @@ struct HandoverTableTests {
   @Test(arguments: AddressFamily.allCases)
   func `A packet that no node translates is not routed back`(family: AddressFamily) async throws {
     try await HandoverNetwork.with(family) { network in
-      try await network.install([1, 2, 3])
+      try await network.installRules([1, 2, 3])
       try await network.route(to: 3)
       try await inject(["closed"], into: network)
       try await waitForCounts(of: "visits", [1, 1, 1], in: network)
-      #expect(try await network.counts(of: "routed") == [0, 0, 0])
+      #expect(try await network.packetCounts(of: "routed") == [0, 0, 0])
     }
   }
 
@@ -139,7 +139,7 @@ struct HandoverTableTests {
     async throws
   {
     try await HandoverNetwork.with(family) { network in
-      try await network.install([1, 2, 3])
+      try await network.installRules([1, 2, 3])
       let connection = try await network.connect(through: 3)
       try await network.route(to: 2)
       try await inject(["icmp", "\(connection.clientPort)"], into: network)
@@ -153,14 +153,16 @@ struct HandoverTableTests {
   ) async throws {
     try await HandoverNetwork.with(family) { network in
       let connection = try await network.connect(through: 1)
-      try await network.install([2], silent: [1])
+      try await network.installRules([2], silent: [1])
       try await network.route(to: 2)
       #expect(try await network.isAlive(connection))
 
       try await network[1].ip("link", "set", "eth0", "address", "02:00:00:00:00:77")
-      let visits = try await network.counts(of: "visits")
+      let visits = try await network.packetCounts(of: "visits")
       try network.send(on: connection)
-      while try await network.counts(of: "visits")[1] == visits[1] { try Task.checkCancellation() }
+      while try await network.packetCounts(of: "visits")[1] == visits[1] {
+        try Task.checkCancellation()
+      }
       // This datagram stands in for a gossip message. Node 1 has to resolve node 2's address, so node 2 learns node 1's
       // new MAC address.
       try await network[1].run("bash", "-c", "echo >/dev/udp/\(network.address(of: 2))/7946")
@@ -178,11 +180,11 @@ struct HandoverTableTests {
         try await network[2].run("nft", "list table \(table)")
       }
       let connection = try await network.connect(through: 1)
-      try await network.install([2, 3])
-      var reports = try await network.install([1, 2])
+      try await network.installRules([2, 3])
+      var reports = try await network.installRules([1, 2])
       try await network.route(to: 2)
       #expect(try await network.isAlive(connection))
-      reports += try await network.install([1, 2], now: .now + .seconds(20))
+      reports += try await network.installRules([1, 2], now: .now + .seconds(20))
       #expect(try await network.isAlive(connection))
       // The table was updated in place, and the first policy was removed.
       let rules = try await listing()
@@ -190,18 +192,20 @@ struct HandoverTableTests {
 
       network.restartSpeaker(on: 2)
       #expect(try await network.hasInheritedRules(on: 2))
-      reports += try await network.install([1, 2])
+      reports += try await network.installRules([1, 2])
       #expect(try await !network.hasInheritedRules(on: 2))
       #expect(try await network.isAlive(connection))
       #expect(!reports.contains { $0.wasRestored })
 
       try await network[2].run("nft", "flush table \(table)")
-      #expect(try await network.install([1, 2]).map(\.wasRestored) == [false, true, false])
+      #expect(try await network.installRules([1, 2]).map(\.wasRestored) == [false, true, false])
       #expect(try await network.isAlive(connection))
 
       network.restartSpeaker(on: 2, lifetime: .milliseconds(50))
-      try await network.install([1, 2])
-      while try await listing().contains("\(network.service)") { try Task.checkCancellation() }
+      try await network.installRules([1, 2])
+      while try await listing().contains("\(network.serviceAddress)") {
+        try Task.checkCancellation()
+      }
       #expect(try await !network.isAlive(connection))
       network.restartSpeaker(on: 2)
       #expect(try await !network.hasInheritedRules(on: 2))
@@ -225,12 +229,12 @@ struct HandoverTableTests {
       // No port has this MAC address, so the frames for node 3 are flooded.
       try await network[2].ip(
         "neighbor", "replace", network.address(of: 3), "lladdr", "02:00:00:00:00:77", "dev", "eth0")
-      try await network.install([1, 2, 3])
+      try await network.installRules([1, 2, 3])
       try await network.route(to: 1)
       try await inject(["closed"], into: network)
       let hasBridgeNetfilter = access("/proc/sys/net/bridge", F_OK) == 0
       try await waitForCounts(of: "visits", [hasBridgeNetfilter ? 2 : 1, 1, 0], in: network)
-      #expect(try await network.install([1, 2, 3]).map(\.forwardedPackets) == [1, 1, 0])
+      #expect(try await network.installRules([1, 2, 3]).map(\.forwardedPackets) == [1, 1, 0])
     }
   }
 }

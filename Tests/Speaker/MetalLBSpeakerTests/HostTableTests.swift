@@ -15,9 +15,9 @@ import Testing
   .enabled(if: TestNamespace.missingPrivilege == nil, "\(TestNamespace.missingPrivilege ?? "")"))
 struct HostTableTests {
   private let addresses: [String] = ["192.0.2.200", "fd00:2::200"]
-  private let key = NamespacedName(namespace: "shop", name: "web")
+  private let serviceName = NamespacedName(namespace: "shop", name: "web")
 
-  private func service(
+  private func makeService(
     _ change: (inout HostedService) -> Void = { _ in }
   ) throws -> HostedService {
     let addresses = Set(try addresses.map { try #require(IPAddress($0)) })
@@ -29,11 +29,11 @@ struct HostTableTests {
     return service
   }
 
-  private func write(_ service: HostedService, to node: TestNamespace) async throws {
+  private func installRules(for service: HostedService, on node: TestNamespace) async throws {
     var rules = HostRules()
     let now = ContinuousClock.now
     // Backdate the update, so that a Service without endpoints appears to have had none for a long time.
-    rules.update(service, of: key, now: now - .seconds(10))
+    rules.update(service, of: serviceName, now: now - .seconds(10))
     let change = rules.nextChange(now: now)
     try await NetworkThread.run(name: "table", in: node.networkNamespace) {
       try NetfilterSocket().commit(HostTable().transaction(change))
@@ -132,7 +132,7 @@ struct HostTableTests {
 
   @Test func `An address responds to ping and rejects ports that no Service uses`() async throws {
     try await withNode { node, client in
-      try await write(try service(), to: node)
+      try await installRules(for: try makeService(), on: node)
       #expect(
         try await probe(client, "ping", "80", "81", "8080", "udp")
           == forBothAddresses("answered", "open", "silent", "refused", "refused"))
@@ -141,8 +141,8 @@ struct HostTableTests {
 
   @Test func `An address without endpoints rejects connections and ignores ping`() async throws {
     try await withNode { node, client in
-      let idle = try service { ($0.hasEndpoints, $0.hasUsableEndpoint) = (false, false) }
-      try await write(idle, to: node)
+      let idle = try makeService { ($0.hasEndpoints, $0.hasUsableEndpoint) = (false, false) }
+      try await installRules(for: idle, on: node)
       #expect(
         try await probe(client, "ping", "81", "8080")
           == forBothAddresses("silent", "refused", "refused"))
@@ -153,13 +153,13 @@ struct HostTableTests {
     try await withNode { node, client in
       let outside = try [CIDRBlock("10.9.0.0/16"), CIDRBlock("fd00:9::/64")]
         .map { try #require($0) }
-      try await write(try service { $0.sourceRanges = Set(outside) }, to: node)
+      try await installRules(for: try makeService { $0.sourceRanges = Set(outside) }, on: node)
       #expect(
         try await probe(client, "ping", "8080", "udp")
           == forBothAddresses("silent", "silent", "silent"))
       let inside = try [CIDRBlock("10.0.0.0/24"), CIDRBlock("fd00:1::/64")]
         .map { try #require($0) }
-      try await write(try service { $0.sourceRanges = Set(inside) }, to: node)
+      try await installRules(for: try makeService { $0.sourceRanges = Set(inside) }, on: node)
       #expect(
         try await probe(client, "ping", "8080", "udp")
           == forBothAddresses("answered", "refused", "refused"))
@@ -169,7 +169,7 @@ struct HostTableTests {
   @Test func `Ports on an address that is assigned to the node stay reachable`() async throws {
     try await withNode { node, client in
       for address in addresses { try await node.ip("addr", "add", address, "dev", "lo") }
-      try await write(try service(), to: node)
+      try await installRules(for: try makeService(), on: node)
       #expect(try await probe(client, "ping", "8080") == forBothAddresses("answered", "open"))
     }
   }
@@ -177,7 +177,7 @@ struct HostTableTests {
   @Test func `Established connections survive any change to the table`() async throws {
     try await withNode { node, client in
       // The Service has no known ports, so the host rules would reject all of its packets.
-      let unknown = try service { $0.ports = [] }
+      let unknown = try makeService { $0.ports = [] }
       let script = """
         import socket, sys, time
         links = [socket.create_connection((a, 80)) for a in sys.argv[1].split(",") for _ in range(50)]
@@ -195,7 +195,7 @@ struct HostTableTests {
       try await TestProcess.waitUntil("the connections are open") {
         FileManager.default.fileExists(atPath: file)
       }
-      for _ in 0..<10 { try await write(unknown, to: node) }
+      for _ in 0..<10 { try await installRules(for: unknown, on: node) }
       #expect(try await count == "100\n")
       try await TestProcess.run("rm", file)
     }

@@ -8,7 +8,7 @@ import Timekeeping
 @testable import MetalLBSpeaker
 
 @Suite struct KubeProxyStartupTests {
-  private static let tables = (
+  private static let procNetTCPSamples = (
     idle: """
       sl  local_address rem_address   st
        0: 0100007F:2810 0100007F:C35C 01
@@ -22,21 +22,27 @@ import Timekeeping
   /// Returns how long a speaker waits if its node has been up for `uptime` and kube-proxy starts listening after
   /// `delay`.
   ///
-  /// - Parameter others: The results of probing kube-proxy's port on the other nodes.
+  /// - Parameter otherNodeResults: The results of probing kube-proxy's port on the other nodes.
   private func waitingTime(
-    uptime: Duration?, proxyAfter delay: Duration?, others: [ProbeResult] = [.refused, .success]
+    uptime: Duration?, proxyStartDelay delay: Duration?,
+    otherNodeResults: [ProbeResult] = [.refused, .success]
   ) async throws -> Duration {
-    let addresses = others.indices.map { IPAddress.v4(IPv4Address(rawValue: UInt32($0 + 1))) }
+    let addresses = otherNodeResults.indices.map {
+      IPAddress.v4(IPv4Address(rawValue: UInt32($0 + 1)))
+    }
     let clock = ManualClock()
     let start = KubeProxyStartup(
       time: TimeSource(clock: clock),
       logger: Logger(label: "test") { uptime in SwiftLogNoOpLogHandler() },
       uptime: uptime,
-      connections: {
+      readConnections: {
         KernelConnections(
-          delay.map { clock.elapsed >= $0 } ?? false ? Self.tables.running : Self.tables.idle)
+          delay.map { clock.elapsed >= $0 } ?? false
+            ? Self.procNetTCPSamples.running : Self.procNetTCPSamples.idle)
       },
-      runProbe: { probe in addresses.firstIndex(of: probe.address).map { others[$0] } ?? .notSent })
+      runProbe: { probe in
+        addresses.firstIndex(of: probe.address).map { otherNodeResults[$0] } ?? .notSent
+      })
     async let end: Void = {
       try await start.wait(otherNodes: addresses)
       // This final sleep signals to the test that the wait has finished.
@@ -55,22 +61,24 @@ import Timekeeping
 
   @Test func `After node boot, a speaker waits for kube-proxy's rules`() async throws {
     #expect(
-      try await waitingTime(uptime: .seconds(20), proxyAfter: .seconds(5))
-        == .seconds(5) + KubeProxyStartup.rulesDelay)
-    #expect(try await waitingTime(uptime: .seconds(20), proxyAfter: .zero) == .zero)
+      try await waitingTime(uptime: .seconds(20), proxyStartDelay: .seconds(5))
+        == .seconds(5) + KubeProxyStartup.ruleProgrammingDelay)
+    #expect(try await waitingTime(uptime: .seconds(20), proxyStartDelay: .zero) == .zero)
   }
 
   @Test(arguments: [[], [.refused, .refused], [.timedOut]] as [[ProbeResult]])
   func `A speaker does not wait unless kube-proxy responds on another node`(others: [ProbeResult])
     async throws
   {
-    #expect(try await waitingTime(uptime: .seconds(20), proxyAfter: nil, others: others) == .zero)
+    #expect(
+      try await waitingTime(uptime: .seconds(20), proxyStartDelay: nil, otherNodeResults: others)
+        == .zero)
   }
 
   @Test func `The wait times out and applies only right after node boot`() async throws {
     #expect(
-      try await waitingTime(uptime: .seconds(20), proxyAfter: nil) == KubeProxyStartup.timeout)
-    #expect(try await waitingTime(uptime: .seconds(300), proxyAfter: nil) == .zero)
-    #expect(try await waitingTime(uptime: nil, proxyAfter: nil) == .zero)
+      try await waitingTime(uptime: .seconds(20), proxyStartDelay: nil) == KubeProxyStartup.timeout)
+    #expect(try await waitingTime(uptime: .seconds(300), proxyStartDelay: nil) == .zero)
+    #expect(try await waitingTime(uptime: nil, proxyStartDelay: nil) == .zero)
   }
 }

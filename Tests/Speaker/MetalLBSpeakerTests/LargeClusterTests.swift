@@ -34,7 +34,7 @@ import Timekeeping
         options: SpeakerOptions(namespace: fixture.namespace, nodeName: fixture.nodes[0]),
         time: .system, logger: logger)
       try await withThrowingTaskGroup(of: Void.self) { group in
-        for service in informers.all { group.addTask { try await service.run() } }
+        for service in informers.backgroundServices { group.addTask { try await service.run() } }
         try await informers.waitForSync()
         group.cancelAll()
       }
@@ -62,7 +62,7 @@ import Timekeeping
           expected.append(address)
           try await speaker.waitUntilAnnouncing(expected)
         }
-        try await speaker.announcer.eventually { $0.withdrawals.isEmpty }
+        try await speaker.announcer.eventually { $0.withdrawalCounts.isEmpty }
       }
     }
   }

@@ -15,7 +15,9 @@ struct MemberlistTuningTests {
      "HandoffQueueDepth": 1024, "UDPBufferSize": 1300, "QueueCheckInterval": "30s"}
     """
 
-  private func options(_ change: (inout GossipOptions) -> Void = { _ in }) throws -> GossipOptions {
+  private func makeOptions(_ change: (inout GossipOptions) -> Void = { _ in }) throws
+    -> GossipOptions
+  {
     var options = GossipOptions(bindAddress: try #require(IPAddress("10.0.0.1")))
     options.tuningPath = "/does/not/exist"
     change(&options)
@@ -71,9 +73,9 @@ struct MemberlistTuningTests {
   }
 
   @Test func `The profile applies when there is no file`() throws {
-    #expect(try MemberlistTuning.parameters(options()) == .lan)
-    #expect(try MemberlistTuning.parameters(options { $0.usesWANProfile = true }) == .wan)
-    #expect(try MemberlistTuning.parameters(options { $0.profile = .fast }) == .fast)
+    #expect(try MemberlistTuning.parameters(makeOptions()) == .lan)
+    #expect(try MemberlistTuning.parameters(makeOptions { $0.usesWANProfile = true }) == .wan)
+    #expect(try MemberlistTuning.parameters(makeOptions { $0.profile = .fast }) == .fast)
   }
 
   @Test func `The fast profile and fast node failure set the unreachable timeout to 0`() throws {
@@ -81,10 +83,10 @@ struct MemberlistTuningTests {
     func unreachableTimeout(_ gossip: GossipOptions) throws -> Duration {
       try MemberlistTuning.parameters(speaker: speaker, gossip: gossip).unreachableTimeout
     }
-    #expect(try unreachableTimeout(options()) == .seconds(3))
-    #expect(try unreachableTimeout(options { $0.profile = .fast }) == .zero)
+    #expect(try unreachableTimeout(makeOptions()) == .seconds(3))
+    #expect(try unreachableTimeout(makeOptions { $0.profile = .fast }) == .zero)
     speaker.reportsDeadNodes = true
-    #expect(try unreachableTimeout(options()) == .zero)
+    #expect(try unreachableTimeout(makeOptions()) == .zero)
   }
 
   @Test func `The error names the file if its content is not a JSON object`() throws {
@@ -93,7 +95,7 @@ struct MemberlistTuningTests {
     defer { try? FileManager.default.removeItem(atPath: path) }
     let error = try #require(
       #expect(throws: InvalidFileError.self) {
-        try MemberlistTuning.parameters(options { $0.tuningPath = path })
+        try MemberlistTuning.parameters(makeOptions { $0.tuningPath = path })
       })
     #expect("\(error)".hasPrefix(path))
   }

@@ -97,7 +97,7 @@ import Timekeeping
       await clock.waitForSleepers()
       clock.advance(by: .seconds(1))
       let key = await reconciler.queue.next()
-      #expect(key?.work as? Writer.Work == .due(fixture.service))
+      #expect(key?.work as? Writer.WorkItem == .due(fixture.service))
       writer.schedule(fixture.service)
       try await drain(reconciler)
       #expect(source.subjects.withLock { $0 } == subjects + [fixture.service])
@@ -126,7 +126,7 @@ import Timekeeping
 
       layer2.schedule(fixture.service)
       let key = try #require(await reconciler.queue.next())
-      #expect(key.work as? Writer.Work == .write(.immediate, worker: 0))
+      #expect(key.work as? Writer.WorkItem == .write(.immediate, worker: 0))
       _ = try await reconciler.reconcile(key)
       #expect(source.subjects.withLock { $0 } == [fixture.service])
     }

@@ -8,7 +8,7 @@ import Testing
 
 @Suite struct ProbeBacklogTests {
   /// Returns a probe for the Service with the given name.
-  private func probe(_ kind: ServingProbePolicy.Probe.Kind, _ name: String) throws
+  private func makeProbe(_ kind: ServingProbePolicy.Probe.Kind, service name: String) throws
     -> ServingProbePolicy.Probe
   {
     let key = NamespacedName(namespace: "default", name: name)
@@ -22,12 +22,15 @@ import Testing
       key, info, endpoints: UsableEndpoints(hasAny: true, nodes: []),
       configuration: ValidatedConfiguration(pools: [pool]))
     var probes = ServingProbePolicy()
-    let due = probes.setTarget(ServingProbePolicy.Target(snapshot, owner: "node2"), of: key)
+    let due = probes.updateTarget(ServingProbePolicy.Target(snapshot, owner: "node2"), of: key)
     return try #require(due.first { $0.kind == kind })
   }
 
   @Test func `Urgent probes are sent first, and each probe is sent once`() throws {
-    let (a, b, c) = (try probe(.syn, "a"), try probe(.syn, "b"), try probe(.syn, "c"))
+    let (a, b, c) = (
+      try makeProbe(.syn, service: "a"), try makeProbe(.syn, service: "b"),
+      try makeProbe(.syn, service: "c")
+    )
     var backlog = ProbeBacklog()
     for probe in [a, b, c, a] { backlog.add(probe, isUrgent: false) }
     backlog.add(c, isUrgent: true)
@@ -41,16 +44,16 @@ import Testing
   }
 
   @Test func `A health check does not wait for SYN probes`() throws {
-    let healthCheck = try probe(.healthCheck, "a")
+    let healthCheck = try makeProbe(.healthCheck, service: "a")
     var backlog = ProbeBacklog()
-    backlog.add(try probe(.syn, "a"), isUrgent: true)
+    backlog.add(try makeProbe(.syn, service: "a"), isUrgent: true)
     backlog.add(healthCheck, isUrgent: false)
     let next = backlog.takeNext(.healthCheck)
     #expect(next == healthCheck)
   }
 
   @Test func `A probe that is added while it is in flight waits for its result`() throws {
-    let probe = try probe(.healthCheck, "a")
+    let probe = try makeProbe(.healthCheck, service: "a")
     var backlog = ProbeBacklog()
     backlog.add(probe, isUrgent: false)
     _ = backlog.takeNext(.healthCheck)

@@ -23,19 +23,19 @@ final class RecordingAdvertiser: Sendable {
     case stopped
   }
 
-  private let hangs: Bool
+  private let hangsAfterInitialSync: Bool
   private let calls = Mutex<[Call]>([])
-  private let stream: AsyncStream<Call>
+  private let callStream: AsyncStream<Call>
   private let continuation: AsyncStream<Call>.Continuation
   /// The Services for which the advertiser's deferred checks were run.
-  let deferredChecks: AsyncStream<NamespacedName>
+  let deferredCheckStream: AsyncStream<NamespacedName>
   private let deferredCheckContinuation: AsyncStream<NamespacedName>.Continuation
 
-  /// - Parameter hangs: Whether the advertiser blocks forever after its initial sync.
-  init(hangs: Bool = false) {
-    self.hangs = hangs
-    (stream, continuation) = AsyncStream.makeStream()
-    (deferredChecks, deferredCheckContinuation) = AsyncStream.makeStream()
+  /// - Parameter hangsAfterInitialSync: Whether the advertiser blocks forever after its initial sync.
+  init(hangsAfterInitialSync: Bool = false) {
+    self.hangsAfterInitialSync = hangsAfterInitialSync
+    (callStream, continuation) = AsyncStream.makeStream()
+    (deferredCheckStream, deferredCheckContinuation) = AsyncStream.makeStream()
   }
 
   var allCalls: [Call] { calls.withLock { $0 } }
@@ -48,7 +48,7 @@ final class RecordingAdvertiser: Sendable {
 
   /// Waits for the next matching call. Supports a single caller.
   func wait(for call: Call) async {
-    for await next in stream where next == call { return }
+    for await next in callStream where next == call { return }
   }
 
   private func record(_ call: Call) {
@@ -56,7 +56,7 @@ final class RecordingAdvertiser: Sendable {
     continuation.yield(call)
   }
 
-  private struct Session: ServiceLifecycle.Service {
+  private struct LifecycleRecorder: ServiceLifecycle.Service {
     let advertiser: RecordingAdvertiser
 
     func run() async throws {
@@ -75,11 +75,13 @@ final class RecordingAdvertiser: Sendable {
 
     static func key(for service: NamespacedName) -> NamespacedName { service }
 
-    var services: [any ServiceLifecycle.Service] { [Session(advertiser: advertiser)] }
+    var backgroundServices: [any ServiceLifecycle.Service] {
+      [LifecycleRecorder(advertiser: advertiser)]
+    }
 
     func waitUntilReady() async throws {
       try await coordinator.performInitialSync(of: self)
-      if advertiser.hangs { try await Latch().wait() }
+      if advertiser.hangsAfterInitialSync { try await Latch().wait() }
     }
 
     func reconcile(_ key: NamespacedName) -> ReconcileResult {

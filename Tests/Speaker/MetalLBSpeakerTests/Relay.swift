@@ -47,16 +47,16 @@ final class Relay: Sendable {
 private final class ForwardingHandler: ChannelInboundHandler {
   typealias InboundIn = ByteBuffer
 
-  private let partner: any Channel
+  private let peerChannel: any Channel
 
-  init(to partner: any Channel) { self.partner = partner }
+  init(to peerChannel: any Channel) { self.peerChannel = peerChannel }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-    partner.writeAndFlush(unwrapInboundIn(data), promise: nil)
+    peerChannel.writeAndFlush(unwrapInboundIn(data), promise: nil)
   }
 
   func channelInactive(context: ChannelHandlerContext) {
-    partner.close(promise: nil)
+    peerChannel.close(promise: nil)
     context.fireChannelInactive()
   }
 }

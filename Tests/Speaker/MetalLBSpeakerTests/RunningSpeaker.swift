@@ -14,7 +14,7 @@ struct RunningSpeaker<Announcer: Layer2Backend> {
   let node: String
   let announcer: Announcer
   let registry: PrometheusRegistry
-  let checks: ReadyChecks
+  let readinessChecks: ReadinessCheckRecorder
 }
 
 extension RunningSpeaker<FakeLayer2Daemon> {
@@ -25,7 +25,7 @@ extension RunningSpeaker<FakeLayer2Daemon> {
 }
 
 /// Collects the readiness checks that have passed.
-final class ReadyChecks: Sendable {
+final class ReadinessCheckRecorder: Sendable {
   private let passedChecks = Mutex<[MetalLBSpeakerService.ReadinessCheck]>([])
   private let stream: AsyncStream<MetalLBSpeakerService.ReadinessCheck>
   private let continuation: AsyncStream<MetalLBSpeakerService.ReadinessCheck>.Continuation
@@ -69,7 +69,7 @@ extension SpeakerFixture {
   ///
   /// - Parameters:
   ///   - bgp: The backend for native BGP. To use FRR, change `bgpType` in the options instead.
-  ///   - connections: Returns the simulated TCP connections of the node.
+  ///   - readConnections: Returns the simulated TCP connections of the node.
   ///   - others: Additional advertisers.
   ///   - proxyStatus: Returns kube-proxy's simulated sync status.
   ///   - runProbe: Returns the simulated result of a probe.
@@ -86,9 +86,9 @@ extension SpeakerFixture {
     var options = options(node: node)
     change(&options)
     let registry = PrometheusRegistry.withHelpTexts()
-    let checks = ReadyChecks()
+    let checks = ReadinessCheckRecorder()
     var backends = SpeakerBackends(layer2: announcer)
-    (backends.bgp, backends.connections) = (bgp, connections)
+    (backends.bgp, backends.readConnections) = (bgp, connections)
     (backends.fetchKubeProxySyncStatus, backends.runProbe) = (proxyStatus, runProbe)
     backends.makeOtherAdvertisers = { manager, coordinator in
       others.map {
@@ -104,7 +104,8 @@ extension SpeakerFixture {
     try await withThrowingTaskGroup(of: Void.self) { tasks in
       tasks.addTask { try await group.run() }
       try await body(
-        RunningSpeaker(node: node, announcer: announcer, registry: registry, checks: checks))
+        RunningSpeaker(
+          node: node, announcer: announcer, registry: registry, readinessChecks: checks))
       await group.triggerGracefulShutdown()
       try await tasks.waitForAll()
     }

@@ -139,7 +139,7 @@ import Testing
       #expect(session.status?.bfdStatus?.rawValue == "N/A")
       for (isUp, expected) in [(true, "Up"), (false, "Down")] {
         let previous = session.status?.bfdStatus
-        routers.setPath(to: "router", isUp: isUp)
+        routers.setBFDState(of: "router", isUp: isUp)
         session = try await fixture.waitForObject(BGPSessionState.self) {
           $0.status?.bfdStatus != previous
         }
@@ -258,7 +258,7 @@ import Testing
       #expect(state.status?.result == "Valid")
       #expect(speaker.registry.render().contains("metallb_k8s_client_config_stale_bool 0"))
 
-      try await fixture.label(speaker.node, ["rack": "other"])
+      try await fixture.labelNode(speaker.node, with: ["rack": "other"])
       _ = try await fixture.waitForObject(ConfigurationState.self) {
         $0.status?.result == "Invalid"
       }
@@ -286,23 +286,23 @@ import Testing
       try await routers.eventually { $0.hasAllRoutes }
       ended = routers
     }
-    #expect(ended?.current.shutdown == .restart)
+    #expect(ended?.current.shutdownMode == .restart)
     #expect(ended?.current.routes.isEmpty == false)
   }
 
   @Test(arguments: [true, false])
-  func `Shutdown withdraws routes if the DaemonSet is gone`(isGone: Bool) async throws {
+  func `Shutdown withdraws routes if the DaemonSet is gone`(isDaemonSetDeleted: Bool) async throws {
     let routers = FakeBGPBackend()
     try await SpeakerFixture.with(nodes: 1, advertisement: nil) { fixture in
       let node = fixture.nodes[0]
-      let daemonSet = try await fixture.adoptSpeaker(on: node)
+      let daemonSet = try await fixture.createDaemonSet(owningSpeakerOn: node)
       try await fixture.withSpeaker(
         on: node, announcer: FakeLayer2Daemon(), bgp: routers
       ) { _ in
         try await routers.eventually { $0.hasAllRoutes }
-        if isGone { try await fixture.client.delete(daemonSet) }
+        if isDaemonSetDeleted { try await fixture.client.delete(daemonSet) }
       }
-      #expect(routers.current.shutdown == (isGone ? .withdraw : .restart))
+      #expect(routers.current.shutdownMode == (isDaemonSetDeleted ? .withdraw : .restart))
     }
   }
 
@@ -318,7 +318,7 @@ import Testing
       try await routers.eventually { $0.hasAllRoutes && !$0.routes.isEmpty }
       ended = routers
     }
-    #expect(ended?.current.shutdown == (nodes > 1 ? .drain : .restart))
+    #expect(ended?.current.shutdownMode == (nodes > 1 ? .drain : .restart))
     #expect(ended?.current.routes.isEmpty == false)
   }
 
@@ -349,19 +349,22 @@ import Testing
       try await routers.eventually { $0.hasAllRoutes && $0.routes.count == 2 }
       ended = routers
     }
-    #expect(ended?.current.shutdown == .restart)
+    #expect(ended?.current.shutdownMode == .restart)
     #expect(ended.map { Array($0.current.routes.keys) } == [RouteSource(services[1])])
   }
 
   @Test(arguments: [true, false])
-  func `A speaker rollout on a cordoned node is treated as a restart`(isOld: Bool) async throws {
+  func `A speaker rollout on a cordoned node is treated as a restart`(isPodOutdated: Bool)
+    async throws
+  {
     var ended: FakeBGPBackend?
     try await withRouters(
       nodes: 2,
       prepare: { fixture in
         try await fixture.cordon(fixture.nodes[0])
-        let daemonSet = try await fixture.adoptSpeaker(on: fixture.nodes[0], template: "1")
-        guard isOld else { return }
+        let daemonSet = try await fixture.createDaemonSet(
+          owningSpeakerOn: fixture.nodes[0], templateGeneration: "1")
+        guard isPodOutdated else { return }
         _ = try await fixture.client.patch(
           DaemonSet.self, daemonSet.metadata.name, namespace: fixture.namespace,
           .merge(["spec": ["template": ["metadata": ["annotations": ["a": "b"]]]]]))
@@ -372,7 +375,7 @@ import Testing
         Pod.self, "speaker-\(speaker.node)", namespace: fixture.namespace)
       ended = routers
     }
-    #expect(ended?.current.shutdown == (isOld ? .restart : .drain))
+    #expect(ended?.current.shutdownMode == (isPodOutdated ? .restart : .drain))
   }
 
   @Test(arguments: [true, false])
@@ -386,7 +389,7 @@ import Testing
       try await fixture.client.delete(
         Pod.self, "speaker-\(speaker.node)", namespace: fixture.namespace)
     }
-    #expect(routers.current.shutdown == (isDeleted ? .restart : .drain))
+    #expect(routers.current.shutdownMode == (isDeleted ? .restart : .drain))
   }
 
   // MARK: Skipped aggregation
@@ -421,8 +424,8 @@ extension SpeakerFixture {
   /// Creates a DaemonSet that owns the speaker's Pod.
   ///
   /// - Parameter template: The generation of the DaemonSet template from which the Pod was created.
-  fileprivate func adoptSpeaker(
-    on node: String, template version: String? = nil
+  fileprivate func createDaemonSet(
+    owningSpeakerOn node: String, templateGeneration version: String? = nil
   ) async throws -> DaemonSet {
     var pods = PodSpec()
     pods.containers = [Container(name: "speaker", image: "speaker")]

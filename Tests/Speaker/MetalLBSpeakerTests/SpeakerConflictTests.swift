@@ -12,7 +12,7 @@ import Testing
 @Suite(.timeLimit(.minutes(2))) struct SpeakerConflictTests {
   private static let conflictingMAC = MACAddress("02:00:00:00:00:99") ?? .zero
 
-  private func claim(
+  private func claimEvent(
     _ address: IPAddress, _ stage: AddressClaim.Stage, peer: String? = nil
   ) -> AddressEvent {
     .claimed(
@@ -32,7 +32,7 @@ import Testing
         try await fixture.setAddresses([other], of: service)
         try await speaker.waitUntilAnnouncing([other])
         #expect(speaker.announcer.current.options[other]?.probesFirst == true)
-        _ = try await fixture.waitForStatuses("written") { $0.first?.status != nil }
+        _ = try await fixture.waitForL2Statuses("written") { $0.first?.status != nil }
       }
     }
   }
@@ -49,8 +49,8 @@ import Testing
           Service.self, fixture.service.name, namespace: fixture.namespace)
         try await fixture.setAddresses([other], of: service)
         try await speaker.waitUntilAnnouncing([other])
-        announcer.report(claim(other, .probing))
-        let statuses = try await fixture.waitForStatuses("says it") {
+        announcer.report(claimEvent(other, .probing))
+        let statuses = try await fixture.waitForL2Statuses("says it") {
           $0.first?.status?.extensions?.conflicts?.isEmpty == false
         }
         #expect(
@@ -64,7 +64,7 @@ import Testing
         #expect(!speaker.registry.render().contains("ip=\"203.0.113.77\",node="))
         // The conflicting host goes away.
         announcer.report(.announcedAfterProbing(other))
-        _ = try await fixture.waitForStatuses("is over") {
+        _ = try await fixture.waitForL2Statuses("is over") {
           $0.first?.status != nil && $0.first?.status?.extensions == nil
         }
         try await TestProcess.waitUntil("the metric says so, too") {
@@ -82,7 +82,7 @@ import Testing
         try await speaker.waitUntilAnnouncing([fixture.address])
         try await fixture.editAdvertisement { $0.gratuitousRefreshSeconds = 60 }
         try await announcer.eventually {
-          $0.options[fixture.address] == AnnouncementOptions(refreshInterval: .seconds(60))
+          $0.options[fixture.address] == AddressOptions(refreshInterval: .seconds(60))
         }
         // A newly assigned address is probed until duplicate detection is disabled.
         let other = try #require(IPAddress("203.0.113.77"))
@@ -91,16 +91,16 @@ import Testing
         try await fixture.setAddresses([other], of: service)
         try await announcer.eventually {
           $0.options[other]
-            == AnnouncementOptions(probesFirst: true, refreshInterval: .seconds(60))
+            == AddressOptions(probesFirst: true, refreshInterval: .seconds(60))
         }
-        _ = try await fixture.waitForStatuses("withdrawn") { $0.isEmpty }
+        _ = try await fixture.waitForL2Statuses("withdrawn") { $0.isEmpty }
         #expect(!speaker.registry.render().contains("ip=\"203.0.113.77\",node="))
         try await fixture.editAdvertisement { $0.duplicateAddressDetection = "Disabled" }
         try await announcer.eventually {
-          $0.options[other] == AnnouncementOptions(refreshInterval: .seconds(60))
+          $0.options[other] == AddressOptions(refreshInterval: .seconds(60))
         }
-        _ = try await fixture.waitForStatuses("announced") { $0.first?.status != nil }
-        #expect(announcer.current.withdrawals == [fixture.address: 1])
+        _ = try await fixture.waitForL2Statuses("announced") { $0.first?.status != nil }
+        #expect(announcer.current.withdrawalCounts == [fixture.address: 1])
       }
     }
   }
@@ -111,9 +111,9 @@ import Testing
     try await SpeakerFixture.with(nodes: 1) { fixture in
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
         try await speaker.waitUntilAnnouncing([fixture.address])
-        speaker.announcer.report(claim(fixture.address, .announcing))
-        try await speaker.announcer.eventually { $0.defenses[fixture.address] == 1 }
-        let statuses = try await fixture.waitForStatuses("says it") {
+        speaker.announcer.report(claimEvent(fixture.address, .announcing))
+        try await speaker.announcer.eventually { $0.defenseCounts[fixture.address] == 1 }
+        let statuses = try await fixture.waitForL2Statuses("says it") {
           $0.first?.status?.extensions?.conflicts?.first?.announced == true
         }
         #expect(statuses.count == 1)
@@ -140,17 +140,18 @@ import Testing
         try await withThrowingTaskGroup(of: Void.self) { group in
           group.addTask {
             while true {
-              speaker.announcer.report(claim(fixture.address, .announcing, peer: fixture.nodes[0]))
+              speaker.announcer.report(
+                claimEvent(fixture.address, .announcing, peer: fixture.nodes[0]))
               try await Task.sleep(for: .milliseconds(500))
             }
           }
           _ = try await fixture.waitForEvent("splitBrain")
           group.cancelAll()
         }
-        try await speaker.announcer.eventually { ($0.defenses[fixture.address] ?? 0) > 0 }
+        try await speaker.announcer.eventually { ($0.defenseCounts[fixture.address] ?? 0) > 0 }
         #expect(speaker.announcer.current.announcedAddresses[fixture.address] == .all)
         #expect(speaker.announcer.current.watchedAddresses.isEmpty)
-        #expect(speaker.announcer.current.withdrawals.isEmpty)
+        #expect(speaker.announcer.current.withdrawalCounts.isEmpty)
       }
     }
   }
@@ -178,9 +179,9 @@ import Testing
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
         try await speaker.waitUntilAnnouncing([fixture.address])
         try await speaker.announcer.eventually { $0.peers.addresses[peer] == node }
-        speaker.announcer.report(claim(fixture.address, .announcing, peer: fixture.nodes[1]))
-        speaker.announcer.report(claim(fixture.address, .announcing))
-        try await speaker.announcer.eventually { $0.defenses[fixture.address] == 1 }
+        speaker.announcer.report(claimEvent(fixture.address, .announcing, peer: fixture.nodes[1]))
+        speaker.announcer.report(claimEvent(fixture.address, .announcing))
+        try await speaker.announcer.eventually { $0.defenseCounts[fixture.address] == 1 }
         #expect(speaker.announcer.current.announcedAddresses[fixture.address] == .all)
         #expect(speaker.announcer.current.watchedAddresses.isEmpty)
       }
@@ -192,8 +193,8 @@ import Testing
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
         try await speaker.waitUntilAnnouncing([fixture.address])
         try await fixture.setNode(fixture.nodes[0], ready: false)
-        try await speaker.announcer.eventually { $0.handovers[fixture.address] == 1 }
-        #expect(speaker.announcer.current.withdrawals.isEmpty)
+        try await speaker.announcer.eventually { $0.handoverCounts[fixture.address] == 1 }
+        #expect(speaker.announcer.current.withdrawalCounts.isEmpty)
       }
     }
   }
@@ -203,8 +204,8 @@ import Testing
       let announcer = FakeLayer2Daemon(completesImmediately: false)
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask {
-          try await announcer.eventually { $0.handovers[fixture.address] == 1 }
-          #expect(announcer.current.withdrawals.isEmpty && !announcer.current.isStopped)
+          try await announcer.eventually { $0.handoverCounts[fixture.address] == 1 }
+          #expect(announcer.current.withdrawalCounts.isEmpty && !announcer.current.isStopped)
           announcer.report(.handedOver(fixture.address, to: Self.conflictingMAC))
         }
         try await fixture.withSpeaker(on: fixture.nodes[0], announcer: announcer) { speaker in

@@ -15,7 +15,7 @@ import Testing
 @Suite(.timeLimit(.minutes(2))) struct SpeakerEventTests {
   private let log = LogRecorder()
 
-  private func withdrawals(_ fixture: SpeakerFixture) async throws -> [Event] {
+  private func withdrawalEvents(in fixture: SpeakerFixture) async throws -> [Event] {
     try await fixture.client.list(Event.self, namespace: fixture.namespace).items
       .filter { $0.reason == "serviceWithdrawn" }
   }
@@ -52,7 +52,7 @@ import Testing
     var spec = L2Advertisement.Spec()
     spec.nodeSelectors = [LabelSelector(matchLabels: ["may": "announce"])]
     try await SpeakerFixture.with(advertisement: spec) { fixture in
-      for node in fixture.nodes { try await fixture.label(node, ["may": "announce"]) }
+      for node in fixture.nodes { try await fixture.labelNode(node, with: ["may": "announce"]) }
       try await fixture.withSpeaker(on: fixture.nodes[1]) { second in
         try await fixture.withSpeaker(on: fixture.nodes[0], logger: log.logger) { first in
           try await first.waitUntilAnnouncing([fixture.address])
@@ -62,15 +62,15 @@ import Testing
           try await log.waitForLine { $0.metadata["reason"] == "notOwner" }
           try await fixture.setNode(fixture.nodes[0], ready: true)
           try await first.waitUntilAnnouncing([fixture.address])
-          try await fixture.label(fixture.nodes[0], ["may": "not"])
+          try await fixture.labelNode(fixture.nodes[0], with: ["may": "not"])
           try await second.waitUntilAnnouncing([fixture.address])
           try await log.waitForLine { $0.metadata["reason"] == "noMatchingAdvertisement" }
           // Removing the last eligible node causes the first withdrawal event.
-          try await fixture.label(fixture.nodes[1], ["may": "not"])
+          try await fixture.labelNode(fixture.nodes[1], with: ["may": "not"])
           try await second.waitUntilAnnouncing([])
           let event = try await fixture.waitForEvent("serviceWithdrawn")
           #expect(event.message?.contains("\"\(fixture.nodes[1])\": no L2Advertisement") == true)
-          #expect(try await withdrawals(fixture).count == 1)
+          #expect(try await withdrawalEvents(in: fixture).count == 1)
         }
       }
     }
@@ -80,7 +80,7 @@ import Testing
   func `A Service whose nodes are all excluded gets an event naming the label`() async throws {
     try await SpeakerFixture.with(nodes: 1, isExclusive: true) { fixture in
       let label = NodeInfo.exclusionLabel
-      try await fixture.label(fixture.nodes[0], [label: ""])
+      try await fixture.labelNode(fixture.nodes[0], with: [label: ""])
       try await fixture.withSpeaker(on: fixture.nodes[0]) { _ in
         let event = try await fixture.waitForEvent("notAnnounced")
         #expect(event.type == "Warning")
@@ -116,7 +116,7 @@ import Testing
         _ = try await fixture.waitForObject(Event.self) {
           $0.reason == "nodeAssigned" && $0.count == 2
         }
-        #expect(try await withdrawals(fixture) == [])
+        #expect(try await withdrawalEvents(in: fixture) == [])
       }
     }
   }
@@ -180,9 +180,13 @@ import Testing
         #expect(bad.contains("\nmetallb_k8s_client_config_stale_bool 1\n"))
         #expect(bad.contains("\nmetallb_k8s_client_update_errors_total 1\n"))
 
-        _ = try await fixture.waitForState(of: speaker.node) { $0?.status?.result == "Invalid" }
+        _ = try await fixture.waitForConfigurationState(of: speaker.node) {
+          $0?.status?.result == "Invalid"
+        }
         try await fixture.client.delete(pool)
-        _ = try await fixture.waitForState(of: speaker.node) { $0?.status?.result == "Valid" }
+        _ = try await fixture.waitForConfigurationState(of: speaker.node) {
+          $0?.status?.result == "Valid"
+        }
         #expect(
           speaker.registry.render().contains("\nmetallb_k8s_client_config_stale_bool 0\n"))
       }

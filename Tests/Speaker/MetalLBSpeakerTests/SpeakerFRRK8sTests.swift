@@ -42,7 +42,7 @@ import Testing
     ) { _ in try await body() }
   }
 
-  private func prefixes(_ object: FRRConfiguration?) -> [String]? {
+  private func advertisedPrefixes(in object: FRRConfiguration?) -> [String]? {
     object?.spec?.bgp?.routers?.first?.prefixes
   }
 
@@ -55,7 +55,7 @@ import Testing
     ) { condition($0) }
   }
 
-  private func setNodeState(
+  private func setFRRNodeState(
     in fixture: SpeakerFixture, _ change: (inout FRRNodeState.Status) -> Void
   ) async throws {
     let name = fixture.nodes[0]
@@ -105,7 +105,10 @@ import Testing
           $0 != nil && $0?.metadata.uid != before.metadata.uid
         }
       }
-      #expect(prefixes(try await waitForConfiguration(in: fixture) { _ in true }) == [address])
+      #expect(
+        advertisedPrefixes(in: try await waitForConfiguration(in: fixture) { _ in true }) == [
+          address
+        ])
     }
   }
 
@@ -144,7 +147,7 @@ import Testing
       try await withSpeaker(fixture) {
         let first = try await waitForConfiguration(in: fixture) { $0?.spec?.bgp?.routers != nil }
         #expect(first?.spec?.bgp?.routers?.first?.neighbors?.first?.disableMP == false)
-        try await setNodeState(in: fixture) { $0.runningConfig = "router bgp 64500" }
+        try await setFRRNodeState(in: fixture) { $0.runningConfig = "router bgp 64500" }
         // The speaker rechecks its object after the status change, and must not write it again.
         _ = try await fixture.client.create(
           BFDProfile(
@@ -164,7 +167,7 @@ import Testing
 
   @Test func `An frr-k8s error appears in ConfigurationState and an event`() async throws {
     try await withFixture { fixture in
-      try await setNodeState(in: fixture) {
+      try await setFRRNodeState(in: fixture) {
         $0.lastConversionResult = "failed: different asns (1 != 2)"
       }
       try await withSpeaker(fixture) {
@@ -179,7 +182,7 @@ import Testing
         let event = try await fixture.waitForEvent("announceFailed")
         #expect(event.involvedObject.name == "web")
         #expect(event.message?.contains("different asns (1 != 2)") == true)
-        try await setNodeState(in: fixture) { _ in }
+        try await setFRRNodeState(in: fixture) { _ in }
         _ = try await fixture.waitForObject(ConfigurationState.self) {
           $0.status?.result == "Valid"
         }
@@ -216,12 +219,12 @@ import Testing
 
   @Test(arguments: [false, true])
   func `In another namespace, passwords are inlined or Secrets are referenced`(
-    isPassed: Bool
+    passesSecretsThrough: Bool
   ) async throws {
     try await withFixture { fixture in
       let other = "\(fixture.namespace)-frr"
       _ = try await fixture.client.create(Namespace(metadata: ObjectMeta(name: other)))
-      if !isPassed {
+      if !passesSecretsThrough {
         _ = try await fixture.client.create(
           Secret(
             metadata: ObjectMeta(name: "router", namespace: fixture.namespace),
@@ -234,14 +237,14 @@ import Testing
         fixture,
         change: {
           $0.frr.frrK8sNamespace = other
-          $0.frr.passesSecretsThrough = isPassed
+          $0.frr.passesSecretsThrough = passesSecretsThrough
         }
       ) {
         let object = try await waitForConfiguration(in: fixture, namespace: other) { $0 != nil }
         let neighbor = try #require(object?.spec?.bgp?.routers?.first?.neighbors?.first)
-        #expect(neighbor.password == (isPassed ? nil : "very-secret"))
+        #expect(neighbor.password == (passesSecretsThrough ? nil : "very-secret"))
         let reference = SecretReference(name: "router", namespace: other)
-        #expect(neighbor.passwordSecret == (isPassed ? reference : nil))
+        #expect(neighbor.passwordSecret == (passesSecretsThrough ? reference : nil))
       }
       try await fixture.client.delete(Namespace.self, other)
     }

@@ -13,7 +13,7 @@ import Testing
   @Test func `Speakers unreachable by gossip are members while they are ready`() async throws {
     try await SpeakerFixture.with { fixture in
       try await hosts.assignPodIPs(in: fixture)
-      var options = try (0..<2).map { try hosts.options($0) }
+      var options = try (0..<2).map { try hosts.options(forSpeaker: $0) }
       options[1].bindAddress = try #require(IPAddress("::1"))
       var pod = try await fixture.client.get(
         Pod.self, "speaker-\(fixture.nodes[1])", namespace: fixture.namespace)
@@ -21,7 +21,7 @@ import Testing
       _ = try await fixture.client.updateStatus(pod)
       try await fixture.withSpeaker(on: fixture.nodes[1], change: { $0.gossip = options[1] }) {
         second in
-        await second.checks.wait(for: .configuration)
+        await second.readinessChecks.wait(for: .configuration)
         try await fixture.withSpeaker(on: fixture.nodes[0], change: { $0.gossip = options[0] }) {
           first in
           try await first.waitUntilAnnouncing([fixture.address])

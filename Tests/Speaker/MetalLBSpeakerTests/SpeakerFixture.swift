@@ -113,7 +113,7 @@ struct SpeakerFixture {
     }
   }
 
-  func label(_ node: String, _ labels: [String: String]) async throws {
+  func labelNode(_ node: String, with labels: [String: String]) async throws {
     try await client.retryingConflicts {
       var object = try await client.get(Node.self, node)
       object.metadata.labels.merge(labels) { $1 }
@@ -136,7 +136,7 @@ struct SpeakerFixture {
   }
 
   /// Waits until the `ServiceL2Status` objects satisfy the condition and returns them.
-  func waitForStatuses(
+  func waitForL2Statuses(
     _ description: String, where condition: ([ServiceL2Status]) -> Bool
   ) async throws -> [ServiceL2Status] {
     try await cluster.firstResult(listing: ServiceL2Status.self) { condition($0) ? $0 : nil }

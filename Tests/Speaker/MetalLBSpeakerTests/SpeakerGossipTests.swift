@@ -20,7 +20,7 @@ import Testing
     change: (inout GossipOptions) -> Void = { _ in },
     _ body: (RunningSpeaker<FakeLayer2Daemon>) async throws -> Void
   ) async throws {
-    var options = try hosts.options(index)
+    var options = try hosts.options(forSpeaker: index)
     change(&options)
     try await fixture.withSpeaker(
       on: fixture.nodes[index], logger: logger, change: { $0.gossip = options }, body)
@@ -106,14 +106,14 @@ import Testing
   {
     try await SpeakerFixture.with { fixture in
       try await hosts.assignPodIPs(in: fixture)
-      let options = try hosts.options(0)
+      let options = try hosts.options(forSpeaker: 0)
       let announcer = FakeLayer2Daemon(interfaces: [])
       try await withSpeaker(1, of: fixture) { second in
         try await second.waitUntilAnnouncing([fixture.address])
         try await fixture.withSpeaker(
           on: fixture.nodes[0], announcer: announcer, change: { $0.gossip = options }
         ) { first in
-          await first.checks.wait(for: .configuration)
+          await first.readinessChecks.wait(for: .configuration)
           announcer.setInterfaces(["eth0"])
           // The interface change alone must trigger a reconcile.
           try await first.waitUntilAnnouncing([fixture.address])
@@ -153,7 +153,7 @@ import Testing
     at host: Int, macAddress: MACAddress, of fixture: SpeakerFixture,
     _ body: (RunningSpeaker<FakeLayer2Daemon>) async throws -> Void
   ) async throws {
-    let gossip = try hosts.options(host)
+    let gossip = try hosts.options(forSpeaker: host)
     let announcer = FakeLayer2Daemon(interfaces: [])
     let interface = ResponderInterface(index: 1, name: "eth0", macAddress: macAddress)
     announcer.setInterfaces([
@@ -175,7 +175,7 @@ import Testing
           try await first.announcer.eventually { $0.peers.macAddresses == [old: node] }
           var pod = try await fixture.client.get(
             Pod.self, "speaker-\(node)", namespace: fixture.namespace)
-          pod.status?.podIP = "\(try hosts.host(2))"
+          pod.status?.podIP = "\(try hosts.address(ofSpeaker: 2))"
           _ = try await fixture.client.updateStatus(pod)
           try await withSecondSpeaker(at: 2, macAddress: new, of: fixture) { _ in
             try await first.announcer.eventually { $0.peers.macAddresses == [new: node] }
@@ -189,7 +189,7 @@ import Testing
     try await SpeakerFixture.with { fixture in
       try await hosts.assignPodIPs(in: fixture)
       try await withSpeaker(1, of: fixture) { second in
-        try await runAndKill(fixture) { first in
+        try await runAndKillFirstSpeaker(fixture) { first in
           try await first.waitUntilAnnouncing([fixture.address])
           try await second.waitUntilAnnouncing([])
         }
@@ -203,14 +203,14 @@ import Testing
   }
 
   /// Runs the first speaker while `body` runs, and then cancels it without a graceful shutdown.
-  private func runAndKill(
+  private func runAndKillFirstSpeaker(
     _ fixture: SpeakerFixture, _ body: (RunningSpeaker<FakeLayer2Daemon>) async throws -> Void
   ) async throws {
     let announcer = FakeLayer2Daemon()
     let registry = PrometheusRegistry.withHelpTexts()
-    let checks = ReadyChecks()
+    let checks = ReadinessCheckRecorder()
     var options = fixture.options(node: fixture.nodes[0])
-    options.gossip = try hosts.options(0)
+    options.gossip = try hosts.options(forSpeaker: 0)
     let service = MetalLBSpeakerService(
       options: options, client: fixture.client, metrics: registry,
       backends: SpeakerBackends(layer2: announcer),
@@ -218,7 +218,7 @@ import Testing
     let running = Task { try await service.run() }
     try await body(
       RunningSpeaker(
-        node: fixture.nodes[0], announcer: announcer, registry: registry, checks: checks))
+        node: fixture.nodes[0], announcer: announcer, registry: registry, readinessChecks: checks))
     running.cancel()
     _ = await running.result
   }

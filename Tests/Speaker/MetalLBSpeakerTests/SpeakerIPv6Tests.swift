@@ -50,7 +50,7 @@ struct SpeakerIPv6Tests {
         try await fixture.withSpeaker(
           on: fixture.nodes[0], announcer: announcer, change: { $0.gossip = gossip }
         ) { speaker in
-          _ = try await fixture.waitForStatuses("names the owner") {
+          _ = try await fixture.waitForL2Statuses("names the owner") {
             $0.first?.status?.node == fixture.nodes[0]
           }
           // The port is closed, but the connection attempt triggers address resolution.

@@ -11,7 +11,7 @@ import Testing
 @Suite(.timeLimit(.minutes(2))) struct SpeakerMigrationTests {
   private static let address = "198.51.100.7"
 
-  private func createConfigMap(_ fixture: SpeakerFixture) async throws {
+  private func createConfigMap(in fixture: SpeakerFixture) async throws {
     let text = """
       address-pools:
       - name: old
@@ -26,7 +26,7 @@ import Testing
         metadata: ObjectMeta(name: "config", namespace: fixture.namespace), data: ["config": text]))
   }
 
-  private func createPool(_ name: String, _ addresses: String, _ fixture: SpeakerFixture)
+  private func createPool(_ name: String, addresses: String, in fixture: SpeakerFixture)
     async throws
   {
     _ = try await fixture.client.create(
@@ -35,7 +35,7 @@ import Testing
         spec: .init(addresses: [addresses])))
   }
 
-  private func deleteConfigMap(_ fixture: SpeakerFixture) async throws {
+  private func deleteConfigMap(in fixture: SpeakerFixture) async throws {
     try await fixture.client.delete(ConfigMap.self, "config", namespace: fixture.namespace)
   }
 
@@ -48,14 +48,14 @@ import Testing
       let address = try #require(IPAddress(Self.address))
       let service = try await fixture.client.get(Service.self, "web", namespace: fixture.namespace)
       try await fixture.setAddresses([address], of: service)
-      try await createConfigMap(fixture)
+      try await createConfigMap(in: fixture)
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
         try await speaker.waitUntilAnnouncing([address])
         try await body(fixture)
         let state = speaker.announcer.current
         #expect(Set(state.announcedAddresses.keys) == [address])
-        #expect(state.withdrawals == [:])
-        #expect(state.handovers == [:])
+        #expect(state.withdrawalCounts == [:])
+        #expect(state.handoverCounts == [:])
       }
     }
   }
@@ -64,33 +64,33 @@ import Testing
   /// any.
   private func waitForValidation(
     in fixture: SpeakerFixture, result: ConfigurationState.ValidationResult,
-    errorText fragment: String? = nil
+    errorText expectedText: String? = nil
   ) async throws {
-    _ = try await fixture.waitForState(of: fixture.nodes[0]) { state in
+    _ = try await fixture.waitForConfigurationState(of: fixture.nodes[0]) { state in
       state?.status?.result == result
-        && fragment.map { state?.status?.errorSummary?.contains($0) == true } ?? true
+        && expectedText.map { state?.status?.errorSummary?.contains($0) == true } ?? true
     }
   }
 
   @Test func `Announcements continue when the resources are created first`() async throws {
     try await expectUninterruptedAnnouncement { fixture in
       try await waitForValidation(in: fixture, result: "Valid")
-      try await createPool("old", "198.51.100.0-198.51.100.255", fixture)
+      try await createPool("old", addresses: "198.51.100.0-198.51.100.255", in: fixture)
       // This pool differs from the ConfigMap, so the validation result changes once the speaker has seen both pools,
       // and again once it has seen the deletion.
-      try await createPool("other", "192.0.2.0/25", fixture)
+      try await createPool("other", addresses: "192.0.2.0/25", in: fixture)
       try await waitForValidation(in: fixture, result: "Invalid", errorText: "192.0.2.0/24")
-      try await deleteConfigMap(fixture)
+      try await deleteConfigMap(in: fixture)
       try await waitForValidation(in: fixture, result: "Valid")
     }
   }
 
   @Test func `Announcements continue when the ConfigMap is deleted first`() async throws {
     try await expectUninterruptedAnnouncement { fixture in
-      try await deleteConfigMap(fixture)
+      try await deleteConfigMap(in: fixture)
       try await waitForValidation(in: fixture, result: "Invalid", errorText: "metallb convert")
-      try await createPool("old", "198.51.100.0/24", fixture)
-      try await createPool("other", "192.0.2.0/24", fixture)
+      try await createPool("old", addresses: "198.51.100.0/24", in: fixture)
+      try await createPool("other", addresses: "192.0.2.0/24", in: fixture)
       try await waitForValidation(in: fixture, result: "Valid")
     }
   }

@@ -69,11 +69,11 @@ struct SpeakerMoveTests {
     let announcer = try Layer2Daemon(
       configuration: configuration, logger: Logger(label: "layer2"),
       metricsFactory: NOOPMetricsHandler.instance)
-    let gossip = try hosts.options(index)
+    let gossip = try hosts.options(forSpeaker: index)
     try await topology.fixture.withSpeaker(
       on: topology.fixture.nodes[index], announcer: announcer, change: { $0.gossip = gossip }
     ) { speaker in
-      await speaker.checks.wait(for: .sockets)
+      await speaker.readinessChecks.wait(for: .sockets)
       // Announce the node's own address, as normal traffic between nodes would.
       try await topology.nodes[index].run(
         "arping", "-U", "-c", "1", "-I", "eth0", Topology.nodeAddress(index))
@@ -119,9 +119,9 @@ struct SpeakerMoveTests {
     try await withTopology(advertisement: advertisement) { topology in
       try await withSpeakers(topology) {
         topology.observer.reset()
-        try await topology.fixture.cordon(topology.fixture.nodes[0], true)
+        try await topology.fixture.setNode(topology.fixture.nodes[0], unschedulable: true)
         try await topology.observer.eventually { $0.owners.last == macs[1] }
-        try await topology.fixture.cordon(topology.fixture.nodes[0], false)
+        try await topology.fixture.setNode(topology.fixture.nodes[0], unschedulable: false)
         try await topology.observer.eventually { $0.owners.last == macs[0] }
         let unanswered = await topology.observer.finish()
         #expect(unanswered.isEmpty)
@@ -160,7 +160,7 @@ struct SpeakerMoveTests {
 }
 
 extension SpeakerFixture {
-  fileprivate func cordon(_ name: String, _ isUnschedulable: Bool) async throws {
+  fileprivate func setNode(_ name: String, unschedulable isUnschedulable: Bool) async throws {
     while true {
       var node = try await client.get(Node.self, name)
       var spec = node.spec ?? Node.Spec()

@@ -35,7 +35,9 @@ struct SpeakerPacketTests {
         try await client.ip("link", "set", port, "master", "br0")
       }
       try await SpeakerFixture.with { fixture in
-        let (first, second) = (try announcer(in: namespaces[0]), try announcer(in: namespaces[1]))
+        let (first, second) = (
+          try makeLayer2Daemon(in: namespaces[0]), try makeLayer2Daemon(in: namespaces[1])
+        )
         try await fixture.withSpeaker(on: fixture.nodes[1], announcer: second) { _ in
           try await fixture.withSpeaker(on: fixture.nodes[0], announcer: first) { _ in
             try await expectOwner(0, of: fixture, from: client)
@@ -48,7 +50,7 @@ struct SpeakerPacketTests {
   }
 
   @Test func `A host on the link gets replies while another advertiser hangs`() async throws {
-    let advertiser = RecordingAdvertiser(hangs: true)
+    let advertiser = RecordingAdvertiser(hangsAfterInitialSync: true)
     try await TestNamespace.with(2) { namespaces in
       let (node, client) = (namespaces[0], namespaces[1])
       try await TestNamespace.connect(
@@ -56,7 +58,7 @@ struct SpeakerPacketTests {
       try await client.ip("addr", "add", "203.0.113.254/24", "dev", "br0")
       try await SpeakerFixture.with(nodes: 1) { fixture in
         try await fixture.withSpeaker(
-          on: fixture.nodes[0], announcer: try announcer(in: node), and: [advertiser]
+          on: fixture.nodes[0], announcer: try makeLayer2Daemon(in: node), and: [advertiser]
         ) { _ in
           await advertiser.wait(for: .reconciled(fixture.service, ["\(fixture.address)"]))
           try await expectOwner(0, of: fixture, from: client)
@@ -65,7 +67,7 @@ struct SpeakerPacketTests {
     }
   }
 
-  private func announcer(in namespace: TestNamespace) throws -> Layer2Daemon {
+  private func makeLayer2Daemon(in namespace: TestNamespace) throws -> Layer2Daemon {
     var configuration = Layer2Daemon.Configuration()
     configuration.namespace = namespace.networkNamespace
     return try Layer2Daemon(
@@ -78,7 +80,7 @@ struct SpeakerPacketTests {
   private func expectOwner(_ index: Int, of fixture: SpeakerFixture, from client: TestNamespace)
     async throws
   {
-    _ = try await fixture.waitForStatuses("names the owner") {
+    _ = try await fixture.waitForL2Statuses("names the owner") {
       $0.count == 1 && $0.first?.status?.node == fixture.nodes[index]
     }
     let end = ContinuousClock.now + .seconds(20)

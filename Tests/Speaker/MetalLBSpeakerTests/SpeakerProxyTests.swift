@@ -10,7 +10,7 @@ import Timekeeping
 
 /// A fake kube-proxy that has rules for existing Services, and applies later changes only when the test calls
 /// `catchUp()`.
-private final class SlowProxy: Sendable {
+private final class SlowKubeProxy: Sendable {
   private let catchUpTime = Mutex<Duration?>(nil)
   let requests: AsyncStream<Void>
   private let requestContinuation: AsyncStream<Void>.Continuation
@@ -38,7 +38,7 @@ private final class SlowProxy: Sendable {
   {
     try await SpeakerFixture.with(nodes: 1) { fixture in
       let other = try #require(IPAddress("203.0.113.200"))
-      let (announcer, proxy) = (FakeLayer2Daemon(), SlowProxy())
+      let (announcer, proxy) = (FakeLayer2Daemon(), SlowKubeProxy())
       try await fixture.withSpeaker(
         on: fixture.nodes[0], announcer: announcer, proxyStatus: proxy.fetchSyncStatus
       ) { speaker in

@@ -55,12 +55,12 @@ import Testing
       try await fixture.setNode(fixture.nodes[0], ready: false)
       try await fixture.withSpeaker(on: fixture.nodes[1]) { speaker in
         try await speaker.waitUntilAnnouncing([fixture.address])
-        _ = try await fixture.waitForStatuses("of the second node") { !$0.isEmpty }
+        _ = try await fixture.waitForL2Statuses("of the second node") { !$0.isEmpty }
         try await fixture.setNode(fixture.nodes[0], ready: true)
         try await speaker.waitUntilAnnouncing([])
         try await fixture.setNode(fixture.nodes[0], ready: false)
         try await speaker.waitUntilAnnouncing([fixture.address])
-        let statuses = try await fixture.waitForStatuses("that name the node before") {
+        let statuses = try await fixture.waitForL2Statuses("that name the node before") {
           $0.contains { $0.status?.extensions?.previous != nil }
         }
         let previous = statuses.compactMap { $0.status?.extensions?.previous }.first
@@ -131,7 +131,9 @@ extension SpeakerFixture {
     _ node: String, about service: NamespacedName?, _ topics: [SpeakerQuery.Topic]
   ) async throws -> SpeakerResponse {
     let id = cluster.uniqueName("question")
-    let acceptingState = try await waitForState(of: node) { $0?.acceptsQueries == true }
+    let acceptingState = try await waitForConfigurationState(of: node) {
+      $0?.acceptsQueries == true
+    }
     _ = try await client.patch(
       ConfigurationState.resource, acceptingState?.metadata.name ?? "", namespace: namespace,
       .merge([
@@ -143,7 +145,7 @@ extension SpeakerFixture {
         ]
       ]))
     var response: SpeakerResponse?
-    _ = try await waitForState(of: node) { state in
+    _ = try await waitForConfigurationState(of: node) { state in
       response = state?.metadata.annotations[SpeakerResponse.annotation]
         .flatMap { SpeakerResponse(annotation: $0) }
       return response?.id == id

@@ -42,7 +42,7 @@ import Testing
       ])
   }
 
-  private func expectOneWarning(sourceLocation: SourceLocation = #_sourceLocation) {
+  private func expectOnePodAccessWarning(sourceLocation: SourceLocation = #_sourceLocation) {
     let warnings = log.lines.filter {
       $0.level >= .warning && $0.metadata["kind"]?.hasPrefix("pods") == true
     }
@@ -57,8 +57,8 @@ import Testing
       try await fixture.withSpeaker(on: fixture.nodes[1], client: client, logger: log.logger) {
         speaker in
         try await speaker.waitUntilAnnouncing([fixture.address])
-        await speaker.checks.wait(for: .configuration)
-        expectOneWarning()
+        await speaker.readinessChecks.wait(for: .configuration)
+        expectOnePodAccessWarning()
       }
     }
   }
@@ -73,7 +73,7 @@ import Testing
         try await log.waitForLine { $0.metadata["reason"] == "notOwner" }
         try await fixture.setNode(fixture.nodes[0], ready: false)
         try await second.waitUntilAnnouncing([fixture.address])
-        expectOneWarning()
+        expectOnePodAccessWarning()
       }
     }
   }
@@ -82,7 +82,7 @@ import Testing
     try await SpeakerFixture.with { fixture in
       try await hosts.assignPodIPs(in: fixture)
       let client = try await makeClient(in: fixture, podVerbs: ["get", "list"])
-      let (first, second) = (try hosts.options(0), try hosts.options(1))
+      let (first, second) = (try hosts.options(forSpeaker: 0), try hosts.options(forSpeaker: 1))
       try await fixture.withSpeaker(
         on: fixture.nodes[1], client: client, logger: log.logger, change: { $0.gossip = second }
       ) { other in
@@ -93,7 +93,7 @@ import Testing
           try await leader.waitUntilAnnouncing([fixture.address])
           try await other.waitUntilAnnouncing([])
         }
-        expectOneWarning()
+        expectOnePodAccessWarning()
       }
     }
   }
@@ -101,7 +101,7 @@ import Testing
   @Test func `Readiness is used instead of gossip when Pods cannot be read`() async throws {
     try await SpeakerFixture.with { fixture in
       let client = try await makeClient(in: fixture, podVerbs: ["get"])
-      let options = try hosts.options(0)
+      let options = try hosts.options(forSpeaker: 0)
       try await fixture.withSpeaker(
         on: fixture.nodes[0], client: client, change: { $0.gossip = options }
       ) { speaker in try await speaker.waitUntilAnnouncing([fixture.address]) }
@@ -112,7 +112,7 @@ import Testing
     try await SpeakerFixture.with { fixture in
       let client = try await makeClient(in: fixture, podVerbs: ["get", "list"])
       try await fixture.setSpeaker(on: fixture.nodes[0], ready: false)
-      var options = try hosts.options(1)
+      var options = try hosts.options(forSpeaker: 1)
       options.secretDirectory = "/nonexistent"
       let gossip = options
       try await fixture.withSpeaker(
@@ -128,7 +128,7 @@ import Testing
       let fault = try fixture.cluster.inject(
         .status(500), ["pods"], verbs: ["list"],
         users: ["system:serviceaccount:\(fixture.namespace):speaker"], .init(count: 2))
-      let options = try hosts.options(0)
+      let options = try hosts.options(forSpeaker: 0)
       try await fixture.withSpeaker(
         on: fixture.nodes[0], client: client, change: { $0.gossip = options }
       ) { speaker in

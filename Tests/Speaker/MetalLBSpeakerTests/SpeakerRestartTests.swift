@@ -13,7 +13,7 @@ import Testing
     _ index: Int, of fixture: SpeakerFixture,
     _ body: (RunningSpeaker<FakeLayer2Daemon>) async throws -> Void
   ) async throws {
-    var options = try hosts.options(index)
+    var options = try hosts.options(forSpeaker: index)
     options.usesKernelProbes = true
     let announcer = FakeLayer2Daemon(interfaces: [])
     let interface = ResponderInterface(

@@ -20,7 +20,7 @@ import Testing
     runProbe: @escaping TCPProbe.Runner = { _ in .notSent },
     _ body: (RunningSpeaker<FakeLayer2Daemon>) async throws -> Void
   ) async throws {
-    var options = try hosts.options(index)
+    var options = try hosts.options(forSpeaker: index)
     options.usesKernelProbes = true
     let announcer = FakeLayer2Daemon(interfaces: [])
     let interface = ResponderInterface(

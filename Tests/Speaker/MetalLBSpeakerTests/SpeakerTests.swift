@@ -21,7 +21,7 @@ import Testing
         try await speaker.waitUntilAnnouncing([fixture.address])
         #expect(speaker.announcer.current.announcedAddresses[fixture.address] == .all)
 
-        let statuses = try await fixture.waitForStatuses("written") { $0.first?.status != nil }
+        let statuses = try await fixture.waitForL2Statuses("written") { $0.first?.status != nil }
         let status = try #require(statuses.first)
         #expect(statuses.count == 1)
         #expect(status.metadata.name.hasPrefix("l2-"))
@@ -45,8 +45,9 @@ import Testing
           speaker.registry.render().contains(
             "metallb_speaker_announced{ip=\"\(fixture.address)\",node=\"\(node)\",protocol=\"layer2\",service=\"\(fixture.service)\"} 1\n"
           ))
-        await speaker.checks.wait(for: .sockets)
-        #expect(Set(speaker.checks.all) == Set(MetalLBSpeakerService.ReadinessCheck.allCases))
+        await speaker.readinessChecks.wait(for: .sockets)
+        #expect(
+          Set(speaker.readinessChecks.all) == Set(MetalLBSpeakerService.ReadinessCheck.allCases))
       }
     }
   }
@@ -56,7 +57,9 @@ import Testing
       let node = fixture.nodes[0]
       try await fixture.withSpeaker(on: node) { speaker in
         try await speaker.waitUntilAnnouncing([fixture.address])
-        let good = try await fixture.waitForState(of: node) { $0?.status?.result == "Valid" }
+        let good = try await fixture.waitForConfigurationState(of: node) {
+          $0?.status?.result == "Valid"
+        }
         #expect(good?.metadata.labels["metallb.io/component-type"] == "speaker")
         #expect(good?.metadata.labels["metallb.io/node-name"] == node)
         #expect(good?.metadata.ownerReferences.map(\.name) == ["speaker-\(node)"])
@@ -69,7 +72,9 @@ import Testing
           IPAddressPool(
             metadata: ObjectMeta(name: "bad", namespace: fixture.namespace),
             spec: IPAddressPool.Spec(addresses: ["no address"])))
-        let bad = try await fixture.waitForState(of: node) { $0?.status?.result == "Invalid" }
+        let bad = try await fixture.waitForConfigurationState(of: node) {
+          $0?.status?.result == "Invalid"
+        }
         #expect(bad?.status?.errorSummary?.contains("bad") == true)
         #expect(bad?.metadata.annotations == [:])
         #expect(speaker.announcer.current.announcedAddresses[fixture.address] == .all)
@@ -84,7 +89,7 @@ import Testing
       let node = fixture.nodes[0]
       try await fixture.withSpeaker(on: node) { speaker in
         try await speaker.waitUntilAnnouncing([fixture.address])
-        let warned = try await fixture.waitForState(of: node) {
+        let warned = try await fixture.waitForConfigurationState(of: node) {
           $0?.status?.conditions?.last?.reason == "LikelyMistakes"
         }
         #expect(warned?.status?.result == "Valid")
@@ -92,7 +97,7 @@ import Testing
           warned?.status?.conditions?.last?.message.contains("no interface \"eht1\"") == true)
         // The missing interface appears.
         speaker.announcer.setInterfaces(["eth0", "eht1"])
-        _ = try await fixture.waitForState(of: node) {
+        _ = try await fixture.waitForConfigurationState(of: node) {
           $0?.status?.conditions?.last?.reason == "NoWarnings"
         }
       }
@@ -111,7 +116,7 @@ import Testing
           try await fixture.setNode(fixture.nodes[0], ready: false)
           try await second.waitUntilAnnouncing([fixture.address])
           try await first.waitUntilAnnouncing([])
-          let statuses = try await fixture.waitForStatuses("moved") {
+          let statuses = try await fixture.waitForL2Statuses("moved") {
             $0.count == 1 && $0.first?.status?.node == fixture.nodes[1]
           }
           #expect(statuses.count == 1)
@@ -133,11 +138,11 @@ import Testing
       let announcer = FakeLayer2Daemon()
       try await fixture.withSpeaker(on: fixture.nodes[0], announcer: announcer) { speaker in
         try await speaker.waitUntilAnnouncing([fixture.address])
-        _ = try await fixture.waitForStatuses("written") { $0.first?.status != nil }
+        _ = try await fixture.waitForL2Statuses("written") { $0.first?.status != nil }
         #expect(!announcer.current.isStopped)
       }
       #expect(announcer.current.announcedAddresses.isEmpty)
-      #expect(announcer.current.withdrawals == [fixture.address: 1])
+      #expect(announcer.current.withdrawalCounts == [fixture.address: 1])
       #expect(announcer.current.isStopped)
       let left = try await fixture.client.list(ServiceL2Status.self, namespace: fixture.namespace)
       #expect(left.items.isEmpty)
@@ -192,22 +197,22 @@ import Testing
           Service.self, "web", namespace: fixture.namespace)
         try await fixture.setAddresses([other], of: service)
         try await speaker.waitUntilAnnouncing([other])
-        #expect(speaker.announcer.current.withdrawals == [fixture.address: 1])
+        #expect(speaker.announcer.current.withdrawalCounts == [fixture.address: 1])
 
         // The Service no longer has a usable endpoint.
         try await fixture.client.delete(
           EndpointSlice.self, "web-1", namespace: fixture.namespace)
         try await speaker.waitUntilAnnouncing([])
-        _ = try await fixture.waitForStatuses("removed") { $0.isEmpty }
+        _ = try await fixture.waitForL2Statuses("removed") { $0.isEmpty }
 
         try await fixture.client.delete(Service.self, "web", namespace: fixture.namespace)
         try await fixture.createService()
         try await speaker.waitUntilAnnouncing([fixture.address])
-        _ = try await fixture.waitForStatuses("written again") { $0.first?.status != nil }
+        _ = try await fixture.waitForL2Statuses("written again") { $0.first?.status != nil }
         try await fixture.client.delete(
           IPAddressPool.self, "gold", namespace: fixture.namespace)
         try await speaker.waitUntilAnnouncing([])
-        _ = try await fixture.waitForStatuses("removed") { $0.isEmpty }
+        _ = try await fixture.waitForL2Statuses("removed") { $0.isEmpty }
       }
     }
   }
@@ -224,7 +229,7 @@ import Testing
       let service = try await fixture.client.get(Service.self, "web", namespace: fixture.namespace)
       try await fixture.setAddresses([address], of: service)
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
-        await speaker.checks.wait(for: .configuration)
+        await speaker.readinessChecks.wait(for: .configuration)
         _ = try await fixture.client.create(
           ConfigMap(
             metadata: ObjectMeta(name: "config", namespace: fixture.namespace),
@@ -252,16 +257,16 @@ import Testing
         try await speaker.waitUntilAnnouncing([fixture.address])
         #expect(
           speaker.announcer.current.announcedAddresses[fixture.address] == .named(["eth8", "eth9"]))
-        let statuses = try await fixture.waitForStatuses("written") { $0.first?.status != nil }
+        let statuses = try await fixture.waitForL2Statuses("written") { $0.first?.status != nil }
         #expect(statuses.first?.status?.interfaces?.map(\.name) == ["eth9"])
 
         speaker.announcer.setInterfaces(["eth0", "eth8", "eth9"])
-        _ = try await fixture.waitForStatuses("names both") {
+        _ = try await fixture.waitForL2Statuses("names both") {
           $0.first?.status?.interfaces?.map(\.name) == ["eth8", "eth9"]
         }
         speaker.announcer.setInterfaces(["eth0"])
         try await speaker.waitUntilAnnouncing([])
-        _ = try await fixture.waitForStatuses("removed") { $0.isEmpty }
+        _ = try await fixture.waitForL2Statuses("removed") { $0.isEmpty }
       }
     }
   }
@@ -275,7 +280,8 @@ import Testing
       let node = fixture.nodes[0]
       let announcer = FakeLayer2Daemon()
       announcer.setInterfaces([
-        InterfaceStatus(index: 1, name: "eth0", master: "br0", usability: .unusable(.hasMaster)),
+        InterfaceStatus(
+          index: 1, name: "eth0", masterName: "br0", usability: .unusable(.hasMaster)),
         InterfaceStatus(
           index: 2, name: "br0",
           usability: .usable(ResponderInterface(index: 2, name: "br0", macAddress: .zero))),
@@ -286,7 +292,7 @@ import Testing
         for name in ["\(fixture.address)", "node \"\(node)\"", "layer2", cause] {
           #expect(event.message?.contains(name) == true)
         }
-        let warned = try await fixture.waitForState(of: node) {
+        let warned = try await fixture.waitForConfigurationState(of: node) {
           $0?.status?.conditions?.last?.reason == "LikelyMistakes"
         }
         #expect(
@@ -296,7 +302,7 @@ import Testing
         #expect(!speaker.registry.render().contains("metallb_speaker_announced{"))
         announcer.setInterfaces(["eth0"])
         try await speaker.waitUntilAnnouncing([fixture.address])
-        let statuses = try await fixture.waitForStatuses("written") { $0.first?.status != nil }
+        let statuses = try await fixture.waitForL2Statuses("written") { $0.first?.status != nil }
         #expect(statuses.first?.status?.interfaces?.map(\.name) == ["eth0"])
       }
     }
@@ -343,7 +349,7 @@ import Testing
         return
       }
       announcer.kernelAddresses = KernelAddresses(
-        interfaceNames: [address: "kube-ipvs0"], arpIgnore: ["eth0": 0])
+        interfaceNamesByAddress: [address: "kube-ipvs0"], arpIgnoreByLink: ["eth0": 0])
       try await fixture.withSpeaker(on: node, announcer: announcer) { _ in
         let event = try await fixture.waitForEvent(
           "kernelAnswersARP", namespace: "default", about: node)
@@ -363,7 +369,7 @@ import Testing
     try await SpeakerFixture.with(nodes: 1) { fixture in
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
         try await speaker.waitUntilAnnouncing([fixture.address])
-        let before = try await fixture.waitForStatuses("written") { $0.first?.status != nil }
+        let before = try await fixture.waitForL2Statuses("written") { $0.first?.status != nil }
         _ = try await fixture.waitForEvent("nodeAssigned")
         // A configuration change reconciles every Service. Add a second pool with a Service, whose announcement shows
         // that the reconcile has run.
@@ -385,12 +391,14 @@ import Testing
               labels: [EndpointSlice.serviceNameLabel: "zz"]), addressType: "IPv4",
             endpoints: [.init(addresses: ["10.1.0.2"])]))
         try await speaker.waitUntilAnnouncing([fixture.address, address])
-        let after = try await fixture.waitForStatuses("both") { $0.count { $0.status != nil } == 2 }
+        let after = try await fixture.waitForL2Statuses("both") {
+          $0.count { $0.status != nil } == 2
+        }
         #expect(after.contains { $0.metadata == before.first?.metadata })
         let events = try await fixture.client.list(Event.self, namespace: fixture.namespace).items
           .filter { $0.reason == "nodeAssigned" && $0.involvedObject.name == "web" }
         #expect(events.map(\.count) == [1])
-        #expect(speaker.announcer.current.withdrawals.isEmpty)
+        #expect(speaker.announcer.current.withdrawalCounts.isEmpty)
       }
     }
   }
@@ -411,7 +419,7 @@ import Testing
       ] { _ = try await fixture.client.create(object) }
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
         try await speaker.waitUntilAnnouncing([fixture.address])
-        let left = try await fixture.waitForStatuses("cleaned") {
+        let left = try await fixture.waitForL2Statuses("cleaned") {
           $0.count == 1 && $0.first?.status?.node == fixture.nodes[0]
         }
         #expect(left.first?.metadata.ownerReferences.first?.name == "speaker-\(fixture.nodes[0])")
@@ -428,7 +436,7 @@ import Testing
       try await fixture.withSpeaker(
         on: fixture.nodes[0], change: { $0.loadBalancerClass = "example.com/other" }
       ) { _ in
-        _ = try await fixture.waitForStatuses("removed") { $0.isEmpty }
+        _ = try await fixture.waitForL2Statuses("removed") { $0.isEmpty }
       }
     }
   }
@@ -438,7 +446,7 @@ import Testing
       try await fixture.withSpeaker(
         on: fixture.nodes[0], change: { $0.loadBalancerClass = "example.com/ours" }
       ) { speaker in
-        await speaker.checks.wait(for: .configuration)
+        await speaker.readinessChecks.wait(for: .configuration)
         try await fixture.client.delete(Service.self, "web", namespace: fixture.namespace)
         var spec = Service.Spec(type: "LoadBalancer")
         spec.ports = [Service.Port(port: 80)]
@@ -454,7 +462,7 @@ import Testing
 
 extension SpeakerFixture {
   /// Waits until the `ConfigurationState` of a Node's speaker satisfies the condition and returns it.
-  func waitForState(
+  func waitForConfigurationState(
     of node: String, _ condition: (ConfigurationState?) -> Bool
   ) async throws -> ConfigurationState? {
     while true {

@@ -33,9 +33,11 @@ import Testing
         try await speaker.waitUntilAnnouncing([address])
         try await fixture.client.delete(rendered)
         // The `Invalid` result shows that the speaker has seen the deletion.
-        _ = try await fixture.waitForState(of: speaker.node) { $0?.status?.result == "Invalid" }
+        _ = try await fixture.waitForConfigurationState(of: speaker.node) {
+          $0?.status?.result == "Invalid"
+        }
         #expect(speaker.announcer.current.announcedAddresses == [address: .all])
-        #expect(speaker.announcer.current.withdrawals.isEmpty)
+        #expect(speaker.announcer.current.withdrawalCounts.isEmpty)
         #expect(log.lines.filter { $0.level >= .error }.isEmpty)
       }
       #expect(log.lines.filter { $0.level >= .error }.isEmpty)

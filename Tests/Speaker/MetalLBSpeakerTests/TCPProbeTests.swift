@@ -7,7 +7,7 @@ import Testing
 @testable import MetalLBSpeaker
 
 @Suite(.timeLimit(.minutes(1))) struct TCPProbeTests {
-  private final class Echo: ChannelInboundHandler, Sendable {
+  private final class EchoHandler: ChannelInboundHandler, Sendable {
     typealias InboundIn = ByteBuffer
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
@@ -19,7 +19,7 @@ import Testing
     // With `autoRead` off, the server appears hung: the kernel completes handshakes, but nothing responds.
     let server = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
       .serverChannelOption(.autoRead, value: false)
-      .childChannelInitializer { $0.pipeline.addHandler(Echo()) }
+      .childChannelInitializer { $0.pipeline.addHandler(EchoHandler()) }
       .bind(host: "127.0.0.1", port: 0).get()
     let connection = TCPProbe(
       address: try #require(IPAddress("127.0.0.1")),

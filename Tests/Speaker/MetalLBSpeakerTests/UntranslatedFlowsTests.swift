@@ -6,7 +6,7 @@ import Testing
 
 @Suite struct UntranslatedFlowsTests {
   // Captured with kernel 6.18 and kube-proxy 1.34. The addresses are from the documentation ranges.
-  private static let table = """
+  private static let conntrackTable = """
     ipv4     2 udp      17 25 src=192.0.2.7 dst=192.0.2.200 sport=5000 dport=514 [UNREPLIED] src=192.0.2.200 dst=192.0.2.7 sport=514 dport=5000 mark=0 zone=0 use=2
     ipv4     2 udp      17 25 src=192.0.2.8 dst=192.0.2.200 sport=5000 dport=514 [UNREPLIED] src=10.42.1.7 dst=10.42.1.1 sport=5140 dport=41234 mark=0 zone=0 use=2
     ipv4     2 udp      17 25 src=192.0.2.7 dst=192.0.2.201 sport=5000 dport=514 [UNREPLIED] src=192.0.2.201 dst=192.0.2.7 sport=514 dport=5000 mark=0 zone=0 use=2
@@ -18,7 +18,7 @@ import Testing
 
   @Test func `Reports only UDP flows that are not translated`() {
     let addresses = ["192.0.2.200", "2001:db8::200"].compactMap { IPAddress($0) }
-    let flows = UntranslatedFlows.flows(to: addresses, in: Array(Self.table.utf8))
+    let flows = UntranslatedFlows.flows(to: addresses, in: Array(Self.conntrackTable.utf8))
     #expect(
       flows == [
         SpeakerResponse.Flow(from: "192.0.2.7", fromPort: 5000, to: "192.0.2.200", port: 514),

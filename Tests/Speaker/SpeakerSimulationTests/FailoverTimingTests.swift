@@ -8,7 +8,7 @@ import Testing
   typealias Outage = SpeakerSimulation.Outage
 
   /// Returns a converged cluster. The seed also shifts the phase of the heartbeats.
-  private func cluster(
+  private func makeConvergedCluster(
     _ nodes: Int, seed: UInt64, parameters: MemberlistParameters = .lan,
     hasLinkAddresses: Bool = false
   ) throws -> SpeakerSimulation {
@@ -22,7 +22,7 @@ import Testing
     return simulation
   }
 
-  private func owners(_ simulation: SpeakerSimulation) -> [IPAddress: [Int]] {
+  private func ownersByAddress(in simulation: SpeakerSimulation) -> [IPAddress: [Int]] {
     simulation.services.values.reduce(into: [:]) {
       $0[$1.address] = simulation.owners(of: $1.address)
     }
@@ -37,14 +37,14 @@ import Testing
   }
 
   private func nodeOwningAddresses(in simulation: SpeakerSimulation) throws -> Int {
-    let owners = owners(simulation).values.joined()
+    let owners = ownersByAddress(in: simulation).values.joined()
     return try #require(owners.max())
   }
 
   private func expectNoMove(nodes: Int, outage: Outage, seed: UInt64) throws {
-    var simulation = try cluster(nodes, seed: seed, hasLinkAddresses: seed % 2 == 1)
+    var simulation = try makeConvergedCluster(nodes, seed: seed, hasLinkAddresses: seed % 2 == 1)
     let (before, time, node) = (
-      owners(simulation), simulation.now, try nodeOwningAddresses(in: simulation)
+      ownersByAddress(in: simulation), simulation.now, try nodeOwningAddresses(in: simulation)
     )
     for milliseconds in [3100, 1000, 3000] {
       simulation.run(for: .milliseconds(milliseconds), during: outage, of: node)
@@ -96,8 +96,8 @@ import Testing
   func `A node that was isolated for four seconds takes no address from other nodes (long)`(
     nodes: Int, seed: UInt64
   ) throws {
-    var simulation = try cluster(nodes, seed: seed)
-    let (before, time) = (owners(simulation), simulation.now)
+    var simulation = try makeConvergedCluster(nodes, seed: seed)
+    let (before, time) = (ownersByAddress(in: simulation), simulation.now)
     simulation.run(for: .milliseconds(3700), during: .bothDirections, of: 0)
     simulation.run(for: .seconds(5))
     #expect(takeovers(in: simulation, from: before, since: time).allSatisfy { $0.node != 0 })
@@ -106,7 +106,7 @@ import Testing
 
   @Test(arguments: [2, 3, 5])
   func `With the fast profile, addresses move within a second`(nodes: Int) throws {
-    var simulation = try cluster(nodes, seed: 1, parameters: .fast)
+    var simulation = try makeConvergedCluster(nodes, seed: 1, parameters: .fast)
     expectFailover(
       of: try nodeOwningAddresses(in: simulation), in: &simulation, within: .seconds(1))
   }
@@ -117,16 +117,16 @@ import Testing
   func `No address changes owner while only the gossip interface is down (long)`(nodes: Int)
     throws
   {
-    var simulation = try cluster(nodes, seed: 1, hasLinkAddresses: true)
+    var simulation = try makeConvergedCluster(nodes, seed: 1, hasLinkAddresses: true)
     let (before, time, node) = (
-      owners(simulation), simulation.now, try nodeOwningAddresses(in: simulation)
+      ownersByAddress(in: simulation), simulation.now, try nodeOwningAddresses(in: simulation)
     )
     simulation.network.partition([node], from: Set(0..<nodes))
     // Gossip removes a dead member from its table after 30 seconds.
     simulation.run(for: .seconds(45))
     simulation.run(for: .seconds(3), during: .bothDirections, of: node)
     simulation.run(for: .seconds(2))
-    #expect(owners(simulation) == before)
+    #expect(ownersByAddress(in: simulation) == before)
     simulation.heal()
     simulation.run(for: .seconds(5))
     #expect(takeovers(in: simulation, from: before, since: time) == [])
@@ -135,7 +135,7 @@ import Testing
 
   @Test(arguments: [2, 3])
   func `A node that crashes while its gossip interface is down is replaced`(nodes: Int) throws {
-    var simulation = try cluster(nodes, seed: 2, hasLinkAddresses: true)
+    var simulation = try makeConvergedCluster(nodes, seed: 2, hasLinkAddresses: true)
     let node = try nodeOwningAddresses(in: simulation)
     simulation.network.partition([node], from: Set(0..<nodes))
     simulation.run(for: .seconds(10))
@@ -146,7 +146,7 @@ import Testing
   func `A node that loses gossip and the API server yields its addresses once it is not ready`(
     nodes: Int
   ) throws {
-    var simulation = try cluster(nodes, seed: 3, hasLinkAddresses: true)
+    var simulation = try makeConvergedCluster(nodes, seed: 3, hasLinkAddresses: true)
     let node = try nodeOwningAddresses(in: simulation)
     let others = (0..<nodes).filter { $0 != node }
     simulation.network.partition([node], from: Set(others))
@@ -155,7 +155,7 @@ import Testing
     simulation.markNotReady(node)
     for _ in 0..<15 {
       simulation.run(for: .seconds(1))
-      for (address, owners) in owners(simulation) {
+      for (address, owners) in ownersByAddress(in: simulation) {
         #expect(owners == [simulation.leader(of: address, among: others)])
       }
     }
@@ -168,8 +168,8 @@ import Testing
 
   @Test(arguments: [2, 3, 5])
   func `No address moves when all speakers restart together`(nodes: Int) throws {
-    var simulation = try cluster(nodes, seed: 1)
-    let (before, time) = (owners(simulation), simulation.now)
+    var simulation = try makeConvergedCluster(nodes, seed: 1)
+    let (before, time) = (ownersByAddress(in: simulation), simulation.now)
     for node in 0..<nodes { simulation.terminate(node, after: .milliseconds(300)) }
     simulation.run(for: .seconds(2))
     for node in 0..<nodes {
@@ -188,8 +188,8 @@ import Testing
   func `No address moves when two of three speakers restart together`(first: Int, second: Int)
     throws
   {
-    var simulation = try cluster(3, seed: 1)
-    let (before, time) = (owners(simulation), simulation.now)
+    var simulation = try makeConvergedCluster(3, seed: 1)
+    let (before, time) = (ownersByAddress(in: simulation), simulation.now)
     for node in [first, second] { simulation.terminate(node, after: .milliseconds(300)) }
     simulation.run(for: .seconds(2))
     for node in [first, second] {
@@ -201,7 +201,7 @@ import Testing
   }
 
   @Test func `A speaker takes over when the speakers that it waits for do not start`() throws {
-    var simulation = try cluster(3, seed: 1)
+    var simulation = try makeConvergedCluster(3, seed: 1)
     for node in 0..<3 { simulation.terminate(node, after: .milliseconds(300)) }
     simulation.run(for: .seconds(2))
     try simulation.boot(0)
@@ -216,7 +216,7 @@ import Testing
   /// A member that missed the node's return would keep answering for that node's addresses for several seconds.
   @Test(arguments: 0..<3 as Range<UInt64>)
   func `All members immediately accept a speaker that they had declared dead`(seed: UInt64) throws {
-    var simulation = try cluster(5, seed: seed)
+    var simulation = try makeConvergedCluster(5, seed: seed)
     let node = try nodeOwningAddresses(in: simulation)
     simulation.cutPower(node)
     simulation.run(for: .seconds(9))

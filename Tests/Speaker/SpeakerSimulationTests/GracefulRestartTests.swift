@@ -6,7 +6,7 @@ import Testing
 /// Tests graceful restart, in which speakers probe the kernels of silent nodes. The tests use memberlist's default
 /// timing and an unreachable timeout of zero, as with `nodeFailure: Fast`.
 @Suite struct GracefulRestartTests {
-  private func cluster(_ nodes: Int, seed: UInt64) throws -> SpeakerSimulation {
+  private func makeConvergedCluster(_ nodes: Int, seed: UInt64) throws -> SpeakerSimulation {
     var parameters = MemberlistParameters.lan
     parameters.unreachableTimeout = .zero
     var simulation = try SpeakerSimulation(
@@ -47,7 +47,7 @@ import Testing
   func `A rolling restart moves no address and leaves none unanswered (long)`(
     seed: UInt64, nodes: Int
   ) throws {
-    var simulation = try cluster(nodes, seed: seed)
+    var simulation = try makeConvergedCluster(nodes, seed: seed)
     let known = nodesCachedByClient(simulation)
     let time = simulation.now
     for node in 0..<nodes {
@@ -67,7 +67,7 @@ import Testing
   func `A crashed speaker keeps its addresses and other nodes soon answer on its behalf (long)`(
     seed: UInt64, row: (nodes: Int, seconds: Int)
   ) throws {
-    var simulation = try cluster(row.nodes, seed: seed)
+    var simulation = try makeConvergedCluster(row.nodes, seed: seed)
     let known = nodesCachedByClient(simulation)
     let time = simulation.now
     simulation.kill(0)
@@ -83,7 +83,7 @@ import Testing
   func `The addresses of a node that loses power fail over within a second (long)`(
     seed: UInt64, nodes: Int
   ) throws {
-    var simulation = try cluster(nodes, seed: seed)
+    var simulation = try makeConvergedCluster(nodes, seed: seed)
     simulation.cutPower(1)
     expectOutage(of: &simulation, for: .seconds(10), atMost: .seconds(1))
     #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
@@ -95,7 +95,7 @@ import Testing
 
   @Test(arguments: 0..<5 as Range<UInt64>)
   func `A node that fails while its speaker restarts is replaced immediately`(seed: UInt64) throws {
-    var simulation = try cluster(3, seed: seed)
+    var simulation = try makeConvergedCluster(3, seed: seed)
     simulation.terminate(0, after: .milliseconds(300))
     simulation.run(for: .seconds(3))
     simulation.cutPower(0)
@@ -105,7 +105,7 @@ import Testing
 
   @Test(arguments: 0..<5 as Range<UInt64>)
   func `A third node answers for a restarting speaker if its helper fails`(seed: UInt64) throws {
-    var simulation = try cluster(4, seed: seed)
+    var simulation = try makeConvergedCluster(4, seed: seed)
     simulation.terminate(0, after: .milliseconds(300))
     simulation.run(for: .seconds(3))
     simulation.cutPower(1)
@@ -117,7 +117,7 @@ import Testing
 
   @Test(arguments: 0..<5 as Range<UInt64>)
   func `A speaker that does not return loses its addresses after 30 seconds`(seed: UInt64) throws {
-    var simulation = try cluster(3, seed: seed)
+    var simulation = try makeConvergedCluster(3, seed: seed)
     simulation.kill(0)
     expectOutage(of: &simulation, for: .seconds(25), atMost: .milliseconds(700))
     #expect(!simulation.hasExpectedOwners)
@@ -129,7 +129,7 @@ import Testing
   func `An address is withdrawn when it loses its endpoints while its owner's speaker is down`(
     seed: UInt64
   ) throws {
-    var simulation = try cluster(3, seed: seed)
+    var simulation = try makeConvergedCluster(3, seed: seed)
     simulation.kill(0)
     simulation.run(for: .seconds(2))
     for service in simulation.services.keys { simulation.setEndpoint(false, of: service) }
@@ -139,7 +139,7 @@ import Testing
 
   @Test(arguments: 0..<5 as Range<UInt64>)
   func `The client learns the new MAC address of a node that restarts`(seed: UInt64) throws {
-    var simulation = try cluster(3, seed: seed)
+    var simulation = try makeConvergedCluster(3, seed: seed)
     simulation.terminate(0, after: .milliseconds(300))
     simulation.run(for: .seconds(2))
     simulation.setInterface(of: 0, isPresent: true)

@@ -23,11 +23,11 @@ import Testing
       owner = try #require(simulation.owners(of: address).first)
     }
 
-    mutating func resumesServing(within limit: Duration) -> Bool {
+    mutating func runUntilServingResumes(within limit: Duration) -> Bool {
       !simulation.isEverythingServed && simulation.run(until: \.isEverythingServed, within: limit)
     }
 
-    mutating func recovers() -> Bool {
+    mutating func runUntilOwnersRecover() -> Bool {
       simulation.run(until: \.hasExpectedOwners, within: .seconds(20))
     }
 
@@ -43,19 +43,19 @@ import Testing
     }
   }
 
-  private static let clusters: [(nodes: Int, seed: UInt64)] = [(2, 0), (3, 1), (3, 2), (5, 3)]
+  private static let clusterCases: [(nodes: Int, seed: UInt64)] = [(2, 0), (3, 1), (3, 2), (5, 3)]
 
-  @Test(arguments: clusters, [true, false])
+  @Test(arguments: clusterCases, [true, false])
   func `Addresses leave a node within a second after its containers stop`(
     row: (nodes: Int, seed: UInt64), gracefully: Bool
   ) throws {
     var cluster = try Cluster(row.nodes, seed: row.seed)
     cluster.simulation.stopContainers(cluster.owner, gracefully: gracefully)
-    #expect(cluster.resumesServing(within: .seconds(1)) == true)
+    #expect(cluster.runUntilServingResumes(within: .seconds(1)) == true)
     cluster.simulation.run(for: .seconds(2))
     cluster.simulation.workloads?.nodesWithStoppedPods = []
     try cluster.simulation.boot(cluster.owner)
-    #expect(cluster.recovers() == true)
+    #expect(cluster.runUntilOwnersRecover() == true)
   }
 
   @Test(arguments: 0..<12 as Range<UInt64>)
@@ -64,14 +64,14 @@ import Testing
   ) throws {
     var cluster = try Cluster(2 + Int(seed % 4), seed: seed)
     cluster.simulation.setHung(cluster.owner, true)
-    #expect(cluster.resumesServing(within: .seconds(5)) == true)
+    #expect(cluster.runUntilServingResumes(within: .seconds(5)) == true)
     cluster.simulation.run(for: .seconds(Int(seed % 3) * 3))
     #expect(cluster.simulation.isEverythingServed)
     cluster.simulation.setHung(cluster.owner, false)
-    #expect(cluster.recovers() == true)
+    #expect(cluster.runUntilOwnersRecover() == true)
   }
 
-  @Test(arguments: clusters)
+  @Test(arguments: clusterCases)
   func `Short hangs, a stalled speaker and a speaker restart move no address`(
     row: (nodes: Int, seed: UInt64)
   ) throws {
@@ -111,15 +111,15 @@ import Testing
     #expect(moves == [])
   }
 
-  @Test(arguments: clusters)
+  @Test(arguments: clusterCases)
   func `Addresses leave a node without kube-proxy's rules until the rules are back`(
     row: (nodes: Int, seed: UInt64)
   ) throws {
     var cluster = try Cluster(row.nodes, seed: row.seed)
     cluster.simulation.workloads?.nodesWithoutProxyRules = [cluster.owner]
-    #expect(cluster.resumesServing(within: .seconds(10)) == true)
+    #expect(cluster.runUntilServingResumes(within: .seconds(10)) == true)
     cluster.simulation.workloads?.nodesWithoutProxyRules = []
-    #expect(cluster.recovers() == true)
+    #expect(cluster.runUntilOwnersRecover() == true)
   }
 
   @Test func `Every address keeps an owner when all nodes lose kube-proxy's rules`() throws {

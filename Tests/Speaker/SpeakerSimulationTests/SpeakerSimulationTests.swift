@@ -6,7 +6,7 @@ import Testing
 
 @Suite struct SpeakerSimulationTests {
   /// Returns a cluster that has converged, so that every address has its owner.
-  private func cluster(
+  private func makeConvergedCluster(
     _ nodes: Int, services: Int = 12,
     peerIdentification: SpeakerSimulation.PeerIdentification = .nodeAddresses, seed: UInt64
   ) throws -> SpeakerSimulation {
@@ -26,14 +26,14 @@ import Testing
 
   @Test(arguments: 0..<5 as Range<UInt64>)
   func `The addresses of a crashed node fail over within two seconds`(seed: UInt64) throws {
-    var simulation = try cluster(3, seed: seed)
+    var simulation = try makeConvergedCluster(3, seed: seed)
     simulation.cutPower(0)
     runToConvergence(&simulation, within: .seconds(2))
   }
 
   @Test(arguments: 0..<5 as Range<UInt64>)
   func `Losing a node does not move the addresses of other nodes`(seed: UInt64) throws {
-    var simulation = try cluster(4, seed: seed)
+    var simulation = try makeConvergedCluster(4, seed: seed)
     let lost = simulation.services.values.map(\.address).filter { simulation.owners(of: $0) == [1] }
     let time = simulation.now
     simulation.kill(1)
@@ -45,7 +45,7 @@ import Testing
 
   @Test(arguments: 0..<5 as Range<UInt64>)
   func `A starting node does not answer for addresses that other nodes own`(seed: UInt64) throws {
-    var simulation = try cluster(3, seed: seed)
+    var simulation = try makeConvergedCluster(3, seed: seed)
     for node in 0..<3 {
       simulation.kill(node)
       simulation.run(for: .seconds(5))
@@ -62,7 +62,7 @@ import Testing
 
   @Test(arguments: 0..<5 as Range<UInt64>)
   func `Every address has an owner while a node shuts down gracefully`(seed: UInt64) throws {
-    var simulation = try cluster(3, seed: seed)
+    var simulation = try makeConvergedCluster(3, seed: seed)
     simulation.terminate(2)
     for _ in 0..<400 {
       simulation.run(for: .milliseconds(10))
@@ -76,7 +76,7 @@ import Testing
   @Test(arguments: 0..<5 as Range<UInt64>)
   func `A node whose link goes down hands over all its addresses using gossip`(seed: UInt64) throws
   {
-    var simulation = try cluster(3, seed: seed)
+    var simulation = try makeConvergedCluster(3, seed: seed)
     simulation.setLink(of: 1, isUp: false)
     let isMoved = simulation.run(
       until: { simulation in
@@ -94,7 +94,7 @@ import Testing
   func `Each address has one owner when gossip is partitioned but the link is shared`(
     seed: UInt64, peerIdentification: SpeakerSimulation.PeerIdentification
   ) throws {
-    var simulation = try cluster(4, peerIdentification: peerIdentification, seed: seed)
+    var simulation = try makeConvergedCluster(4, peerIdentification: peerIdentification, seed: seed)
     simulation.network.partition([0, 1], from: [2, 3])
     simulation.run(for: .seconds(8))
     // Gossip alone would make each partition announce all addresses, but each sees the other's announcements on the
@@ -113,10 +113,10 @@ import Testing
   /// The dead node would be the leader for some addresses, and only the API server can confirm that it is dead.
   @Test(arguments: SpeakerSimulation.PeerIdentification.allCases, [false, true])
   func `Two forged frames per second do not stop announcements (long)`(
-    peerIdentification: SpeakerSimulation.PeerIdentification, borrowsHardwareAddress: Bool
+    peerIdentification: SpeakerSimulation.PeerIdentification, spoofsMACAddress: Bool
   ) throws {
     for impersonated in 0..<4 {
-      var simulation = try cluster(4, peerIdentification: peerIdentification, seed: 1)
+      var simulation = try makeConvergedCluster(4, peerIdentification: peerIdentification, seed: 1)
       simulation.cutPower(0)
       simulation.run(for: .seconds(2))
       let addresses = simulation.services.values.map(\.address)
@@ -125,7 +125,7 @@ import Testing
         if tick % 5 == 0 {
           for address in addresses {
             simulation.forgeClaim(
-              for: address, as: impersonated, spoofsMACAddress: borrowsHardwareAddress)
+              for: address, as: impersonated, spoofsMACAddress: spoofsMACAddress)
           }
         }
         simulation.run(for: .milliseconds(100))
@@ -144,7 +144,8 @@ import Testing
   func `A host that claims every new address cannot prevent announcements`(
     peerIdentification: SpeakerSimulation.PeerIdentification
   ) throws {
-    var simulation = try cluster(3, services: 1, peerIdentification: peerIdentification, seed: 2)
+    var simulation = try makeConvergedCluster(
+      3, services: 1, peerIdentification: peerIdentification, seed: 2)
     simulation.addService()
     for _ in 0..<200 {
       for address in simulation.services.values.map(\.address) {
@@ -160,7 +161,8 @@ import Testing
   func `No address is lost when an interface appears on all nodes at about the same time`(
     seed: UInt64, peerIdentification: SpeakerSimulation.PeerIdentification
   ) throws {
-    var simulation = try cluster(3, services: 4, peerIdentification: peerIdentification, seed: seed)
+    var simulation = try makeConvergedCluster(
+      3, services: 4, peerIdentification: peerIdentification, seed: seed)
     for node in 0..<3 { simulation.setInterface(of: node, isPresent: false) }
     for _ in 0..<8 { simulation.addService() }
     simulation.run(for: .seconds(2))
@@ -192,7 +194,7 @@ import Testing
   func `A node rejoins the cluster when its kernel stops rejecting gossip`(seed: UInt64)
     throws
   {
-    var simulation = try cluster(3, seed: seed)
+    var simulation = try makeConvergedCluster(3, seed: seed)
     simulation.network.sendRejectingNodes = [0]
     simulation.run(for: .seconds(5))
     simulation.heal()
@@ -201,7 +203,7 @@ import Testing
 
   @Test(arguments: 0..<3 as Range<UInt64>)
   func `A node that loses the API server keeps its announcements`(seed: UInt64) throws {
-    var simulation = try cluster(3, seed: seed)
+    var simulation = try makeConvergedCluster(3, seed: seed)
     simulation.network.apiDisconnectedNodes = [0, 1, 2]
     let (moves, frames) = (simulation.moves.count, simulation.gratuitousFrameCount)
     for service in simulation.services.keys { simulation.setEndpoint(false, of: service) }
@@ -218,7 +220,7 @@ import Testing
     await withTaskGroup(of: Void.self) { group in
       for worker in 0..<2 as Range<UInt64> {
         group.addTask {
-          let failures = await Self.onThread {
+          let failures = await Self.runOnDedicatedThread {
             stride(from: first + worker, to: first + count, by: 2).compactMap { seed in
               do {
                 _ = try FaultScenario.run(seed: seed)
@@ -237,7 +239,9 @@ import Testing
 
   /// Runs `body` on its own thread. It takes about a minute and would otherwise occupy one of the few cooperative
   /// threads that other tests need.
-  private static func onThread(_ body: @escaping @Sendable () -> [String]) async -> [String] {
+  private static func runOnDedicatedThread(_ body: @escaping @Sendable () -> [String]) async
+    -> [String]
+  {
     await withCheckedContinuation { continuation in
       Thread.detachNewThread { continuation.resume(returning: body()) }
     }

@@ -13,7 +13,7 @@ package struct BGPSimulation {
     /// Incremented on every start, so that events for an earlier process never reach a later process.
     var processGeneration = 0
     var stateMachine: BGPStateMachine?
-    var timers: [BGPStateMachine.Timer: Int] = [:]
+    var timerGenerations: [BGPStateMachine.Timer: Int] = [:]
     var isLinkUp = true
     /// The desired routes, keyed by Service number.
     var desiredRoutes: [Int: AnnouncementAttributes] = [:]
@@ -23,11 +23,11 @@ package struct BGPSimulation {
   struct TCPConnection {
     var node: Int
     var processGeneration: Int
-    var connection: ConnectionID?
+    var connectionID: ConnectionID?
     var isOpenAtNode = true
     var isOpenAtRouter = false
     var queuedSegments: [(segment: Segment, isToRouter: Bool)] = []
-    var lastArrival: [Bool: ContinuousClock.Instant] = [:]
+    var lastArrivalByDirection: [Bool: ContinuousClock.Instant] = [:]
   }
 
   enum Segment {
@@ -40,13 +40,13 @@ package struct BGPSimulation {
 
   private struct Event: Comparable {
     var time: ContinuousClock.Instant
-    var number: Int
+    var sequenceNumber: Int
     var kind: EventKind
 
     static func < (left: Self, right: Self) -> Bool {
-      (left.time, left.number) < (right.time, right.number)
+      (left.time, left.sequenceNumber) < (right.time, right.sequenceNumber)
     }
-    static func == (left: Self, right: Self) -> Bool { left.number == right.number }
+    static func == (left: Self, right: Self) -> Bool { left.sequenceNumber == right.sequenceNumber }
   }
 
   private enum EventKind {
@@ -74,7 +74,7 @@ package struct BGPSimulation {
   package var acceptsConnections = false
 
   package init(
-    nodes count: Int, router behavior: Behavior, seed: UInt64,
+    nodes count: Int, router behavior: RouterBehavior, seed: UInt64,
     onTick: @escaping (inout BGPSimulation) throws -> Void = { _ in }
   ) {
     now = start
@@ -115,10 +115,10 @@ package struct BGPSimulation {
 
   private mutating func enqueue(_ kind: EventKind, at time: ContinuousClock.Instant) {
     lastSequenceNumber += 1
-    eventQueue.insert(Event(time: time, number: lastSequenceNumber, kind: kind))
+    eventQueue.insert(Event(time: time, sequenceNumber: lastSequenceNumber, kind: kind))
   }
 
-  private mutating func random(_ range: ClosedRange<Duration>) -> Duration {
+  private mutating func randomDuration(in range: ClosedRange<Duration>) -> Duration {
     let span = Int64((range.upperBound - range.lowerBound) / .microseconds(1))
     return range.lowerBound + .microseconds(Int64.random(in: 0...span, using: &generator))
   }
@@ -132,10 +132,12 @@ package struct BGPSimulation {
       let watch = onTick
       do { try watch(&self) } catch { failure = error }
     case .timer(let node, let process, let timer, let generation):
-      guard nodes[node].processGeneration == process, nodes[node].timers[timer] == generation else {
+      guard nodes[node].processGeneration == process,
+        nodes[node].timerGenerations[timer] == generation
+      else {
         return
       }
-      nodes[node].timers[timer] = nil
+      nodes[node].timerGenerations[timer] = nil
       updateStateMachine(node) { $0.timerFired(timer, now: $1) }
     case .sent(let node, let process, let connection, let count):
       guard nodes[node].processGeneration == process else { return }
@@ -165,9 +167,9 @@ package struct BGPSimulation {
       return
     }
     let earliest = max(
-      now + random(.microseconds(100)...(.milliseconds(2))),
-      tcpConnections[tcpConnection]?.lastArrival[isToRouter] ?? now)
-    tcpConnections[tcpConnection]?.lastArrival[isToRouter] = earliest
+      now + randomDuration(in: .microseconds(100)...(.milliseconds(2))),
+      tcpConnections[tcpConnection]?.lastArrivalByDirection[isToRouter] ?? now)
+    tcpConnections[tcpConnection]?.lastArrivalByDirection[isToRouter] = earliest
     enqueue(.arrival(tcpConnection: tcpConnection, segment, isToRouter: isToRouter), at: earliest)
   }
 
@@ -212,12 +214,12 @@ package struct BGPSimulation {
         (accepted, actions) = response
       }
       guard let accepted else { return send(.end, on: id, isToRouter: true) }
-      tcpConnections[id]?.connection = accepted
+      tcpConnections[id]?.connectionID = accepted
       send(.accept, on: id, isToRouter: true)
       perform(actions, of: tcpConnection.node)
     case .accept, .data, .end:
       // The host responds with a RST if the process has exited.
-      guard isSameProcess, tcpConnection.isOpenAtNode, let connection = tcpConnection.connection
+      guard isSameProcess, tcpConnection.isOpenAtNode, let connection = tcpConnection.connectionID
       else {
         if case .end = segment { return }
         return send(.end, on: id, isToRouter: true)
@@ -280,27 +282,27 @@ package struct BGPSimulation {
       case .connect(let connection, _):
         lastSequenceNumber += 1
         tcpConnections[lastSequenceNumber] = TCPConnection(
-          node: node, processGeneration: nodes[node].processGeneration, connection: connection)
+          node: node, processGeneration: nodes[node].processGeneration, connectionID: connection)
         send(.connect, on: lastSequenceNumber, isToRouter: true)
       case .send(let bytes, let connection):
         guard let tcpConnection = tcpConnection(of: connection, node) else { continue }
         send(.data(bytes), on: tcpConnection, isToRouter: true)
         enqueue(
           .sent(node: node, process: nodes[node].processGeneration, connection, bytes.count),
-          after: random(.zero...(.milliseconds(1))))
+          after: randomDuration(in: .zero...(.milliseconds(1))))
       case .close(let connection):
         guard let tcpConnection = tcpConnection(of: connection, node) else { continue }
         tcpConnections[tcpConnection]?.isOpenAtNode = false
         send(.end, on: tcpConnection, isToRouter: true)
       case .setTimer(let timer, let delay):
         lastSequenceNumber += 1
-        nodes[node].timers[timer] = lastSequenceNumber
+        nodes[node].timerGenerations[timer] = lastSequenceNumber
         enqueue(
           .timer(
             node: node, process: nodes[node].processGeneration, timer,
             generation: lastSequenceNumber),
-          after: random(delay))
-      case .cancelTimer(let timer): nodes[node].timers[timer] = nil
+          after: randomDuration(in: delay))
+      case .cancelTimer(let timer): nodes[node].timerGenerations[timer] = nil
       case .report: break
       }
     }
@@ -308,7 +310,7 @@ package struct BGPSimulation {
 
   private func tcpConnection(of connection: ConnectionID, _ node: Int) -> Int? {
     tcpConnections.first {
-      $0.value.connection == connection && $0.value.node == node && $0.value.isOpenAtNode
+      $0.value.connectionID == connection && $0.value.node == node && $0.value.isOpenAtNode
         && $0.value.processGeneration == nodes[node].processGeneration
     }?.key
   }
@@ -320,7 +322,7 @@ package struct BGPSimulation {
     guard nodes[node].stateMachine == nil else { return }
     nodes[node].isHostUp = true
     nodes[node].processGeneration += 1
-    nodes[node].timers = [:]
+    nodes[node].timerGenerations = [:]
     nodes[node].stateMachine = BGPStateMachine()
     var settings = PeerSettings(
       name: "router", endpoint: .address(.v4(Self.routerAddress)), localAS: 64512,

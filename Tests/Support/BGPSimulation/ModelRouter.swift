@@ -16,7 +16,7 @@ struct ModelRouter {
     var isIncoming: Bool
     var phase = Phase.openSent
     var stream = MessageStream()
-    var open: OpenMessage?
+    var receivedOpen: OpenMessage?
     var holdDeadline: ContinuousClock.Instant
     var nextKeepalive: ContinuousClock.Instant
   }
@@ -24,8 +24,8 @@ struct ModelRouter {
   struct Neighbor {
     var sessions: [Int: Session] = [:]
     var routes: [CIDRBlock: Route] = [:]
-    var staleUntil: ContinuousClock.Instant?
-    var rejectsUntil: ContinuousClock.Instant?
+    var staleRouteDeadline: ContinuousClock.Instant?
+    var idleHoldDeadline: ContinuousClock.Instant?
     var nextConnectTime: ContinuousClock.Instant?
 
     var establishedConnection: Int? { sessions.first { $0.value.phase == .established }?.key }
@@ -37,7 +37,7 @@ struct ModelRouter {
     case connect(node: Int)
   }
 
-  let behavior: BGPSimulation.Behavior
+  let behavior: BGPSimulation.RouterBehavior
   private(set) var neighbors: [Neighbor]
   private(set) var output: [Output] = []
 
@@ -45,7 +45,7 @@ struct ModelRouter {
   static let holdTime = Duration.seconds(9)
   private static let identifier = IPv4Address(rawValue: 0x0a00_00fe)
 
-  init(_ behavior: BGPSimulation.Behavior, nodes: Int) {
+  init(_ behavior: BGPSimulation.RouterBehavior, nodes: Int) {
     self.behavior = behavior
     neighbors = Array(repeating: Neighbor(), count: nodes)
   }
@@ -62,8 +62,8 @@ struct ModelRouter {
     _ tcpConnection: Int, node: Int, isIncoming: Bool, now: ContinuousClock.Instant
   ) -> Bool {
     let neighbor = neighbors[node]
-    if let until = neighbor.rejectsUntil, now < until { return false }
-    if behavior.rejectsWhileRetainingRoutes, neighbor.staleUntil != nil { return false }
+    if let until = neighbor.idleHoldDeadline, now < until { return false }
+    if behavior.rejectsWhileRetainingRoutes, neighbor.staleRouteDeadline != nil { return false }
     neighbors[node].sessions[tcpConnection] = Session(
       isIncoming: isIncoming, holdDeadline: now + .seconds(60), nextKeepalive: now + .seconds(60))
     var bytes: [UInt8] = []
@@ -106,16 +106,17 @@ struct ModelRouter {
   private mutating func handleSessionLoss(
     _ node: Int, _ session: Session, retainingRoutes: Bool, _ now: ContinuousClock.Instant
   ) {
-    guard retainingRoutes, behavior.retainsRoutes, let restart = session.open?.gracefulRestart
+    guard retainingRoutes, behavior.retainsRoutes,
+      let restart = session.receivedOpen?.gracefulRestart
     else {
       neighbors[node].routes = [:]
-      neighbors[node].staleUntil = nil
+      neighbors[node].staleRouteDeadline = nil
       return
     }
     // Routes that were already stale are not retained a second time (RFC 4724 §4.2).
     neighbors[node].routes = neighbors[node].routes.filter { !$0.value.isStale }
     for prefix in neighbors[node].routes.keys { neighbors[node].routes[prefix]?.isStale = true }
-    neighbors[node].staleUntil = now + .seconds(Int(restart.restartTime))
+    neighbors[node].staleRouteDeadline = now + .seconds(Int(restart.restartTime))
   }
 
   // MARK: Messages
@@ -136,7 +137,7 @@ struct ModelRouter {
       case (.established, .update(let update)): learn(update.message, node: node)
       case (.established, .keepalive): break
       case (_, .notification(let notification)):
-        if notification.code != 6 { neighbors[node].rejectsUntil = now + behavior.idleHoldTime }
+        if notification.code != 6 { neighbors[node].idleHoldDeadline = now + behavior.idleHoldTime }
         closeSession(tcpConnection, node: node, nil, now: now)
       default:
         closeSession(tcpConnection, node: node, NotificationMessage(code: 5, subcode: 0), now: now)
@@ -166,7 +167,7 @@ struct ModelRouter {
       }
     }
     guard neighbors[node].sessions[tcpConnection] != nil else { return }
-    neighbors[node].sessions[tcpConnection]?.open = open
+    neighbors[node].sessions[tcpConnection]?.receivedOpen = open
     neighbors[node].sessions[tcpConnection]?.phase = .openConfirm
     neighbors[node].sessions[tcpConnection]?.nextKeepalive = now + Self.holdTime / 3
     sendKeepalive(on: tcpConnection)
@@ -181,10 +182,11 @@ struct ModelRouter {
   private mutating func establish(_ tcpConnection: Int, node: Int) {
     neighbors[node].sessions[tcpConnection]?.phase = .established
     // RFC 4724 §4.2: if the node did not preserve its forwarding state, its routes are removed immediately.
-    let families = neighbors[node].sessions[tcpConnection]?.open?.gracefulRestart?.families ?? []
+    let families =
+      neighbors[node].sessions[tcpConnection]?.receivedOpen?.gracefulRestart?.families ?? []
     if !families.contains(where: { $0.preservesForwarding }) { neighbors[node].routes = [:] }
     // From now on, stale routes are removed by End-of-RIB instead of the restart timer.
-    neighbors[node].staleUntil = nil
+    neighbors[node].staleRouteDeadline = nil
   }
 
   private mutating func learn(_ update: UpdateMessage, node: Int) {
@@ -202,14 +204,14 @@ struct ModelRouter {
   /// Processes the timers that are due. The simulation calls this ten times a second.
   mutating func tick(now: ContinuousClock.Instant) {
     for node in neighbors.indices {
-      if let until = neighbors[node].staleUntil, now >= until {
+      if let until = neighbors[node].staleRouteDeadline, now >= until {
         neighbors[node].routes = neighbors[node].routes.filter { !$0.value.isStale }
-        neighbors[node].staleUntil = nil
+        neighbors[node].staleRouteDeadline = nil
       }
       for (tcpConnection, session) in neighbors[node].sessions.sorted(by: { $0.key < $1.key }) {
         if now >= session.holdDeadline {
           if session.phase == .established {
-            neighbors[node].rejectsUntil = now + behavior.idleHoldTime
+            neighbors[node].idleHoldDeadline = now + behavior.idleHoldTime
           }
           closeSession(tcpConnection, node: node, .holdTimerExpired, now: now)
         } else if now >= session.nextKeepalive {
@@ -218,7 +220,7 @@ struct ModelRouter {
         }
       }
       if behavior.initiatesConnections, neighbors[node].sessions.isEmpty,
-        neighbors[node].rejectsUntil ?? now <= now,
+        neighbors[node].idleHoldDeadline ?? now <= now,
         neighbors[node].nextConnectTime ?? now <= now
       {
         neighbors[node].nextConnectTime = now + .seconds(5)

@@ -35,9 +35,9 @@ package struct PeeringScenario {
   private final class FaultHistory {
     /// The time at which a node became unreachable or stopped announcing a Service, keyed by node and Service.
     var absentSince: [Int: [Int: ContinuousClock.Instant]] = [:]
-    var lastFault: ContinuousClock.Instant
+    var lastFaultTime: ContinuousClock.Instant
 
-    init(now: ContinuousClock.Instant) { lastFault = now }
+    init(now: ContinuousClock.Instant) { lastFaultTime = now }
 
     /// Records which routes should currently be absent. Call this on every tick and before each fault, because a node
     /// may have come up since the last tick.
@@ -57,8 +57,8 @@ package struct PeeringScenario {
   package static func run(seed: UInt64) throws {
     var generator = SeededGenerator(seed: seed ^ 0x5eed)
     let behavior =
-      BGPSimulation.Behavior.all.randomElement(using: &generator)
-      ?? BGPSimulation.Behavior(name: "FRR")
+      BGPSimulation.RouterBehavior.all.randomElement(using: &generator)
+      ?? BGPSimulation.RouterBehavior(name: "FRR")
     let count = Int.random(in: 1...3, using: &generator)
     var faults = ["\(count) nodes, \(behavior.name)"]
     let history = FaultHistory(now: .now)
@@ -77,7 +77,7 @@ package struct PeeringScenario {
               "\(simulation.elapsed): node \(node) still draws traffic for \(service)")
           }
           if simulation.shouldAnnounce(service, on: node), !routes.contains(service),
-            simulation.now - history.lastFault > recoveryTimeout
+            simulation.now - history.lastFaultTime > recoveryTimeout
           {
             throw violation("\(simulation.elapsed): no route for \(service) by way of node \(node)")
           }
@@ -85,7 +85,7 @@ package struct PeeringScenario {
       }
     }
     simulation.acceptsConnections = seed.isMultiple(of: 2)
-    history.lastFault = simulation.now
+    history.lastFaultTime = simulation.now
 
     for node in 0..<count {
       for service in services where Bool.random(using: &generator) {
@@ -98,11 +98,11 @@ package struct PeeringScenario {
       let node = Int.random(in: 0..<count, using: &generator)
       let fault = Fault.allCases.randomElement(using: &generator) ?? .kill
       faults.append("\(simulation.elapsed): \(fault) of node \(node)")
-      history.lastFault = simulation.now
+      history.lastFaultTime = simulation.now
       history.record(simulation, nodes: count)
       let downtime = Duration.milliseconds(.random(in: 10...30_000, using: &generator))
       try inject(fault, node, for: downtime, &simulation, &generator)
-      history.lastFault = simulation.now
+      history.lastFaultTime = simulation.now
     }
     faults.append("\(simulation.elapsed): everything heals")
     for node in 0..<count {
@@ -110,7 +110,7 @@ package struct PeeringScenario {
       if !simulation.isRunning(node) { simulation.kill(node) }
       simulation.boot(node)
     }
-    history.lastFault = simulation.now
+    history.lastFaultTime = simulation.now
     // The properties are checked on every tick.
     try simulation.run(for: recoveryTimeout + .seconds(30))
   }

@@ -1,6 +1,6 @@
 extension BGPSimulation {
   /// The behaviors in which real routers differ.
-  package struct Behavior: Sendable, Hashable {
+  package struct RouterBehavior: Sendable, Hashable {
     package var name: String
     /// Whether the router also initiates connections.
     package var initiatesConnections = true
@@ -14,11 +14,11 @@ extension BGPSimulation {
     package var rejectsWhileRetainingRoutes = false
 
     package static let all = [
-      Behavior(name: "FRR"),
-      Behavior(
+      RouterBehavior(name: "FRR"),
+      RouterBehavior(
         name: "FRR with a range", initiatesConnections: false, rejectsWhileRetainingRoutes: true),
-      Behavior(name: "BIRD", idleHoldTime: .seconds(45)),
-      Behavior(
+      RouterBehavior(name: "BIRD", idleHoldTime: .seconds(45)),
+      RouterBehavior(
         name: "GoBGP", retainsRoutes: false, replacesSessions: false, idleHoldTime: .seconds(5)),
     ]
   }

@@ -11,8 +11,8 @@ package struct FRRTestInstance: Sendable {
   package let namespace: TestNamespace
   package let directory: URL
 
-  private var options: [String] { ["--vty_socket", directory.path] }
-  package var shell: VTYShell { VTYShell(options: options) }
+  private var vtySocketOptions: [String] { ["--vty_socket", directory.path] }
+  package var shell: VTYShell { VTYShell(options: vtySocketOptions) }
 
   /// A reloader that is configured with the directory, sockets and reload tool for these daemons.
   package var reloader: FRRReloader {
@@ -22,7 +22,7 @@ package struct FRRTestInstance: Sendable {
       reloadCommand: [
         "python3", "/usr/lib/frr/frr-reload.py", "--confdir", directory.path, "--rundir",
         directory.path,
-      ] + options)
+      ] + vtySocketOptions)
   }
 
   /// Runs the daemons until `body` returns.
@@ -64,7 +64,7 @@ package struct FRRTestInstance: Sendable {
     try await TestProcess.run(
       "ip",
       ["netns", "exec", namespace.name, "sh", "-c", "exec \"$0\" \"$@\" >/dev/null 2>&1"] + command
-        + options)
+        + vtySocketOptions)
   }
 
   private func stop() async {

@@ -15,7 +15,7 @@ package struct ControlPlaneError: Error, CustomStringConvertible {
 /// Only the controllers that every object relies on are enabled: those for namespaces, garbage collection, service
 /// accounts and aggregated roles. There are no nodes, and Deployments are not rolled out.
 struct ControlPlane: Sendable {
-  private static let controllers = [
+  private static let enabledControllers = [
     "namespace-controller", "garbage-collector-controller", "serviceaccount-controller",
     "clusterrole-aggregation-controller",
   ]
@@ -38,7 +38,7 @@ struct ControlPlane: Sendable {
   /// An administrator's kubeconfig.
   let kubeconfig: String
   /// Issues certificates for additional users.
-  let identities: ClusterPKI
+  let pki: ClusterPKI
   /// The URL of etcd.
   let etcdURL: String
   private let directory: String
@@ -70,10 +70,10 @@ struct ControlPlane: Sendable {
       directory: "\(directory)/pki", server: "https://localhost:\(ports[2])", addresses: [])
     let plane = ControlPlane(
       kubeconfig: try identities.addAccount("admin", user: "admin", group: "system:masters"),
-      identities: identities, etcdURL: "http://127.0.0.1:\(ports[0])", directory: directory)
+      pki: identities, etcdURL: "http://127.0.0.1:\(ports[0])", directory: directory)
     try Data(admissionConfiguration.utf8).write(to: URL(filePath: "\(directory)/admission.yaml"))
     let script = "\(directory)/run"
-    try Data(plane.script(ports: ports).utf8)
+    try Data(plane.startupScript(ports: ports).utf8)
       .write(to: URL(filePath: script))
     let (ends, ended) = AsyncStream<Void>.makeStream()
     // The script exits when its standard input is closed, which happens when this process exits.
@@ -92,7 +92,7 @@ struct ControlPlane: Sendable {
     return plane
   }
 
-  private func script(ports: [Int]) throws -> String {
+  private func startupScript(ports: [Int]) throws -> String {
     let shared = ControlPlaneCommands(
       pkiDirectory: "\(directory)/pki", etcdURL: etcdURL, serviceCIDRs: "10.96.0.0/16")
     let commands = [
@@ -107,7 +107,7 @@ struct ControlPlane: Sendable {
         "kube-controller-manager", "--kubeconfig=\(directory)/pki/admin.conf",
         "--leader-elect=false",
         "--bind-address=127.0.0.1", "--secure-port=\(ports[3])",
-        "--controllers=\(Self.controllers.joined(separator: ","))",
+        "--controllers=\(Self.enabledControllers.joined(separator: ","))",
       ],
     ]
     let starts = try commands.map { command in

@@ -50,7 +50,7 @@ actor ControlPlanePool {
       return ExclusiveServer(plane: plane, baseline: try await StorageBaseline(of: plane))
     } catch {
       exclusiveServerCount -= 1
-      wakeNext()
+      resumeNextWaiter()
       throw error
     }
   }
@@ -65,10 +65,10 @@ actor ControlPlanePool {
       // The next test gets a new server.
       exclusiveServerCount -= 1
     }
-    wakeNext()
+    resumeNextWaiter()
   }
 
-  private func wakeNext() {
+  private func resumeNextWaiter() {
     if !waiters.isEmpty { waiters.removeFirst().resume() }
   }
 }

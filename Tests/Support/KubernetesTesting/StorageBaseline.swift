@@ -18,32 +18,32 @@ struct StorageBaseline: Sendable {
     "/registry/masterleases/", "/registry/leases/", "/registry/events/",
   ]
 
-  private let storage: APIClient
+  private let etcdClient: APIClient
   /// The entries, keyed by Base64-encoded key.
   private var entries: [String: Entry] = [:]
 
   init(of plane: ControlPlane) async throws {
-    storage = APIClient(configuration: ClientConfiguration(server: plane.etcdURL))
-    entries = try await read(keysOnly: false)
+    etcdClient = APIClient(configuration: ClientConfiguration(server: plane.etcdURL))
+    entries = try await readEntries(keysOnly: false)
   }
 
   /// Restores the original entries and deletes all others.
   mutating func restore() async throws {
-    let present = try await read(keysOnly: true)
+    let present = try await readEntries(keysOnly: true)
     for key in present.keys where entries[key] == nil {
-      _ = try await storage.send(
+      _ = try await etcdClient.send(
         APIRequest(.post, "/v3/kv/deleterange", json: ["key": .string(key)]))
     }
     for (key, entry) in entries where present[key]?.revision != entry.revision {
-      let response = try await storage.send(
+      let response = try await etcdClient.send(
         APIRequest(.post, "/v3/kv/put", json: ["key": .string(key), "value": .string(entry.value)]))
       entries[key]?.revision = response[path: ["header", "revision"]]?.stringValue ?? ""
     }
   }
 
-  private func read(keysOnly: Bool) async throws -> [String: Entry] {
+  private func readEntries(keysOnly: Bool) async throws -> [String: Entry] {
     func encoded(_ text: String) -> JSONValue { .string(Data(text.utf8).base64EncodedString()) }
-    let response = try await storage.send(
+    let response = try await etcdClient.send(
       APIRequest(
         .post, "/v3/kv/range",
         json: [

@@ -15,8 +15,8 @@ extension TestCluster {
     _ effect: Fault.Effect, _ resources: [String] = [], verbs: [String] = [],
     namespaces: [String] = [], users: [String] = [], _ schedule: Fault.Schedule = Fault.Schedule()
   ) throws -> InjectedFault {
-    guard let route else { throw MissingFaultProxyError() }
-    return route.inject(
+    guard let faultProxyRoute else { throw MissingFaultProxyError() }
+    return faultProxyRoute.inject(
       Fault(
         effect,
         Fault.Match(verbs: verbs, resources: resources, namespaces: namespaces, users: users),
@@ -27,8 +27,8 @@ extension TestCluster {
 extension TestCluster {
   /// Closes all open watches, as a restarting server does.
   package func closeWatches() throws {
-    guard let route else { throw MissingFaultProxyError() }
-    route.closeWatches()
+    guard let faultProxyRoute else { throw MissingFaultProxyError() }
+    faultProxyRoute.closeWatches()
   }
 }
 

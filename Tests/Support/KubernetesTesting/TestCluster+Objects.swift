@@ -67,7 +67,7 @@ extension TestCluster {
   ) async throws -> JSONValue? {
     let namespace = kind.isNamespaced ? namespace ?? self.namespace : nil
     let outcome = try await TimeSource.system.withTimeout(limit) { [client] in
-      try await Outcome(
+      try await MatchedObject(
         object: client.firstState(kind, name, namespace: namespace, where: condition))
     }
     if let outcome { return outcome.object }
@@ -107,7 +107,7 @@ extension TestCluster {
   }
 }
 
-private struct Outcome: Sendable { var object: JSONValue? }
+private struct MatchedObject: Sendable { var object: JSONValue? }
 
 extension APIClient {
   /// Reads and then watches an object until it satisfies the condition, and returns that version of the object.

@@ -23,10 +23,10 @@ package struct TestCluster: Sendable {
   /// A fresh namespace, which is deleted when the test ends.
   package let namespace: String
   /// The fault-injecting proxy route to the API server, or nil if the test connects directly.
-  let route: FaultProxy.Route?
+  let faultProxyRoute: FaultProxy.Route?
   /// Whether other tests use the API server, too.
   let isShared: Bool
-  private let plane: ControlPlane?
+  private let controlPlane: ControlPlane?
 
   /// Whether a test can have an exclusive cluster, which is not the case with an external cluster.
   package static var supportsExclusiveAccess: Bool {
@@ -35,8 +35,8 @@ package struct TestCluster: Sendable {
 
   /// Returns the kubeconfig of a user with a client certificate. Not available for external clusters.
   package func kubeconfig(ofUser user: String, group: String) throws -> String {
-    guard let plane else { throw ControlPlaneError(description: "the cluster is not ours") }
-    return try plane.identities.addAccount(uniqueName(user), user: user, group: group)
+    guard let controlPlane else { throw ControlPlaneError(description: "the cluster is not ours") }
+    return try controlPlane.pki.addAccount(uniqueName(user), user: user, group: group)
   }
 
   /// Returns `prefix` with a unique suffix, for naming cluster-scoped objects.
@@ -93,7 +93,8 @@ extension TestCluster {
       ServiceAccount(metadata: ObjectMeta(name: "default", namespace: name)))
     let direct = TestCluster(
       kind: plane == nil ? .external : .local, configuration: configuration, client: client,
-      kubeconfig: kubeconfig, namespace: name, route: nil, isShared: isShared, plane: plane)
+      kubeconfig: kubeconfig, namespace: name, faultProxyRoute: nil, isShared: isShared,
+      controlPlane: plane)
     do {
       let result = try await body(isBehindProxy ? direct.behindProxy() : direct)
       try await direct.cleanUp()
@@ -124,7 +125,7 @@ extension TestCluster {
       PolicyRule(nonResourceURLs: ["*"], verbs: ["*"]),
     ]
     let token = try await createAccountToken("administrator", everything, in: nil)
-    let route = try await FaultProxy.open(to: configuration.server)
+    let route = try await FaultProxy.openRoute(to: configuration.server)
     let kubeconfig = """
       apiVersion: v1
       kind: Config
@@ -138,6 +139,7 @@ extension TestCluster {
     return TestCluster(
       kind: kind, configuration: configuration,
       client: APIClient(configuration: configuration, userAgent: "metallb-tests"),
-      kubeconfig: kubeconfig, namespace: namespace, route: route, isShared: isShared, plane: plane)
+      kubeconfig: kubeconfig, namespace: namespace, faultProxyRoute: route, isShared: isShared,
+      controlPlane: controlPlane)
   }
 }

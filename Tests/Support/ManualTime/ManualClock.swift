@@ -15,8 +15,8 @@ package final class ManualClock: Clock, Sendable {
     var continuation: CheckedContinuation<Void, any Error>
   }
 
-  private struct Watcher {
-    var count: Int
+  private struct SleeperCountWaiter {
+    var minimumSleeperCount: Int
     var continuation: CheckedContinuation<Void, Never>
   }
 
@@ -24,7 +24,7 @@ package final class ManualClock: Clock, Sendable {
     var now: Instant
     var nextID: UInt64 = 0
     var sleepers: [Sleeper] = []
-    var watchers: [Watcher] = []
+    var sleeperCountWaiters: [SleeperCountWaiter] = []
   }
 
   package let start: Instant
@@ -59,8 +59,9 @@ package final class ManualClock: Clock, Sendable {
           if deadline <= state.now { return .success(()) }
           state.sleepers.append(Sleeper(id: id, deadline: deadline, continuation: continuation))
           let count = state.sleepers.count
-          woken = state.watchers.filter { $0.count <= count }.map(\.continuation)
-          state.watchers.removeAll { $0.count <= count }
+          woken = state.sleeperCountWaiters.filter { $0.minimumSleeperCount <= count }.map(
+            \.continuation)
+          state.sleeperCountWaiters.removeAll { $0.minimumSleeperCount <= count }
           return nil
         }
         if let outcome { continuation.resume(with: outcome) }
@@ -74,12 +75,13 @@ package final class ManualClock: Clock, Sendable {
     }
   }
 
-  /// Waits until at least `count` tasks are sleeping on this clock.
+  /// Waits until at least `minimumSleeperCount` tasks are sleeping on this clock.
   package func waitForSleepers(_ count: Int = 1) async {
     await withCheckedContinuation { continuation in
       let isSatisfied = state.withLock { state in
         if state.sleepers.count >= count { return true }
-        state.watchers.append(Watcher(count: count, continuation: continuation))
+        state.sleeperCountWaiters.append(
+          SleeperCountWaiter(minimumSleeperCount: count, continuation: continuation))
         return false
       }
       if isSatisfied { continuation.resume() }

@@ -13,7 +13,7 @@ package struct TestNamespace: Sendable {
   }()
 
   /// Returns whether the kernel supports VRFs. Minimal kernels, such as those of virtual machines, may not.
-  package static func hasVRFs() async -> Bool {
+  package static func kernelSupportsVRFs() async -> Bool {
     (try? await with { try await $0[0].addVRF("red") }) != nil
   }
 
@@ -23,7 +23,7 @@ package struct TestNamespace: Sendable {
     try await ip("link", "set", name, "up")
   }
 
-  private static let counter = Atomic<Int>(0)
+  private static let nameCounter = Atomic<Int>(0)
 
   /// Runs `body` with `count` new namespaces.
   package static func with<Result>(
@@ -32,7 +32,7 @@ package struct TestNamespace: Sendable {
     var made: [TestNamespace] = []
     do {
       for _ in 0..<count {
-        let number = counter.wrappingAdd(1, ordering: .relaxed).newValue
+        let number = nameCounter.wrappingAdd(1, ordering: .relaxed).newValue
         let namespace = TestNamespace(name: "mlb-test-\(getpid())-\(number)")
         try await TestProcess.run("ip", "netns", "add", namespace.name)
         made.append(namespace)

@@ -11,8 +11,8 @@ let first = arguments.dropFirst().first ?? UInt64.random(in: 0...(1 << 40))
 let workers = 4
 
 struct Outcome: Sendable {
-  var convergences: [Duration] = []
-  var moves = 0
+  var convergenceTimes: [Duration] = []
+  var moveCount = 0
   var violations: [String] = []
 }
 
@@ -25,8 +25,8 @@ let outcome = await withTaskGroup(of: Outcome.self) { group in
       for seed in stride(from: first + worker, to: first + count, by: workers) {
         do {
           let result = try FaultScenario.run(seed: seed)
-          outcome.convergences.append(result.convergenceTime)
-          outcome.moves += result.moves
+          outcome.convergenceTimes.append(result.convergenceTime)
+          outcome.moveCount += result.moveCount
           try RestartScenario.run(seed: seed)
         } catch {
           outcome.violations.append("\(error)")
@@ -37,19 +37,19 @@ let outcome = await withTaskGroup(of: Outcome.self) { group in
   }
   var sum = Outcome()
   for await part in group {
-    sum.convergences += part.convergences
-    sum.moves += part.moves
+    sum.convergenceTimes += part.convergenceTimes
+    sum.moveCount += part.moveCount
     sum.violations += part.violations
   }
   return sum
 }
 for violation in outcome.violations { print(violation) }
-let times = outcome.convergences.sorted()
+let times = outcome.convergenceTimes.sorted()
 func quantile(_ share: Double) -> String {
   times.isEmpty ? "-" : "\(times[min(times.count - 1, Int(Double(times.count) * share))])"
 }
 print(
   "\(count) lives from seed \(first) in \(clock.now - begin): \(outcome.violations.count) violations,",
-  "\(outcome.moves) moves, owners after p50 \(quantile(0.5)), p99 \(quantile(0.99)), at most \(quantile(1))"
+  "\(outcome.moveCount) moves, owners after p50 \(quantile(0.5)), p99 \(quantile(0.99)), at most \(quantile(1))"
 )
 exit(outcome.violations.isEmpty ? 0 : 1)

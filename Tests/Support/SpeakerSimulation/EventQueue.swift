@@ -2,24 +2,24 @@
 struct EventQueue<Entry> {
   private struct Key: Comparable {
     var time: ContinuousClock.Instant
-    var number: Int
+    var sequenceNumber: Int
 
     static func < (left: Self, right: Self) -> Bool {
-      left.time == right.time ? left.number < right.number : left.time < right.time
+      left.time == right.time ? left.sequenceNumber < right.sequenceNumber : left.time < right.time
     }
   }
 
   /// A min-heap of the keys. They are stored separately from the entries, which are more expensive to move.
   private var heap: [Key] = []
   private var entries: [Int: Entry] = [:]
-  private var lastNumber = 0
+  private var lastSequenceNumber = 0
 
   var nextTime: ContinuousClock.Instant? { heap.first?.time }
 
   mutating func insert(_ entry: Entry, at time: ContinuousClock.Instant) {
-    lastNumber += 1
-    entries[lastNumber] = entry
-    heap.append(Key(time: time, number: lastNumber))
+    lastSequenceNumber += 1
+    entries[lastSequenceNumber] = entry
+    heap.append(Key(time: time, sequenceNumber: lastSequenceNumber))
     var child = heap.count - 1
     while child > 0, heap[child] < heap[(child - 1) / 2] {
       heap.swapAt(child, (child - 1) / 2)
@@ -28,7 +28,8 @@ struct EventQueue<Entry> {
   }
 
   mutating func popFirst() -> (time: ContinuousClock.Instant, entry: Entry)? {
-    guard let first = heap.first, let entry = entries.removeValue(forKey: first.number) else {
+    guard let first = heap.first, let entry = entries.removeValue(forKey: first.sequenceNumber)
+    else {
       return nil
     }
     heap.swapAt(0, heap.count - 1)

@@ -27,7 +27,7 @@ package struct FaultScenario {
   package struct Result: Sendable {
     /// The time from the end of the last fault until each address has one owner.
     package var convergenceTime: Duration
-    package var moves: Int
+    package var moveCount: Int
   }
 
   /// The time limit for every address to have its owner again after the last fault. A member that was declared dead
@@ -45,7 +45,7 @@ package struct FaultScenario {
 
   private let seed: UInt64
   private var simulation: SpeakerSimulation
-  private var faults: [String] = []
+  private var faultLog: [String] = []
   /// Whether every node can identify the frames of the other nodes.
   private var canIdentifyNodes: Bool
 
@@ -79,10 +79,10 @@ package struct FaultScenario {
     for node in 0..<simulation.nodeCount { try simulation.boot(node) }
     try waitForConvergence(phase: "at the start")
     for _ in 0..<Int.random(in: 2...6, using: &simulation.generator) { try injectFault() }
-    try recover()
+    try healAllFaults()
     let time = simulation.now
     try waitForConvergence(phase: "after the last fault")
-    let result = Result(convergenceTime: simulation.now - time, moves: simulation.moves.count)
+    let result = Result(convergenceTime: simulation.now - time, moveCount: simulation.moves.count)
     try verifyStability()
     // A new MAC address may take seconds to spread through gossip. Until then, the address is defended.
     let mistakes =
@@ -102,7 +102,7 @@ package struct FaultScenario {
   private mutating func injectFault() throws {
     let node = Int.random(in: 0..<simulation.nodeCount, using: &simulation.generator)
     let fault = Fault.allCases.randomElement(using: &simulation.generator) ?? .kill
-    faults.append("\(simulation.elapsed): \(fault) of node\(node)")
+    faultLog.append("\(simulation.elapsed): \(fault) of node\(node)")
     switch fault {
     case .kill: simulation.kill(node)
     case .powerCut: simulation.cutPower(node)
@@ -126,7 +126,7 @@ package struct FaultScenario {
       simulation.run(for: length, during: outage, of: node)
       canIdentifyNodes = false
     case .loss:
-      simulation.network.loss = .random(in: 0.01...0.3, using: &simulation.generator)
+      simulation.network.lossRate = .random(in: 0.01...0.3, using: &simulation.generator)
       canIdentifyNodes = false
     case .delay: simulation.network.delay = .milliseconds(1)...(.milliseconds(150))
     case .endpoint:
@@ -137,7 +137,7 @@ package struct FaultScenario {
       }
     }
     simulation.run(for: randomDuration(milliseconds: 50...4000))
-    if Bool.random(using: &simulation.generator) { try recover() }
+    if Bool.random(using: &simulation.generator) { try healAllFaults() }
     simulation.run(for: randomDuration(milliseconds: 10...3000))
   }
 
@@ -159,8 +159,8 @@ package struct FaultScenario {
   }
 
   /// Heals all faults.
-  private mutating func recover() throws {
-    faults.append("\(simulation.elapsed): everything heals")
+  private mutating func healAllFaults() throws {
+    faultLog.append("\(simulation.elapsed): everything heals")
     simulation.heal()
     for node in 0..<simulation.nodeCount {
       simulation.resume(node)
@@ -172,7 +172,7 @@ package struct FaultScenario {
   private func violation(_ message: String) -> Violation {
     let circumstances =
       "\(simulation.usesGracefulRestart ? "restarts are graceful; " : "")nodes know each other by \(simulation.peerIdentification), and took \(simulation.conflictCount) for foreign hosts"
-    return Violation(seed: seed, message: message, faults: faults + [circumstances])
+    return Violation(seed: seed, message: message, faults: faultLog + [circumstances])
   }
 
   private mutating func waitForConvergence(phase when: String) throws {

@@ -18,7 +18,7 @@ package struct OwnershipScenario {
 
   private let seed: UInt64
   private var simulation: OwnershipSimulation
-  private var log: [String] = []
+  private var eventLog: [String] = []
 
   private init(seed: UInt64) {
     self.seed = seed
@@ -29,13 +29,13 @@ package struct OwnershipScenario {
   package static func run(seed: UInt64) throws -> (moves: Int, writes: Int) {
     var scenario = OwnershipScenario(seed: seed)
     try scenario.run()
-    return (scenario.simulation.moves.count, scenario.simulation.writes)
+    return (scenario.simulation.moves.count, scenario.simulation.writeCount)
   }
 
   private mutating func run() throws {
     for node in simulation.nodes.indices { simulation.boot(node) }
     for _ in 0..<Int.random(in: 1...12, using: &simulation.generator) { simulation.addService() }
-    try settle()
+    try runToConvergence()
     for _ in 0..<Int.random(in: 3...8, using: &simulation.generator) {
       if Int.random(in: 0..<4, using: &simulation.generator) == 0 {
         // Several events overlap, so only the final state is checked.
@@ -43,19 +43,19 @@ package struct OwnershipScenario {
           injectEvent()
           simulation.run(for: simulation.randomDuration(milliseconds: 0...800))
         }
-        try settle()
+        try runToConvergence()
       } else {
         try injectIsolatedEvent()
       }
     }
     // Wait until all speakers are settled and the records of dead nodes have been removed.
     simulation.run(for: .seconds(120))
-    let (moves, writes) = (simulation.moves.count, simulation.writes)
+    let (moves, writes) = (simulation.moves.count, simulation.writeCount)
     simulation.run(for: .seconds(120))
-    guard simulation.moves.count == moves, simulation.writes == writes else {
+    guard simulation.moves.count == moves, simulation.writeCount == writes else {
       throw violation("does not rest: \(simulation.moves.dropFirst(moves))")
     }
-    try settle()
+    try runToConvergence()
   }
 
   private mutating func injectIsolatedEvent() throws {
@@ -63,13 +63,13 @@ package struct OwnershipScenario {
     simulation.run(for: .seconds(75))
     let (owners, moves) = (owners, simulation.moves.count)
     let event = injectEvent()
-    try settle()
+    try runToConvergence()
     let undrained = simulation.liveNodes.filter { !simulation.drainedNodes.contains($0) }
     let candidates = Set(undrained.isEmpty ? simulation.liveNodes : undrained)
-    let fewest = candidates.compactMap { simulation.loads[$0] }.min() ?? 0
+    let fewest = candidates.compactMap { simulation.addressCountsByNode[$0] }.min() ?? 0
     let newMoves = simulation.moves.dropFirst(moves)
     // Spreading the addresses of one Service can keep other addresses from going to the least loaded node.
-    let isPlain = !newMoves.contains { isSpread($0.address) }
+    let isPlain = !newMoves.contains { belongsToMultiAddressService($0.address) }
     // Speakers receive new Services one at a time and decide on each immediately.
     let tolerance = event == .services ? 2 : 1
     // An address returns to its node after the node restarts.
@@ -79,7 +79,8 @@ package struct OwnershipScenario {
         guard sharesNodeWithSibling(move.address, owners) else {
           throw violation("\(move.address) left node\(owner) without a cause")
         }
-      } else if isPlain, simulation.loads[move.node, default: 0] > fewest + tolerance {
+      } else if isPlain, simulation.addressCountsByNode[move.node, default: 0] > fewest + tolerance
+      {
         throw violation("\(move.address) went to node\(move.node), which had more than others")
       }
     }
@@ -93,7 +94,7 @@ package struct OwnershipScenario {
     return owners
   }
 
-  private func isSpread(_ address: IPAddress) -> Bool {
+  private func belongsToMultiAddressService(_ address: IPAddress) -> Bool {
     simulation.services.values.contains { $0.count > 1 && $0.contains(address) }
   }
 
@@ -107,7 +108,7 @@ package struct OwnershipScenario {
   private mutating func injectEvent() -> Event {
     let event = Event.allCases.randomElement(using: &simulation.generator) ?? .crash
     let node = Int.random(in: simulation.nodes.indices, using: &simulation.generator)
-    log.append("\(simulation.elapsed): \(event) of node\(node)")
+    eventLog.append("\(simulation.elapsed): \(event) of node\(node)")
     switch event {
     case .crash, .leave:
       guard simulation.liveNodes.count > 1 else { return event }
@@ -137,7 +138,7 @@ package struct OwnershipScenario {
     }
   }
 
-  private mutating func settle() throws {
+  private mutating func runToConvergence() throws {
     simulation.run(for: Self.convergenceTimeout)
     for address in simulation.services.values.joined() {
       let owners = simulation.owners(of: address)
@@ -146,6 +147,7 @@ package struct OwnershipScenario {
   }
 
   private func violation(_ message: String) -> FaultScenario.Violation {
-    FaultScenario.Violation(seed: seed, message: "\(simulation.elapsed): \(message)", faults: log)
+    FaultScenario.Violation(
+      seed: seed, message: "\(simulation.elapsed): \(message)", faults: eventLog)
   }
 }

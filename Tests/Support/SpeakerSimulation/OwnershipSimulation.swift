@@ -23,7 +23,7 @@ struct OwnershipSimulation {
     var records: [NamespacedName: [Int: [IPAddress: Int64]]] = [:]
     var isAssignmentScheduled = false
     /// The arrival time of the last pending event from the API server, used to keep events in order.
-    var lastArrival: ContinuousClock.Instant
+    var lastArrivalTime: ContinuousClock.Instant
   }
 
   enum Event {
@@ -33,7 +33,7 @@ struct OwnershipSimulation {
     case service(NamespacedName, [IPAddress]?)
     case record(NamespacedName, Int, [IPAddress: Int64]?)
     case drained(Int, Bool)
-    case settle
+    case assignOwners
     case write(NamespacedName)
   }
 
@@ -54,7 +54,7 @@ struct OwnershipSimulation {
   /// The time at which each dead node stopped.
   private var stopTimes: [Int: ContinuousClock.Instant] = [:]
   private(set) var moves: [Move] = []
-  private(set) var writes = 0
+  private(set) var writeCount = 0
   private var eventQueue = EventQueue<(node: Int, process: Int, Event)>()
   private var lastServiceNumber = 0
   private let configuration: ValidatedConfiguration
@@ -62,12 +62,12 @@ struct OwnershipSimulation {
   init(nodes count: Int, seed: UInt64) {
     now = start
     generator = SeededGenerator(seed: seed)
-    var advertisement = ConfiguredL2Advertisement(source: Self.source)
+    var advertisement = ConfiguredL2Advertisement(source: Self.configurationSource)
     advertisement.isBalanced = true
     advertisement.drainTriggers = [.cordoned]
     configuration = ValidatedConfiguration(pools: [
       ConfiguredPool(
-        name: "pool", source: Self.source,
+        name: "pool", source: Self.configurationSource,
         ranges: [AddressRange("10.99.0.0/16")].compactMap(\.self),
         l2Advertisements: [advertisement])
     ])
@@ -75,11 +75,11 @@ struct OwnershipSimulation {
       SimulatedNode(
         name: "node\(index)",
         ownership: Layer2Ownership(policy: Layer2Policy(node: "node\(index)")),
-        lastArrival: start)
+        lastArrivalTime: start)
     }
   }
 
-  private static let source = ConfigurationObject(
+  private static let configurationSource = ConfigurationObject(
     reference: ObjectReference(apiVersion: "metallb.io/v1beta1", kind: "Test", name: "test"))
 
   // MARK: State
@@ -94,7 +94,7 @@ struct OwnershipSimulation {
   }
 
   /// The number of addresses that each live node announces, keyed by node index.
-  var loads: [Int: Int] {
+  var addressCountsByNode: [Int: Int] {
     Dictionary(
       uniqueKeysWithValues: liveNodes.map { ($0, nodes[$0].ownership.announcedAddresses.count) })
   }
@@ -106,7 +106,7 @@ struct OwnershipSimulation {
     let old = nodes[index]
     var fresh = SimulatedNode(
       name: old.name, ownership: Layer2Ownership(policy: Layer2Policy(node: old.name)),
-      lastArrival: now)
+      lastArrivalTime: now)
     fresh.processGeneration = old.processGeneration + 1
     fresh.isAlive = true
     fresh.tenureTracker = TenureTracker(now: now)
@@ -180,8 +180,8 @@ struct OwnershipSimulation {
   /// Delivers an API event to all live speakers, preserving the order of events.
   private mutating func publish(_ event: Event) {
     for index in liveNodes {
-      let time = max(nodes[index].lastArrival, now + randomDuration(milliseconds: 1...60))
-      nodes[index].lastArrival = time
+      let time = max(nodes[index].lastArrivalTime, now + randomDuration(milliseconds: 1...60))
+      nodes[index].lastArrivalTime = time
       enqueue(event, at: index, after: time - now)
     }
   }
@@ -227,7 +227,7 @@ struct OwnershipSimulation {
       nodes[index].records[name, default: [:]][node] = terms
       reconcile(name, on: index)
       enqueue(.write(name), at: index, after: randomDuration(milliseconds: 1...10))
-    case .settle:
+    case .assignOwners:
       nodes[index].isAssignmentScheduled = false
       assignOwners(on: index)
     case .write(let name): writeStatus(of: name, on: index)
@@ -287,7 +287,7 @@ struct OwnershipSimulation {
     }
     if nodes[index].ownership.owners.needsAssignment, !nodes[index].isAssignmentScheduled {
       nodes[index].isAssignmentScheduled = true
-      enqueue(.settle, at: index, after: .milliseconds(20))
+      enqueue(.assignOwners, at: index, after: .milliseconds(20))
     }
     if let change, change.previousOutcome != change.outcome || change.togglesOwnerRecording {
       enqueue(.write(name), at: index, after: randomDuration(milliseconds: 1...10))
@@ -322,7 +322,7 @@ struct OwnershipSimulation {
   ) {
     guard records[name]?[index] != terms else { return }
     records[name, default: [:]][index] = terms
-    writes += 1
+    writeCount += 1
     publish(.record(name, index, terms))
   }
 }

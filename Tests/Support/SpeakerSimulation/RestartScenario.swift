@@ -7,8 +7,8 @@ import SeededRandomness
 ///
 /// | Property of graceful restart | Limit |
 /// |---|---|
-/// | longest time an address is unanswered | ``failoverLimit``, or the time without graceful restart plus ``tolerance`` |
-/// | longest time replies point to two nodes for one address | ``takeoverLimit`` |
+/// | longest time an address is unanswered | ``failoverLimit``, or the time without graceful restart plus ``outageTolerance`` |
+/// | longest time replies point to two nodes for one address | ``overlapLimit`` |
 /// | each address has one owner, and the client sends to it | at the end |
 package struct RestartScenario {
   private enum Fault: CaseIterable {
@@ -28,23 +28,24 @@ package struct RestartScenario {
     private(set) var longest = Duration.zero
 
     mutating func record(_ holds: Bool, for address: IPAddress) {
-      current[address] = holds ? current[address, default: .zero] + RestartScenario.tick : nil
+      current[address] =
+        holds ? current[address, default: .zero] + RestartScenario.tickInterval : nil
       longest = max(longest, current[address] ?? .zero)
     }
   }
 
-  private static let tick = Duration.milliseconds(20)
+  private static let tickInterval = Duration.milliseconds(20)
   /// The extra outage allowed compared with a run without graceful restart. A newly started speaker relies on gossip
   /// for failure detection, and the probe order differs between runs.
-  private static let tolerance = MemberlistParameters.lan.probeInterval
+  private static let outageTolerance = MemberlistParameters.lan.probeInterval
   /// How long two nodes may answer for one address. The former owner answers until it sees the next owner, for at most
   /// 3 seconds.
-  private static let takeoverLimit = Duration.milliseconds(3200)
+  private static let overlapLimit = Duration.milliseconds(3200)
   /// The time limit for every address to have exactly one owner after the last speaker has started.
   private static let recoveryTimeout = Duration.seconds(25)
 
   private let seed: UInt64
-  private let nodes: Int
+  private let nodeCount: Int
   private var parameters = MemberlistParameters.lan
   private var events: [Event] = []
 
@@ -53,11 +54,11 @@ package struct RestartScenario {
     // Half of the scenarios use the timing of `nodeFailure: Fast`.
     if seed % 2 == 0 { parameters.unreachableTimeout = .zero }
     var generator = SeededGenerator(seed: seed ^ 0x11fe)
-    nodes = .random(in: 2...5, using: &generator)
+    nodeCount = .random(in: 2...5, using: &generator)
     var time = Duration.zero
-    var starts = Array(repeating: Duration.zero, count: nodes)
+    var starts = Array(repeating: Duration.zero, count: nodeCount)
     for _ in 0..<Int.random(in: 1...4, using: &generator) {
-      let node = Int.random(in: 1..<nodes, using: &generator)
+      let node = Int.random(in: 1..<nodeCount, using: &generator)
       time = max(time, starts[node]) + .milliseconds(Int.random(in: 50...6000, using: &generator))
       starts[node] = time + .milliseconds(Int.random(in: 2500...15_000, using: &generator))
       events += [
@@ -76,21 +77,22 @@ package struct RestartScenario {
     let now = try scenario.run(usesGracefulRestart: true)
     if now.silence > scenario.failoverLimit,
       case let before = try scenario.run(usesGracefulRestart: false),
-      now.silence > before.silence + tolerance
+      now.silence > before.silence + outageTolerance
     {
       throw scenario.violation(
         "no answer for \(now.silence), and \(before.silence) in upstream's way")
     }
-    guard now.ambiguity <= takeoverLimit else {
+    guard now.ambiguity <= overlapLimit else {
       throw scenario.violation("two nodes were named for \(now.ambiguity)")
     }
   }
 
   private func run(usesGracefulRestart: Bool) throws -> (silence: Duration, ambiguity: Duration) {
     var simulation = try SpeakerSimulation(
-      nodes: nodes, services: 6, parameters: parameters, usesGracefulRestart: usesGracefulRestart,
+      nodes: nodeCount, services: 6, parameters: parameters,
+      usesGracefulRestart: usesGracefulRestart,
       seed: seed)
-    for node in 0..<nodes { try simulation.boot(node) }
+    for node in 0..<nodeCount { try simulation.boot(node) }
     simulation.run(for: .seconds(5))
     let start = simulation.now
     let addresses = simulation.services.values.map(\.address)
@@ -98,9 +100,9 @@ package struct RestartScenario {
     var (revision, named) = (-1, [Int]())
     func watch(until time: Duration) {
       while simulation.now < start + time {
-        simulation.run(for: Self.tick)
-        if revision != simulation.revision {
-          revision = simulation.revision
+        simulation.run(for: Self.tickInterval)
+        if revision != simulation.responderRevision {
+          revision = simulation.responderRevision
           named = addresses.map { simulation.nodesInReplies(for: $0).count }
         }
         for (address, count) in zip(addresses, named) {
@@ -136,7 +138,7 @@ package struct RestartScenario {
 
   private func violation(_ message: String) -> FaultScenario.Violation {
     FaultScenario.Violation(
-      seed: seed, message: "\(nodes) nodes restart: \(message)",
+      seed: seed, message: "\(nodeCount) nodes restart: \(message)",
       faults: events.map { "\($0.time): \($0.fault.map { "\($0)" } ?? "start") of node\($0.node)" })
   }
 }

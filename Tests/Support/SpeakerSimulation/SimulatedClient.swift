@@ -7,7 +7,7 @@ struct SimulatedClient {
   static let macAddress = MACAddress(number: 0x0200_0000_c001) ?? .broadcast
   static let address = IPv4Address(rawValue: 0x0a62_00fe)
 
-  private(set) var cache: [IPAddress: MACAddress] = [:]
+  private(set) var neighborCache: [IPAddress: MACAddress] = [:]
 
   mutating func receive(_ frame: [UInt8]) {
     guard frame.count >= EthernetHeader.length + ARPPacket.length,
@@ -17,14 +17,14 @@ struct SimulatedClient {
     let address = IPAddress.v4(packet.senderProtocolAddress)
     guard packet.senderProtocolAddress != .unspecified else { return }
     // RFC 826: update existing entries, and add an entry for a reply to our own request.
-    if cache[address] != nil || packet.operation == .reply {
-      cache[address] = packet.senderHardwareAddress
+    if neighborCache[address] != nil || packet.operation == .reply {
+      neighborCache[address] = packet.senderHardwareAddress
     }
   }
 
-  mutating func forget(_ address: IPAddress) { cache[address] = nil }
+  mutating func removeNeighbor(_ address: IPAddress) { neighborCache[address] = nil }
 
-  func request(for address: IPAddress) -> [UInt8] {
+  func arpRequest(for address: IPAddress) -> [UInt8] {
     guard case .v4(let target) = address else { return [] }
     var frame: [UInt8] = []
     ARPPacket(

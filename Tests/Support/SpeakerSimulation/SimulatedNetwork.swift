@@ -8,13 +8,13 @@ package struct SimulatedNetwork: Sendable {
 
   package var delay: ClosedRange<Duration> = .microseconds(100)...(.milliseconds(1))
   /// The fraction of datagrams and frames that are lost.
-  package var loss = 0.0
+  package var lossRate = 0.0
   /// The (sender, receiver) pairs of nodes whose gossip is dropped.
   package var blockedGossip: Set<Pair> = []
   /// Nodes whose switch port is down.
-  package var downLinks: Set<Int> = []
+  package var nodesWithLinkDown: Set<Int> = []
   /// Nodes that do not have the interface on which addresses are announced.
-  package var missingInterfaces: Set<Int> = []
+  package var nodesWithoutInterface: Set<Int> = []
   /// Nodes whose kernel rejects outgoing gossip packets.
   package var sendRejectingNodes: Set<Int> = []
   /// Nodes that receive no updates from the API server.
@@ -43,7 +43,7 @@ package struct SimulatedNetwork: Sendable {
 
   /// Returns whether a node is connected to the link on which addresses are announced.
   package func isOnLink(_ node: Int) -> Bool {
-    !downLinks.contains(node) && !missingInterfaces.contains(node)
+    !nodesWithLinkDown.contains(node) && !nodesWithoutInterface.contains(node)
   }
 
   func canSend(_ node: Int) -> Bool { isOnLink(node) && !outboundBlockedNodes.contains(node) }

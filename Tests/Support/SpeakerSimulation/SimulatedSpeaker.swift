@@ -6,7 +6,7 @@ package import NetworkAddresses
 
 /// A simulated node that runs a speaker's membership, election, ownership and responder state machines.
 struct SimulatedSpeaker {
-  enum Power: Hashable {
+  enum RunState: Hashable {
     case running
     /// The process is paused, and its input is queued.
     case paused
@@ -52,11 +52,11 @@ struct SimulatedSpeaker {
   let name: String
   let address: MemberAddress
   var macAddress: MACAddress
-  var power = Power.stopped
+  var runState = RunState.stopped
   /// Identifies the current process, so that events for an earlier process are dropped.
   var processGeneration = 0
   var membership: MembershipStateMachine?
-  var timers: [MembershipStateMachine.Timer: Int] = [:]
+  var timerGenerations: [MembershipStateMachine.Timer: Int] = [:]
   /// The events that arrived while the process was paused.
   var queuedEvents: [Event] = []
   /// Whether the first join attempt has finished. Nothing is announced until then.
@@ -67,12 +67,12 @@ struct SimulatedSpeaker {
   /// Tracks speakers that are missing from gossip. The simulated API server detects a dead node after five seconds.
   var missingSpeakers = MissingSpeakerTracker(nodeFailureDetectionTime: .seconds(6))
   /// The startup grace period, or nil until the first join attempt has finished.
-  var startup: StartupGracePeriod?
+  var startupGracePeriod: StartupGracePeriod?
   var tenure = SpeakerMetadata.Tenure.settled
   var ownership: Layer2Ownership
   var servingChecks = SimulatedServingChecks()
   var services: [NamespacedName: SimulatedService] = [:]
-  var version = 0
+  var apiResourceVersion = 0
   /// The nodes whose speaker is ready, according to the last update from the API server.
   var readyNodes: Set<Int> = []
   /// The view with which Services were last reconciled.
@@ -81,7 +81,7 @@ struct SimulatedSpeaker {
   var usesKernelProbes = false
   /// Whether the members or their metadata may have changed since `lastView`.
   var hasMembershipChanges = true
-  var nextWake: ContinuousClock.Instant?
+  var nextWakeTime: ContinuousClock.Instant?
 
   init(name: String, address: MemberAddress, macAddress: MACAddress) {
     self.name = name
@@ -92,7 +92,7 @@ struct SimulatedSpeaker {
 
   /// Whether the speaker answers for an address. Only a running speaker does.
   func owns(_ address: IPAddress) -> Bool {
-    switch power {
+    switch runState {
     case .running: responder.owns(address)
     case .paused, .stopped, .off: false
     }

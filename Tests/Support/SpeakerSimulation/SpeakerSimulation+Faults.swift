@@ -20,10 +20,10 @@ extension SpeakerSimulation {
     var fresh = SimulatedSpeaker(
       name: node.name, address: node.address, macAddress: node.macAddress)
     fresh.processGeneration = node.processGeneration + 1
-    fresh.power = .running
+    fresh.runState = .running
     fresh.tenure = node.tenure
     fresh.membership = membership
-    fresh.version = version
+    fresh.apiResourceVersion = apiResourceVersion
     fresh.services = services
     fresh.responder.setLocalMACAddresses([node.macAddress])
     fresh.readyNodes = readyNodes
@@ -76,11 +76,11 @@ extension SpeakerSimulation {
   /// Powers off the host without notifying the other speakers.
   package mutating func cutPower(_ index: Int) { stopProcess(index, power: .off) }
 
-  private mutating func stopProcess(_ index: Int, power: SimulatedSpeaker.Power) {
-    revision += 1
+  private mutating func stopProcess(_ index: Int, power: SimulatedSpeaker.RunState) {
+    responderRevision += 1
     speakers[index].membership = nil
     speakers[index].processGeneration += 1
-    speakers[index].power = power
+    speakers[index].runState = power
     enqueue(.readiness(index), after: power == .off ? .seconds(5) : .seconds(2))
     let ends = openStreams.keys.filter { $0.node == index }
     for end in ends.sorted(by: { "\($0.stream)" < "\($1.stream)" }) {
@@ -91,12 +91,12 @@ extension SpeakerSimulation {
   }
 
   package mutating func pause(_ index: Int) {
-    if speakers[index].power == .running { speakers[index].power = .paused }
+    if speakers[index].runState == .running { speakers[index].runState = .paused }
   }
 
   package mutating func resume(_ index: Int) {
-    guard speakers[index].power == .paused else { return }
-    speakers[index].power = .running
+    guard speakers[index].runState == .paused else { return }
+    speakers[index].runState = .running
     enqueue(.readiness(index), after: .seconds(1))
     let waiting = speakers[index].queuedEvents
     speakers[index].queuedEvents = []
@@ -105,7 +105,7 @@ extension SpeakerSimulation {
 
   /// Shuts down the process gracefully. It leaves the gossip cluster and answers until other nodes have taken over.
   package mutating func terminate(_ index: Int, after grace: Duration = .seconds(2)) {
-    guard speakers[index].power == .running else { return }
+    guard speakers[index].runState == .running else { return }
     perform(
       speakers[index].ownership.beginShutdown(within: grace, isRestarting: usesGracefulRestart),
       at: index)
@@ -120,19 +120,23 @@ extension SpeakerSimulation {
   // MARK: Link faults
 
   package mutating func setLink(of index: Int, isUp: Bool) {
-    if isUp { network.downLinks.remove(index) } else { network.downLinks.insert(index) }
+    if isUp {
+      network.nodesWithLinkDown.remove(index)
+    } else {
+      network.nodesWithLinkDown.insert(index)
+    }
     handleInterfaceChange(index)
   }
 
   /// Removes the interface, or adds it with a new MAC address.
   package mutating func setInterface(of index: Int, isPresent: Bool) {
     if isPresent {
-      network.missingInterfaces.remove(index)
+      network.nodesWithoutInterface.remove(index)
       let next = speakers[index].macAddress.number + 0x100
       speakers[index].macAddress = MACAddress(number: next) ?? .broadcast
       speakers[index].responder.setLocalMACAddresses([speakers[index].macAddress])
     } else {
-      network.missingInterfaces.insert(index)
+      network.nodesWithoutInterface.insert(index)
     }
     handleInterfaceChange(index)
   }
@@ -173,22 +177,22 @@ extension SpeakerSimulation {
   }
 
   package mutating func heal() {
-    let (down, missing) = (network.downLinks, network.missingInterfaces)
+    let (down, missing) = (network.nodesWithLinkDown, network.nodesWithoutInterface)
     for index in network.notReadyNodes.sorted() { enqueue(.readiness(index), after: .seconds(1)) }
     network.heal()
     for index in down.sorted() { setLink(of: index, isUp: true) }
     for index in missing.sorted() { setInterface(of: index, isPresent: true) }
-    publish()
+    publishAPIUpdate()
   }
 
   private mutating func updateInterface(_ index: Int) {
-    guard !network.missingInterfaces.contains(index) else {
+    guard !network.nodesWithoutInterface.contains(index) else {
       return speakers[index].responder.removeInterface(1)
     }
     speakers[index].responder.update(
       ResponderInterface(
         index: 1, name: "eth0", macAddress: speakers[index].macAddress,
-        hasCarrier: !network.downLinks.contains(index)), now: now)
+        hasCarrier: !network.nodesWithLinkDown.contains(index)), now: now)
   }
 
   /// Returns a member's gossip metadata, which reflects whether its interface works.
@@ -201,7 +205,7 @@ extension SpeakerSimulation {
       macAddresses: [speakers[index].macAddress])
     metadata.interfaceMACAddresses = NodeMACAddresses(
       network.isOnLink(index) ? ["eth0": speakers[index].macAddress] : [:])
-    metadata.serving = speakers[index].servingChecks.status
+    metadata.servingStatus = speakers[index].servingChecks.status
     metadata.tenure = speakers[index].tenure
     metadata.linkAddresses = announcedLinks(of: index).addresses
     return metadata.encoded

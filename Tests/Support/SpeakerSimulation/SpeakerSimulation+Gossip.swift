@@ -30,7 +30,7 @@ extension SpeakerSimulation {
       guard let target = reachableNode(at: address, from: index) else { return }
       let initiator = StreamEnd(
         node: index, processGeneration: speakers[index].processGeneration, stream: id)
-      initialBytes[initiator] = bytes
+      initialStreamBytes[initiator] = bytes
       schedule(.accept(initiator), at: target)
     case .finishStream(let id, let bytes):
       let end = StreamEnd(
@@ -51,7 +51,7 @@ extension SpeakerSimulation {
         !network.sendRejectingNodes.contains(index)
       else { return }
       let response: KernelProbeResult
-      switch speakers[target].power {
+      switch speakers[target].runState {
       case .running, .paused: response = .accepted
       case .stopped: response = .refused
       case .off: return
@@ -59,10 +59,10 @@ extension SpeakerSimulation {
       schedule(.kernelProbeResult(response, probeID), at: index)
     case .setTimer(let timer, let delay):
       lastTimerGeneration += 1
-      speakers[index].timers[timer] = lastTimerGeneration
+      speakers[index].timerGenerations[timer] = lastTimerGeneration
       schedule(.timer(timer, generation: lastTimerGeneration), at: index, after: delay)
     case .cancelTimer(let timer):
-      speakers[index].timers[timer] = nil
+      speakers[index].timerGenerations[timer] = nil
     case .report(.peerJoined(let peer)), .report(.peerFailed(let peer, _)):
       speakers[index].hasMembershipChanges = true
       speakers[index].pendingPeers.remove(peer)
@@ -94,12 +94,12 @@ extension SpeakerSimulation {
       node: index, processGeneration: speakers[index].processGeneration, stream: accepted)
     openStreams[end] = (initiator, now)
     openStreams[initiator] = (end, now)
-    transmit(initialBytes.removeValue(forKey: initiator) ?? [], from: initiator)
+    transmit(initialStreamBytes.removeValue(forKey: initiator) ?? [], from: initiator)
   }
 
   mutating func refuse(_ initiator: StreamEnd, at index: Int) {
-    initialBytes[initiator] = nil
-    guard speakers[index].power != .off else { return }
+    initialStreamBytes[initiator] = nil
+    guard speakers[index].runState != .off else { return }
     schedule(.closed(initiator.stream), at: initiator)
   }
 

@@ -57,7 +57,7 @@ extension SpeakerSimulation {
   }
 
   func announcedLinks(of index: Int) -> AnnouncedLinks {
-    guard hasLinkAddresses, !network.missingInterfaces.contains(index),
+    guard hasLinkAddresses, !network.nodesWithoutInterface.contains(index),
       let address = AnnouncedLinks.Address(Self.linkAddress(index), prefixLength: 16)
     else { return AnnouncedLinks() }
     return AnnouncedLinks(
@@ -81,7 +81,7 @@ extension SpeakerSimulation {
     guard hasLinkAddresses,
       let target = speakers.indices.first(where: { Self.linkAddress($0).bytes == address.bytes })
     else { return false }
-    return speakers[target].power != .off
+    return speakers[target].runState != .off
       && [index, target].allSatisfy { network.canSend($0) && network.canReceive($0) }
   }
 

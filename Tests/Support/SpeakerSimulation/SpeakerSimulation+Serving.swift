@@ -29,8 +29,8 @@ struct SimulatedServingChecks {
     case checkProxy
   }
 
-  var probes = ServingProbePolicy()
-  var health = KubeProxyHealth()
+  var probePolicy = ServingProbePolicy()
+  var kubeProxyHealth = KubeProxyHealth()
   var status = ServingStatus()
   var suspects: Set<String> = []
   var sequenceNumbers: [ServingProbePolicy.Probe: Int] = [:]
@@ -77,22 +77,23 @@ extension SpeakerSimulation {
     speakers[index].hasMembershipChanges = true
   }
 
-  mutating func updateAbsences(_ index: Int, metadata: [String: [UInt8]]) {
+  mutating func updateSilentMembers(_ index: Int, metadata: [String: [UInt8]]) {
     guard workloads != nil else { return }
     let summary = ServingSummary(
       metadata.mapValues { SpeakerMetadata(decoding: $0) }, absentees: absentees(of: index),
       suspects: speakers[index].servingChecks.suspects)
-    let due = speakers[index].servingChecks.probes.setAbsences(summary.absences)
+    let due = speakers[index].servingChecks.probePolicy.updateUnavailableSpeakers(
+      summary.unavailableSpeakers)
     for probe in due { send(probe, from: index, after: .zero) }
     // Publish a recovery in a separate step, because the caller is in the middle of an update.
     schedule(.reconcile([]), at: index, after: .zero)
   }
 
-  mutating func updateTarget(_ snapshot: ServiceSnapshot, _ view: ClusterView, _ index: Int) {
+  mutating func updateProbeTarget(_ snapshot: ServiceSnapshot, _ view: ClusterView, _ index: Int) {
     guard workloads != nil else { return }
     let owner = speakers[index].ownership.ownerToMonitor(of: snapshot, cluster: view, now: now)
     let target = owner.flatMap { ServingProbePolicy.Target(snapshot, owner: $0) }
-    let due = speakers[index].servingChecks.probes.setTarget(target, of: snapshot.key)
+    let due = speakers[index].servingChecks.probePolicy.updateTarget(target, of: snapshot.key)
     for probe in due { send(probe, from: index, after: .zero) }
   }
 
@@ -100,8 +101,8 @@ extension SpeakerSimulation {
   mutating func publishServingStatus(_ index: Int) {
     guard workloads != nil else { return }
     var status = ServingStatus()
-    status.setFailedOwners(speakers[index].servingChecks.probes.failedOwners)
-    status.proxyFailure = speakers[index].servingChecks.health.failure
+    status.setFailedOwners(speakers[index].servingChecks.probePolicy.failedOwners)
+    status.proxyFailure = speakers[index].servingChecks.kubeProxyHealth.failure
     guard status != speakers[index].servingChecks.status else { return }
     speakers[index].servingChecks.status = status
     speakers[index].hasMembershipChanges = true
@@ -130,18 +131,20 @@ extension SpeakerSimulation {
       speakers[index].servingChecks.inFlightProbes.remove(probe)
       // A node that has recovered in the meantime responds late.
       if result == .stalled { result = self.result(of: probe, from: index, workloads) }
-      guard let delay = speakers[index].servingChecks.probes.record(result, of: probe, now: now)
+      guard
+        let delay = speakers[index].servingChecks.probePolicy.record(result, of: probe, now: now)
       else {
         return
       }
       send(probe, from: index, after: delay)
     case .checkProxy:
       let isDown = workloads.isAPIServerDown || network.apiDisconnectedNodes.contains(index)
-      speakers[index].servingChecks.health.recordClusterIPProbe(
+      speakers[index].servingChecks.kubeProxyHealth.recordClusterIPProbe(
         isDown || workloads.nodesWithoutProxyRules.contains(index) ? .timedOut : .success,
         directResults: [isDown ? .timedOut : .success], now: now)
       schedule(
-        .serving(.checkProxy), at: index, after: speakers[index].servingChecks.health.interval)
+        .serving(.checkProxy), at: index,
+        after: speakers[index].servingChecks.kubeProxyHealth.nextProbeDelay)
     }
   }
 
@@ -157,7 +160,7 @@ extension SpeakerSimulation {
     of probe: ServingProbePolicy.Probe, from index: Int, _ workloads: SimulatedWorkloads
   ) -> ProbeResult {
     guard let owner = speakers.firstIndex(where: { $0.name == probe.target.owner }),
-      speakers[owner].power != .off,
+      speakers[owner].runState != .off,
       !network.blockedGossip.contains(SimulatedNetwork.Pair(from: index, to: owner)),
       !network.blockedGossip.contains(SimulatedNetwork.Pair(from: owner, to: index))
     else { return .timedOut }

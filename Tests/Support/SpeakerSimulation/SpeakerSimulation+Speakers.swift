@@ -17,8 +17,8 @@ extension SpeakerSimulation {
         membership.receive(datagram: bytes, from: sender, now: now, using: &generator)
       }
     case .timer(let timer, let generation):
-      guard speakers[index].timers[timer] == generation else { return }
-      speakers[index].timers[timer] = nil
+      guard speakers[index].timerGenerations[timer] == generation else { return }
+      speakers[index].timerGenerations[timer] = nil
       updateMembership(index) { membership, now, generator in
         membership.timerFired(timer, now: now, using: &generator)
       }
@@ -43,7 +43,7 @@ extension SpeakerSimulation {
       _ = speakers[index].responder.handleFrame(
         frame.span.bytes, receivedOn: 1, now: now, into: &response)
       if !response.isEmpty { send(response, from: index) }
-    case .wake: speakers[index].nextWake = nil
+    case .wake: speakers[index].nextWakeTime = nil
     case .reconcile(let services): reconcile(services, on: index)
     case .joinTimedOut:
       speakers[index].hasJoined = true
@@ -56,7 +56,7 @@ extension SpeakerSimulation {
         (try? membership.setMetadata(metadata, now: now, using: &generator)) ?? []
       }
     case .services(let version):
-      guard version > speakers[index].version else { return }
+      guard version > speakers[index].apiResourceVersion else { return }
       let changed = services.filter { speakers[index].services[$0.key] != $0.value }.keys.sorted()
       for key in changed where speakers[index].services[key] == nil {
         let given = services[key].map { [$0.address] } ?? []
@@ -66,7 +66,7 @@ extension SpeakerSimulation {
         speakers[index].readyNodes = readyNodes
         speakers[index].hasMembershipChanges = true
       }
-      speakers[index].version = version
+      speakers[index].apiResourceVersion = version
       speakers[index].services = services
       reconcile(changed, on: index)
     case .serving(let step): perform(step, at: index)
@@ -86,16 +86,16 @@ extension SpeakerSimulation {
   /// Propagates changes through a speaker after an event: from membership to ownership, to the responder, and to the
   /// link.
   mutating func propagateChanges(on index: Int) {
-    revision += 1
+    responderRevision += 1
     guard speakers[index].membership != nil else { return }
     if speakers[index].hasMembershipChanges {
       speakers[index].hasMembershipChanges = false
-      var metadata = presentMetadata(index)
+      var metadata = memberMetadata(seenBy: index)
       updateLinkAddresses(index, metadata: metadata)
       let running = Set(speakers[index].readyNodes.map { speakers[$0].name })
       for name in partitionedMembers(from: index).subtracting(running) { metadata[name] = nil }
       updatePeers(index, metadata: metadata)
-      updateAbsences(index, metadata: metadata)
+      updateSilentMembers(index, metadata: metadata)
       let members = membersIncludingStarting(index, metadata)
       var view = clusterView(of: index, members)
       // As in the speaker, tenures are ignored without `ownership: Balanced`.
@@ -119,7 +119,7 @@ extension SpeakerSimulation {
         reconcile(speakers[index].services.keys.sorted(), on: index)
       }
     }
-    transmit(index)
+    sendDueFrames(from: index)
     for report in speakers[index].responder.takeEvents() {
       let reaction = speakers[index].ownership.handle(report, now: now)
       switch reaction.event {
@@ -135,15 +135,15 @@ extension SpeakerSimulation {
         schedule(.reconcile(services), at: index, after: delay)
       }
     }
-    transmit(index)
+    sendDueFrames(from: index)
     _ = speakers[index].responder.takeGroupChanges()
     guard let next = speakers[index].responder.nextDeadline(now: now) else { return }
-    if let scheduled = speakers[index].nextWake, scheduled <= next { return }
-    speakers[index].nextWake = next
+    if let scheduled = speakers[index].nextWakeTime, scheduled <= next { return }
+    speakers[index].nextWakeTime = next
     schedule(.wake, at: index, after: max(.microseconds(1), next - now))
   }
 
-  private mutating func transmit(_ index: Int) {
+  private mutating func sendDueFrames(from index: Int) {
     for target in speakers[index].responder.takeDueRounds(now: now) {
       for frame in speakers[index].responder.gratuitousFrames(for: target) {
         gratuitousFrameCount += 1
@@ -159,7 +159,7 @@ extension SpeakerSimulation {
 
   /// Models the kernel, which answers for the node's own address regardless of the speaker's state.
   mutating func replyAsKernel(_ frame: [UInt8], at index: Int) {
-    guard peerIdentification != .gossip, speakers[index].power != .off,
+    guard peerIdentification != .gossip, speakers[index].runState != .off,
       frame.count >= EthernetHeader.length + ARPPacket.length,
       let packet = try? ARPPacket(
         decoding: frame.span.bytes.extracting(EthernetHeader.length..<frame.count)),
@@ -172,15 +172,16 @@ extension SpeakerSimulation {
   }
 
   /// Returns the metadata of the members. Ready speakers that gossip cannot reach have empty metadata.
-  private func presentMetadata(_ index: Int) -> [String: [UInt8]] {
+  private func memberMetadata(seenBy index: Int) -> [String: [UInt8]] {
     let nodeHealth = speakers[index].membership?.nodeHealth ?? [:]
     let present = (speakers[index].membership?.members ?? []).filter {
       nodeHealth[$0.name]?.isPresent ?? $0.state.isPresent
     }
-    let metadataByNode = Dictionary(present.map { ($0.name, $0.metadata) }) { first, _ in first }
+    let metadataByNode = Dictionary(present.map { ($0.name, $0.metadata) }) { first, seenBy in first
+    }
     let silent = speakers[index].readyNodes.map { speakers[$0] }
       .filter { !$0.address.isOfSameFamily(as: speakers[index].address) }
-    return metadataByNode.merging(silent.map { ($0.name, []) }) { metadataByNode, _ in
+    return metadataByNode.merging(silent.map { ($0.name, []) }) { metadataByNode, seenBy in
       metadataByNode
     }
   }
@@ -190,15 +191,15 @@ extension SpeakerSimulation {
   private mutating func membersIncludingStarting(
     _ index: Int, _ metadata: [String: [UInt8]]
   ) -> [String: [UInt8]] {
-    if usesGracefulRestart, speakers[index].hasJoined, speakers[index].startup == nil {
+    if usesGracefulRestart, speakers[index].hasJoined, speakers[index].startupGracePeriod == nil {
       let starting = speakers.indices.filter {
-        speakers[$0].power != .off && !speakers[index].readyNodes.contains($0)
+        speakers[$0].runState != .off && !speakers[index].readyNodes.contains($0)
       }
-      speakers[index].startup = StartupGracePeriod(
+      speakers[index].startupGracePeriod = StartupGracePeriod(
         for: Set(starting.map { speakers[$0].name }), now: now)
       schedule(.membershipDeadline, at: index, after: StartupGracePeriod.timeout)
     }
-    return speakers[index].startup?.addingAwaitedSpeakers(
+    return speakers[index].startupGracePeriod?.addingAwaitedSpeakers(
       to: metadata, localNode: speakers[index].name, now: now)
       ?? metadata
   }
@@ -207,9 +208,9 @@ extension SpeakerSimulation {
     let info = Dictionary(uniqueKeysWithValues: speakers.map { ($0.name, NodeInfo()) })
     guard speakers[index].hasJoined else { return ClusterView(nodes: info) }
     let restarting =
-      speakers[index].startup?.restartingSpeakers(
-        among: speakers[index].membership?.earlierDepartures ?? [:],
-        members: presentMetadata(index),
+      speakers[index].startupGracePeriod?.restartingSpeakers(
+        among: speakers[index].membership?.metadataOfDepartedMembers ?? [:],
+        members: memberMetadata(seenBy: index),
         now: now) ?? [:]
     return ClusterView(
       nodes: info, metadata: metadata.merging(restarting) { $1 },
@@ -240,9 +241,10 @@ extension SpeakerSimulation {
       let change = speakers[index].ownership.reconcile(
         snapshot, cluster: view,
         interfaces: LocalInterfaces(
-          network.missingInterfaces.contains(index) ? [:] : ["eth0": .usable([.ipv4])]), now: now)
+          network.nodesWithoutInterface.contains(index) ? [:] : ["eth0": .usable([.ipv4])]),
+        now: now)
       perform(change?.commands ?? [], at: index)
-      updateTarget(snapshot, view, index)
+      updateProbeTarget(snapshot, view, index)
       if change?.isVerifyingReplies == true {
         schedule(.reconcile([key]), at: index, after: GracefulRestartHelper.replyTimeout)
       }
@@ -261,10 +263,10 @@ extension SpeakerSimulation {
       case .watch(let address, let interfaces):
         speakers[index].responder.watch(address, on: interfaces, now: now)
       case .defend(let address): speakers[index].responder.defend(address, now: now)
-      case .assist(let address, let interfaces, let owner):
-        speakers[index].responder.assist(address, on: interfaces, as: owner)
-      case .endAssistance(let address, let duration):
-        speakers[index].responder.endAssistance(address, until: now + duration)
+      case .respond(let address, let interfaces, let owner):
+        speakers[index].responder.respond(for: address, on: interfaces, onBehalfOf: owner)
+      case .stopRespondingForOwner(let address, let duration):
+        speakers[index].responder.stopRespondingForOwner(of: address, deadline: now + duration)
       }
     }
   }

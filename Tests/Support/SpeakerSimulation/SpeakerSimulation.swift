@@ -25,7 +25,7 @@ package struct SpeakerSimulation {
   /// The number of addresses that were abandoned because another host appeared to claim them.
   package private(set) var lostAddressCount = 0
   /// Increases whenever the addresses that a node answers for may have changed.
-  var revision = 0
+  var responderRevision = 0
   var speakers: [SimulatedSpeaker] = []
   var client = SimulatedClient()
   let parameters: MemberlistParameters
@@ -38,12 +38,12 @@ package struct SpeakerSimulation {
   package var hasLinkAddresses = false
   private var eventQueue = EventQueue<ScheduledEvent>()
   var lastTimerGeneration = 0
-  var version = 0
+  var apiResourceVersion = 0
   /// The nodes whose speaker is ready according to the API server.
   var readyNodes: Set<Int> = []
   /// The other end of each open stream, and the time at which the last bytes in flight arrive there.
   var openStreams: [StreamEnd: (other: StreamEnd, busyUntil: ContinuousClock.Instant)] = [:]
-  var initialBytes: [StreamEnd: [UInt8]] = [:]
+  var initialStreamBytes: [StreamEnd: [UInt8]] = [:]
   var nodesByAddress: [MemberAddress: Int] = [:]
   /// The election order of all nodes for each address. The leader of any subset of nodes is the one that comes first in
   /// this order.
@@ -94,10 +94,10 @@ package struct SpeakerSimulation {
     // Compression would dominate the run time and is tested separately.
     parameters.isCompressionEnabled = false
     self.parameters = parameters
-    let advertisement = ConfiguredL2Advertisement(source: Self.source)
+    let advertisement = ConfiguredL2Advertisement(source: Self.configurationSource)
     configuration = ValidatedConfiguration(pools: [
       ConfiguredPool(
-        name: "pool", source: Self.source,
+        name: "pool", source: Self.configurationSource,
         ranges: [AddressRange("10.99.0.0/16")].compactMap(\.self),
         l2Advertisements: [advertisement])
     ])
@@ -130,7 +130,7 @@ package struct SpeakerSimulation {
     return address
   }
 
-  private static let source = ConfigurationObject(
+  private static let configurationSource = ConfigurationObject(
     reference: ObjectReference(apiVersion: "metallb.io/v1beta1", kind: "Test", name: "test"))
 
   package var nodeCount: Int { speakers.count }
@@ -150,9 +150,9 @@ package struct SpeakerSimulation {
     for index in speakers.indices where network.isOnLink(index) && isRunning(index) {
       if speakers[index].owns(address) {
         names.insert(speakers[index].name)
-      } else if speakers[index].responder.assists(address),
-        let owner = speakers[index].ownership.assistedAddresses[address],
-        speakers.contains(where: { $0.name == owner && $0.power != .off })
+      } else if speakers[index].responder.isRespondingForOwner(of: address),
+        let owner = speakers[index].ownership.addressesAnsweredForOwners[address],
+        speakers.contains(where: { $0.name == owner && $0.runState != .off })
       {
         names.insert(owner)
       }
@@ -162,7 +162,7 @@ package struct SpeakerSimulation {
 
   package func isAnswered(_ address: IPAddress) -> Bool { !nodesInReplies(for: address).isEmpty }
 
-  package func isRunning(_ node: Int) -> Bool { speakers[node].power == .running }
+  package func isRunning(_ node: Int) -> Bool { speakers[node].runState == .running }
 
   /// Returns the nodes whose speakers count the given node as a member.
   package func nodesThatCountAsMember(_ node: Int) -> [Int] {
@@ -171,7 +171,7 @@ package struct SpeakerSimulation {
 
   /// Whether a node's process is shutting down.
   package func isTerminating(_ node: Int) -> Bool {
-    speakers[node].power == .running && speakers[node].ownership.isShuttingDown
+    speakers[node].runState == .running && speakers[node].ownership.isShuttingDown
   }
 
   /// Returns the leader when exactly these nodes are candidates.
@@ -181,7 +181,7 @@ package struct SpeakerSimulation {
 
   /// Returns the node that the client's neighbor cache maps an address to.
   package func nodeCachedByClient(for address: IPAddress) -> Int? {
-    guard let known = client.cache[address] else { return nil }
+    guard let known = client.neighborCache[address] else { return nil }
     return speakers.firstIndex { $0.macAddress == known }
   }
 
@@ -232,7 +232,7 @@ package struct SpeakerSimulation {
   }
 
   mutating func shouldDropPacket() -> Bool {
-    network.loss > 0 && Double.random(in: 0..<1, using: &generator) < network.loss
+    network.lossRate > 0 && Double.random(in: 0..<1, using: &generator) < network.lossRate
   }
 
   private mutating func step() {
@@ -250,7 +250,7 @@ package struct SpeakerSimulation {
         if case .accept(let initiator) = event { refuse(initiator, at: index) }
         return
       }
-      switch speakers[index].power {
+      switch speakers[index].runState {
       case .paused: speakers[index].queuedEvents.append(event)
       case .running, .stopped, .off: deliver(event, to: index)
       }
@@ -259,7 +259,7 @@ package struct SpeakerSimulation {
         isRunning(index) && !isTerminating(index) && !network.notReadyNodes.contains(index)
       guard isReady != readyNodes.contains(index) else { return }
       if isReady { readyNodes.insert(index) } else { readyNodes.remove(index) }
-      publish()
+      publishAPIUpdate()
     }
   }
 
@@ -267,13 +267,13 @@ package struct SpeakerSimulation {
 
   package mutating func setEndpoint(_ exists: Bool, of service: NamespacedName) {
     services[service]?.hasEndpoint = exists
-    publish()
+    publishAPIUpdate()
   }
 
   /// Adds a Service with a previously unused address.
   package mutating func addService() {
     insertService()
-    publish()
+    publishAPIUpdate()
   }
 
   /// Models the controller, which assigns a new address when a speaker reports a conflict.
@@ -282,14 +282,14 @@ package struct SpeakerSimulation {
     lostAddressCount += 1
     let other = makeAddress()
     services[service]?.address = other
-    publish()
+    publishAPIUpdate()
   }
 
-  mutating func publish() {
-    version += 1
+  mutating func publishAPIUpdate() {
+    apiResourceVersion += 1
     for index in speakers.indices where !network.apiDisconnectedNodes.contains(index) {
       schedule(
-        .services(version: version), at: index,
+        .services(version: apiResourceVersion), at: index,
         after: .milliseconds(Int64.random(in: 1...50, using: &generator)))
     }
   }
@@ -300,9 +300,11 @@ package struct SpeakerSimulation {
     for service in services.values.sorted(by: { $0.address < $1.address }) {
       let known = nodeCachedByClient(for: service.address)
       // Resolve the address again if the cached neighbor no longer answers for it.
-      if let known, !owners(of: service.address).contains(known) { client.forget(service.address) }
-      if client.cache[service.address] == nil {
-        broadcast(client.request(for: service.address), from: nil)
+      if let known, !owners(of: service.address).contains(known) {
+        client.removeNeighbor(service.address)
+      }
+      if client.neighborCache[service.address] == nil {
+        broadcast(client.arpRequest(for: service.address), from: nil)
       }
     }
   }

@@ -116,7 +116,7 @@ extension TestCluster {
         name: "registration", namespace: namespace, labels: ["registration": last.name]))
     let isActive = try await TimeSource.system.withTimeout(.seconds(30)) { [client] in
       // Poll, because there is no event to wait for until the first rejection.
-      while await client.accepts(probe) { try await Task.sleep(for: .milliseconds(20)) }
+      while await client.acceptsDryRun(of: probe) { try await Task.sleep(for: .milliseconds(20)) }
       return true
     }
     try await client.delete(last.resource, last.name)
@@ -125,7 +125,7 @@ extension TestCluster {
 }
 
 extension APIClient {
-  fileprivate func accepts(_ object: ConfigMap) async -> Bool {
+  fileprivate func acceptsDryRun(of object: ConfigMap) async -> Bool {
     (try? await create(object, options: WriteOptions(dryRun: true))) != nil
   }
 }

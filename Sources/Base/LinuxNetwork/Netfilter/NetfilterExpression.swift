@@ -22,7 +22,7 @@ package enum NetfilterExpression: Hashable, Sendable {
   /// Sets the IPv4 TTL or the IPv6 hop limit.
   case setHopLimit(UInt8, AddressFamily)
   /// Increments a named counter.
-  case count(String)
+  case incrementCounter(String)
   /// Sends an untracked copy of the packet to a neighbor (`dup`). In prerouting, this decrements the copy's TTL. Valid
   /// only in `ip` and `ip6` tables.
   case duplicate(to: IPAddress)
@@ -110,7 +110,7 @@ extension NetfilterWriter {
         $0.writeInteger(NFTA_LOOKUP_DREG, NFT_REG_VERDICT.rawValue)
       }
     case .setHopLimit(let value, let family): writeSetHopLimit(value, family: family)
-    case .count(let counter):
+    case .incrementCounter(let counter):
       writeNamedExpression("objref") {
         $0.writeInteger(NFTA_OBJREF_IMM_TYPE, NFT_OBJECT_COUNTER)
         $0.writeString(NFTA_OBJREF_IMM_NAME, counter)

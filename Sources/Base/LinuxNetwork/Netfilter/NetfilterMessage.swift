@@ -18,7 +18,7 @@ struct NetfilterMessage: Hashable, Sendable {
     case chain(DroppingChain?)
     /// The keys of a set's elements.
     case elements([[UInt8]])
-    case connection(UnrepliedConnection)
+    case unrepliedConnection(UnrepliedConnection)
     case translatedConnection(TranslatedConnection)
     /// The packet count of a named counter.
     case counter(packets: UInt64)
@@ -27,7 +27,7 @@ struct NetfilterMessage: Hashable, Sendable {
 
   /// Decodes the messages in a datagram, stopping at the first message with an invalid length.
   static func decode(_ datagram: RawSpan) -> [NetfilterMessage] {
-    NetlinkHeader.all(in: datagram).map {
+    NetlinkHeader.decodeAll(in: datagram).map {
       NetfilterMessage(
         sequence: $0.sequence, body: Body(type: $0.type, datagram.extracting($0.payloadRange)))
     }
@@ -60,7 +60,7 @@ extension NetfilterMessage.Body {
       self = packets.map { .counter(packets: $0) } ?? .other(type: type)
     case Int(NFNL_SUBSYS_CTNETLINK) << 8 | Int(IPCTNL_MSG_CT_NEW.rawValue):
       self =
-        UnrepliedConnection(payload).map(Self.connection)
+        UnrepliedConnection(payload).map(Self.unrepliedConnection)
         ?? TranslatedConnection(payload).map(Self.translatedConnection) ?? .other(type: type)
     default: self = .other(type: type)
     }

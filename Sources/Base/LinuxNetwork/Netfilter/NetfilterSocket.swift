@@ -119,7 +119,7 @@ package struct NetfilterSocket: ~Copyable, Sendable {
       $0.writeInteger(CTA_STATUS_MASK, UnrepliedConnection.excludedStatus)
     }
     return try exchange(writer.bytes, operation: "list connections", isDump: true).compactMap {
-      guard case .connection(let connection) = $0.body else { return nil }
+      guard case .unrepliedConnection(let connection) = $0.body else { return nil }
       return connection
     }
   }

@@ -24,7 +24,7 @@ struct NetfilterWriter: Sendable {
     bytes += [family, 0]
     appendNetworkOrder(resource)
     attributes(&self)
-    patch(UInt32(truncatingIfNeeded: bytes.count - lastMessageOffset), at: lastMessageOffset)
+    overwrite(UInt32(truncatingIfNeeded: bytes.count - lastMessageOffset), at: lastMessageOffset)
   }
 
   /// Writes an nftables message.
@@ -80,7 +80,7 @@ struct NetfilterWriter: Sendable {
     appendHostOrder(UInt16(0))
     appendHostOrder(UInt16(truncatingIfNeeded: type.rawValue) | UInt16(NLA_F_NESTED))
     body(&self)
-    patch(UInt16(truncatingIfNeeded: bytes.count - start), at: start)
+    overwrite(UInt16(truncatingIfNeeded: bytes.count - start), at: start)
   }
 
   /// Writes a struct nft_data that contains a value.
@@ -96,7 +96,7 @@ struct NetfilterWriter: Sendable {
     appendHostOrder(value.bigEndian)
   }
 
-  private mutating func patch(_ value: some FixedWidthInteger, at offset: Int) {
+  private mutating func overwrite(_ value: some FixedWidthInteger, at offset: Int) {
     withUnsafeBytes(of: value) { source in
       for (index, byte) in source.enumerated() { bytes[offset + index] = byte }
     }

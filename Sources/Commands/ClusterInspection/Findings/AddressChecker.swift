@@ -10,11 +10,11 @@ import ServiceAssignment
 package struct AddressChecker: Sendable {
   private let cluster: ClusterSnapshot
   private let service: Service
-  private let decision: ServiceDecision
+  private let controllerDecision: ServiceDecision
   /// The Service's address request, or nil if it cannot be parsed.
   private let request: ServiceRequest?
   /// The result of evaluating the request against each pool, in the order that the controller tries them.
-  private let evaluations: [PoolEvaluation]
+  private let poolEvaluations: [PoolEvaluation]
   /// A pool with `autoAssign: false` that would assign an address if the pending Service requested that pool.
   private let manualPool: String?
   /// The Service's status, split into addresses from MetalLB's pools and entries written by other controllers.
@@ -35,8 +35,8 @@ package struct AddressChecker: Sendable {
     // The Service's own addresses count as available to it.
     var allocator = convergence.allocator
     allocator.release(ServiceKey(service.namespacedName))
-    evaluations = request.map { allocator.evaluatePools(for: $0) } ?? []
-    let manual = evaluations.filter { $0.rejection?.details.remedy == .requestPool }.map(\.pool)
+    poolEvaluations = request.map { allocator.evaluatePools(for: $0) } ?? []
+    let manual = poolEvaluations.filter { $0.rejection?.details.remedy == .requestPool }.map(\.pool)
     let before = convergence
     manualPool = manual.first { pool in
       var (trial, requesting) = (before, service)
@@ -44,7 +44,7 @@ package struct AddressChecker: Sendable {
       if case .assigned = trial.converge(requesting).outcome { return true }
       return false
     }
-    decision = convergence.converge(service)
+    controllerDecision = convergence.converge(service)
   }
 
   /// The addresses that MetalLB assigned to the Service, or all of its addresses if the pools cannot be read.
@@ -63,7 +63,9 @@ package struct AddressChecker: Sendable {
     guard service.spec?.type == .loadBalancer, addresses.isEmpty else { return false }
     // The other Services are needed to determine which retained addresses belong to deleted Services.
     if !cluster.assessment.retainedAddresses.isEmpty { return true }
-    guard case .assigned(let assignment) = decision.outcome else { return manualPool != nil }
+    guard case .assigned(let assignment) = controllerDecision.outcome else {
+      return manualPool != nil
+    }
     if request?.requestedAddresses.isEmpty == false { return true }
     let status = cluster.sources.ipAddressPools.first { $0.metadata.name == assignment.pool }?
       .status
@@ -77,18 +79,19 @@ package struct AddressChecker: Sendable {
   static let assignmentTimeout = Duration.seconds(5)
 
   func check(_ commands: CommandBuilder, events: [Event] = []) -> Check {
-    addresses.isEmpty ? unassignedCheck(commands, events: events) : assignedCheck(commands)
+    addresses.isEmpty
+      ? missingAddressCheck(commands, events: events) : assignedAddressCheck(commands)
   }
 
   // MARK: Services with an address
 
-  private func assignedCheck(_ commands: CommandBuilder) -> Check {
+  private func assignedAddressCheck(_ commands: CommandBuilder) -> Check {
     let list = addresses.map(\.description).formattedList()
     guard cluster.canReadPools else {
       let name = ServiceAnnotations(service.metadata).allocatedFromPool
       return Check(.address, .ok, list + (name.map { " from pool \($0)" } ?? ""))
     }
-    if case .failed(.noPools) = decision.outcome {
+    if case .failed(.noPools) = controllerDecision.outcome {
       return Check(
         .address, .failed, .noPool,
         "no pool exists; the Service keeps \(list), but no node announces it until a pool contains it",
@@ -101,7 +104,7 @@ package struct AddressChecker: Sendable {
       )
     }
     // The Service may be about to lose this address or get a different address.
-    if case .failed(let failure) = decision.outcome {
+    if case .failed(let failure) = controllerDecision.outcome {
       return Check(
         .address, .warning, FindingReason(failure.details.reason),
         "\(list) from pool \(pool.name); \(failure)",
@@ -116,7 +119,7 @@ package struct AddressChecker: Sendable {
   func externalIPChecks(_ commands: CommandBuilder) -> [Check] {
     let pools = (service.spec?.externalIPs ?? []).compactMap { IPAddress($0) }
       .filter { !addresses.contains($0) }.compactMap { cluster.configuration.pool(containing: $0) }
-    return decision.events.filter { $0.reason == .addressNotAnnounced }.map { event in
+    return controllerDecision.events.filter { $0.reason == .addressNotAnnounced }.map { event in
       Check(
         .address, .warning, .externalIPNotAnnounced, event.message,
         advice: pools.filter { $0.extensions.externalIPs == .ignore }.map {
@@ -133,23 +136,24 @@ package struct AddressChecker: Sendable {
     guard let request else { return "" }
     if !request.requestedAddresses.isEmpty { return " (address requested by the Service)" }
     if request.requestedPool != nil { return " (pool requested by the Service)" }
-    return evaluations.first { $0.rejection == nil }?.pool == pool ? " (first matching pool)" : ""
+    return poolEvaluations.first { $0.rejection == nil }?.pool == pool
+      ? " (first matching pool)" : ""
   }
 
   /// Lists the pools that the controller tries before `pool`, each with the reason why it was skipped.
   private func skippedPools(before pool: String) -> [Check.Detail] {
     guard request?.requestedAddresses.isEmpty == true else { return [] }
-    return evaluations.prefix { $0.pool != pool }.compactMap(\.rejectionDetail)
+    return poolEvaluations.prefix { $0.pool != pool }.compactMap(\.rejectionDetail)
   }
 
   /// The outcome for each pool: the reason why it rejects the Service, or `offers` if it has an address available.
   var poolOutcomes: [(name: String, outcome: String)] {
-    evaluations.map { ($0.pool, $0.rejection?.details.reason ?? "offers") }
+    poolEvaluations.map { ($0.pool, $0.rejection?.details.reason ?? "offers") }
   }
 
   // MARK: Services without an address
 
-  private func unassignedCheck(_ commands: CommandBuilder, events: [Event]) -> Check {
+  private func missingAddressCheck(_ commands: CommandBuilder, events: [Event]) -> Check {
     guard cluster.canReadPools else {
       return Check(
         .address, .unknown, .unreadable,
@@ -163,7 +167,7 @@ package struct AddressChecker: Sendable {
     }
     let age = pendingDuration(events: events)
     let headline = "no address assigned" + (age.map { " (pending for \($0.ageText))" } ?? "")
-    switch decision.outcome {
+    switch controllerDecision.outcome {
     case .ignored, .released, .kept:
       return Check(
         .address, .failed, .controllerUnresponsive,
@@ -186,7 +190,7 @@ package struct AddressChecker: Sendable {
     case .failed(let failure):
       // If no specific addresses were requested, each pool has its own reason for rejecting the Service.
       if case .allocation = failure, request?.requestedAddresses.isEmpty == true,
-        !evaluations.isEmpty
+        !poolEvaluations.isEmpty
       {
         return noMatchingPoolCheck(commands, headline: headline)
       }
@@ -205,10 +209,10 @@ package struct AddressChecker: Sendable {
 
   /// Returns a failed check that lists the reason why each pool has no address for the Service.
   private func noMatchingPoolCheck(_ commands: CommandBuilder, headline: String) -> Check {
-    let full = evaluations.first { $0.rejection?.details.remedy == .addAddresses }
+    let full = poolEvaluations.first { $0.rejection?.details.remedy == .addAddresses }
     var advice: [Advice] = []
     if let full, let source = cluster.configuration.pool(named: full.pool)?.source.reference {
-      advice = commands.fullPoolAdvice(full.pool, editCommand: commands.edit(source))
+      advice = commands.fullPoolAdvice(pool: full.pool, editCommand: commands.edit(source))
     } else if let manualPool {
       advice = [
         .fix(
@@ -216,7 +220,7 @@ package struct AddressChecker: Sendable {
             "annotate --overwrite service \(service.metadata.name) \(ServiceAnnotation.addressPool.key)=\(manualPool.quotedForShell)",
             in: service.metadata.namespace))
       ]
-    } else if let first = evaluations.first,
+    } else if let first = poolEvaluations.first,
       let source = cluster.configuration.pool(named: first.pool)?.source.reference
     {
       advice = [
@@ -226,16 +230,16 @@ package struct AddressChecker: Sendable {
     return Check(
       .address, .failed, full == nil ? .noPoolFits : .poolsFull,
       "no pool has an available address for this Service",
-      details: evaluations.compactMap(\.rejectionDetail) + quarantineDetails, advice: advice,
+      details: poolEvaluations.compactMap(\.rejectionDetail) + quarantineDetails, advice: advice,
       headline: headline)
   }
 
   /// The addresses that are unassigned but quarantined because other hosts use them.
   private var quarantineDetails: [Check.Detail] {
-    let pools = evaluations.filter { $0.rejection == .onlyQuarantinedLeft }.map(\.pool)
+    let pools = poolEvaluations.filter { $0.rejection == .onlyQuarantinedLeft }.map(\.pool)
     return cluster.quarantines.filter { address, _ in
       cluster.configuration.pool(containing: address).map { pools.contains($0.name) } ?? false
-    }.map { Check.Detail($0.details.address, cluster.text(of: $0.details)) }
+    }.map { Check.Detail($0.details.address, cluster.quarantineText(for: $0.details)) }
   }
 
   private func advice(
@@ -258,7 +262,7 @@ extension CommandBuilder {
   /// Returns advice on how to make an address available in a full pool.
   ///
   /// - Parameter editCommand: The command that edits the pool.
-  func fullPoolAdvice(_ pool: String, editCommand: String) -> [Advice] {
+  func fullPoolAdvice(pool: String, editCommand: String) -> [Advice] {
     [
       .nextStep("add addresses to the pool", command: editCommand),
       .nextStep(

@@ -38,12 +38,12 @@ struct BGPAnnouncers {
           peer.selectsNode(labels: labels) && applicable.contains { $0.selectsPeer(peer.name) }
         }
         if !selectedPeers.isEmpty { peersByNode[node] = Set(selectedPeers.map(\.name)) }
-        for peer in selectedPeers { record(announcement, to: peer) }
+        for peer in selectedPeers { recordPrefixes(of: announcement, to: peer) }
       }
     }
   }
 
-  private mutating func record(_ announcement: BGPAnnouncement, to peer: ConfiguredPeer) {
+  private mutating func recordPrefixes(of announcement: BGPAnnouncement, to peer: ConfiguredPeer) {
     // An aggregate that contains node addresses may or may not be announced, depending on the node's interfaces, which
     // only its speaker can see.
     let isUndetermined = announcement.suppressedAggregates.contains {

@@ -47,7 +47,8 @@ struct GatewayChecker {
       if assigned.contains(address), pool != nil || !cluster.canReadPools {
         return Check(.gateway, .ok, "the Service has the address \(address) of Gateway \(name)")
       }
-      let (cause, advice) = diagnose(address, pool, service, cluster, commands)
+      let (cause, advice) = diagnoseMissingAddress(
+        address, pool: pool, service: service, cluster: cluster, commands: commands)
       return Check(
         .gateway, .failed, .gatewayAddressMissing,
         "\(address) of Gateway \(name) is not announced: \(cause)",
@@ -55,9 +56,9 @@ struct GatewayChecker {
     }
   }
 
-  private func diagnose(
-    _ address: IPAddress, _ pool: ConfiguredPool?, _ service: Service, _ cluster: ClusterSnapshot,
-    _ commands: CommandBuilder
+  private func diagnoseMissingAddress(
+    _ address: IPAddress, pool: ConfiguredPool?, service: Service, cluster: ClusterSnapshot,
+    commands: CommandBuilder
   ) -> (cause: String, advice: [Advice]) {
     guard cluster.canReadPools else { return ("the Service does not have it", []) }
     guard let pool else {

@@ -31,10 +31,10 @@ package struct Layer2Owners: Sendable, Hashable {
   /// Whether two nodes announce the same address. Different addresses of a Service may be announced by different nodes.
   package var isContested = false
   /// Whether the first node has just taken over and the previous node's status still exists.
-  package var isTakeover = false
+  package var isTakeoverInProgress = false
   /// Whether the Service uses Balanced ownership, in which a node keeps its addresses until it fails instead of being
   /// chosen by a hash.
-  package var isBalanced = false
+  package var usesBalancedOwnership = false
 
   /// Returns the conflict with another host that uses the address, if any.
   func conflict(for address: IPAddress) -> ServiceL2Status.Conflict? {
@@ -57,18 +57,20 @@ extension ClusterSnapshot {
   private func owners(from statuses: [ServiceL2Status]) -> Layer2Owners {
     var sorted = statuses.filter { $0.metadata.deletionTimestamp == nil }.effective
       .sorted {
-        ($0.metadata.creationTime, $0.metadata.name) < ($1.metadata.creationTime, $1.metadata.name)
+        ($0.metadata.creationMicroseconds, $0.metadata.name) < (
+          $1.metadata.creationMicroseconds, $1.metadata.name
+        )
       }
     var owners = Layer2Owners(evidence: .status, nodes: [])
     if sorted.hasConflictingOwners {
       let age = sorted.last?.metadata.creationTimestamp.map { now.duration(since: $0) }
       // Use the absolute age, because the local clock may be behind the API server's.
-      owners.isTakeover =
+      owners.isTakeoverInProgress =
         age.map { max($0, .zero - $0) < ServiceChecker.convergenceTime } ?? false
-      owners.isContested = !owners.isTakeover
-      if owners.isTakeover { sorted.reverse() }
+      owners.isContested = !owners.isTakeoverInProgress
+      if owners.isTakeoverInProgress { sorted.reverse() }
     }
-    owners.isBalanced = sorted.contains { $0.status?.extensions?.addresses != nil }
+    owners.usesBalancedOwnership = sorted.contains { $0.status?.extensions?.addresses != nil }
     for status in sorted {
       guard let node = status.status?.node ?? status.node,
         !owners.nodes.contains(where: { $0.name == node })
@@ -134,5 +136,5 @@ extension ClusterSnapshot {
 
 extension ObjectMeta {
   /// The creation time in microseconds since the Unix epoch, or 0 if it is not set.
-  var creationTime: Int64 { creationTimestamp?.microseconds ?? 0 }
+  var creationMicroseconds: Int64 { creationTimestamp?.microseconds ?? 0 }
 }

@@ -20,7 +20,7 @@ package struct MoveHistory: Sendable {
   /// The node failures in chronological order, limited to the events that the API server still retains.
   package private(set) var nodeFailures: [NodeFailure] = []
   /// The node whose speaker has the shortest history, and the start time of that history. Earlier moves may be missing.
-  package private(set) var latestStart: (node: String, since: Timestamp)?
+  package private(set) var shortestHistory: (node: String, since: Timestamp)?
   /// The frames captured around the last move.
   package private(set) var capture: PacketCapture?
   /// The reason why no speaker was queried, or nil if at least one was.
@@ -39,8 +39,8 @@ package struct MoveHistory: Sendable {
     for (node, response) in responses {
       guard let recorded = response.moves else { continue }
       entries += recorded.moves.map { Entry(node: node, move: $0) }
-      if latestStart.map({ $0.since < recorded.since.time }) ?? true {
-        latestStart = (node, recorded.since.time)
+      if shortestHistory.map({ $0.since < recorded.since.time }) ?? true {
+        shortestHistory = (node, recorded.since.time)
       }
     }
     entries.sort { ($0.move.at.time, $0.node) < ($1.move.at.time, $1.node) }

@@ -9,7 +9,7 @@ extension ProblemDetector {
 
   /// Whether MetalLB may be installed. False only if all relevant objects are readable and none indicates an
   /// installation.
-  var isInstalled: Bool {
+  var mayBeInstalled: Bool {
     guard let components = cluster.components, components.isComplete, components.all.isEmpty else {
       return true
     }
@@ -36,7 +36,7 @@ extension ProblemDetector {
       "install the operator, and then create a MetalLB resource", command: commands.installCommand)
   }
 
-  private var inspectResourceAdvice: Advice {
+  private var inspectMetalLBResourceAdvice: Advice {
     .nextStep(
       "inspect the MetalLB resource",
       command: commands.kubectl("describe metallb \(MetalLB.singletonName)", in: namespace))
@@ -57,7 +57,7 @@ extension ProblemDetector {
       Problem(
         .failed, .degraded, "MetalLB \(MetalLB.singletonName)",
         "the MetalLB resource is \(condition.type) (\(condition.reason)): \(condition.message)",
-        advice: [inspectResourceAdvice])
+        advice: [inspectMetalLBResourceAdvice])
     }
   }
 
@@ -100,7 +100,7 @@ extension ProblemDetector {
           commands.createMetalLBCommand(in: namespace), repairs: manager.readyCount > 0,
           otherwise: "when the operator is ready, create the resource"))
     }
-    return problem("", inspectResourceAdvice)
+    return problem("", inspectMetalLBResourceAdvice)
   }
 
   /// Reports workloads that are scaled to zero Pods.
@@ -192,7 +192,7 @@ extension ProblemDetector {
 
   /// The Pods of MetalLB's components. The namespace may contain other workloads.
   private var componentPods: [Pod] {
-    (cluster.pods ?? []).filter { $0.isComponent && $0.status?.phase != .succeeded }
+    (cluster.pods ?? []).filter { $0.isMetalLBComponent && $0.status?.phase != .succeeded }
   }
 
   /// The nodes without a speaker Pod, sorted by name. Empty if the Pods cannot be read.
@@ -244,7 +244,7 @@ extension Pod {
       ?? metadata.name
   }
 
-  fileprivate var isComponent: Bool {
+  fileprivate var isMetalLBComponent: Bool {
     let labels = metadata.labels
     return ["metallb", "frr-k8s"].contains(labels["app"] ?? labels["app.kubernetes.io/name"] ?? "")
       || metadata.isOperator

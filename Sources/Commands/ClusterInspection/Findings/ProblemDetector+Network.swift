@@ -6,7 +6,7 @@ import NetworkAddresses
 
 /// Finds address conflicts, failed BGP sessions, gossip partitions and problems with the platform.
 extension ProblemDetector {
-  func conflictProblems() -> [Problem] {
+  func addressConflictProblems() -> [Problem] {
     var problems: [Problem] = []
     let statuses = Dictionary(grouping: cluster.layer2Statuses.items) { $0.service }
     for (service, statuses) in statuses.sorted(by: {
@@ -38,7 +38,7 @@ extension ProblemDetector {
     return problems
   }
 
-  func sessionProblems() -> [Problem] {
+  func bgpSessionProblems() -> [Problem] {
     // A rejected BGPPeer is reported as a configuration error.
     sessionReport.sessions.filter { !$0.isRejected }.compactMap { session in
       let subject = "the BGP session from \(session.node) to \(session.address)"
@@ -90,13 +90,13 @@ extension ProblemDetector {
 
   /// Reports pairs of ready speakers that cannot reach each other. The node that appears in the most pairs is reported
   /// first, with all of its pairs.
-  func partitionProblems() -> [Problem] {
+  func gossipPartitionProblems() -> [Problem] {
     let starting = (cluster.speakers ?? []).filter { pod in
       pod.readinessTransitionTime.map { cluster.now.duration(since: $0) < Self.joinGracePeriod }
         ?? false
     }
-    let speakers = cluster.members.subtracting(starting.compactMap(\.spec?.nodeName))
-    let responses = responses.filter { speakers.contains($0.key) }
+    let speakers = cluster.liveSpeakerNodes.subtracting(starting.compactMap(\.spec?.nodeName))
+    let responses = speakerResponses.filter { speakers.contains($0.key) }
     // Layer 2 failover depends on gossip, whereas BGP speakers announce independently of each other.
     let state: CheckState =
       cluster.configuration.pools.contains { !$0.l2Advertisements.isEmpty } ? .failed : .warning

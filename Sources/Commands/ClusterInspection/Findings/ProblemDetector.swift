@@ -12,21 +12,22 @@ struct ProblemDetector {
   let inventory: ServiceInventory?
   let pools: [StatusReport.Pool]
   let sessionReport: SessionReport
-  let responses: [String: SpeakerResponse]
+  let speakerResponses: [String: SpeakerResponse]
   let commands: CommandBuilder
 
   var namespace: String { cluster.location.namespace }
 
-  func run() -> [Problem] {
-    guard isInstalled else { return [notInstalledProblem] }
+  func detectProblems() -> [Problem] {
+    guard mayBeInstalled else { return [notInstalledProblem] }
     var all =
       conditionProblems() + workloadProblems() + webhookProblems() + configurationProblems()
       + componentReportedProblems()
     all +=
-      cluster.proxyProblems(commands) + fullPoolProblems() + serviceProblems()
-      + ignoredServiceProblems()
+      cluster.proxyProblems(commands) + nearlyFullPoolProblems() + serviceProblems()
+      + proxyNameLabelProblems()
     all +=
-      conflictProblems() + sessionProblems() + partitionProblems() + nodeNotServingProblems()
+      addressConflictProblems() + bgpSessionProblems() + gossipPartitionProblems()
+      + nodeNotServingProblems()
       + platformProblems()
     return all.filter { $0.state == .failed } + all.filter { $0.state != .failed }
   }
@@ -116,7 +117,7 @@ struct ProblemDetector {
 
   // MARK: Pools and Services
 
-  private func fullPoolProblems() -> [Problem] {
+  private func nearlyFullPoolProblems() -> [Problem] {
     let waiting = inventory?.count(.waiting) ?? 0
     guard waiting == 0 else { return [] }
     return pools.filter { pool in
@@ -161,7 +162,7 @@ struct ProblemDetector {
   }
 
   /// Reports Services that kube-proxy ignores. They work only if another proxy handles them, which is not checked here.
-  private func ignoredServiceProblems() -> [Problem] {
+  private func proxyNameLabelProblems() -> [Problem] {
     let label = ServiceChecker.proxyNameLabel
     let names = (inventory?.rows ?? []).filter { $0.service.metadata.labels[label] != nil }.map(
       \.name)
@@ -219,7 +220,7 @@ struct ProblemDetector {
         let pool = cluster.configuration.pool(containing: address)?.name ?? ""
         return Problem(
           .failed, .quarantined, "pool \(pool)",
-          "\(subject) for an address; \(address) in pool \(pool) is \(cluster.text(of: quarantine))",
+          "\(subject) for an address; \(address) in pool \(pool) is \(cluster.quarantineText(for: quarantine))",
           advice: [Self.conflictAdvice(pool: pool)])
       }
       let full = pools.filter { $0.availableCount == 0 && $0.assignedCount > 0 }
@@ -227,7 +228,8 @@ struct ProblemDetector {
         return Problem(
           .failed, .poolsFull, "pool \(pool.name)",
           "pool \(pool.name) is full, and \(members.count.counted("Service")) \(members.count == 1 ? "is" : "are") waiting for an address",
-          advice: commands.fullPoolAdvice(pool.name, editCommand: editPoolCommand(for: pool.name)))
+          advice: commands.fullPoolAdvice(
+            pool: pool.name, editCommand: editPoolCommand(for: pool.name)))
       }
       return Problem(
         .failed, .noPoolFits, "service \(first.name)", "\(subject) for an address: \(reason)",

@@ -6,14 +6,14 @@ import NetworkAddresses
 
 /// Checks whether the addresses are advertised.
 extension ServiceChecker {
-  func advertisedCheck() -> Check {
+  func advertisementCheck() -> Check {
     guard cluster.canReadPools else {
       return Check(
         .advertised, .unknown, .unreadable,
         cluster.readFailureMessage("address pools", IPAddressPool.resource))
     }
     guard let pool = addressChecker.pool else { return Check(.advertised, .skipped, "") }
-    let headline = "no node is announcing \(addressList)"
+    let headline = "no node is announcing \(formattedAddresses)"
     let advertisements: [any Advertisement] = pool.l2Advertisements + pool.bgpAdvertisements
     guard !advertisements.isEmpty else {
       return cluster.canRead(L2Advertisement.resource, BGPAdvertisement.resource)

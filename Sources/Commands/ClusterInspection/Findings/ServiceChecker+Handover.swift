@@ -13,12 +13,12 @@ extension ServiceChecker {
       )
     }
     if cluster.components?.distribution == .upstream || !cluster.upstreamSpeakerNodes.isEmpty {
-      return check(for: .upstreamSpeakers, on: "")
+      return handoverLimitationCheck(for: .upstreamSpeakers, on: "")
     }
     var longestChain: [String]?
     for (node, response) in probeReport.responses.sorted(by: { $0.key < $1.key }) {
       switch response.handover?.coverage {
-      case .notCovered(let limitation): return check(for: limitation, on: node)
+      case .notCovered(let limitation): return handoverLimitationCheck(for: limitation, on: node)
       case .covered(let chain) where chain.count >= longestChain?.count ?? 0: longestChain = chain
       case .covered, nil: break
       }
@@ -46,7 +46,8 @@ extension ServiceChecker {
   }
 
   /// - Parameter node: The node whose speaker reported the limitation.
-  private func check(for limitation: HandoverLimitation, on node: String) -> Check {
+  private func handoverLimitationCheck(for limitation: HandoverLimitation, on node: String) -> Check
+  {
     func notCovered(_ cause: String, _ advice: Advice? = nil) -> Check {
       Check(
         .handover, .warning, .handoverLimited, "open connections are not covered: \(cause)",

@@ -15,7 +15,7 @@ extension ServiceChecker {
       let attempts = probeReport.connectionAttempts.filter { $0.address == address }
       guard !attempts.isEmpty else { return nil }
       let failures = attempts.filter { !$0.isOpen }
-      guard let failure = failures.first else { return successCheck(for: attempts) }
+      guard let failure = failures.first else { return successfulConnectionCheck(for: attempts) }
       let text = failures.map { "port \($0.port): \($0.outcome.text)" }.joined(separator: "; ")
       // An earlier check has already found the cause.
       guard !earlier.contains(where: { $0.state == .failed || $0.isInconclusive }) else {
@@ -29,7 +29,7 @@ extension ServiceChecker {
     }
   }
 
-  private func successCheck(for attempts: [ProbeReport.ConnectionAttempt]) -> Check {
+  private func successfulConnectionCheck(for attempts: [ProbeReport.ConnectionAttempt]) -> Check {
     let ports = attempts.map { "port \($0.port) \($0.outcome.text)" }.joined(separator: ", ")
     guard let source = attempts.first?.source, cluster.isInsideCluster(source) else {
       return Check(.localConnection, .ok, "connected to \(ports)")

@@ -8,7 +8,7 @@ extension ServiceChecker {
   /// How long the nodes' status objects may disagree with the election rules during a takeover.
   static let convergenceTime = Duration.seconds(5)
 
-  mutating func nodesCheck() -> (Check, Layer2Eligibility?) {
+  mutating func checkEligibleNodes() -> (Check, Layer2Eligibility?) {
     guard cluster.nodes != nil, cluster.speakers != nil, cluster.canReadPools else {
       let reason = cluster.readFailureMessage(
         "nodes, speaker Pods or address pools", Node.resource, Pod.resource, IPAddressPool.resource)
@@ -53,15 +53,15 @@ extension ServiceChecker {
         ) { service, endpoints, view in
           (try? cluster.eligibility(of: service, endpoints, in: view))?.order.isEmpty == false
         },
-        headline: "no node is eligible to announce \(addressList)"), eligibility
+        headline: "no node is eligible to announce \(formattedAddresses)"), eligibility
     )
   }
 
   private func message(for rejection: NodeRejection, node: String) -> String {
-    rejection == .noSpeaker ? speakerProblem(on: node) : rejection.descriptor.message
+    rejection == .noSpeaker ? speakerUnavailableReason(on: node) : rejection.descriptor.message
   }
 
-  private func speakerProblem(on node: String) -> String {
+  private func speakerUnavailableReason(on node: String) -> String {
     guard let pod = cluster.speaker(on: node) else {
       return NodeRejection.noSpeaker.descriptor.message
     }
@@ -90,7 +90,8 @@ extension ServiceChecker {
     case .removeExclusionLabel:
       var view = cluster.view
       for node in nodes { view.nodes[node]?.labels[NodeInfo.exclusionLabel] = nil }
-      return exclusionAdvice(nodes, repairs: isAnnounced(service.service, endpoints, view))
+      return exclusionLabelAdvice(
+        for: nodes, repairs: isAnnounced(service.service, endpoints, view))
     case .editAdvertisement:
       return advertisement.map {
         [
@@ -126,7 +127,7 @@ extension ServiceChecker {
   }
 
   /// Returns advice to remove the exclusion label from the nodes, or to make the speakers ignore it.
-  private func exclusionAdvice(_ nodes: [String], repairs: Bool) -> [Advice] {
+  private func exclusionLabelAdvice(for nodes: [String], repairs: Bool) -> [Advice] {
     let unlabel = commands.kubectl(
       "label nodes \(nodes.joined(separator: " ")) \(NodeInfo.exclusionLabel)-")
     var advice: [Advice] = [
@@ -151,9 +152,9 @@ extension ServiceChecker {
   // MARK: The owner
 
   /// Reports that the expected node is not announcing. The reason comes from its speaker's response or last event.
-  private func noOwnerCheck(expected: String) -> Check {
-    let state = probeReport.responses[expected]?.state
-    let failure = service.layer2Events.last { $0.node == expected }?.failure
+  private func noOwnerCheck(electedNode: String) -> Check {
+    let state = probeReport.responses[electedNode]?.state
+    let failure = service.layer2Events.last { $0.node == electedNode }?.failure
     let reason = state.flatMap { $0.explanation ?? $0.reason } ?? failure
     let lacksInterface = state.map { $0.outcome == .interfacesMissing } ?? (failure != nil)
     let labels = service.service.metadata.labels
@@ -166,17 +167,17 @@ extension ServiceChecker {
           .nextStep("correct spec.interfaces", command: commands.edit($0.source.reference))
         }
       } else {
-        cluster.speaker(on: expected).map { commands.readLogAdvice(for: $0) }
+        cluster.speaker(on: electedNode).map { commands.readLogAdvice(for: $0) }
       }
     return Check(
       .owner, .failed, .noOwner,
-      "\(expected) was elected but is not announcing the Service"
+      "\(electedNode) was elected but is not announcing the Service"
         + (reason.map { ": \($0)" } ?? ""),
-      advice: [advice ?? commands.inspectAdvice(node: expected)],
-      headline: "no node is announcing \(addressList)")
+      advice: [advice ?? commands.inspectAdvice(node: electedNode)],
+      headline: "no node is announcing \(formattedAddresses)")
   }
 
-  mutating func ownerCheck(_ owners: Layer2Owners, _ eligibility: Layer2Eligibility?) -> Check {
+  mutating func checkOwner(_ owners: Layer2Owners, eligibility: Layer2Eligibility?) -> Check {
     let order = eligibility?.order ?? []
     guard let owner = owners.nodes.first else {
       guard let expected = order.first else {
@@ -190,7 +191,7 @@ extension ServiceChecker {
             Node.resource, Pod.resource))
       }
       isConverging = true
-      return noOwnerCheck(expected: expected)
+      return noOwnerCheck(electedNode: expected)
     }
     let since = owner.since.map { " (for \(cluster.now.duration(since: $0).ageText))" } ?? ""
     let next = order.filter { $0 != owner.name }.prefix(3)
@@ -204,7 +205,7 @@ extension ServiceChecker {
       return Check(.owner, .ok, "\(owner.name)\(since), according to the latest event\(successors)")
     case .status: break
     }
-    guard !owners.isTakeover else {
+    guard !owners.isTakeoverInProgress else {
       isConverging = true
       let before = owners.nodes.dropFirst().map(\.name).formattedList()
       return Check(.owner, .ok, "\(owner.name)\(since), taking over from \(before)")
@@ -216,7 +217,7 @@ extension ServiceChecker {
         .owner, .failed, .twoOwners,
         "\(names.formattedList()) are announcing the Service at the same time",
         advice: [commands.checkGossipAdvice, cluster.allowGossipAdvice],
-        headline: "more than one node is announcing \(addressList)")
+        headline: "more than one node is announcing \(formattedAddresses)")
     }
     guard owners.nodes.count == 1 else {
       return Check(
@@ -236,7 +237,7 @@ extension ServiceChecker {
         headline: rejection == .noSpeaker && !probeReport.isEnabled
           ? "the speaker on \(owner.name) is not running" : nil)
     }
-    if owners.isBalanced {
+    if owners.usesBalancedOwnership {
       return Check(
         .owner, .ok,
         "\(owner.name)\(since); with Balanced ownership, the node keeps the address while it is eligible"

@@ -22,14 +22,14 @@ extension ServiceChecker {
           Check(
             .peer, .failed, .objectRejected, "\(invalid)",
             advice: [commands.editAdvice(for: invalid.object.reference)],
-            headline: "no router receives a route to \(addressList)")
+            headline: "no router receives a route to \(formattedAddresses)")
         ]
       }
       return [
         Check(
           .peer, .failed, .noPeer, "no BGPPeer is configured",
           advice: [commands.createPeerAdvice(in: cluster.location.namespace)],
-          headline: "no router receives a route to \(addressList)")
+          headline: "no router receives a route to \(formattedAddresses)")
       ]
     }
     let report = SessionReport(cluster, responses: probeReport.responses)
@@ -42,7 +42,8 @@ extension ServiceChecker {
     }
     var checks = peers.map { peer in
       var check = peerCheck(
-        peer, advertisements.filter { $0.selectsPeer(peer.name) }, report, announcers,
+        peer, advertisements: advertisements.filter { $0.selectsPeer(peer.name) }, report: report,
+        announcers: announcers,
         uncarriedAddress: uncarriedAddress)
       check.peer = peer.name
       return check
@@ -52,7 +53,7 @@ extension ServiceChecker {
         Check(
           .peer, .failed, .noPeer, "the BGPAdvertisements do not select any existing BGPPeer",
           advice: advertisements.prefix(1).map { commands.editAdvice(for: $0.source.reference) },
-          headline: "no router receives a route to \(addressList)")
+          headline: "no router receives a route to \(formattedAddresses)")
       ]
     }
     if checks.contains(where: { $0.reason == .sessionDown }),
@@ -67,13 +68,14 @@ extension ServiceChecker {
       }
     }
     return checks + proxyChecks(on: announcers.peersByNode.keys.sorted())
-      + [trafficCheck(ingressNodes: announcers.peersByNode.keys), routerCheck].compactMap(\.self)
+      + [trafficCheck(ingressNodes: announcers.peersByNode.keys), manualRouterCheck].compactMap(
+        \.self)
   }
 
   /// - Parameter uncarriedAddress: An address whose IP family is not enabled for any selected peer.
   private func peerCheck(
-    _ peer: ConfiguredPeer, _ advertisements: [ConfiguredBGPAdvertisement],
-    _ report: SessionReport, _ announcers: BGPAnnouncers, uncarriedAddress: IPAddress?
+    _ peer: ConfiguredPeer, advertisements: [ConfiguredBGPAdvertisement],
+    report: SessionReport, announcers: BGPAnnouncers, uncarriedAddress: IPAddress?
   ) -> Check {
     let name = peer.name
     guard let first = advertisements.first else {
@@ -92,7 +94,7 @@ extension ServiceChecker {
     }
     let reportingNodes = nodesReportingRoutes(to: peer)
     let nodes = announcers.nodes(announcingTo: name).union(reportingNodes ?? [])
-    guard !nodes.isEmpty else { return noNodeCheck(peer, announcers) }
+    guard !nodes.isEmpty else { return noAnnouncingNodeCheck(for: peer, announcers: announcers) }
     let sessions = report.sessions.filter { $0.peer == name && nodes.contains($0.node) }
     let established = sessions.filter(\.isEstablished).map(\.node).sorted()
     let up = established.filter { reportingNodes?.contains($0) ?? true }
@@ -117,7 +119,7 @@ extension ServiceChecker {
       {
         return Check(
           .peer, .failed, .familyNotCarried, error.message,
-          headline: "\(name) receives no route to \(addressList)")
+          headline: "\(name) receives no route to \(formattedAddresses)")
       }
       return Check(
         .peer, .unknown, .sessionUnknown,
@@ -154,7 +156,7 @@ extension ServiceChecker {
     }
   }
 
-  private func noNodeCheck(_ peer: ConfiguredPeer, _ announcers: BGPAnnouncers) -> Check {
+  private func noAnnouncingNodeCheck(for peer: ConfiguredPeer, announcers: BGPAnnouncers) -> Check {
     guard cluster.nodes != nil else {
       return Check(.peer, .unknown, .unreadable, cluster.readFailureMessage("nodes", Node.resource))
     }
@@ -177,12 +179,12 @@ extension ServiceChecker {
             ? commands.editAdvice(for: peer.source.reference)
             : .nextStep("check the nodes", command: commands.metallb("status nodes"))
         ],
-      headline: "no node is announcing \(addressList)")
+      headline: "no node is announcing \(formattedAddresses)")
   }
 
   /// The reason why no session state is available.
   private var unknownSessionReason: String {
-    if cluster.sessions.isUnreadable {
+    if cluster.bgpSessionStates.isUnreadable {
       return cluster.readFailureMessage("BGP session states", BGPSessionState.resource)
     }
     return cluster.components?.distribution == .upstream
@@ -190,7 +192,7 @@ extension ServiceChecker {
       : "no speaker has reported its session state yet"
   }
 
-  private var routerCheck: Check {
+  private var manualRouterCheck: Check {
     let family = addressChecker.addresses.first?.family == .ipv6 ? "ipv6" : "ipv4"
     return Check(
       .router, .unknown, .routeUnverified,

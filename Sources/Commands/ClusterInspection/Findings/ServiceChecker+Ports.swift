@@ -17,8 +17,8 @@ extension ServiceChecker {
     else { return partialPortCheck(usable) }
     return Check(
       .ports, .failed, .noTargetPort,
-      "port \(port.port) has no matching target port: \(mismatchReason(for: port))",
-      advice: [advice(for: port, at: index)],
+      "port \(port.port) has no matching target port: \(portMismatchReason(for: port))",
+      advice: [targetPortAdvice(for: port, at: index)],
       headline: "port \(port.port) has no matching target port")
   }
 
@@ -38,7 +38,7 @@ extension ServiceChecker {
     return nil
   }
 
-  private func mismatchReason(for port: Service.Port) -> String {
+  private func portMismatchReason(for port: Service.Port) -> String {
     guard service.service.spec?.selector?.isEmpty == false else {
       let known = Set((service.endpointSlices ?? []).flatMap { $0.ports ?? [] }.map(\.text))
         .sorted()
@@ -58,7 +58,7 @@ extension ServiceChecker {
       + (names.isEmpty ? "" : "; available ports: \(names.formattedList())")
   }
 
-  private func advice(for port: Service.Port, at index: Int) -> Advice {
+  private func targetPortAdvice(for port: Service.Port, at index: Int) -> Advice {
     guard service.service.spec?.selector?.isEmpty == false else {
       let slice = service.endpointSlices?.first?.metadata.name
       return .nextStep(
@@ -71,7 +71,7 @@ extension ServiceChecker {
     guard case .string(let name)? = port.targetPort,
       !containerPorts.contains(where: { $0.name == name })
     else { return editTargetPortAdvice }
-    return retargetCommand(for: port, at: index).map { .fix($0) } ?? editTargetPortAdvice
+    return patchTargetPortCommand(for: port, at: index).map { .fix($0) } ?? editTargetPortAdvice
   }
 
   /// The ports that the Pods' containers declare, excluding init containers.
@@ -87,7 +87,7 @@ extension ServiceChecker {
 
   /// Returns a command that sets the target port to the container port that was most likely intended, or nil if that
   /// port is unclear.
-  private func retargetCommand(for port: Service.Port, at index: Int) -> String? {
+  private func patchTargetPortCommand(for port: Service.Port, at index: Int) -> String? {
     let candidates = containerPorts.filter { ($0.protocol ?? .tcp) == (port.protocol ?? .tcp) }
     var value: JSONValue?
     if case .string(let name)? = port.targetPort {
@@ -123,7 +123,7 @@ extension ServiceChecker {
       .first { $0.matches(ports[index]) }?.port
     let declared = Set(containerPorts.map(\.containerPort))
     let isDeclared = targetPortNumber.map { declared.isEmpty || declared.contains($0) } ?? true
-    let change = retargetCommand(for: ports[index], at: index).map { command in
+    let change = patchTargetPortCommand(for: ports[index], at: index).map { command in
       Advice.command(
         command, repairs: isRefused,
         otherwise: "if the Pods listen on the port that they declare, change targetPort")

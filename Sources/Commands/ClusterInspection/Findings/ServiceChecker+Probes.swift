@@ -28,7 +28,7 @@ extension ServiceChecker {
       return Check(
         .interface, .failed, .interfaceMissing, "\(owner) has no interface to announce on",
         advice: [commands.inspectAdvice(node: owner)],
-        headline: "\(owner) cannot announce \(addressList)")
+        headline: "\(owner) cannot announce \(formattedAddresses)")
     }
     let outside = addressesOutsideSubnets(of: owners)
     guard outside.isEmpty else {
@@ -81,17 +81,20 @@ extension ServiceChecker {
       // Speakers remember a conflicting host for ten minutes. Use that record if no node can probe the current state.
       let conflict = addressChecker.addresses.lazy.compactMap { owners.conflict(for: $0) }.first
       return conflict.map {
-        [conflictCheck(macAddress: $0.hardwareAddress, on: $0.interface, address: $0.address)]
+        [
+          addressConflictCheck(
+            macAddress: $0.hardwareAddress, on: $0.interface, address: $0.address)
+        ]
       }
         ?? notProbedCheck().map { [$0] } ?? []
     }
     var checks: [Check] = []
     let probed = Set(probingNodes.values.flatMap { ($0.answer ?? []).map(\.address) })
     for address in addressChecker.addresses where probed.contains(address.description) {
-      let response = neighborCheck(address, probingNodes, owners)
+      let response = neighborResolutionCheck(for: address, responses: probingNodes, owners: owners)
       checks.append(response)
       guard response.state != .failed else { continue }
-      if let connection = connectionCheck(address, probingNodes, owners) {
+      if let connection = connectionCheck(for: address, responses: probingNodes, owners: owners) {
         checks.append(connection)
       }
     }
@@ -108,7 +111,8 @@ extension ServiceChecker {
         advice: [
           .nextStep(
             "ask an administrator to grant the permission",
-            command: commands.grant("metallb-tools-probe", in: cluster.location.namespace))
+            command: commands.grantRoleCommand(
+              "metallb-tools-probe", in: cluster.location.namespace))
         ])
     case .upstream:
       return Check(
@@ -127,7 +131,8 @@ extension ServiceChecker {
     }
   }
 
-  private func conflictCheck(macAddress: String, on link: String?, address: String) -> Check {
+  private func addressConflictCheck(macAddress: String, on link: String?, address: String) -> Check
+  {
     let place = link.map { " on \($0)" } ?? ""
     return Check(
       .neighborResolution, .failed, .otherHost,
@@ -136,8 +141,8 @@ extension ServiceChecker {
       headline: "another host is using \(address)")
   }
 
-  private func neighborCheck(
-    _ address: IPAddress, _ probingNodes: [String: SpeakerResponse], _ owners: Layer2Owners
+  private func neighborResolutionCheck(
+    for address: IPAddress, responses probingNodes: [String: SpeakerResponse], owners: Layer2Owners
   ) -> Check {
     // Without gossip, a probing speaker cannot map a MAC address to a node, so use the addresses that the owner
     // reported.
@@ -157,7 +162,7 @@ extension ServiceChecker {
       neighbor.node == nil && (canIdentifyNodes || neighbor.from == conflict?.hardwareAddress)
     }
     if let conflicting {
-      return conflictCheck(
+      return addressConflictCheck(
         macAddress: conflicting.from ?? "", on: conflicting.interface, address: conflicting.address)
     }
     let recentConflict =
@@ -202,13 +207,13 @@ extension ServiceChecker {
   }
 
   private func connectionCheck(
-    _ address: IPAddress, _ probingNodes: [String: SpeakerResponse], _ owners: Layer2Owners
+    for address: IPAddress, responses probingNodes: [String: SpeakerResponse], owners: Layer2Owners
   ) -> Check? {
     let connections = probingNodes.sorted { $0.key < $1.key }.flatMap { probingNode, response in
       (response.connection ?? []).filter { $0.address == address.description }
         .map { (probingNode: probingNode, connection: $0) }
     }
-    guard !connections.isEmpty else { return nonTCPCheck }
+    guard !connections.isEmpty else { return noTCPPortCheck }
     let allowed = connections.filter { sourceRangesAllow($0.probingNode) }
     guard !allowed.isEmpty else {
       return Check(
@@ -334,7 +339,7 @@ extension ServiceChecker {
     }
   }
 
-  private var nonTCPCheck: Check? {
+  private var noTCPPortCheck: Check? {
     let ports = service.service.spec?.ports ?? []
     guard !ports.isEmpty, ports.allSatisfy({ $0.effectiveProtocol != .tcp }) else { return nil }
     return Check(.connection, .unknown, .onlyTCP, "not tested: only TCP ports can be probed")

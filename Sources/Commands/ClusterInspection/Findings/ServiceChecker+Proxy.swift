@@ -81,7 +81,7 @@ extension ClusterSnapshot {
   func proxyProblems(_ commands: CommandBuilder) -> [Problem] {
     let reported = ConfigurationState.kubeProxyFailures(in: configurationStates.items)
     let pods = Dictionary(grouping: kubeProxyPods) { $0.spec?.nodeName ?? "" }
-    return members.union(reported.keys).sorted().compactMap { node in
+    return liveSpeakerNodes.union(reported.keys).sorted().compactMap { node in
       func problem(_ text: String, _ advice: Advice, _ state: CheckState = .failed) -> Problem {
         Problem(
           state, .proxyNotReady, "node \(node)", "on \(node), \(text)", advice: [advice],

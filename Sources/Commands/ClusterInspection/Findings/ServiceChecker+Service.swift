@@ -179,7 +179,7 @@ extension ServiceChecker {
         advice: [.nextStep("create an EndpointSlice, or set spec.selector", command: edit)],
         headline: headline)
     }
-    let suggestion = likelySelector(selector)
+    let suggestion = likelyIntendedSelector(for: selector)
     let change = suggestion.map { pod, labels in
       Advice.command(
         commands.patch(service: service.name, ["spec": ["selector": .strings(labels)]]),
@@ -220,8 +220,8 @@ extension ServiceChecker {
 
   /// Returns the selector that was most likely intended: the labels of a Pod that has the same keys and whose values
   /// differ only by a typo.
-  private func likelySelector(
-    _ selector: [String: String]
+  private func likelyIntendedSelector(
+    for selector: [String: String]
   ) -> (pod: Pod, labels: [String: String])? {
     let pods = service.namespacePods ?? []
     for pod in pods.filter(\.isReady) + pods.filter({ !$0.isReady }) {

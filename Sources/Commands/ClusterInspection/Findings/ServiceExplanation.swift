@@ -48,7 +48,7 @@ package struct ServiceExplanation: Sendable {
   }
 
   /// Adds checks at the start of the chain. If one of them failed, the Service is not working.
-  mutating func prepend(_ first: [Check]) {
+  mutating func prependChecks(_ first: [Check]) {
     checks = first + checks
     if first.contains(where: { $0.state == .failed }) { result = .broken }
   }
@@ -96,7 +96,7 @@ struct ServiceChecker {
   var sessions: [SessionReport.Session] = []
   var isConverging = false
 
-  var addressList: String { addressChecker.addresses.map(\.description).formattedList() }
+  var formattedAddresses: String { addressChecker.addresses.map(\.description).formattedList() }
   var namespace: String { service.name.namespace }
 
   /// Runs the checks that do not depend on any node, from the class to the advertisements.
@@ -109,7 +109,7 @@ struct ServiceChecker {
     checks += addressChecker.externalIPChecks(commands)
     let endpoints = endpointsCheck()
     let port = [.ok, .warning].contains(endpoints.state) ? portCheck() : nil
-    return checks + [endpoints, port, advertisedCheck()].compactMap(\.self)
+    return checks + [endpoints, port, advertisementCheck()].compactMap(\.self)
   }
 
   /// Whether the problem is in the Service, its Pods or the configuration, regardless of the state of the nodes.
@@ -135,10 +135,10 @@ struct ServiceChecker {
   }
 
   private mutating func layer2Checks() -> [Check] {
-    let (nodes, eligibility) = nodesCheck()
+    let (nodes, eligibility) = checkEligibleNodes()
     guard nodes.state != .failed else { return [nodes, Check(.owner, .skipped, "")] }
     let owners = cluster.owners(of: service)
-    let owner = ownerCheck(owners, eligibility)
+    let owner = checkOwner(owners, eligibility: eligibility)
     guard owner.state != .failed else { return [nodes, owner] }
     let moved = owners.previousOwner.map { Check(.moved, .ok, $0.text(now: cluster.now)) }
     let checks =

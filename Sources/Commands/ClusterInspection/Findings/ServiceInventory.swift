@@ -27,7 +27,7 @@ package struct ServiceInventory: Sendable {
     package var owners: [String]
     package var announcedSince: Timestamp?
     var announcementAge: Duration?
-    package var isBGP = false
+    package var usesBGP = false
     package var state: State
     /// The reason why no node announces the Service, if the API objects show one.
     var unannouncedReason: String?
@@ -68,7 +68,7 @@ package struct ServiceInventory: Sendable {
         configuredPool: addresses.first.flatMap { cluster.configuration.pool(containing: $0) },
         owners: announcement?.nodes.sorted() ?? [], announcedSince: announcement?.since,
         announcementAge: announcement?.since.map { cluster.now.duration(since: $0) },
-        isBGP: announcement?.isBGP ?? false,
+        usesBGP: announcement?.isBGP ?? false,
         state: addresses.isEmpty ? .waiting : announcement == nil ? .notAnnounced : .announced)
     }
   }
@@ -106,7 +106,7 @@ package struct ServiceInventory: Sendable {
         let announcers = BGPAnnouncers(of: service, usable, in: cluster, view).peersByNode
           .filter { node, peers in !peers.isSubset(of: downPeers[node] ?? []) }
         rows[index].owners = announcers.keys.sorted()
-        rows[index].isBGP = true
+        rows[index].usesBGP = true
       }
       if !rows[index].owners.isEmpty {
         rows[index].state = .announced
@@ -160,7 +160,7 @@ package struct ServiceInventory: Sendable {
   }
 
   /// The addresses that automatic allocation skips even if no Service of this installation has them.
-  var withheldAddresses: Set<IPAddress> { convergence.allocator.excludedAddresses }
+  var excludedAddresses: Set<IPAddress> { convergence.allocator.excludedAddresses }
 
   /// The pending Services, each with the reason why allocation fails, or nil if an address is available.
   package var pendingServices: [(name: NamespacedName, failure: ServiceDecision.Failure?)] {
@@ -193,7 +193,7 @@ extension ServiceInventory.Row: ReportRow {
 
   /// The owners as text. With BGP every node announces the Service, so only the number of nodes is shown.
   var ownerText: String {
-    isBGP && owners.count > 1 ? owners.count.counted("node") : owners.cell
+    usesBGP && owners.count > 1 ? owners.count.counted("node") : owners.cell
   }
 
   private var advertisementNames: [String] {

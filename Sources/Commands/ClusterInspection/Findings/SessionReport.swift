@@ -38,7 +38,7 @@ package struct SessionReport: Sendable {
     _ cluster: ClusterSnapshot, responses: [String: SpeakerResponse] = [:],
     queryFailures: [String: ProbeReport.QueryFailure] = [:]
   ) {
-    let states = cluster.sessions.items
+    let states = cluster.bgpSessionStates.items
     nodeNames = (cluster.nodes ?? []).map(\.metadata.name).sorted()
     peerNames = cluster.configuration.peers.map(\.name).sorted()
     let advertisements = cluster.configuration.pools.flatMap(\.bgpAdvertisements)
@@ -92,7 +92,7 @@ package struct SessionReport: Sendable {
   /// Keeps only the sessions that match a node name, a peer name or a router address.
   ///
   /// - Throws: ``InspectionError`` if no readable object has this name.
-  package mutating func filter(_ name: String) throws(InspectionError) {
+  package mutating func filter(matching name: String) throws(InspectionError) {
     if case .unreadable = emptyReason { return }
     let addresses = Set(sessions.map(\.address)).sorted()
     guard (nodeNames + peerNames + addresses).contains(name) || invalidPeerErrors[name] != nil

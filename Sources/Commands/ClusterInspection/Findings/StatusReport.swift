@@ -45,7 +45,7 @@ package struct StatusReport: Sendable {
     package var addressCount: Int
     /// The number of addresses that the node would announce after rebalancing. Nil if no Service uses Balanced
     /// ownership.
-    package var evenShare: Int?
+    package var evenShareCount: Int?
     /// The number of established sessions. Nil if no state is known.
     package var establishedSessionCount: Int?
     package var sessionCount: Int
@@ -87,21 +87,21 @@ package struct StatusReport: Sendable {
     self.inventory = inventory
     self.readIssues = readIssues
     let timeouts = queryFailures.filter { $0.value == .timedOut }
-    unresponsiveNodes = cluster.members.intersection(timeouts.keys).sorted()
+    unresponsiveNodes = cluster.liveSpeakerNodes.intersection(timeouts.keys).sorted()
     pools = cluster.configuration.pools.map { poolRow(for: $0) }
     let sessions = SessionReport(cluster, responses: responses, queryFailures: timeouts)
-    nodes = nodeRows(sessions, responses)
+    nodes = nodeRows(sessions: sessions, responses: responses)
     if let plan, plan.balancedServiceCount > 0 {
       for index in nodes.indices {
-        nodes[index].evenShare =
+        nodes[index].evenShareCount =
           nodes[index].addressCount + plan.netAddressChange(for: nodes[index].name)
       }
     }
     problems = ProblemDetector(
       cluster: cluster, inventory: inventory, pools: pools, sessionReport: sessions,
-      responses: responses,
+      speakerResponses: responses,
       commands: commands
-    ).run()
+    ).detectProblems()
     if let plan, let problem = imbalanceProblem(plan, commands) { problems.append(problem) }
   }
 
@@ -131,7 +131,7 @@ package struct StatusReport: Sendable {
     else { return nil }
     let total = nodes.map(\.addressCount).reduce(0, +)
     var text =
-      "addresses are unevenly distributed: \(full.name) announces \(full.addressCount) of \(total) (an even share is \(full.evenShare ?? 0))"
+      "addresses are unevenly distributed: \(full.name) announces \(full.addressCount) of \(total) (an even share is \(full.evenShareCount ?? 0))"
     if let empty = nodes.first(where: {
       $0.addressCount == 0 && plan.netAddressChange(for: $0.name) > 0
     }) {
@@ -167,10 +167,10 @@ package struct StatusReport: Sendable {
   }
 
   private func nodeRows(
-    _ report: SessionReport, _ responses: [String: SpeakerResponse]
+    sessions report: SessionReport, responses: [String: SpeakerResponse]
   ) -> [Node] {
     var addresses: [String: Set<IPAddress>] = [:]
-    for row in inventory?.rows ?? [] where !row.isBGP {
+    for row in inventory?.rows ?? [] where !row.usesBGP {
       for owner in row.owners { addresses[owner, default: []].formUnion(row.addresses) }
     }
     let sessions = Dictionary(grouping: report.sessions, by: \.node)
@@ -221,7 +221,9 @@ extension StatusReport.Node: ReportRow {
     .init(column: "SESSIONS") { .text($0.sessionText) },
     .init(key: "sessions") { .number($0.sessionCount) },
     .init(key: "sessionsUp") { .number($0.establishedSessionCount) },
-    .init(column: "EVEN SHARE", key: "evenShare", minimumDetail: .list) { .number($0.evenShare) },
+    .init(column: "EVEN SHARE", key: "evenShare", minimumDetail: .list) {
+      .number($0.evenShareCount)
+    },
     .init(column: "INTERFACES", key: "interfaces", minimumDetail: .list) { .list($0.interfaces) },
     .init(column: "MEMBERS", key: "members", minimumDetail: .list) { .number($0.memberCount) },
     .init(column: "VERSION", key: "version", minimumDetail: .wide) { .text($0.version) },

@@ -37,7 +37,7 @@ extension Inspector {
           var object = try $0.value()
           object[path: ["metadata", "managedFields"]] = JSONValue?.none
           return object
-        }.items.filter(kind.isIncluded)
+        }.items.filter(kind.includesObject)
         let texts = try objects.map {
           try "---\n" + kind.resource.sanitizedObject(from: $0).yamlText()
         }
@@ -70,7 +70,7 @@ extension Inspector {
     var resource: ResourceKind
     /// Whether only the objects in MetalLB's namespace are collected.
     var isInstallationScoped = false
-    var isIncluded: @Sendable (JSONValue) -> Bool = { _ in true }
+    var includesObject: @Sendable (JSONValue) -> Bool = { _ in true }
   }
 
   /// Returns the kinds to collect, starting with MetalLB's custom resources.

@@ -4,24 +4,24 @@ package struct TarArchive: Sendable {
 
   /// The modification time of all files, in seconds since the Unix epoch.
   private let modificationTime: Int64
-  private var blocks: [UInt8] = []
+  private var encodedEntries: [UInt8] = []
 
   package init(modificationTime: Int64) { self.modificationTime = modificationTime }
 
   /// - Parameter path: A path of up to 255 bytes whose last component has up to 100 bytes. Longer paths are truncated.
   package mutating func add(_ text: String, path: String) {
     let contents = Array(text.utf8)
-    blocks += header(path: path, size: contents.count)
-    blocks += contents
+    encodedEntries += header(path: path, size: contents.count)
+    encodedEntries += contents
     padToBlockSize()
   }
 
   /// The complete archive, including the end-of-archive marker.
-  package var bytes: [UInt8] { blocks + [UInt8](repeating: 0, count: 2 * Self.blockSize) }
+  package var bytes: [UInt8] { encodedEntries + [UInt8](repeating: 0, count: 2 * Self.blockSize) }
 
   private mutating func padToBlockSize() {
-    let rest = blocks.count % Self.blockSize
-    if rest > 0 { blocks += [UInt8](repeating: 0, count: Self.blockSize - rest) }
+    let rest = encodedEntries.count % Self.blockSize
+    if rest > 0 { encodedEntries += [UInt8](repeating: 0, count: Self.blockSize - rest) }
   }
 
   private func header(path: String, size: Int) -> [UInt8] {

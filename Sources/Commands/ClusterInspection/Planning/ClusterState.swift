@@ -26,7 +26,7 @@ extension ClusterState {
     let omissions = Mutex<[ResourceKind: KubernetesError]>([:])
     sources = try await ConfigurationSources(
       reading: client, namespace: namespace,
-      onOmission: { kind, error in omissions.withLock { $0[kind] = error } })
+      onReadFailure: { kind, error in omissions.withLock { $0[kind] = error } })
     // These kinds do not affect address assignment, so they may be unreadable.
     let others = [BGPPeer.resource, BFDProfile.resource, Community.resource, Node.resource]
     let omission = omissions.withLock(\.self).filter { !others.contains($0.key) }

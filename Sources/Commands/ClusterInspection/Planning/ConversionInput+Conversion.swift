@@ -36,7 +36,8 @@ extension ConversionInput {
       ])
     }
     var messages =
-      notes + omissions + parsed.skippedKeys.map { "\($0) (ignored)" } + conversion.notes
+      informationalMessages + omissions + parsed.skippedKeys.map { "\($0) (ignored)" }
+      + conversion.notes
     for service in services.sorted(by: { $0.namespacedName < $1.namespacedName }) {
       for key in ["metallb.io/address-pool", "metallb.universe.tf/address-pool"] {
         guard let pool = service.metadata.annotations[key],
@@ -48,7 +49,7 @@ extension ConversionInput {
       }
     }
     return ConversionResult(
-      conversion: conversion, yaml: try conversion.yamlText(), messages: messages)
+      conversion: conversion, manifestYAML: try conversion.yamlText(), messages: messages)
   }
 
   /// Returns the legacy entries and AddressPools that still have to be converted. An AddressPool that duplicates a
@@ -90,7 +91,7 @@ extension ConversionInput {
 
 package struct ConversionResult: Sendable {
   package var conversion: LegacyConversion
-  package var yaml: String
+  package var manifestYAML: String
   /// The changes, the skipped parts, and the steps that remain for the user.
   package var messages: [String]
 }

@@ -15,7 +15,7 @@ package struct ConversionInput: Sendable {
   private(set) var addressPools: [AddressPool] = []
   private(set) var bgpPeers: [BGPPeer] = []
   private(set) var services: [Service] = []
-  private(set) var notes: [String] = []
+  private(set) var informationalMessages: [String] = []
 
   /// Parses manifests, which may be a dump of an entire namespace. Reads the ConfigMap with the configuration,
   /// AddressPools, and Services that may request pools by name.
@@ -32,7 +32,7 @@ package struct ConversionInput: Sendable {
       case "Service": services.append(try Self.decode(object))
       case let kind:
         let name = object[path: ["metadata", "name"]]?.stringValue ?? ""
-        notes.append(
+        informationalMessages.append(
           "skipping \(kind ?? "object") \(name): only ConfigMaps and AddressPools are converted")
       }
     }
@@ -67,7 +67,9 @@ package struct ConversionInput: Sendable {
       from: named.map { [$0] } ?? configMaps, hasAddressPools: true)
     self.namespace = namespace
     try requireConvertibleContent()
-    if let configMap, named == nil { notes.append("using ConfigMap \(configMap.namespacedName)") }
+    if let configMap, named == nil {
+      informationalMessages.append("using ConfigMap \(configMap.namespacedName)")
+    }
   }
 
   /// Returns the one ConfigMap that configures MetalLB, or nil if there is none.

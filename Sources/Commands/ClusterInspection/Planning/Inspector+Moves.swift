@@ -78,10 +78,10 @@ extension Inspector {
     guard try shouldExecute(plan), !plan.moves.isEmpty else { return }
     let namespace = cluster.location.namespace
     do {
-      try await plan.execute(client, namespace: namespace)
+      try await plan.execute(using: client, namespace: namespace)
     } catch let error as KubernetesError where error.isRBACDenied {
       throw InspectionError(
-        "you do not have permission to move addresses; an administrator can grant it with: \(commands.grant("metallb-tools-rebalance", in: namespace))"
+        "you do not have permission to move addresses; an administrator can grant it with: \(commands.grantRoleCommand("metallb-tools-rebalance", in: namespace))"
       )
     }
   }

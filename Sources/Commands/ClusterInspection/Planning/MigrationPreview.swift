@@ -6,7 +6,7 @@ import OperatorRendering
 /// The workloads that the operator would run in place of the existing workloads.
 struct MigrationPreview: Sendable {
   let takeover: WorkloadTakeover
-  private let input: RenderingInput
+  private let renderingInput: RenderingInput
   private let existingSpeakerPodSpec: PodSpec?
 
   /// - Parameters:
@@ -22,37 +22,42 @@ struct MigrationPreview: Sendable {
     let daemonSet = Self.findWorkloadObject(ComponentName.speaker, in: daemonSets)
     let backend = BGPBackend.effective(
       for: metalLB, environment: environment, speaker: try daemonSet?.decode(DaemonSet.self))
-    input = RenderingInput(
+    renderingInput = RenderingInput(
       metalLB: metalLB, environment: environment, platform: platform, backend: backend)
     let speaker = Self.workload(ComponentName.speaker, in: daemonSets)
     let controller = Self.workload(ComponentName.controller, in: deployments)
     existingSpeakerPodSpec = speaker?.template.spec
     takeover = try WorkloadTakeover(
       of: [speaker, controller].compactMap(\.self), excludedInterfaces: excludedInterfaces,
-      by: input)
+      by: renderingInput)
   }
 
   /// A MetalLB resource that preserves the settings that would otherwise be lost, or `nil` if it cannot preserve any.
   var suggestedResource: JSONValue? {
-    guard takeover.suggestedSpec != (input.metalLB.spec ?? MetalLB.Spec()) else { return nil }
-    let metadata = ObjectMeta(name: MetalLB.singletonName, namespace: input.environment.namespace)
+    guard takeover.suggestedSpec != (renderingInput.metalLB.spec ?? MetalLB.Spec()) else {
+      return nil
+    }
+    let metadata = ObjectMeta(
+      name: MetalLB.singletonName, namespace: renderingInput.environment.namespace)
     return try? MetalLB(metadata: metadata, spec: takeover.suggestedSpec).jsonValue()
   }
 
   /// Returns the cluster with the settings and the speakers that it would have after the migration.
   func applied(to cluster: ClusterSnapshot) throws -> ClusterSnapshot {
     var result = cluster
-    result.components?.migrate(
-      loadBalancerClass: input.metalLB.spec?.loadBalancerClass ?? "",
-      ignoresExclusionLabel: input.ignoresExclusionLabel)
-    let rendered = try Workloads.render(input).first {
+    result.components?.simulateMigration(
+      loadBalancerClass: renderingInput.metalLB.spec?.loadBalancerClass ?? "",
+      ignoresExclusionLabel: renderingInput.ignoresExclusionLabel)
+    let rendered = try Workloads.render(renderingInput).first {
       $0.resource == DaemonSet.resource && $0.name.name == ComponentName.speaker
     }
     guard let template = try rendered?.value.decode(DaemonSet.self).spec?.template
     else { return result }
-    let members = cluster.members
+    let members = cluster.liveSpeakerNodes
     result.pods = (cluster.nodes ?? []).compactMap { node in
-      guard runsSpeaker(node, template.spec, isMember: members.contains(node.metadata.name))
+      guard
+        wouldRunSpeaker(
+          on: node, podSpec: template.spec, isMember: members.contains(node.metadata.name))
       else { return nil }
       var pod = Pod(metadata: template.metadata, spec: PodSpec(), status: PodStatus())
       pod.spec?.nodeName = node.metadata.name
@@ -64,7 +69,7 @@ struct MigrationPreview: Sendable {
 
   /// Returns whether a node would run a ready speaker. Affinity is not evaluated, so a node keeps its current state
   /// unless a change of the node selector or the tolerations affects it.
-  private func runsSpeaker(_ node: Node, _ new: PodSpec, isMember: Bool) -> Bool {
+  private func wouldRunSpeaker(on node: Node, podSpec new: PodSpec, isMember: Bool) -> Bool {
     guard let old = existingSpeakerPodSpec else { return new.canBeScheduled(on: node) }
     let losesAffinity = old.affinity?["nodeAffinity"] != nil && new.affinity == nil
     return old.canBeScheduled(on: node) == new.canBeScheduled(on: node) && !losesAffinity

@@ -18,7 +18,8 @@ package struct ObservedMove: Sendable, Hashable {
     [
       "at": .string(time.rfc3339Micro), "namespace": .string(service.namespace),
       "name": .string(service.name), "address": .string("\(address)"),
-      "from": move.from.map { .string("\($0)") } ?? .null, "to": .string("\(move.to)"),
+      "from": move.previousOwner.map { .string("\($0)") } ?? .null,
+      "to": .string("\(move.newOwner)"),
       "silenceMilliseconds": move.outage.map { .integer(Int64($0 / .milliseconds(1))) } ?? .null,
     ]
   }
@@ -28,10 +29,10 @@ extension ObservedMove: CustomStringConvertible {
   /// `192.0.2.8 moved from 02:00:00:00:00:0a to 02:00:00:00:00:0b after 5.20 s of unanswered ARP requests`
   package var description: String {
     let what =
-      switch move.from {
-      case move.to: "\(move.address) is announced again by \(move.to)"
-      case let from?: "\(move.address) moved from \(from) to \(move.to)"
-      case nil: "\(move.address) is announced by \(move.to)"
+      switch move.previousOwner {
+      case move.newOwner: "\(move.address) is announced again by \(move.newOwner)"
+      case let from?: "\(move.address) moved from \(from) to \(move.newOwner)"
+      case nil: "\(move.address) is announced by \(move.newOwner)"
       }
     return what + (move.outage.map { " after \($0.downtimeText) of unanswered ARP requests" } ?? "")
   }

@@ -11,7 +11,7 @@ package struct RebalancePlan: Sendable {
   /// The number of Services that use Balanced ownership.
   package private(set) var balancedServiceCount = 0
   /// The next owner of each address that moves, grouped by the name of the current owner's status object.
-  private var successors: [String: [IPAddress: String]] = [:]
+  private var successorsByStatusName: [String: [IPAddress: String]] = [:]
 
   /// - Parameters:
   ///   - services: All LoadBalancer Services.
@@ -29,7 +29,9 @@ package struct RebalancePlan: Sendable {
         object.status?.node == move.from
           && move.services.contains { object.service == $0 }
       }
-      for object in objects { successors[object.metadata.name, default: [:]][address] = move.to }
+      for object in objects {
+        successorsByStatusName[object.metadata.name, default: [:]][address] = move.to
+      }
     }
   }
 
@@ -45,8 +47,8 @@ package struct RebalancePlan: Sendable {
   /// owner's announcement on the link.
   ///
   /// - Parameter namespace: MetalLB's namespace.
-  package func execute(_ client: APIClient, namespace: String) async throws {
-    for (name, successors) in successors.sorted(by: { $0.key < $1.key }) {
+  package func execute(using client: APIClient, namespace: String) async throws {
+    for (name, successors) in successorsByStatusName.sorted(by: { $0.key < $1.key }) {
       let text = AddressOwners.Record.annotationValue(successors: successors)
       do {
         _ = try await client.patch(

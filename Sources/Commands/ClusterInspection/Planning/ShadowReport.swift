@@ -28,7 +28,7 @@ package struct ShadowReport: Sendable {
   /// The objects that would be rejected, with the reason.
   package private(set) var rejectionMessages: [String] = []
   /// The Services that MetalLB would no longer handle, because their class would no longer match.
-  package private(set) var abandonedServices: [NamespacedName] = []
+  package private(set) var unhandledServices: [NamespacedName] = []
   /// The settings of the existing workloads that the operator would not keep.
   private(set) var lostSettings: [WorkloadTakeover.LostSetting] = []
   /// A MetalLB resource that preserves the settings in ``lostSettings`` where possible.
@@ -58,7 +58,7 @@ package struct ShadowReport: Sendable {
       serviceCount += 1
       for address in row.addresses { servicesByAddress[address] = row.name }
       guard handled.contains(row.name) else {
-        abandonedServices.append(row.name)
+        unhandledServices.append(row.name)
         continue
       }
       let nodes = Set((owners[row.name] ?? []).compactMap { $0.status?.node ?? $0.node })
@@ -89,7 +89,7 @@ package struct ShadowReport: Sendable {
 
   package var hasDifferences: Bool {
     !addressChanges.isEmpty || !moves.isEmpty || !rejectionMessages.isEmpty
-      || !abandonedServices.isEmpty
+      || !unhandledServices.isEmpty
       || !lostSettings.isEmpty
   }
 
@@ -101,13 +101,13 @@ package struct ShadowReport: Sendable {
   }
 
   package func text(_ style: TerminalStyle) -> String {
-    let kept = serviceCount - abandonedServices.count - addressChanges.count { !$0.before.isEmpty }
+    let kept = serviceCount - unhandledServices.count - addressChanges.count { !$0.before.isEmpty }
     var lines = [
       "\(kept) of \(serviceCount.counted("Service")) would keep the same address.",
       "\(announcedCount - moves.count) of \(announcedCount.counted("layer 2 Service")) would stay on the same node.",
     ]
     lines += addressChanges.map(\.description)
-    lines += abandonedServices.map {
+    lines += unhandledServices.map {
       "Service \($0) would no longer be handled, because its class differs from spec.loadBalancerClass"
     }
     lines += moves.map { move in
@@ -138,7 +138,7 @@ package struct ShadowReport: Sendable {
     [
       "services": .integer(Int64(serviceCount)), "announced": .integer(Int64(announcedCount)),
       "addresses": addressChanges.json, "refused": .strings(rejectionMessages),
-      "abandoned": .strings(abandonedServices.map(\.description)),
+      "abandoned": .strings(unhandledServices.map(\.description)),
       "lostSettings": .strings(lostSettings.map(\.description)),
       "metalLB": suggestedResource ?? .null,
       "heard": .array(observedMoves.map { $1.json(of: $0) }),

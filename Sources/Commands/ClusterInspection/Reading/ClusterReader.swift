@@ -48,7 +48,7 @@ package final class ClusterReader: Sendable {
 
   private let baseClient: APIClient
   private let time: TimeSource
-  private let deadline: ContinuousClock.Instant
+  private let overallDeadline: ContinuousClock.Instant
   private let state = Mutex(State())
 
   private struct State {
@@ -56,7 +56,7 @@ package final class ClusterReader: Sendable {
     var unreadableKinds: Set<ResourceKind> = []
     var failedKinds: Set<ResourceKind> = []
     /// The kinds whose request timed out. They are not read again.
-    var timeouts: [ResourceKind: KubernetesError] = [:]
+    var timeoutErrorsByKind: [ResourceKind: KubernetesError] = [:]
     /// Whether the server has responded to any request, even with an error.
     var hasServerResponded = false
   }
@@ -81,13 +81,13 @@ package final class ClusterReader: Sendable {
   package init(client: APIClient, time: TimeSource = .system) {
     baseClient = client
     self.time = time
-    deadline = time.now.advanced(by: Self.totalTimeout)
+    overallDeadline = time.now.advanced(by: Self.totalTimeout)
   }
 
   /// A client whose request timeout respects the overall deadline.
   package var client: APIClient {
     baseClient.withTimeout(
-      min(Self.requestTimeout, max(Self.minimumTimeout, time.now.duration(to: deadline))))
+      min(Self.requestTimeout, max(Self.minimumTimeout, time.now.duration(to: overallDeadline))))
   }
 
   package var readIssues: ReadIssues { state.withLock(\.readIssues) }
@@ -99,7 +99,9 @@ package final class ClusterReader: Sendable {
   /// - Throws: The first timeout error if no request has received a response so far, because all further requests would
   ///   hang as well.
   package func throwIfServerUnresponsive() throws {
-    let timeout = state.withLock { $0.hasServerResponded ? nil : $0.timeouts.values.first }
+    let timeout = state.withLock {
+      $0.hasServerResponded ? nil : $0.timeoutErrorsByKind.values.first
+    }
     if let timeout { throw timeout }
   }
 
@@ -130,7 +132,7 @@ package final class ClusterReader: Sendable {
     _ kind: ResourceKind, in namespace: String?, reportsFailure: Bool = true,
     _ body: () async throws -> Value
   ) async throws -> ReadResult<Value> {
-    if let error = state.withLock({ $0.timeouts[kind] }) {
+    if let error = state.withLock({ $0.timeoutErrorsByKind[kind] }) {
       if reportsFailure { recordFailure(kind, in: namespace, error) }
       return .failed
     }
@@ -140,7 +142,11 @@ package final class ClusterReader: Sendable {
       return .found(value)
     } catch let error as KubernetesError where !error.affectsAllRequests {
       state.withLock { state in
-        if error.isTimeout { state.timeouts[kind] = error } else { state.hasServerResponded = true }
+        if error.isTimeout {
+          state.timeoutErrorsByKind[kind] = error
+        } else {
+          state.hasServerResponded = true
+        }
       }
       if error.isNotFound { return .notServed }
       if !error.isRBACDenied { state.withLock { _ = $0.failedKinds.insert(kind) } }
@@ -173,7 +179,7 @@ package final class ClusterReader: Sendable {
   /// 1.28 do not report the name.
   ///
   /// - Parameter isQueryForbidden: Whether the user is not allowed to query speakers.
-  func identifyUser(isQueryForbidden: Bool = false) async {
+  func lookUpUserIfForbidden(isQueryForbidden: Bool = false) async {
     let readIssues = readIssues
     guard readIssues.user == nil,
       isQueryForbidden || !readIssues.forbiddenResources.isEmpty

@@ -27,7 +27,7 @@ package struct ClusterSnapshot: Sendable {
   package var layer2Statuses: ReadResult<[ServiceL2Status]>
   package var bgpStatuses: ReadResult<[ServiceBGPStatus]>
   package var configurationStates: ReadResult<[ConfigurationState]>
-  package var sessions: ReadResult<[BGPSessionState]>
+  package var bgpSessionStates: ReadResult<[BGPSessionState]>
   /// Webhooks without a ready server, if they were looked up.
   package var unavailableWebhooks: [UnavailableWebhook] = []
   /// The Pods of kube-proxy. Empty if there are none or the user may not read them.
@@ -47,7 +47,7 @@ package struct ClusterSnapshot: Sendable {
     layer2Statuses: ReadResult<[ServiceL2Status]> = .notServed,
     bgpStatuses: ReadResult<[ServiceBGPStatus]> = .notServed,
     configurationStates: ReadResult<[ConfigurationState]> = .notServed,
-    sessions: ReadResult<[BGPSessionState]> = .notServed, now: Timestamp
+    bgpSessionStates: ReadResult<[BGPSessionState]> = .notServed, now: Timestamp
   ) {
     self.location = location
     self.components = components
@@ -65,7 +65,7 @@ package struct ClusterSnapshot: Sendable {
     self.layer2Statuses = layer2Statuses
     self.bgpStatuses = bgpStatuses
     self.configurationStates = configurationStates
-    self.sessions = sessions
+    self.bgpSessionStates = bgpSessionStates
     self.now = now
   }
 
@@ -88,13 +88,13 @@ package struct ClusterSnapshot: Sendable {
     async let sessions = reader.sessions(in: namespace)
     async let configuration = ConfigurationSources(
       reading: reader.client, namespace: namespace, readsNodes: false,
-      onOmission: { reader.recordFailure($0, in: namespace, $1) })
+      onReadFailure: { reader.recordFailure($0, in: namespace, $1) })
     var sources = try await configuration
     sources.namespaces = try await namespaces.items
     try await self.init(
       location: location, components: components, metalLB: metalLB.value ?? nil, sources: sources,
       nodes: nodes.value, pods: pods.value, layer2Statuses: layer2Statuses,
-      bgpStatuses: bgpStatuses, configurationStates: states, sessions: sessions, now: now)
+      bgpStatuses: bgpStatuses, configurationStates: states, bgpSessionStates: sessions, now: now)
     kubeProxyPods = try await proxyPods.items
     copyReadFailures(from: reader)
     if case .found(let configMap?) = try await proxy {
@@ -142,7 +142,7 @@ package struct ClusterSnapshot: Sendable {
 
   /// Describes why and for how long an address is quarantined, for example
   /// `quarantined for another 9m because host 02:00:5e:10:00:01 uses it`.
-  func text(of quarantine: ConfigurationState.Quarantine) -> String {
+  func quarantineText(for quarantine: ConfigurationState.Quarantine) -> String {
     "quarantined for another \(quarantine.until.duration(since: now).ageText) because host \(quarantine.hardwareAddress) uses it"
   }
 
@@ -207,7 +207,7 @@ package struct ClusterSnapshot: Sendable {
   }
 
   /// The nodes whose speaker is alive according to the API server.
-  package var members: Set<String> {
+  package var liveSpeakerNodes: Set<String> {
     SpeakerMembership.members(nodes: nodes ?? [], speakers: speakers)
   }
 
@@ -217,10 +217,10 @@ package struct ClusterSnapshot: Sendable {
     // This project's speakers move addresses away from nodes that are being drained, unless an upstream speaker is a
     // member.
     var view = ClusterView(
-      nodes: Dictionary(info) { first, _ in first }, members: members,
+      nodes: Dictionary(info) { first, _ in first }, members: liveSpeakerNodes,
       extensions: components?.distribution == .ours && upstreamSpeakerNodes.isEmpty
         ? [
-          NodeRejection.capabilities, .draining, .drainConditions, .balancedOwnership,
+          NodeRejection.nodeMarkerCapabilities, .draining, .drainConditions, .balancedOwnership,
           .camelCaseValues,
         ] : [])
     if components?.distribution == .ours { view.nodeAddresses = NodeAddresses(nodes ?? []) }
@@ -237,7 +237,7 @@ package struct ClusterSnapshot: Sendable {
   /// The speaker's Pod on a node.
   package func speaker(on node: String) -> Pod? {
     speakers?.filter { $0.spec?.nodeName == node }.max {
-      $0.metadata.creationTime < $1.metadata.creationTime
+      $0.metadata.creationMicroseconds < $1.metadata.creationMicroseconds
     }
   }
 }

@@ -29,7 +29,7 @@ package struct ClusterWatcher: Sendable {
   /// A transient error in the first call is thrown. Later calls are retried until the API server responds again.
   ///
   /// - Parameter onInterruption: Called with the first error in a series of consecutive transient errors.
-  package func forEach(
+  package func forEachChange(
     onInterruption: @Sendable (KubernetesError) -> Void = { _ in },
     _ body: () async throws -> Void
   ) async throws {
@@ -65,7 +65,7 @@ package struct ClusterWatcher: Sendable {
     }
   }
 
-  private func watch(_ kind: ResourceKind, _ signal: @Sendable () -> Void) async throws {
+  private func watch(_ kind: ResourceKind, onChange signal: @Sendable () -> Void) async throws {
     while true {
       do {
         let options = WatchOptions(timeoutSeconds: 300, representation: .metadata)

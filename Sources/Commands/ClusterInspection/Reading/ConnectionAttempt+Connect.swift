@@ -47,11 +47,12 @@ extension ProbeReport.ConnectionAttempt {
       outcome = .unreachable(error.plainText)
     }
     return await Self(
-      address: address, port: port, outcome: outcome, source: source(for: address, port: port))
+      address: address, port: port, outcome: outcome,
+      source: sourceAddress(for: address, port: port))
   }
 
   /// Returns the local address that the routing table selects. Connecting a UDP socket sends no packets.
-  private static func source(for address: IPAddress, port: Int) async -> IPAddress? {
+  private static func sourceAddress(for address: IPAddress, port: Int) async -> IPAddress? {
     guard let target = try? SocketAddress(ipAddress: address.description, port: port),
       let channel = try? await DatagramBootstrap(group: MultiThreadedEventLoopGroup.singleton)
         .connect(to: target).get()

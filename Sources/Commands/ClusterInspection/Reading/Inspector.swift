@@ -77,9 +77,9 @@ package struct Inspector: Sendable {
     let deadline = time.now.advanced(by: ServiceChecker.convergenceTime)
     while true {
       let reader = ClusterReader(client: client, time: time)
-      let observation = try await observe(name, reader)
+      let observation = try await observeService(name, using: reader)
       let probeReport = try await probe(observation)
-      await reader.identifyUser(isQueryForbidden: probeReport.queryFailure == .forbidden)
+      await reader.lookUpUserIfForbidden(isQueryForbidden: probeReport.queryFailure == .forbidden)
       var commands = commands
       commands.user = reader.readIssues.user
       var explanation = ServiceExplanation(
@@ -88,7 +88,7 @@ package struct Inspector: Sendable {
         commands: commands)
       if explanation.hasProbeFailure {
         // Pods and owners may have changed while the speakers were being queried.
-        var later = try await self.observe(name, reader)
+        var later = try await self.observeService(name, using: reader)
         later.service.networkPolicies = try await reader.list(
           NetworkPolicy.self, in: name.namespace, reportsFailure: false
         ).value
@@ -101,7 +101,7 @@ package struct Inspector: Sendable {
           explanation.isConverging = true
         }
       }
-      explanation.prepend(
+      explanation.prependChecks(
         gateway?.checks(of: observation.service.service, in: observation.cluster, commands) ?? [])
       // Check again after a short delay if another node may be taking over.
       guard waitsForConvergence, explanation.isConverging, time.now < deadline else {
@@ -132,7 +132,8 @@ package struct Inspector: Sendable {
     }
   }
 
-  private func observe(_ name: NamespacedName, _ reader: ClusterReader) async throws -> Observation
+  private func observeService(_ name: NamespacedName, using reader: ClusterReader) async throws
+    -> Observation
   {
     async let found = reader.find(Service.self, name.name, in: name.namespace)
     var cluster = try await readSnapshot(using: reader)
@@ -354,7 +355,7 @@ package struct Inspector: Sendable {
       results = try await query(.state, in: cluster, reader)
     } else if sendsProbes {
       results = try await responseCache.results(now: time.now) {
-        let nodes = Set(cluster.members.shuffled().prefix(SpeakerResponseCache.sampleSize))
+        let nodes = Set(cluster.liveSpeakerNodes.shuffled().prefix(SpeakerResponseCache.sampleSize))
         return try await query(.state, of: nodes, in: cluster, reader)
       }
     }
@@ -364,7 +365,7 @@ package struct Inspector: Sendable {
       localEndpoints = try await reader.endpoints(ofLocalPolicyServices: own)
       plan = RebalancePlan(services: own, endpoints: localEndpoints, in: cluster)
     }
-    await reader.identifyUser()
+    await reader.lookUpUserIfForbidden()
     var report = StatusReport(
       cluster, inventory: inventory, responses: results.responses,
       queryFailures: results.queryFailures, plan: plan,
@@ -381,7 +382,7 @@ package struct Inspector: Sendable {
     let reader = ClusterReader(client: client, time: time)
     let cluster = try await readSnapshot(using: reader)
     let results = sendsProbes ? try await query(.peers, in: cluster, reader) : SpeakerQueryResults()
-    await reader.identifyUser()
+    await reader.lookUpUserIfForbidden()
     let report = SessionReport(
       cluster, responses: results.responses, queryFailures: results.queryFailures)
     return (report, reader.readIssues)

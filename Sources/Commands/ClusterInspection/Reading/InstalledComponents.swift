@@ -44,7 +44,7 @@ package struct InstalledComponents: Sendable, Hashable {
         name = "operator"
       } else if deployment.metadata.isComponent("controller") {
         name = "controller"
-        loadBalancerClass = containers.argument("lb-class") ?? ""
+        loadBalancerClass = containers.optionValue("lb-class") ?? ""
       } else {
         continue
       }
@@ -62,7 +62,7 @@ package struct InstalledComponents: Sendable, Hashable {
         let speaker = containers.first { $0.name == "speaker" || $0.name == "metallb-speaker" }
         distribution = speaker?.isUpstreamSpeaker == true ? .upstream : .ours
         gossipPort =
-          containers.argument("ml-bindport")
+          containers.optionValue("ml-bindport")
           ?? speaker?.env?.first { $0.name == "METALLB_ML_BIND_PORT" }?.value
         ignoresExclusionLabel = containers.hasFlag("ignore-exclude-lb")
       }
@@ -84,7 +84,7 @@ package struct InstalledComponents: Sendable, Hashable {
   }
 
   /// Updates the settings to reflect a migration to this version.
-  mutating func migrate(loadBalancerClass: String, ignoresExclusionLabel: Bool) {
+  mutating func simulateMigration(loadBalancerClass: String, ignoresExclusionLabel: Bool) {
     distribution = .ours
     self.loadBalancerClass = loadBalancerClass
     self.ignoresExclusionLabel = ignoresExclusionLabel
@@ -160,7 +160,7 @@ extension Container {
 
 extension [Container] {
   /// The value of `--name=value`, with one or two dashes.
-  fileprivate func argument(_ name: String) -> String? {
+  fileprivate func optionValue(_ name: String) -> String? {
     for argument in flatMap({ ($0.command ?? []) + ($0.args ?? []) }) {
       let components = argument.split(separator: "=", maxSplits: 1)
       if components.count == 2, components[0] == "--\(name)" || components[0] == "-\(name)" {
@@ -171,7 +171,7 @@ extension [Container] {
   }
 
   fileprivate func hasFlag(_ name: String) -> Bool {
-    argument(name) == "true"
+    optionValue(name) == "true"
       || contains { ($0.args ?? []).contains { $0 == "--\(name)" || $0 == "-\(name)" } }
   }
 }

@@ -57,7 +57,7 @@ struct SpeakerQueryClient: Sendable {
             let node = speaker.metadata.labels[StatusLabel.nodeName] ?? ""
             let id = String(UInt64.random(in: .min ... .max), radix: 16)
             let query = SpeakerQuery(id: id, about: service, want: topics)
-            return (node, try await outcome(of: query, to: speaker))
+            return (node, try await perform(query, on: speaker))
           }
         }
         var results = SpeakerQueryResults()
@@ -82,8 +82,8 @@ struct SpeakerQueryClient: Sendable {
   }
 
   /// Queries one speaker. If the API server is slow or fails, the speaker is not reported as unresponsive.
-  private func outcome(
-    of query: SpeakerQuery, to speaker: ConfigurationState
+  private func perform(
+    _ query: SpeakerQuery, on speaker: ConfigurationState
   ) async throws -> Outcome {
     let delivery = Mutex<ContinuousClock.Instant?>(nil)
     let start = time.now

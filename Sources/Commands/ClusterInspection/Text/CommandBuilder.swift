@@ -31,7 +31,7 @@ package struct CommandBuilder: Sendable, Hashable {
   }
 
   /// Returns a command that grants the user one of the installation's roles. An administrator must run it.
-  func grant(_ role: String, in namespace: String? = nil) -> String {
+  func grantRoleCommand(_ role: String, in namespace: String? = nil) -> String {
     let kind = namespace == nil ? "clusterrolebinding" : "rolebinding"
     var (name, subject) = ("NAME", "--user=USER")
     if let user {

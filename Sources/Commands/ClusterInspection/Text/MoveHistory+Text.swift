@@ -18,7 +18,7 @@ extension MoveHistory {
     for (node, queryFailure) in queryFailuresByNode.sorted(by: { $0.key < $1.key }) {
       text += "warning: moves to \(node) are not shown: \(queryFailure.text)\n"
     }
-    if let (node, since) = latestStart {
+    if let (node, since) = shortestHistory {
       text +=
         "The history is complete for the last \(now.duration(since: since).ageText), since the speaker on \(node) started.\n"
     }

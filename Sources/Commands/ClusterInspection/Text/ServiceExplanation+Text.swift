@@ -13,7 +13,7 @@ extension ServiceExplanation {
       let name = check.label.padded(to: names)
       let state = check.state.text(style, width: states)
       let message = style.wrapped(check.message, at: names + states + 4)
-      text += "\(name)  \(state)  \(message)".trimmingEnd + "\n"
+      text += "\(name)  \(state)  \(message)".trimmingTrailingSpaces + "\n"
       guard isWide || check.state != .ok else { continue }
       let width = check.details.map(\.subject.count).max() ?? 0
       for detail in check.details {
@@ -82,7 +82,7 @@ extension String {
     self + String(repeating: " ", count: Swift.max(0, width - count))
   }
 
-  var trimmingEnd: String {
+  var trimmingTrailingSpaces: String {
     var text = self
     while text.last == " " { text.removeLast() }
     return text
@@ -104,12 +104,12 @@ extension ClusterReader.ReadIssues {
     if let namespace = forbiddenQueryNamespace {
       lines += style.sentence(
         "You do not have permission to query the speakers. An administrator can grant it with:",
-        followedBy: commands.grant("metallb-tools-probe", in: namespace))
+        followedBy: commands.grantRoleCommand("metallb-tools-probe", in: namespace))
     }
     if !forbiddenResources.isEmpty {
       lines += style.sentence(
         "You do not have permission to read \(forbiddenResources.sorted().joined(separator: ", ")). An administrator can grant it with:",
-        followedBy: commands.grant("metallb-tools-view"))
+        followedBy: commands.grantRoleCommand("metallb-tools-view"))
     }
     return lines
   }

@@ -53,7 +53,7 @@ extension SessionReport {
       ])
     for session in sessions {
       for route in session.reportedState?.routes ?? []
-      where namespace.map({ route.isOfService(in: $0) }) ?? true {
+      where namespace.map({ route.belongsToService(in: $0) }) ?? true {
         table.add([
           session.node, session.peer, route.prefix, route.nextHop,
           route.localPref.map { "\($0)" } ?? "-", (route.communities ?? []).cell,
@@ -93,7 +93,7 @@ extension SessionReport.EmptyReason {
 }
 
 extension SpeakerResponse.Route {
-  fileprivate func isOfService(in namespace: String) -> Bool {
+  fileprivate func belongsToService(in namespace: String) -> Bool {
     (services ?? []).contains { $0.hasPrefix("\(namespace)/") }
   }
 }

@@ -23,12 +23,12 @@ extension StatusReport {
     if !pools.isEmpty {
       let fullest = pools.sorted { ($1.utilization, $0.name) < ($0.utilization, $1.name) }
       text += TextTable(Array(fullest.prefix(Self.rowLimit))).text(style)
-      text += truncationNotice(pools.count, .pools, commands) + "\n"
+      text += truncationNotice(rowCount: pools.count, view: .pools, commands: commands) + "\n"
     }
     if !nodes.isEmpty {
       let worst = nodes.filter(\.isUnhealthy) + nodes.filter { !$0.isUnhealthy }
       text += TextTable(Array(worst.prefix(Self.rowLimit))).text(style)
-      text += truncationNotice(nodes.count, .nodes, commands) + "\n"
+      text += truncationNotice(rowCount: nodes.count, view: .nodes, commands: commands) + "\n"
     }
     if let inventory {
       var table = TextTable(
@@ -87,7 +87,7 @@ extension StatusReport {
     return (text.isEmpty ? none : String(text.dropFirst())) + readIssues.text(commands, style)
   }
 
-  private func truncationNotice(_ count: Int, _ view: StatusView, _ commands: CommandBuilder)
+  private func truncationNotice(rowCount count: Int, view: StatusView, commands: CommandBuilder)
     -> String
   {
     count > Self.rowLimit
@@ -131,7 +131,7 @@ extension StatusReport {
     _ view: StatusView, name: String?, namespace: String?, isWide: Bool,
     _ style: TerminalStyle = .plain, commands: CommandBuilder
   ) throws(InspectionError) -> String {
-    if let name, names(in: view, namespace)?.contains(name) != true {
+    if let name, names(in: view, namespace: namespace)?.contains(name) != true {
       throw notFoundError(name, in: view, namespace)
     }
     return style.wrapped(headline(style)) + "\n\n"
@@ -141,7 +141,7 @@ extension StatusReport {
   }
 
   /// Returns the names of the objects in a view, or nil if they cannot be read.
-  private func names(in view: StatusView, _ namespace: String?) -> [String]? {
+  private func names(in view: StatusView, namespace: String?) -> [String]? {
     switch view {
     case .services:
       inventory == nil ? nil : serviceRows(name: nil, namespace: namespace).map(\.name.name)
@@ -158,7 +158,7 @@ extension StatusReport {
     _ name: String, in view: StatusView, _ namespace: String? = nil
   ) -> InspectionError {
     let object = "\(view == .services ? "Service" : String(view.rawValue.dropLast())) \"\(name)\""
-    guard let names = names(in: view, namespace) else {
+    guard let names = names(in: view, namespace: namespace) else {
       let kind =
         switch view {
         case .services: Service.resource
@@ -182,8 +182,8 @@ extension StatusReport {
     style: TerminalStyle = .plain
   ) -> String {
     switch view {
-    case .services: serviceText(name, namespace, isWide: isWide, style)
-    case .pools: poolText(name, style)
+    case .services: serviceText(name: name, namespace: namespace, isWide: isWide, style)
+    case .pools: poolText(name: name, style)
     case .nodes:
       TextTable(nodes.filter { name == nil || $0.name == name }, isWide ? .wide : .list).text(style)
     }
@@ -197,7 +197,7 @@ extension StatusReport {
   }
 
   private func serviceText(
-    _ name: String?, _ namespace: String?, isWide: Bool, _ style: TerminalStyle
+    name: String?, namespace: String?, isWide: Bool, _ style: TerminalStyle
   ) -> String {
     guard inventory != nil else {
       return cluster.readFailureMessage("Services", Service.resource) + "\n"
@@ -209,7 +209,7 @@ extension StatusReport {
   }
 
   /// Formats one line for each assigned address, followed by the available ranges.
-  private func poolText(_ name: String?, _ style: TerminalStyle) -> String {
+  private func poolText(name: String?, _ style: TerminalStyle) -> String {
     cluster.configuration.pools.filter { name == nil || $0.name == name }.map { pool in
       let rows = (inventory?.rows ?? []).filter { $0.pool == pool.name }
       var held: [IPAddress: [ServiceInventory.Row]] = [:]
@@ -229,7 +229,7 @@ extension StatusReport {
         + retainedAddresses(in: pool.name).map {
           "Retained: \($0.address) for \($0.service), for another \($0.until.duration(since: cluster.now).ageText)\n"
         }.joined()
-        + "Available: \(availableText(of: pool, assigned: Array(held.keys)))\n"
+        + "Available: \(availableRangesText(of: pool, assigned: Array(held.keys)))\n"
     }.joined(separator: "\n")
   }
 
@@ -242,7 +242,7 @@ extension StatusReport {
   }
 
   /// The pools as JSON. A pool with retained addresses also lists them.
-  private func poolsJSON(_ name: String?) -> JSONValue {
+  private func poolsJSON(name: String?) -> JSONValue {
     let objects = pools.filter { name == nil || $0.name == name }.json.arrayValue ?? []
     return .array(
       objects.map { object in
@@ -260,8 +260,8 @@ extension StatusReport {
   }
 
   /// Lists the first ranges from which the controller can still assign addresses.
-  private func availableText(of pool: ConfiguredPool, assigned: [IPAddress]) -> String {
-    let taken = assigned + (inventory?.withheldAddresses ?? [])
+  private func availableRangesText(of pool: ConfiguredPool, assigned: [IPAddress]) -> String {
+    let taken = assigned + (inventory?.excludedAddresses ?? [])
     var free: [AddressRange] = []
     for range in pool.ranges.flatMap({ $0.subtracting(taken) }) where free.count <= Self.rowLimit {
       free += pool.avoidBuggyIPs ? range.withoutBuggyAddresses(limit: Self.rowLimit + 1) : [range]
@@ -278,7 +278,7 @@ extension StatusReport {
   {
     switch view {
     case .services: serviceRows(name: name, namespace: namespace).json
-    case .pools: poolsJSON(name)
+    case .pools: poolsJSON(name: name)
     case .nodes: nodes.filter { name == nil || $0.name == name }.json
     case nil: overviewJSON
     }
@@ -290,7 +290,7 @@ extension StatusReport {
     object["namespace"] = .string(cluster.location.namespace)
     object["make"] = cluster.components?.distribution.map { .string($0.rawValue) }
     object["parts"] = (cluster.components?.all ?? []).json
-    object["pools"] = poolsJSON(nil)
+    object["pools"] = poolsJSON(name: nil)
     object["nodes"] = nodes.json
     if let inventory {
       func count(_ state: ServiceInventory.State) -> JSONValue {

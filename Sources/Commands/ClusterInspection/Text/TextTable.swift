@@ -38,7 +38,7 @@ package struct TextTable: Sendable {
         let word = CheckState(rawValue: cell).map { $0.text(style, width: 0) } ?? cell
         return word + String(repeating: " ", count: widths[index] - cell.count)
       }
-      return cells.joined(separator: "  ").trimmingEnd + "\n" + below
+      return cells.joined(separator: "  ").trimmingTrailingSpaces + "\n" + below
     }.joined()
   }
 }

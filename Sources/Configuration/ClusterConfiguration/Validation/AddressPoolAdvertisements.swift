@@ -23,15 +23,15 @@ enum AddressPoolAdvertisements {
           "duplicates spec.bgpAdvertisements[\(first)]: remove one of them")
       }
       for (family, shortest) in shortest {
-        try check(
-          entry.effectiveAggregationLength(for: family), family, shortest: shortest, field: field)
+        try checkAggregationLength(
+          entry.effectiveAggregationLength(for: family), family, minimum: shortest, field: field)
       }
       try check(communities: entry.communities, field: "\(field).communities")
     }
   }
 
-  private static func check(
-    _ length: Int32, _ family: AddressFamily, shortest: Int?, field: String
+  private static func checkAggregationLength(
+    _ length: Int32, _ family: AddressFamily, minimum: Int?, field: String
   ) throws(FieldError) {
     let field = field + (family == .ipv4 ? ".aggregationLength" : ".aggregationLengthV6")
     guard 0...family.bitWidth ~= Int(length) else {
@@ -39,10 +39,10 @@ enum AddressPoolAdvertisements {
         .invalidAdvertisement, field: field,
         "\(length) is not a valid \(family) prefix length: must be at most \(family.bitWidth)")
     }
-    if let shortest, length < shortest {
+    if let minimum, length < minimum {
       throw FieldError(
         .invalidAdvertisement, field: field,
-        "a prefix of length \(length) includes addresses outside the pool: must be at least \(shortest)"
+        "a prefix of length \(length) includes addresses outside the pool: must be at least \(minimum)"
       )
     }
   }

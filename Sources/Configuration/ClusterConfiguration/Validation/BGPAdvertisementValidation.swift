@@ -4,7 +4,7 @@ import NetworkAddresses
 
 /// A `BGPAdvertisement` that is valid on its own, with its communities resolved.
 struct ParsedBGPAdvertisement: Sendable, Hashable {
-  var selection: PoolSelection
+  var poolSelection: PoolSelection
   var configured: ConfiguredBGPAdvertisement
 
   /// - Parameter communities: The named communities that the advertisement can refer to.
@@ -17,9 +17,9 @@ struct ParsedBGPAdvertisement: Sendable, Hashable {
     try AggregationLength.check(lengths.0, .ipv4, field: "spec.aggregationLength")
     try AggregationLength.check(lengths.1, .ipv6, field: "spec.aggregationLengthV6")
     try checkUnique(spec.communities, "community", .duplicateEntry, field: "spec.communities")
-    let resolved = try Self.resolve(
+    let resolved = try Self.resolveCommunities(
       spec.communities ?? [], among: communities, field: "spec.communities")
-    selection = try PoolSelection(
+    poolSelection = try PoolSelection(
       names: spec.ipAddressPools ?? [], selectors: spec.ipAddressPoolSelectors ?? [])
     try SelectorValidation.check(spec.nodeSelectors, field: "spec.nodeSelectors")
     try checkUnique(spec.peers, "peer", .duplicateEntry, field: "spec.peers")
@@ -40,7 +40,7 @@ struct ParsedBGPAdvertisement: Sendable, Hashable {
 
   /// Converts community names and literals to values. A string that is both is treated as a name.
   /// - Throws: An error for the first string that is neither a name nor a literal.
-  static func resolve(
+  static func resolveCommunities(
     _ texts: [String], among names: [String: BGPCommunity], field: String
   ) throws(FieldError) -> [BGPCommunity] {
     var communities: [BGPCommunity] = []
@@ -87,7 +87,7 @@ extension ConfiguredBGPAdvertisement {
       maxNextHops = Int(count)
     }
     drainTriggers = DrainTrigger.parse(extensions.drainOn)
-    extendedCommunities = try Self.resolve(
+    extendedCommunities = try Self.parseExtendedCommunities(
       extensions.extendedCommunities ?? [], field: "\(field).extendedCommunities")
     // Per-Service settings cannot apply to an aggregate, because it covers several Services, each with its own
     // endpoints and next hops.
@@ -101,7 +101,7 @@ extension ConfiguredBGPAdvertisement {
     }
   }
 
-  private static func resolve(
+  private static func parseExtendedCommunities(
     _ texts: [String], field: String
   ) throws(FieldError) -> [BGPExtendedCommunity] {
     try checkUnique(texts, "community", .duplicateEntry, field: field)

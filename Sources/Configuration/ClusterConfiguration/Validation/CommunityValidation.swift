@@ -36,13 +36,14 @@ struct CommunityNames: Sendable, Hashable {
           "community \"\(entry.name)\" has the value \"\(entry.value)\": \(error)")
       }
       guard values.updateValue(value, forKey: entry.name) == nil else {
-        throw Self.duplicateError(entry.name, field: field(index), of: "")
+        throw Self.duplicateNameError(entry.name, field: field(index), detail: "")
       }
       names.append(entry.name)
     }
   }
 
-  static func duplicateError(_ name: String, field: String, of owner: String) -> FieldError {
+  static func duplicateNameError(_ name: String, field: String, detail owner: String) -> FieldError
+  {
     FieldError(
       .duplicateCommunity, field: field,
       "duplicate definition of community \"\(name)\"\(owner): remove one of them")

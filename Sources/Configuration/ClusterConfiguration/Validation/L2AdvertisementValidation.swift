@@ -3,14 +3,14 @@ import MetalLBAPI
 
 /// An `L2Advertisement` that is valid on its own.
 struct ParsedL2Advertisement: Sendable, Hashable {
-  var selection: PoolSelection
+  var poolSelection: PoolSelection
   var configured: ConfiguredL2Advertisement
 
   /// Validates an advertisement on its own, without considering other objects.
   /// - Throws: The first error, in field order.
   init(_ advertisement: L2Advertisement) throws(FieldError) {
     let spec = advertisement.spec ?? L2Advertisement.Spec()
-    selection = try PoolSelection(
+    poolSelection = try PoolSelection(
       names: spec.ipAddressPools ?? [], selectors: spec.ipAddressPoolSelectors ?? [])
     configured = ConfiguredL2Advertisement(
       source: ConfigurationObject(advertisement), nodeSelectors: spec.nodeSelectors ?? [],
@@ -18,7 +18,7 @@ struct ParsedL2Advertisement: Sendable, Hashable {
     )
     // The schema rejects unknown extension values. Values added by a newer version are ignored.
     let extensions = spec.extensions
-    configured.detectsDuplicates = extensions?.duplicateAddressDetection != .disabled
+    configured.detectsDuplicateAddresses = extensions?.duplicateAddressDetection != .disabled
     configured.refreshInterval = extensions?.gratuitousRefreshSeconds.map {
       .seconds(max(10, Int64($0)))
     }

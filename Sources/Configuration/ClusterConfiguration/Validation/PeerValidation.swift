@@ -69,7 +69,7 @@ extension ConfiguredPeer {
     dualStackAddressFamily = spec.dualStackAddressFamily ?? false
     ttlSecurityHops = try Self.ttlSecurityHops(of: spec)
     acceptsConnections = spec.extensions?.acceptConnections ?? false
-    try checkNames()
+    try checkInterfaceVRFAndSourceAddress()
   }
 
   /// Validates an entry of the legacy ConfigMap, using the legacy default timers.
@@ -133,7 +133,7 @@ extension ConfiguredPeer {
   }
 
   /// Rejects names and addresses that no backend supports and that FRR would misinterpret in its configuration.
-  private func checkNames() throws(FieldError) {
+  private func checkInterfaceVRFAndSourceAddress() throws(FieldError) {
     if case .interface(let name) = endpoint, !name.isInterfaceName {
       throw FieldError(
         .invalidPeerAddress, field: "spec.interface",

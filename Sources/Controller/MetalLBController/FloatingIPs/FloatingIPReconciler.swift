@@ -28,7 +28,7 @@ final class FloatingIPReconciler: Reconciler {
   private static let maximumRetryDelay = Duration.seconds(60)
 
   /// The Service that uses an address, and the hook that moves the address.
-  private struct Assignment: Hashable {
+  private struct HookAssignment: Hashable {
     var service: NamespacedName
     var advertisement: NamespacedName
     var hook: L2Advertisement.FloatingIPHook
@@ -37,7 +37,7 @@ final class FloatingIPReconciler: Reconciler {
   private struct State {
     var configuration = ValidatedConfiguration()
     var hasHooks = false
-    var assignments: [IPAddress: Assignment] = [:]
+    var assignments: [IPAddress: HookAssignment] = [:]
     var addressesByService: [NamespacedName: Set<IPAddress>] = [:]
     /// The last status written for each address, which may be newer than the informer's cached copy.
     var lastWrittenStatuses: [IPAddress: L2Advertisement.FloatingIP] = [:]
@@ -112,7 +112,7 @@ final class FloatingIPReconciler: Reconciler {
     )
     let addresses = state.withLock { state -> Set<IPAddress> in
       guard state.hasHooks || state.addressesByService[name] != nil else { return [] }
-      var found: [IPAddress: Assignment] = [:]
+      var found: [IPAddress: HookAssignment] = [:]
       for address in (service?.ingressIPs ?? []).compactMap({ IPAddress($0) }) {
         guard let pool = state.configuration.pool(containing: address) else { continue }
         if !isOwnClass {
@@ -128,7 +128,7 @@ final class FloatingIPReconciler: Reconciler {
           $0.floatingIPHook != nil && $0.selectsService(labels: labels)
         }
         guard let advertisement, let hook = advertisement.floatingIPHook else { continue }
-        found[address] = Assignment(
+        found[address] = HookAssignment(
           service: name, advertisement: advertisement.source.reference.namespacedName, hook: hook)
       }
       let old = state.addressesByService[name] ?? []
@@ -202,7 +202,7 @@ final class FloatingIPReconciler: Reconciler {
   }
 
   private func writeStatus(
-    _ entry: L2Advertisement.FloatingIP, for address: IPAddress, assignment: Assignment
+    _ entry: L2Advertisement.FloatingIP, for address: IPAddress, assignment: HookAssignment
   ) async throws {
     guard state.withLock({ $0.lastWrittenStatuses[address] }) != entry else { return }
     do {
@@ -229,7 +229,8 @@ final class FloatingIPReconciler: Reconciler {
   }
 
   private func report(
-    _ response: FloatingIPResponse, _ entry: L2Advertisement.FloatingIP, _ assignment: Assignment,
+    _ response: FloatingIPResponse, _ entry: L2Advertisement.FloatingIP,
+    _ assignment: HookAssignment,
     hasChanged: Bool
   ) {
     let metadata: Logger.Metadata = [

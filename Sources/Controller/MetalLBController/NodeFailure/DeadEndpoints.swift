@@ -15,7 +15,7 @@ struct DeadEndpoints: Hashable {
   }
 
   /// The endpoints to remove, sorted by Pod name.
-  private(set) var removable: [Endpoint] = []
+  private(set) var removableEndpoints: [Endpoint] = []
   /// The number of Pods that are kept because one of their Services has no other healthy endpoint.
   private(set) var keptPodCount = 0
 
@@ -48,7 +48,7 @@ struct DeadEndpoints: Hashable {
       }
     }
     keptPodCount = kept.count
-    removable = pods.values.filter { !kept.contains($0.uid) }.sorted { $0.pod < $1.pod }
+    removableEndpoints = pods.values.filter { !kept.contains($0.uid) }.sorted { $0.pod < $1.pod }
   }
 }
 

@@ -21,7 +21,7 @@ struct DeadNodeVote: Sendable {
     /// The nodes that at least one speaker reports as dead. Their Pods do not count as healthy endpoints.
     var suspectedNodes: Set<String> = []
     /// Whether so many nodes are reported as dead that a network failure is the more likely cause.
-    var isWidespread = false
+    var isWidespreadFailure = false
     /// When to reevaluate if no new reports arrive.
     var nextDeadline: Instant?
   }
@@ -43,7 +43,7 @@ struct DeadNodeVote: Sendable {
   /// The number of speakers.
   private var speakerCount = 0
   /// When each claim arrived.
-  private var claims: [Claim: Instant] = [:]
+  private var claimArrivalTimes: [Claim: Instant] = [:]
   /// For each node, the time since which a majority of speakers has reported it as dead.
   private var majoritySince: [String: Instant] = [:]
   private var deadNodes: Set<String> = []
@@ -53,11 +53,11 @@ struct DeadNodeVote: Sendable {
   /// Creates a vote from the reports that exist at startup. Their age is unknown, so their claims are not counted.
   init(_ reports: [String: Set<String>], now: Instant) {
     update(reports, now: now)
-    for claim in claims.keys { claims[claim] = now - Self.claimLifetime }
+    for claim in claimArrivalTimes.keys { claimArrivalTimes[claim] = now - Self.claimLifetime }
   }
 
   /// Whether no speaker reports any node as dead.
-  var hasNoClaims: Bool { claims.isEmpty }
+  var hasNoClaims: Bool { claimArrivalTimes.isEmpty }
 
   /// Replaces the speakers' reports of dead nodes.
   ///
@@ -66,7 +66,7 @@ struct DeadNodeVote: Sendable {
   mutating func update(_ reports: [String: Set<String>], now: Instant) {
     speakerCount = reports.count
     // A node's exemption period starts when the last speaker stops reporting it as dead.
-    for node in Set(claims.keys.map(\.node)) where exemptSince[node] != nil {
+    for node in Set(claimArrivalTimes.keys.map(\.node)) where exemptSince[node] != nil {
       exemptSince[node] = now
     }
     exemptSince = exemptSince.filter { now - $0.value < Self.exemptionPeriod }
@@ -75,20 +75,20 @@ struct DeadNodeVote: Sendable {
       // A node without a speaker has left the cluster.
       for node in nodes where node != speaker && reports[node] != nil {
         let claim = Claim(speaker: speaker, node: node)
-        existing[claim] = claims[claim] ?? now
+        existing[claim] = claimArrivalTimes[claim] ?? now
       }
     }
-    claims = existing
+    claimArrivalTimes = existing
   }
 
   /// Records that a node is alive because its kubelet has written a Pod's status.
-  mutating func recordAlive(of node: String, now: Instant) {
+  mutating func markAlive(_ node: String, now: Instant) {
     deadNodes.remove(node)
     exemptSince[node] = now
   }
 
   mutating func decide(now: Instant) -> Decision {
-    let valid = claims.filter { now - $0.value < Self.claimLifetime }.map(\.key)
+    let valid = claimArrivalTimes.filter { now - $0.value < Self.claimLifetime }.map(\.key)
     // Ignore the claims of speakers that a majority reports as dead.
     let reportedDead = nodesWithMajority(in: valid)
     let credible = valid.filter { !reportedDead.contains($0.speaker) }
@@ -96,8 +96,8 @@ struct DeadNodeVote: Sendable {
     for node in deadNodes.subtracting(confirmed) { exemptSince[node] = now }
     deadNodes.formIntersection(confirmed)
     var decision = Decision(
-      suspectedNodes: suspected, isWidespread: 3 * suspected.count > speakerCount)
-    guard !decision.isWidespread else {
+      suspectedNodes: suspected, isWidespreadFailure: 3 * suspected.count > speakerCount)
+    guard !decision.isWidespreadFailure else {
       // Nodes that were partitioned together recover one at a time, and the last one must not be declared dead.
       for node in suspected { exemptSince[node] = now }
       (majoritySince, deadNodes) = ([:], [])

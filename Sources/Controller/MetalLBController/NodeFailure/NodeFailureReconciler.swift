@@ -39,7 +39,7 @@ final class NodeFailureReconciler: SingletonReconciler {
   private struct State {
     /// The vote on which nodes are dead, or `nil` until the informers have synced.
     var vote: DeadNodeVote?
-    var liveness = KubeletLivenessTracker()
+    var kubeletLiveness = KubeletLivenessTracker()
     var decision = DeadNodeVote.Decision()
     /// The UIDs of the Pods already marked as not ready. Some Pods remain endpoints while they are not ready, and must
     /// not be patched again.
@@ -88,8 +88,8 @@ final class NodeFailureReconciler: SingletonReconciler {
   }
 
   func reconcile() async throws -> ReconcileResult {
-    let (before, decision, removable) = decide()
-    if decision.isWidespread, !before.isWidespread {
+    let (before, decision, removable) = updateDecision()
+    if decision.isWidespreadFailure, !before.isWidespreadFailure {
       logger.warning(
         "speakers report more than a third of the nodes as failed; not removing their Pods from endpoints",
         metadata: ["nodes": "\(decision.suspectedNodes.sorted().joined(separator: ","))"])
@@ -99,7 +99,7 @@ final class NodeFailureReconciler: SingletonReconciler {
       ?? .done
   }
 
-  private func decide() -> (
+  private func updateDecision() -> (
     before: DeadNodeVote.Decision, now: DeadNodeVote.Decision, removable: [DeadEndpoints.Endpoint]
   ) {
     let (reports, now) = (deadNodeReports, time.now)
@@ -111,8 +111,8 @@ final class NodeFailureReconciler: SingletonReconciler {
       if !before.suspectedNodes.isEmpty || !vote.hasNoClaims {
         slices = endpointSlices.store.values
       }
-      for node in state.liveness.update(slices, dead: before.suspectedNodes) {
-        vote.recordAlive(of: node, now: now)
+      for node in state.kubeletLiveness.update(slices, dead: before.suspectedNodes) {
+        vote.markAlive(node, now: now)
         logger.info(
           "a node is still alive although speakers reported it as failed",
           metadata: ["node": "\(node)"])
@@ -124,7 +124,8 @@ final class NodeFailureReconciler: SingletonReconciler {
       let endpoints = DeadEndpoints(
         slices, dead: decision.deadNodes, suspected: decision.suspectedNodes)
       return (
-        before, decision, endpoints.removable.filter { !state.markedPodUIDs.contains($0.uid) }
+        before, decision,
+        endpoints.removableEndpoints.filter { !state.markedPodUIDs.contains($0.uid) }
       )
     }
   }
@@ -185,7 +186,7 @@ final class NodeFailureReconciler: SingletonReconciler {
   /// Reports marked Pods in metrics and logs, and records one event per Service and node.
   private func report(_ endpoints: [DeadEndpoints.Endpoint]) {
     guard !endpoints.isEmpty else { return }
-    metrics.deadNodePods.increment(by: endpoints.count)
+    metrics.deadNodePodCounter.increment(by: endpoints.count)
     for (node, endpoints) in Dictionary(grouping: endpoints, by: \.node) {
       logger.notice(
         "node failed; removing its Pods from Service endpoints",

@@ -20,13 +20,13 @@ package final class FaultProxy: Sendable {
   package final class Route: Sendable {
     /// The URL that clients use for the API server: `http://127.0.0.1:PORT/NAME`.
     package let url: String
-    fileprivate let server: String
+    fileprivate let serverURL: String
     fileprivate let faults = FaultInjector()
-    fileprivate let watches = Mutex<[ObjectIdentifier: any Channel]>([:])
+    fileprivate let watchChannels = Mutex<[ObjectIdentifier: any Channel]>([:])
 
-    fileprivate init(url: String, server: String) {
+    fileprivate init(url: String, serverURL: String) {
       self.url = url
-      self.server = server
+      self.serverURL = serverURL
     }
 
     /// Activates a fault.
@@ -36,7 +36,7 @@ package final class FaultProxy: Sendable {
 
     /// Closes the connections of all open watches.
     package func closeWatches() {
-      for watch in watches.withLock({ Array($0.values) }) { watch.close(promise: nil) }
+      for watch in watchChannels.withLock({ Array($0.values) }) { watch.close(promise: nil) }
     }
   }
 
@@ -61,11 +61,11 @@ package final class FaultProxy: Sendable {
   }
 
   /// Opens a route to the API server at a URL. The first call starts the proxy.
-  package static func open(to server: String) async throws -> Route {
+  package static func openRoute(to server: String) async throws -> Route {
     let proxy = try await startTask.value
     return proxy.routes.withLock { routes in
       let name = "\(routes.count)"
-      let route = Route(url: "http://127.0.0.1:\(proxy.port)/\(name)", server: server)
+      let route = Route(url: "http://127.0.0.1:\(proxy.port)/\(name)", serverURL: server)
       routes[name] = route
       return route
     }
@@ -126,7 +126,7 @@ package final class FaultProxy: Sendable {
     case .reset(afterProcessing: true), .latency, nil: break
     }
 
-    var forwarded = HTTPClientRequest(url: "\(route.server)/\(parts[1])")
+    var forwarded = HTTPClientRequest(url: "\(route.serverURL)/\(parts[1])")
     forwarded.method = HTTPMethod(rawValue: request.method.rawValue)
     for field in request.headers where !Self.hopByHopFields.contains(field.name) {
       forwarded.headers.add(name: field.name.rawName, value: field.value)
@@ -152,8 +152,8 @@ package final class FaultProxy: Sendable {
       for try await chunk in upstreamResponse.body { try await output.write(chunk) }
       return try await output.finish(nil)
     }
-    route.watches.withLock { $0[ObjectIdentifier(channel)] = channel }
-    defer { _ = route.watches.withLock { $0.removeValue(forKey: ObjectIdentifier(channel)) } }
+    route.watchChannels.withLock { $0[ObjectIdentifier(channel)] = channel }
+    defer { _ = route.watchChannels.withLock { $0.removeValue(forKey: ObjectIdentifier(channel)) } }
     // Cancel the upstream watch when the client disconnects.
     let body = upstreamResponse.body
     let isProtobuf = head.headerFields[.contentType]?.contains("protobuf") == true

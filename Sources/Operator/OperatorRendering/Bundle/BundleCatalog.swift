@@ -11,7 +11,7 @@ enum BundleCatalog {
   /// Returns the catalog as YAML documents.
   ///
   /// - Parameter version: The bundle's ClusterServiceVersion.
-  static func text(for version: JSONValue) throws -> String {
+  static func yaml(for version: JSONValue) throws -> String {
     let packageName = JSONValue.string(ClusterServiceVersion.packageName)
     let name = JSONValue.string(ClusterServiceVersion.name)
     let channel = JSONValue.string(OperatorBundle.channel)

@@ -28,21 +28,21 @@ struct BundlePermissions {
     }
     let unbound = roles.filter { !bound.contains($0.name.name) }
     let bindings = objects.filter { $0.resource == RoleBinding.resource }.map {
-      Self.withLocalSubjects($0, namespace: namespace)
+      Self.removingSubjectNamespaces(from: $0, matching: namespace)
     }
     standaloneObjects = unbound + objects.filter { $0.resource == Role.resource } + bindings
   }
 
-  /// Clears the `namespace` field of the subjects in the installation's namespace. They then refer to whichever
+  /// Clears the `matching` field of the subjects in the installation's namespace. They then refer to whichever
   /// namespace OLM creates the binding in.
-  private static func withLocalSubjects(
-    _ binding: RenderedObject, namespace: String
+  private static func removingSubjectNamespaces(
+    from binding: RenderedObject, matching: String
   ) -> RenderedObject {
     var value = binding.value
     value["subjects"] = .array(
       (binding.value["subjects"]?.arrayValue ?? []).map { subject in
         var subject = subject
-        if subject["namespace"] == .string(namespace) { subject["namespace"] = nil }
+        if subject["namespace"] == .string(matching) { subject["namespace"] = nil }
         return subject
       })
     return RenderedObject(resource: binding.resource, value: value)

@@ -113,7 +113,8 @@ struct ClusterServiceVersion {
     ]
     return servers.flatMap { names, deployment in
       names.webhooks.map { webhook in
-        var definition = Self.webhook(webhook.name, webhook.path, deployment)
+        var definition = Self.webhookDefinition(
+          name: webhook.name, path: webhook.path, deployment: deployment)
         definition["type"] = "ValidatingAdmissionWebhook"
         definition["failurePolicy"] = .string(installation.failurePolicy(of: webhook).rawValue)
         definition["timeoutSeconds"] = webhook.timeoutSeconds.map { .integer(Int64($0)) }
@@ -122,7 +123,8 @@ struct ClusterServiceVersion {
       }
         + names.convertedCRDs.map { converted in
           let path = WebhookServerNames.conversionPath
-          var definition = Self.webhook("c\(converted)", path, deployment)
+          var definition = Self.webhookDefinition(
+            name: "c\(converted)", path: path, deployment: deployment)
           definition["type"] = "ConversionWebhook"
           definition["conversionCRDs"] = [.string(converted)]
           return definition
@@ -130,8 +132,8 @@ struct ClusterServiceVersion {
     }
   }
 
-  private static func webhook(
-    _ name: String, _ path: String, _ deployment: String
+  private static func webhookDefinition(
+    name: String, path: String, deployment: String
   ) -> JSONValue {
     [
       "generateName": .string(name),
@@ -147,7 +149,7 @@ struct ClusterServiceVersion {
   /// All images that the operator may run, so that a disconnected cluster can mirror them.
   private var relatedImages: [JSONValue] {
     var named: [(name: String, image: String)] = []
-    for (name, image) in installation.allImages
+    for (name, image) in installation.namedImages
     where !named.contains(where: { $0.image == image.description }) {
       named.append((name, image.description))
     }

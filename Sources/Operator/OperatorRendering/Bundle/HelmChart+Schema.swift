@@ -31,7 +31,7 @@ extension HelmChart {
         value.ignored.map { ["description": .string("Has no effect: \($0.reason).")] }
         ?? valueSchema(for: value.path, in: object)
     }
-    schema = rejectingUnknownKeys(schema, allowsUnknownKeys: false)
+    schema = declaringGroupsAsObjects(in: schema, allowsUnknownKeys: false)
     for setting in settings {
       var own = setting.schemaIncludingMembers
       // If upstream's chart has a group with the same name, add its members to the schema.
@@ -87,7 +87,7 @@ extension HelmChart {
   /// Declares every group of values as an object that rejects unknown keys, unless `allowsUnknownKeys` is true. The
   /// frr-k8s subchart's values may still contain unknown keys, because upstream's chart passes them through and they
   /// have no effect here.
-  private static func rejectingUnknownKeys(_ schema: JSONValue, allowsUnknownKeys: Bool)
+  private static func declaringGroupsAsObjects(in schema: JSONValue, allowsUnknownKeys: Bool)
     -> JSONValue
   {
     guard let members = schema["properties"]?.objectValue, schema["type"] == nil else {
@@ -97,8 +97,8 @@ extension HelmChart {
     result["type"] = ["object", "null"]
     if !allowsUnknownKeys { result["additionalProperties"] = false }
     for (name, member) in members {
-      result[path: ["properties", name]] = rejectingUnknownKeys(
-        member, allowsUnknownKeys: allowsUnknownKeys || name == "frr-k8s")
+      result[path: ["properties", name]] = declaringGroupsAsObjects(
+        in: member, allowsUnknownKeys: allowsUnknownKeys || name == "frr-k8s")
     }
     return result
   }

@@ -30,8 +30,8 @@ package enum HelmChart {
       OperatorBundle.File(path: "templates/operator.yaml", text: try operatorTemplate()),
     ]
     files += templates(substituting: [
-      "@VARIABLES@": templateDict(variablesByValuePath),
-      "@FIELDS@": templateDict(specFieldsByValuePath),
+      "@VARIABLES@": helmDictExpression(for: variablesByValuePath),
+      "@FIELDS@": helmDictExpression(for: specFieldsByValuePath),
       "@DEFAULT_RESOURCES@": Installation.defaultResources.jsonText,
       "@CRD_NAMES@": JSONValue.array(names).jsonText,
     ])
@@ -116,7 +116,7 @@ package enum HelmChart {
     return .object(known)
   }
 
-  private static func templateDict(_ entries: [String: String]) -> String {
+  private static func helmDictExpression(for entries: [String: String]) -> String {
     let words = entries.sorted { $0.key < $1.key }.map { "\"\($0.key)\" \"\($0.value)\"" }
     return "(dict \(words.joined(separator: " ")))"
   }

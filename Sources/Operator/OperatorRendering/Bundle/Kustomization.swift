@@ -17,11 +17,11 @@ package enum Kustomization {
     ]
     return [
       .init(path: "kustomization.yaml", text: try base.yamlText()),
-      .init(path: referencesFileName, text: try configuration.yamlText()),
+      .init(path: referencesFileName, text: try referenceConfiguration.yamlText()),
     ]
   }
 
-  private static let configuration: JSONValue = [
+  private static let referenceConfiguration: JSONValue = [
     "nameReference": [
       [
         "kind": "ValidatingWebhookConfiguration", "group": "admissionregistration.k8s.io",

@@ -30,11 +30,12 @@ package enum OperatorBundle {
         text: try annotations(installation.platform).yamlText()),
       File(path: "tests/scorecard/config.yaml", text: try scorecard.yamlText()),
       File(path: "bundle.Dockerfile", text: dockerfile(installation.platform)),
-      File(path: "catalog/index.yaml", text: try BundleCatalog.text(for: version)),
+      File(path: "catalog/index.yaml", text: try BundleCatalog.yaml(for: version)),
     ]
     let namespace = installation.namespace
     for (plural, text) in CustomResourceDefinitions.packaged(namespace: namespace) {
-      files.append(File(path: "manifests/\(plural).yaml", text: try withoutConversion(text)))
+      files.append(
+        File(path: "manifests/\(plural).yaml", text: try removingConversionWebhook(from: text)))
     }
     // Only network policies and RBAC objects need separate files. All other objects are part of the
     // ClusterServiceVersion or are created by OLM.
@@ -60,7 +61,7 @@ package enum OperatorBundle {
   /// a webhook, the API server converts objects by changing only `apiVersion`. The older version therefore preserves
   /// unknown fields, so that an update does not remove them, and requires no fields, because OLM rejects an upgrade if
   /// a stored object is invalid in any version. The admission webhook still validates each change.
-  private static func withoutConversion(_ text: String) throws -> String {
+  private static func removingConversionWebhook(from text: String) throws -> String {
     var definition = try JSONValue(yaml: text)
     guard definition[path: ["spec", "conversion", "strategy"]] == "Webhook" else { return text }
     definition[path: ["spec", "conversion"]] = nil

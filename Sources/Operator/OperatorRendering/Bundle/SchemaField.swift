@@ -53,12 +53,12 @@ struct SchemaField: Sendable, Hashable {
   /// The OLM descriptors that select the UI controls for the field in a web console.
   var xDescriptors: [String] {
     if path == "conditions" { return ["urn:alm:descriptor:io.kubernetes.conditions"] }
-    return (widgets + [visibility?.rawValue].compactMap(\.self)).map {
+    return (uiControls + [visibility?.rawValue].compactMap(\.self)).map {
       "urn:alm:descriptor:com.tectonic.ui:\($0)"
     }
   }
 
-  private var widgets: [String] {
+  private var uiControls: [String] {
     switch type {
     case "object" where path.lowercased().hasSuffix("resources"): return ["resourceRequirements"]
     case "boolean": return ["booleanSwitch"]

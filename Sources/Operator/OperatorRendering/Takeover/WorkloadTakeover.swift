@@ -85,7 +85,7 @@ package struct WorkloadTakeover: Sendable {
   ]
 
   /// The values that options have by default or in upstream's manifests.
-  private static let defaultOptions: [String: Set<String>] = [
+  private static let defaultValuesByOption: [String: Set<String>] = [
     "--port": ["7472", "9120", "29150"], "--health-probe-port": ["17472"],
     "--ml-bindport": ["7946"], "--ml-bindaddr": ["status.podIP", "status.hostIP"],
     "--log-level": ["info"], "--config": ["config"], "--namespace": ["metadata.namespace"],
@@ -94,15 +94,17 @@ package struct WorkloadTakeover: Sendable {
     "METALLB_BGP_TYPE": ["native", "frr", "frr-k8s"],
   ]
 
-  private static let operatorVariables = [
+  private static let operatorVariablesByFlag = [
     "--port": "METRICS_PORT", "--health-probe-port": "OPERAND_LIVENESS_PORT",
     "--ml-bindport": "MEMBER_LIST_BIND_PORT", "--tls-min-version": "TLS_MIN_VERSION",
     "--tls-cipher-suites": "TLS_CIPHER_SUITES", "--tls-curve-preferences": "TLS_CURVE_PREFERENCES",
   ]
 
-  private func isDefault(_ name: String, _ value: String, of old: ExistingWorkload) -> Bool {
+  private func isDefaultOrIgnored(option name: String, value: String, of old: ExistingWorkload)
+    -> Bool
+  {
     if Self.ignoredOptions.contains(name) { return true }
-    if Self.defaultOptions[name]?.contains(value) == true { return true }
+    if Self.defaultValuesByOption[name]?.contains(value) == true { return true }
     // On OpenShift, the cluster's TLS profile applies.
     if name.hasPrefix("--tls-"), input.platform == .openshift { return true }
     switch name {
@@ -119,17 +121,20 @@ package struct WorkloadTakeover: Sendable {
 
   private mutating func compareOptions(_ old: ExistingWorkload, _ new: ExistingWorkload) {
     for (name, value) in old.options.sorted(by: { $0.key < $1.key })
-    where value != new.options[name] && !isDefault(name, value, of: old) {
+    where value != new.options[name] && !isDefaultOrIgnored(option: name, value: value, of: old) {
       let isKnown = value != ExistingWorkload.unresolvedValue && !value.contains("$(")
       let remediation = isKnown ? preserve(option: name, value) : .unsupported
       // An unknown option can hold a credential, such as the password in a proxy URL.
-      record(name, of: old, value: remediation == .unsupported ? nil : value, remediation)
+      recordLostSetting(
+        name, of: old, value: remediation == .unsupported ? nil : value, remediation)
     }
   }
 
   /// Adds an option to ``suggestedSpec``. Returns `nil` if the MetalLB resource already sets the option.
   private mutating func preserve(option name: String, _ value: String) -> LostSetting.Remediation? {
-    if let variable = Self.operatorVariables[name] { return .variable(variable, value: value) }
+    if let variable = Self.operatorVariablesByFlag[name] {
+      return .variable(variable, value: value)
+    }
     switch name {
     case "--lb-class": return suggest(\.loadBalancerClass, "loadBalancerClass", value: value)
     case "--log-level": return suggest(\.logLevel, "logLevel", value: value)
@@ -174,7 +179,7 @@ package struct WorkloadTakeover: Sendable {
         old.isSpeaker
         ? suggest(\.nodeSelector, "nodeSelector", value: selector)
         : suggest(\.controllerNodeSelector, "controllerNodeSelector", value: selector)
-      record("nodeSelector", of: old, remediation)
+      recordLostSetting("nodeSelector", of: old, remediation)
     }
     let tolerations = (pod.tolerations ?? []).filter { rendered.tolerations?.contains($0) != true }
     if !tolerations.isEmpty {
@@ -182,7 +187,7 @@ package struct WorkloadTakeover: Sendable {
         old.isSpeaker
         ? suggest(\.speakerTolerations, "speakerTolerations", value: tolerations)
         : suggest(\.controllerTolerations, "controllerTolerations", value: tolerations)
-      record("tolerations", of: old, remediation)
+      recordLostSetting("tolerations", of: old, remediation)
     }
     if let affinity = pod.affinity, !affinity.isEmpty {
       preserve(\.affinity, "affinity", affinity, of: old)
@@ -215,7 +220,7 @@ package struct WorkloadTakeover: Sendable {
       old.isSpeaker ? \.speakerConfig.orEmpty : \.controllerConfig.orEmpty
     let path = "\(old.component)Config.\(name)"
     let remediation = suggest(configuration.appending(path: field), path, value: value)
-    record(name, of: old, remediation)
+    recordLostSetting(name, of: old, remediation)
   }
 
   /// Pod fields that are compared elsewhere, or that the operator always sets itself.
@@ -279,7 +284,7 @@ package struct WorkloadTakeover: Sendable {
     if old.value[path: ["spec", "updateStrategy", "type"]] == "OnDelete" {
       names.append("updateStrategy OnDelete")
     }
-    for name in names { record(name, of: old, .unsupported) }
+    for name in names { recordLostSetting(name, of: old, .unsupported) }
   }
 
   /// The earliest upstream release whose manifests are known to exclude interfaces.
@@ -288,21 +293,21 @@ package struct WorkloadTakeover: Sendable {
   /// Records the defaults that the user has removed from the speakers, and that the operator would restore.
   private mutating func recordRemovedDefaults(_ old: ExistingWorkload) {
     if old.options["--ml-bindaddr"] == nil || old.options["--ml-labels"] == nil {
-      record("gossip disabled", of: old, .unsupported)
+      recordLostSetting("gossip disabled", of: old, .unsupported)
     } else if old.gossipKeySource == nil {
-      record("no gossip key in a Secret", of: old, .unsupported)
+      recordLostSetting("no gossip key in a Secret", of: old, .unsupported)
     }
     let tolerations = old.template.spec.tolerations ?? []
     let taints = Toleration.controlPlane.map { Taint(key: $0.key ?? "", effect: .noSchedule) }
     if !taints.contains(where: { taint in tolerations.contains { $0.tolerates(taint) } }) {
-      record("no toleration for control plane nodes", of: old, .unsupported)
+      recordLostSetting("no toleration for control plane nodes", of: old, .unsupported)
     }
     let tag = (try? ImageReference(old.container.image ?? ""))?.tag ?? ""
     if old.excludedInterfacesConfigMap == nil,
       let version = SemanticVersion(String(tag.drop { $0 == "v" })),
       version >= Self.firstVersionWithExcludedInterfaces
     {
-      record("no ConfigMap of excluded interfaces", of: old, .unsupported)
+      recordLostSetting("no ConfigMap of excluded interfaces", of: old, .unsupported)
     }
   }
 
@@ -345,7 +350,7 @@ package struct WorkloadTakeover: Sendable {
     return .field("spec.\(path)")
   }
 
-  private mutating func record(
+  private mutating func recordLostSetting(
     _ name: String, of old: ExistingWorkload, value: String? = nil,
     _ remediation: LostSetting.Remediation?
   ) {

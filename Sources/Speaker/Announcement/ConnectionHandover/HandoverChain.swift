@@ -56,10 +56,11 @@ package struct HandoverChain: Sendable, Hashable {
     let tags = Self.tags(of: others.count == members.count ? members + [local] : members)
     guard let tag = tags[local.node] else { return nil }
     var policy = HandoverPolicy(
-      tag: tag, untaggedAction: Self.action(among: others, after: nil),
-      taggedAction: Self.action(among: others, after: local.node))
+      tag: tag, untaggedAction: Self.nextAction(among: others, after: nil),
+      taggedAction: Self.nextAction(among: others, after: local.node))
     for origin in others {
-      let action = Self.action(among: others.filter { $0.node != origin.node }, after: local.node)
+      let action = Self.nextAction(
+        among: others.filter { $0.node != origin.node }, after: local.node)
       if action != policy.taggedAction, let tag = tags[origin.node] {
         policy.actionsByTag[tag] = action
       }
@@ -68,7 +69,7 @@ package struct HandoverChain: Sendable, Hashable {
   }
 
   /// - Parameter position: The node that the packet has reached, or nil if it is still at its origin.
-  private static func action(
+  private static func nextAction(
     among candidates: [Member], after position: String?
   ) -> HandoverPolicy.Action {
     let ahead = candidates.filter { member in position.map { member.node > $0 } ?? true }

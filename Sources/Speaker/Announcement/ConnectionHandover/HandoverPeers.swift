@@ -27,17 +27,17 @@ package struct HandoverPeers: Sendable, Hashable {
   /// How long gossip may take to catch up after an outage.
   package static let recoveryTime = Duration.seconds(5)
 
-  private var records: [String: Record] = [:]
+  private var recordsByNode: [String: Record] = [:]
   private var awaitedNodes: Set<String>
-  private var firstUpdate: ContinuousClock.Instant?
+  private var firstUpdateTime: ContinuousClock.Instant?
   /// The last time at which any node was suspected or silent, or nil once ``recoveryTime`` has passed since then.
-  private var lastOutage: ContinuousClock.Instant?
+  private var lastOutageTime: ContinuousClock.Instant?
   /// The number of times that a silent node has returned. Such a node has missed the local node's status updates.
   package private(set) var rejoinCount: UInt8 = 0
 
   /// Whether the peers' address sets may be stale because of a recent outage. If the outage cut off the local node, the
   /// peers have taken over its addresses.
-  package var mayBeOutdated: Bool { lastOutage != nil }
+  package var mayBeOutdated: Bool { lastOutageTime != nil }
 
   /// Whether a node that may hold connections has not published its status since the local speaker started.
   package var isAwaitingPeers: Bool { !awaitedNodes.isEmpty }
@@ -47,7 +47,7 @@ package struct HandoverPeers: Sendable, Hashable {
   package init(awaiting awaitedNodes: Set<String> = []) { self.awaitedNodes = awaitedNodes }
 
   /// The peers, keyed by node name.
-  package var all: [String: Peer] { records.mapValues(\.peer) }
+  package var all: [String: Peer] { recordsByNode.mapValues(\.peer) }
 
   /// Applies the current gossip state. Call this periodically, too, so that lost nodes expire.
   ///
@@ -65,9 +65,9 @@ package struct HandoverPeers: Sendable, Hashable {
     for (node, status) in members where !absentees.contains(node) {
       guard let addresses = status.addresses else { continue }
       updated[node] = Record(peer: Peer(links: status.links, addresses: addresses))
-      if records[node]?.lostSince != nil { rejoinCount &+= 1 }
+      if recordsByNode[node]?.lostSince != nil { rejoinCount &+= 1 }
     }
-    for (node, var record) in records where updated[node] == nil {
+    for (node, var record) in recordsByNode where updated[node] == nil {
       let speakerDownSince = record.speakerDownSince ?? now
       record.speakerDownSince = speakerDownSince
       if members[node] == nil || now - speakerDownSince >= Self.restartTimeout {
@@ -77,13 +77,13 @@ package struct HandoverPeers: Sendable, Hashable {
       record.peer.isSilent = record.lostSince != nil
       updated[node] = record
     }
-    records = updated
-    let start = firstUpdate ?? now
-    firstUpdate = start
+    recordsByNode = updated
+    let start = firstUpdateTime ?? now
+    firstUpdateTime = start
     awaitedNodes = awaitedNodes.filter {
-      records[$0] == nil && !nonparticipants.contains($0) && now - start < Self.restartTimeout
+      recordsByNode[$0] == nil && !nonparticipants.contains($0) && now - start < Self.restartTimeout
     }
-    if hasSuspects || records.values.contains(where: \.peer.isSilent) { lastOutage = now }
-    if let time = lastOutage, now - time >= Self.recoveryTime { lastOutage = nil }
+    if hasSuspects || recordsByNode.values.contains(where: \.peer.isSilent) { lastOutageTime = now }
+    if let time = lastOutageTime, now - time >= Self.recoveryTime { lastOutageTime = nil }
   }
 }

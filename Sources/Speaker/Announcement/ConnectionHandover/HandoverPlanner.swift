@@ -16,26 +16,30 @@ package import NetworkAddresses
 package struct HandoverPlanner: Sendable, Hashable {
   private typealias Candidate = (member: HandoverChain.Member, addresses: AddressBitmap)
 
-  private let node: String
-  private let links: [HandoverLink]
+  private let localNode: String
+  private let localLinks: [HandoverLink]
   /// The nodes that take part in connection handover, including the local node, keyed by name.
-  private let nodes: [String: HandoverPeers.Peer]
+  private let participants: [String: HandoverPeers.Peer]
   /// The addresses whose chain includes every node. This is nil except after an outage in a small cluster, when other
   /// nodes may have taken over the addresses that the local node holds.
   private let contestedAddresses: AddressBitmap?
 
   /// - Parameter held: The addresses that the local node has published.
-  package init(node: String, links: [HandoverLink], held: AddressBitmap, peers: HandoverPeers) {
-    self.node = node
-    self.links = links
-    nodes = peers.all.merging([node: HandoverPeers.Peer(links: links, addresses: held)]) { $1 }
-    let isSmall = nodes.count <= SpeakerResponse.Handover.recommendedChainLength
+  package init(
+    localNode: String, localLinks: [HandoverLink], held: AddressBitmap, peers: HandoverPeers
+  ) {
+    self.localNode = localNode
+    self.localLinks = localLinks
+    participants = peers.all.merging([
+      localNode: HandoverPeers.Peer(links: localLinks, addresses: held)
+    ]) { $1 }
+    let isSmall = participants.count <= SpeakerResponse.Handover.recommendedChainLength
     contestedAddresses = peers.mayBeOutdated && isSmall ? held : nil
   }
 
   /// Returns the nodes that hold an address and are on the local node's subnet.
   package func chain(for address: IPAddress) -> HandoverChain {
-    guard let subnet = links.link(for: address)?.subnet else { return HandoverChain([]) }
+    guard let subnet = localLinks.link(for: address)?.subnet else { return HandoverChain([]) }
     let bit = AddressBitmap.bit(of: address)
     return HandoverChain(candidates(in: subnet).filter { isInChain($0, bit: bit) }.map(\.member))
   }
@@ -43,9 +47,9 @@ package struct HandoverPlanner: Sendable, Hashable {
   /// Returns the local node's policy for each address whose packets it may have to forward.
   package func policies(for addresses: some Sequence<IPAddress>) -> [IPAddress: HandoverPolicy] {
     var policies: [IPAddress: HandoverPolicy] = [:]
-    for (link, addresses) in Dictionary(grouping: addresses, by: { links.link(for: $0) }) {
+    for (link, addresses) in Dictionary(grouping: addresses, by: { localLinks.link(for: $0) }) {
       guard let link else { continue }
-      let local = HandoverChain.Member(node: node, address: link.address)
+      let local = HandoverChain.Member(node: localNode, address: link.address)
       let candidates = self.candidates(in: link.subnet)
       // Cache the policies, because they are expensive to compute for a long chain and most addresses have the same
       // chain.
@@ -62,7 +66,7 @@ package struct HandoverPlanner: Sendable, Hashable {
   }
 
   private func candidates(in subnet: CIDRBlock) -> [Candidate] {
-    nodes.compactMap { name, peer -> Candidate? in
+    participants.compactMap { name, peer -> Candidate? in
       guard let link = peer.links.first(where: { $0.subnet == subnet }) else { return nil }
       let member = HandoverChain.Member(node: name, address: link.address, isSilent: peer.isSilent)
       return (member, peer.addresses)

@@ -30,8 +30,9 @@ package struct HeldAddresses: Sendable, Hashable {
   /// Sets the addresses that have open connections.
   ///
   /// - Parameter time: The time at which the conntrack dump started.
-  package mutating func setConnected(_ addresses: Set<IPAddress>, at time: ContinuousClock.Instant)
-  {
+  package mutating func setAddressesWithConnections(
+    _ addresses: Set<IPAddress>, at time: ContinuousClock.Instant
+  ) {
     addressesWithConnections = addresses
     withdrawalTimes = withdrawalTimes.filter { time - $0.value < Self.convergenceTime }
   }

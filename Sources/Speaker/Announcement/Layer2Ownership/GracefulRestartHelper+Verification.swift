@@ -9,7 +9,7 @@ import NetworkAddresses
 /// addresses. If it gets no reply, graceful restart must not be used on this network. A two-node cluster has no third
 /// node, so the address stays with its owner.
 extension GracefulRestartHelper {
-  struct Verification: Sendable, Hashable {
+  struct ReplyVerification: Sendable, Hashable {
     var owner: String
     var service: NamespacedName
     var startTime: ContinuousClock.Instant
@@ -42,12 +42,12 @@ extension GracefulRestartHelper {
     }
     guard case .withheld(.ownedByOtherNode(let owner)) = outcome,
       cluster.restartingMembers[owner] != nil,
-      assistance[snapshot.key] == nil,
+      replySettingsByService[snapshot.key] == nil,
       !verifications.values.contains(where: { $0.owner == owner }),
       let service = try? snapshot.eligibility.get(),
       isNextAfterHelper(for: service, snapshot, cluster)
     else { return (commands, hasTimedOut) }
-    verifications[service.primaryAddress] = Verification(
+    verifications[service.primaryAddress] = ReplyVerification(
       owner: owner, service: snapshot.key, startTime: now)
     return (commands + [.watch(service.primaryAddress, service.layer2Interfaces)], hasTimedOut)
   }

@@ -19,7 +19,7 @@ package struct GracefulRestartHelper: Sendable {
   typealias Outcome = Layer2Ownership.Outcome
 
   /// The settings for answering on behalf of an address's owner.
-  struct Assistance: Sendable, Hashable {
+  struct ReplySettings: Sendable, Hashable {
     var owner: String
     var macAddresses: NodeMACAddresses
     var interfaces: NameSelection
@@ -29,7 +29,7 @@ package struct GracefulRestartHelper: Sendable {
   enum Role {
     case uninvolved
     /// This node answers for the addresses on behalf of their owners.
-    case assist([IPAddress: Assistance])
+    case respondForOwners([IPAddress: ReplySettings])
     /// This node announces the Service as its own.
     case takeOver(Outcome)
   }
@@ -39,12 +39,12 @@ package struct GracefulRestartHelper: Sendable {
 
   let policy: Layer2Policy
   /// The addresses for which this node answers on behalf of other nodes, by Service.
-  private(set) var assistance: [NamespacedName: [IPAddress: Assistance]] = [:]
-  /// The number of Services in `assistance` that use each address.
+  private(set) var replySettingsByService: [NamespacedName: [IPAddress: ReplySettings]] = [:]
+  /// The number of Services in `replySettingsByService` that use each address.
   private(set) var serviceCounts: [IPAddress: Int] = [:]
-  var verifications: [IPAddress: Verification] = [:]
+  var verifications: [IPAddress: ReplyVerification] = [:]
   /// The last view of the cluster, and the same view without the members whose speaker is restarting.
-  private var views = (all: ClusterView(), present: ClusterView())
+  private var cachedViews = (all: ClusterView(), present: ClusterView())
   private var helperElectionCache = ElectionCache()
 
   init(policy: Layer2Policy) { self.policy = policy }
@@ -53,9 +53,9 @@ package struct GracefulRestartHelper: Sendable {
   mutating func electHelper(
     for service: EligibleService, _ endpoints: UsableEndpoints, _ cluster: ClusterView
   ) -> ElectionCache.Result {
-    if cluster != views.all { views = (cluster, cluster.withoutRestartingMembers) }
+    if cluster != cachedViews.all { cachedViews = (cluster, cluster.withoutRestartingMembers) }
     return helperElectionCache.result(
-      for: service, endpoints, views.present, policy, electsLeader: true)
+      for: service, endpoints, cachedViews.present, policy, electsLeader: true)
   }
 
   /// Returns this node's role for a Service.
@@ -75,14 +75,14 @@ package struct GracefulRestartHelper: Sendable {
     let election = electHelper(for: service, snapshot.endpoints, cluster)
     guard election.leader == policy.node,
       case .announce(let own) = policy.decide(
-        snapshot, cluster: views.present, cachedElection: election),
+        snapshot, cluster: cachedViews.present, cachedElection: election),
       own.settings != .routedOnly
     else { return .uninvolved }
     let usable = interfaces.usableNames(for: own.addresses, on: own.settings.interfaces)
     let isRecorded = owners.recordsOwners(snapshot.key)
     let all = elections.result(
       for: service, snapshot.endpoints, cluster, policy, electsLeader: false)
-    var assistance: [IPAddress: Assistance] = [:]
+    var assistance: [IPAddress: ReplySettings] = [:]
     for group in isRecorded ? service.addressGroups : [service.addresses] {
       guard let key = group.first,
         let owner = isRecorded
@@ -100,21 +100,21 @@ package struct GracefulRestartHelper: Sendable {
         }
       }
       for address in group {
-        assistance[address] = Assistance(
+        assistance[address] = ReplySettings(
           owner: owner, macAddresses: macAddresses, interfaces: own.settings.interfaces)
       }
     }
-    return .assist(assistance)
+    return .respondForOwners(assistance)
   }
 
   /// Updates the addresses of a Service for which this node answers on behalf of other nodes.
-  mutating func setAssistance(
-    _ new: [IPAddress: Assistance], for service: NamespacedName, cluster: ClusterView,
+  mutating func updateReplies(
+    _ new: [IPAddress: ReplySettings], for service: NamespacedName, cluster: ClusterView,
     table: Layer2AnnouncementTable
   ) -> [Command] {
-    let old = assistance[service] ?? [:]
+    let old = replySettingsByService[service] ?? [:]
     guard new != old else { return [] }
-    assistance[service] = new.isEmpty ? nil : new
+    replySettingsByService[service] = new.isEmpty ? nil : new
     var commands: [Command] = []
     for address in new.keys where old[address] == nil { serviceCounts[address, default: 0] += 1 }
     for (address, last) in old.sorted(by: { $0.key < $1.key }) where new[address] == nil {
@@ -125,24 +125,24 @@ package struct GracefulRestartHelper: Sendable {
       let isBack =
         cluster.members.contains(last.owner) && cluster.restartingMembers[last.owner] == nil
       commands.append(
-        isBack ? .endAssistance(address, within: Self.maximumOverlap) : .withdraw(address))
+        isBack ? .stopRespondingForOwner(address, within: Self.maximumOverlap) : .withdraw(address))
     }
     for (address, assistance) in new.sorted(by: { $0.key < $1.key })
     where old[address] != assistance && table.services(of: address).isEmpty {
-      commands.append(.assist(address, assistance.interfaces, as: assistance.macAddresses))
+      commands.append(.respond(address, assistance.interfaces, onBehalfOf: assistance.macAddresses))
     }
     return commands
   }
 
   /// Stops answering on behalf of all other nodes.
   mutating func withdrawAll() -> [Command] {
-    defer { (assistance, serviceCounts) = ([:], [:]) }
+    defer { (replySettingsByService, serviceCounts) = ([:], [:]) }
     return serviceCounts.keys.sorted().map { .withdraw($0) }
   }
 
   /// The owner of each address for which this node answers on behalf of another node.
-  var owners: [IPAddress: String] {
-    assistance.values.reduce(into: [:]) { all, some in
+  var ownersByAddress: [IPAddress: String] {
+    replySettingsByService.values.reduce(into: [:]) { all, some in
       all.merge(some.mapValues(\.owner)) { first, _ in first }
     }
   }

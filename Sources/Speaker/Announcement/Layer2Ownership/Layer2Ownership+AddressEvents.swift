@@ -44,7 +44,7 @@ extension Layer2Ownership {
     switch addressEvent {
     case .announcedAfterProbing(let address):
       duplicateDetector.endProbing(address)
-      reaction.services = table.services(of: address)
+      reaction.services = announcementTable.services(of: address)
     case .handedOver(let address, _):
       pendingHandovers?.remove(address)
     case .claimed(let claim):
@@ -71,7 +71,7 @@ extension Layer2Ownership {
   ) {
     guard claim.stage != .watching else { return }
     let isNew = duplicateDetector.recordConflict(claim, now: now)
-    reaction.services = table.services(of: claim.address)
+    reaction.services = announcementTable.services(of: claim.address)
     // Update the status once the conflicting host has been silent for long enough.
     reaction.schedule(
       reaction.services, after: DuplicateAddressDetector.conflictLifetime + .seconds(1))
@@ -86,14 +86,14 @@ extension Layer2Ownership {
     now: ContinuousClock.Instant
   ) {
     let duration = splitBrainResolver.recordFrame(from: node, for: claim.address, now: now)
-    let announced = table.services(of: claim.address)
+    let announced = announcementTable.services(of: claim.address)
     let yielded = outcomes.compactMap { service, outcome -> NamespacedName? in
       guard case .yielded(let announcement, _) = outcome else { return nil }
       return announcement.addresses.contains(claim.address) ? service : nil
     }
     reaction.services = announced
     reaction.schedule(announced + yielded, after: SplitBrainResolver.recheckDelay)
-    reaction.commands = restartHelper.recordReply(for: claim.address, table: table)
+    reaction.commands = restartHelper.recordReply(for: claim.address, table: announcementTable)
     // A brief overlap is normal during a move. After that, the node that lost the election should have stopped
     // announcing.
     guard claim.stage == .announcing, duration >= SplitBrainResolver.toleratedOverlap else {

@@ -44,15 +44,15 @@ extension Layer2Ownership {
 
   /// An operation that the caller must perform on the links.
   package enum Command: Hashable, Sendable {
-    case announce(IPAddress, NameSelection, AnnouncementOptions)
+    case announce(IPAddress, NameSelection, AddressOptions)
     case withdraw(IPAddress)
     case handOver(IPAddress, within: Duration)
     case watch(IPAddress, NameSelection)
     case defend(IPAddress)
     /// Answer on behalf of an owner whose speaker is down, using the owner's MAC addresses.
-    case assist(IPAddress, NameSelection, as: NodeMACAddresses)
+    case respond(IPAddress, NameSelection, onBehalfOf: NodeMACAddresses)
     /// Stop answering on the owner's behalf when the owner announces the address or the timeout expires.
-    case endAssistance(IPAddress, within: Duration)
+    case stopRespondingForOwner(IPAddress, within: Duration)
   }
 
   /// The result of reconciling one Service.
@@ -71,7 +71,7 @@ extension Layer2Ownership {
     /// reconcile the Service again after ``GracefulRestartHelper/replyTimeout``.
     package var isVerifyingReplies = false
     /// Whether the wait for the helper node's reply timed out.
-    package var repliesWereLost = false
+    package var didReplyVerificationTimeOut = false
 
     /// Whether the outcome or the addresses differ from the previous ones.
     package var hasChanged: Bool { previousOutcome != outcome || previousAddresses != addresses }

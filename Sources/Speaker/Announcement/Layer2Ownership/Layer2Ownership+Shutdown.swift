@@ -18,9 +18,10 @@ extension Layer2Ownership {
   package mutating func beginShutdown(
     within timeout: Duration, isRestarting: Bool = false
   ) -> [Command] {
-    let addresses = Set(table.addresses).subtracting(duplicateDetector.probingAddresses).filter {
-      !isRestarting || table.settings(of: $0)?.usesGracefulRestart == false
-    }
+    let addresses = Set(announcementTable.addresses).subtracting(duplicateDetector.probingAddresses)
+      .filter {
+        !isRestarting || announcementTable.settings(of: $0)?.usesGracefulRestart == false
+      }
     pendingHandovers = addresses
     return addresses.sorted().map { .handOver($0, within: timeout) }
   }
@@ -33,7 +34,7 @@ extension Layer2Ownership {
     let announced = outcomes.compactMapValues(\.announcement).keys.map { ($0, addresses(of: $0)) }
     outcomes = [:]
     activeAddresses = [:]
-    let commands = table.removeAll().map(Command.withdraw)
+    let commands = announcementTable.removeAll().map(Command.withdraw)
     return (commands + restartHelper.withdrawAll(), Dictionary(uniqueKeysWithValues: announced))
   }
 }

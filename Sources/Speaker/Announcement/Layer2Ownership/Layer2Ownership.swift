@@ -38,7 +38,7 @@ package struct Layer2Ownership: Sendable {
   package let policy: Layer2Policy
   /// The last decision about each existing Service.
   package internal(set) var outcomes: [NamespacedName: Outcome] = [:]
-  var table = Layer2AnnouncementTable()
+  var announcementTable = Layer2AnnouncementTable()
   /// The addresses that this node answers for, by Service, as last returned in a ``Change``.
   var activeAddresses: [NamespacedName: [IPAddress]] = [:]
 
@@ -67,10 +67,10 @@ package struct Layer2Ownership: Sendable {
   }
 
   /// The addresses that this node is announcing or probing, in ascending order.
-  package var announcedAddresses: [IPAddress] { table.addresses.sorted() }
+  package var announcedAddresses: [IPAddress] { announcementTable.addresses.sorted() }
 
   /// The addresses for which this node answers on behalf of other nodes, with the names of their owners.
-  package var assistedAddresses: [IPAddress: String] { restartHelper.owners }
+  package var addressesAnsweredForOwners: [IPAddress: String] { restartHelper.ownersByAddress }
 
   /// Records a change to a Service's addresses. Only addresses that are assigned while this process is running count as
   /// new to the network.
@@ -104,26 +104,27 @@ package struct Layer2Ownership: Sendable {
     if outcome == .withheld(.ownerUndecided), let previous, previous.announcement != nil {
       outcome = previous
     }
-    var assistance: [IPAddress: GracefulRestartHelper.Assistance] = [:]
+    var assistance: [IPAddress: GracefulRestartHelper.ReplySettings] = [:]
     switch restartHelper.role(
       for: snapshot, outcome: outcome, previous: previous, cluster: cluster,
       interfaces: interfaces, owners: owners, elections: &electionCache)
     {
     case .uninvolved: break
-    case .assist(let addresses): assistance = addresses
+    case .respondForOwners(let addresses): assistance = addresses
     case .takeOver(let own): outcome = own
     }
     let togglesOwnerRecording = recordOwnership(outcome, of: snapshot)
     outcomes[key] = snapshot.info == nil ? nil : outcome
 
     var commands: [Command] = []
-    for change in table.set(outcome.announcement, for: key) {
+    for change in announcementTable.set(outcome.announcement, for: key) {
       commands.append(command(for: change, outcome, now: now))
     }
     commands += commandsToStopWatching(previous, outcome)
-    commands += restartHelper.setAssistance(assistance, for: key, cluster: cluster, table: table)
+    commands += restartHelper.updateReplies(
+      assistance, for: key, cluster: cluster, table: announcementTable)
     let verification = restartHelper.verifyReplies(
-      for: snapshot, outcome: outcome, cluster: cluster, table: table, now: now)
+      for: snapshot, outcome: outcome, cluster: cluster, table: announcementTable, now: now)
     commands += verification.commands
 
     let previousAddresses = addresses(of: key)
@@ -136,7 +137,7 @@ package struct Layer2Ownership: Sendable {
       previousAddresses: previousAddresses, addresses: active,
       togglesOwnerRecording: togglesOwnerRecording,
       isVerifyingReplies: restartHelper.isVerifyingReplies(for: key),
-      repliesWereLost: verification.hasTimedOut)
+      didReplyVerificationTimeOut: verification.hasTimedOut)
   }
 
   private mutating func command(
@@ -148,12 +149,12 @@ package struct Layer2Ownership: Sendable {
       let mayProbe =
         duplicateDetector.isNew(address, now: now)
         || duplicateDetector.probingAddresses.contains(address)
-      let options = AnnouncementOptions(
+      let options = AddressOptions(
         probesFirst: settings.detectsDuplicates && mayProbe,
         refreshInterval: settings.refreshInterval)
       duplicateDetector.markAnnounced([address])
       // Discard earlier claims by other nodes, because they were sent before this node announced the address.
-      splitBrainResolver.remove(address)
+      splitBrainResolver.removeObservations(of: address)
       if options.probesFirst { duplicateDetector.beginProbing(address) }
       return .announce(address, settings.interfaces, options)
     case .withdraw(let address):
@@ -183,7 +184,7 @@ package struct Layer2Ownership: Sendable {
     guard let previous else { return [] }
     let watched = outcome.watchedAddresses
     return previous.watchedAddresses.filter {
-      !watched.contains($0) && table.services(of: $0).isEmpty
+      !watched.contains($0) && announcementTable.services(of: $0).isEmpty
     }
     .map { .withdraw($0) }
   }

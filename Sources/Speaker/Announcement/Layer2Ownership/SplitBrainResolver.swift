@@ -59,7 +59,7 @@ package struct SplitBrainResolver: Sendable {
   }
 
   /// Discards all observations of an address.
-  mutating func remove(_ address: IPAddress) { observations[address] = nil }
+  mutating func removeObservations(of address: IPAddress) { observations[address] = nil }
 
   /// Returns the nodes that recently answered for any of the addresses, and discards expired observations.
   package mutating func nodes(

@@ -15,7 +15,7 @@ struct AdvertisedPeersSchedule {
   /// The time of each Service's latest route change, kept until the change is assumed to have reached all peers.
   private var undeliveredChanges: [NamespacedName: ContinuousClock.Instant] = [:]
   /// The time at which to check all Services.
-  private var nextFullCheck: ContinuousClock.Instant?
+  private var nextFullCheckTime: ContinuousClock.Instant?
 
   /// Records that the routes of a Service may have changed.
   mutating func recordChange(of service: NamespacedName, now: ContinuousClock.Instant) {
@@ -24,7 +24,7 @@ struct AdvertisedPeersSchedule {
   }
 
   /// Records that a session has changed state, which affects all Services.
-  mutating func recordSessionChange(now: ContinuousClock.Instant) { nextFullCheck = now }
+  mutating func recordSessionChange(now: ContinuousClock.Instant) { nextFullCheckTime = now }
 
   /// Records that the routes of some Services have reached every peer.
   mutating func recordDelivery(of services: [NamespacedName]) {
@@ -33,8 +33,8 @@ struct AdvertisedPeersSchedule {
 
   /// Schedules a check of all Services unless one is already scheduled, and returns its time.
   mutating func scheduleFullCheck(now: ContinuousClock.Instant) -> ContinuousClock.Instant {
-    let time = nextFullCheck ?? now + AdvertisedPeerTracker.timeout
-    nextFullCheck = time
+    let time = nextFullCheckTime ?? now + AdvertisedPeerTracker.sessionDownGracePeriod
+    nextFullCheckTime = time
     return time
   }
 
@@ -44,8 +44,8 @@ struct AdvertisedPeersSchedule {
     if hasPeerCaughtUp {
       undeliveredChanges = undeliveredChanges.filter { now - $0.value < Self.deliveryTimeout }
     }
-    if let time = nextFullCheck, time <= now {
-      nextFullCheck = nil
+    if let time = nextFullCheckTime, time <= now {
+      nextFullCheckTime = nil
       return nil
     }
     return hasPeerCaughtUp ? changedServices.union(undeliveredChanges.keys) : changedServices

@@ -9,9 +9,9 @@ import ServiceLifecycle
 /// Synchronous methods only record the change. They never block or call back, so callers may hold a lock.
 protocol BGPBackend: Sendable {
   /// The services that must run while the backend is in use.
-  var services: [any ServiceLifecycle.Service] { get }
+  var backgroundServices: [any ServiceLifecycle.Service] { get }
   /// A stream of peer events. It supports a single consumer.
-  var reports: AsyncStream<PeerReport> { get }
+  var peerReports: AsyncStream<PeerReport> { get }
   /// The current status of all peers.
   var peers: [PeerStatus] { get }
   /// Replaces all peers of this node.
@@ -33,18 +33,18 @@ protocol BGPBackend: Sendable {
   /// Closes all sessions, and returns when they have closed or the timeout expires.
   func shutDown(_ shutdown: BGPShutdownMode, within duration: Duration) async
   /// The parts of a valid configuration that are not applied on this node.
-  var problems: [ConfigurationProblem] { get }
+  var configurationProblems: [ConfigurationProblem] { get }
   /// Whether frr-k8s writes the `BGPSessionState` objects of this node.
   var writesSessionStates: Bool { get }
 }
 
 extension BGPBackend {
-  var problems: [ConfigurationProblem] { [] }
+  var configurationProblems: [ConfigurationProblem] { [] }
   var writesSessionStates: Bool { false }
 }
 
 extension BGPDaemon: BGPBackend {
-  var services: [any ServiceLifecycle.Service] { [self] }
+  var backgroundServices: [any ServiceLifecycle.Service] { [self] }
 
   func setPeers(_ peers: [ConfiguredPeer], identifier: IPv4Address) {
     setPeers(peers.map { PeerSettings($0, identifier: identifier) })

@@ -8,46 +8,51 @@ import NetworkAddresses
 
 /// Writes the logs, Kubernetes events and metrics for BGP announcements and sessions.
 struct BGPEventRecorder: Sendable {
-  let base: AnnouncementEventRecorder
+  let announcementRecorder: AnnouncementEventRecorder
   let services: Store<KubernetesAPI.Service>
 
   /// Records a change in a Service's announcement.
   func record(_ change: BGPAnnouncementTracker.Change, of name: NamespacedName) {
     let (old, new) = (change.previousAddresses, change.addresses)
-    base.updateMetric(of: name, from: old, to: new)
+    announcementRecorder.updateMetric(of: name, from: old, to: new)
     switch change.outcome {
     case .announced(let announcement):
       if !announcement.ignoredEntries.isEmpty,
         announcement.ignoredEntries != change.previousOutcome?.announcement?.ignoredEntries
       {
-        base.recordIgnoredIngress(announcement.ignoredEntries, of: name, services[name])
+        announcementRecorder.recordIgnoredIngress(
+          announcement.ignoredEntries, of: name, services[name])
       }
       let removed = old.filter { !new.contains($0) }
       if !removed.isEmpty {
-        base.logWithdrawal(name, removed, reason: AnnouncementEventRecorder.addressChangedReason)
+        announcementRecorder.logWithdrawal(
+          name, removed, reason: AnnouncementEventRecorder.addressChangedReason)
       }
-      if old != new { base.logAnnounced(name, new, pool: announcement.pool) }
+      if old != new { announcementRecorder.logAnnounced(name, new, pool: announcement.pool) }
     case .draining(_, let reason, _):
       if case .announced = change.previousOutcome {
-        base.logHandover(name, new, reason: "\(reason)")
+        announcementRecorder.logHandover(name, new, reason: "\(reason)")
       }
     case .withheld(.kubeProxyPending) where !old.isEmpty:
-      base.logWithdrawal(name, old, reason: AnnouncementEventRecorder.addressChangedReason)
+      announcementRecorder.logWithdrawal(
+        name, old, reason: AnnouncementEventRecorder.addressChangedReason)
     case .withheld(let reason):
-      base.logWithdrawal(name, old, reason: "\(reason)")
+      announcementRecorder.logWithdrawal(name, old, reason: "\(reason)")
       if reason.descriptor.severity == .warning {
         recordFailure(reason.descriptor.message, of: name)
       }
     }
   }
 
-  func recordNodeAssigned(of name: NamespacedName) { base.recordNodeAssigned(on: services[name]) }
+  func recordNodeAssigned(of name: NamespacedName) {
+    announcementRecorder.recordNodeAssigned(on: services[name])
+  }
 
   /// Records why this node cannot announce a Service.
   func recordFailure(_ message: String, of name: NamespacedName) {
-    base.record(
+    announcementRecorder.record(
       .warning, .announceFailed,
-      "cannot announce from node \"\(base.node)\" with protocol \"bgp\": \(message)",
+      "cannot announce from node \"\(announcementRecorder.node)\" with protocol \"bgp\": \(message)",
       on: services[name])
   }
 
@@ -65,7 +70,8 @@ struct BGPEventRecorder: Sendable {
     for aggregate in suppressed {
       switch aggregate.reason {
       case .localPolicy:
-        base.record(.warning, .notAggregated, aggregate.explanation, on: services[name])
+        announcementRecorder.record(
+          .warning, .notAggregated, aggregate.explanation, on: services[name])
       case .containsNodeAddresses:
         record(.warning, .notAggregated, aggregate.explanation, on: aggregate.advertisement)
       }
@@ -75,7 +81,7 @@ struct BGPEventRecorder: Sendable {
   /// Records a session event on the session's BGPPeer.
   func record(_ event: PeerReport.Event, of peer: ConfiguredPeer) {
     func emit(_ type: EventType, _ reason: EventReason, _ text: String) {
-      record(type, reason, "node \"\(base.node)\" \(text)", on: peer.source)
+      record(type, reason, "node \"\(announcementRecorder.node)\" \(text)", on: peer.source)
     }
     let router = peer.metricLabel
     switch event {
@@ -96,7 +102,8 @@ struct BGPEventRecorder: Sendable {
   private func record(
     _ type: EventType, _ reason: EventReason, _ message: String, on object: ConfigurationObject
   ) {
-    base.recorder.record(type, reason: reason.rawValue, message, on: object.reference)
+    announcementRecorder.recorder.record(
+      type, reason: reason.rawValue, message, on: object.reference)
   }
 }
 

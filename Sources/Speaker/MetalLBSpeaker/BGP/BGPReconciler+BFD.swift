@@ -42,7 +42,7 @@ extension BGPReconciler {
 
   /// Updates the BFD sessions to match the peers. An unnumbered peer is added once BGP has discovered its address.
   func updateBFDSessions() {
-    guard let bfd else { return }
+    guard let bfdDaemon else { return }
     let addresses = Dictionary(backend.peers.map { ($0.name, $0.address) }) { first, _ in first }
     bfdState.withLock { state in
       let old = state.sessions.map(\.settings)
@@ -56,7 +56,7 @@ extension BGPReconciler {
       }
       let new = state.sessions.map(\.settings)
       // Hold the lock so that concurrent updates reach the daemon in order.
-      if new != old { bfd.setSessions(new) }
+      if new != old { bfdDaemon.setSessions(new) }
     }
   }
 
@@ -66,7 +66,7 @@ extension BGPReconciler {
   func bfdStatus(of peer: String) -> (isUp: Bool, problem: String?, isPortTaken: Bool)? {
     guard let session = bfdState.withLock({ $0.sessions }).first(where: { $0.peer == peer })
     else { return nil }
-    let status = bfd?.statuses.first { $0.key == session.settings.key }
+    let status = bfdDaemon?.statuses.first { $0.key == session.settings.key }
     return (status?.state == .up, status?.socketError, status?.conflictingPort != nil)
   }
 }

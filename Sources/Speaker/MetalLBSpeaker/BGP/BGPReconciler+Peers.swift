@@ -22,7 +22,7 @@ extension BGPReconciler {
         nodeAddresses: Set(addresses), poolRanges: view.configuration.pools.flatMap(\.ranges)))
     let previous = state.withLock { state in
       defer { passPeersToBackend(state) }
-      state.identifier = state.identifier ?? RouterIdentifier.of(view.node, addresses: addresses)
+      state.routerID = state.routerID ?? RouterIdentifier.of(view.node, addresses: addresses)
       return exchange(&state.peers, with: peers)
     }
     for subject in Set(previous.map(\.sessionKey)).subtracting(peers.map(\.sessionKey)) {
@@ -43,7 +43,7 @@ extension BGPReconciler {
   /// Passes the peers to the backend once sessions may start. Call this with the lock held, so that concurrent updates
   /// reach the backend in order.
   private func passPeersToBackend(_ state: State) {
-    guard state.canStartSessions, let identifier = state.identifier else { return }
+    guard state.canStartSessions, let identifier = state.routerID else { return }
     backend.setPeers(state.peers, identifier: identifier)
   }
 

@@ -19,9 +19,9 @@ extension BGPReconciler {
       // Hold the lock so that no route is announced after shutdown has started.
       if change.isRouteChange { backend.setRoutes(change.routes, of: RouteSource(name)) }
       if change.addresses.isEmpty {
-        state.servicesAwaitingEvent.remove(name)
+        state.servicesAwaitingNodeAssignedEvent.remove(name)
       } else if case .announced = change.outcome, change.addresses != change.previousAddresses {
-        state.servicesAwaitingEvent.insert(name)
+        state.servicesAwaitingNodeAssignedEvent.insert(name)
       }
       return (change, state.announcements.policy)
     }

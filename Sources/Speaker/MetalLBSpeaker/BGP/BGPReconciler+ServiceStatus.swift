@@ -51,7 +51,7 @@ extension BGPReconciler {
       state.advertisedPeersSchedule.recordDelivery(
         of: changed.filter { receivers[$0]?.count == sessions.count })
       let assigned = receivers.filter { !$0.value.isEmpty }.keys
-        .compactMap { state.servicesAwaitingEvent.remove($0) }
+        .compactMap { state.servicesAwaitingNodeAssignedEvent.remove($0) }
       // Schedule a full check as a follow-up, because a slow router may not have received the routes yet.
       let needsFullCheck = due != nil || state.advertisedPeers.hasPendingTimeout(now: now)
       let next = needsFullCheck ? state.advertisedPeersSchedule.scheduleFullCheck(now: now) : nil
@@ -88,17 +88,17 @@ extension BGPReconciler {
 
     func mayCreate() async throws -> Bool {
       let now = reconciler.time.now
-      if reconciler.state.withLock({ $0.statusLimit.needsCount(now: now) }) {
+      if reconciler.state.withLock({ $0.statusLimit.isCountStale(now: now) }) {
         let count = try await countObjects()
         reconciler.state.withLock { $0.statusLimit.setCount(count, now: now) }
       }
       let (wasReached, isAllowed) = reconciler.state.withLock {
-        ($0.statusLimit.isReached, $0.statusLimit.reserve())
+        ($0.statusLimit.isReached, $0.statusLimit.reserveSlot())
       }
       if !isAllowed, !wasReached {
-        reconciler.events.base.logger.warning(
+        reconciler.events.announcementRecorder.logger.warning(
           "the cluster has too many ServiceBGPStatus resources; this speaker will not create more",
-          metadata: [LogKey.count: "\(ServiceBGPStatusLimit.maximum)"])
+          metadata: [LogKey.count: "\(ServiceBGPStatusLimit.maximumObjectCount)"])
       }
       return isAllowed
     }

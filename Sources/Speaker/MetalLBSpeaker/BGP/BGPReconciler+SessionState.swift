@@ -22,7 +22,7 @@ extension BGPReconciler {
       guard let status = reconciler.backend.peers.first(where: { $0.name == peer.name }) else {
         return .unknown
       }
-      let session = reconciler.describe(status)
+      let session = reconciler.makeSessionReport(status)
       var contents = BGPSessionState.Status()
       contents.node = reconciler.options.nodeName
       contents.peer = peer.endpointName
@@ -45,12 +45,12 @@ extension BGPReconciler {
   ) async {
     guard query.includes(.peers) else { return }
     let routes = await backend.announcedRoutes()
-    response.peers = backend.peers.map { describe($0, routes: routes[$0.name] ?? []) }
+    response.peers = backend.peers.map { makeSessionReport($0, routes: routes[$0.name] ?? []) }
   }
 
   /// Returns the complete user-visible state of a session. The status object contains a subset. To add a field, see
   /// `SessionDetail`.
-  private func describe(_ status: PeerStatus, routes: [AnnouncedRoute] = [])
+  private func makeSessionReport(_ status: PeerStatus, routes: [AnnouncedRoute] = [])
     -> SpeakerResponse.Session
   {
     var session = SpeakerResponse.Session(

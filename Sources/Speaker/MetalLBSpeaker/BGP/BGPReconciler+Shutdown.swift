@@ -18,7 +18,7 @@ extension BGPReconciler {
   /// Stops making new announcements. Existing routes remain until the sessions close.
   func beginShutdown(within timeout: Duration, cause: ShutdownCause) {
     let view = viewStore.current
-    state.withLock { ($0.isShuttingDown, $0.finalView) = (true, view) }
+    state.withLock { ($0.isShuttingDown, $0.viewAtShutdown) = (true, view) }
   }
 
   func finishShutdown(within timeout: Duration, cause: ShutdownCause) async {
@@ -31,10 +31,10 @@ extension BGPReconciler {
       }
     await backend.shutDown(shutdown, within: Self.closeTimeout)
     // BFD stops last. Otherwise, some routers drop the routes that they retain for graceful restart.
-    await bfd?.shutDown(.adminDown)
+    await bfdDaemon?.shutDown(.adminDown)
     let announcements = state.withLock { $0.announcements }
     for service in announcements.announcedServices {
-      events.base.updateMetric(
+      events.announcementRecorder.updateMetric(
         of: service, from: announcements[service]?.announcement?.addresses ?? [], to: [])
     }
   }
@@ -56,7 +56,7 @@ extension BGPReconciler {
   /// Withdraws the routes that other nodes also announce, and returns a shutdown mode that preserves the remaining
   /// routes.
   private func drainSharedRoutes() async -> BGPShutdownMode {
-    let (view, announcements) = state.withLock { ($0.finalView, $0.announcements) }
+    let (view, announcements) = state.withLock { ($0.viewAtShutdown, $0.announcements) }
     guard let view else { return .restart }
     let announced = announcements.announcedServices
     let shared = announced.filter {

@@ -43,21 +43,21 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
     /// The peers that select this node, sorted by name.
     var peers: [ConfiguredPeer] = []
     /// The BGP identifier. It is chosen only once, because changing it would reset every session.
-    var identifier: IPv4Address?
+    var routerID: IPv4Address?
     /// Whether ``FRRK8sTakeover`` has finished.
     var canStartSessions = false
     var sessionHistory = BGPSessionHistory()
 
     var announcements: BGPAnnouncementTracker
     /// The Services whose `nodeAssigned` event is delayed until a peer has been sent one of their routes.
-    var servicesAwaitingEvent: Set<NamespacedName> = []
+    var servicesAwaitingNodeAssignedEvent: Set<NamespacedName> = []
     var advertisedPeers: AdvertisedPeerTracker
     var advertisedPeersSchedule = AdvertisedPeersSchedule()
     var statusLimit = ServiceBGPStatusLimit()
 
     var isShuttingDown = false
     /// The view captured when shutdown begins, before this node leaves the gossip cluster.
-    var finalView: SpeakerView?
+    var viewAtShutdown: SpeakerView?
   }
 
   let protocolName = "bgp"
@@ -65,7 +65,7 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
   let state: Mutex<State>
   let backend: any BGPBackend
   /// The BFD daemon, or nil if the backend runs BFD itself.
-  let bfd: BFDDaemon?
+  let bfdDaemon: BFDDaemon?
   /// The BFD state has a separate lock, because handling a path failure must not wait for ``state``, which is locked
   /// while all Services are checked.
   let bfdState = Mutex(BFDState())
@@ -81,29 +81,29 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
   /// The writer of `BGPSessionState` objects, or nil if the backend writes them itself.
   let sessionStateWriter: NodeStatusWriter<BGPSessionState>?
   private let statusInformers: [any ServiceLifecycle.Service]
-  private let takeover: FRRK8sTakeover
+  private let frrK8sTakeover: FRRK8sTakeover
   private let peersLoaded = Latch()
 
   /// - Parameter connections: Returns this node's TCP connections.
   init(
-    manager: Manager, backend: any BGPBackend, bfd: BFDDaemon?, options: SpeakerOptions,
+    manager: Manager, backend: any BGPBackend, bfdDaemon: BFDDaemon?, options: SpeakerOptions,
     client: APIClient, informers: SpeakerInformers, view: SpeakerViewStore,
     coordinator: AnnouncementCoordinator, statuses: StatusReconciler,
     events: AnnouncementEventRecorder,
     pod: CurrentPod, connections: @escaping @Sendable () -> KernelConnections
   ) {
     self.backend = backend
-    self.bfd = bfd
+    self.bfdDaemon = bfdDaemon
     self.options = options
     self.client = client
     self.informers = informers
     self.coordinator = coordinator
-    self.events = BGPEventRecorder(base: events, services: informers.services.store)
+    self.events = BGPEventRecorder(announcementRecorder: events, services: informers.services.store)
     self.pod = pod
     viewStore = view
     time = manager.time
     queue = manager.makeQueue()
-    takeover = FRRK8sTakeover(
+    frrK8sTakeover = FRRK8sTakeover(
       options: options, client: client, time: time, logger: manager.logger,
       readConnections: connections
     )
@@ -129,8 +129,10 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
         advertisedPeers: AdvertisedPeerTracker(start: time.now)))
   }
 
-  var services: [any ServiceLifecycle.Service] { backend.services + [self] + statusInformers }
-  var problems: [ConfigurationProblem] { backend.problems }
+  var backgroundServices: [any ServiceLifecycle.Service] {
+    backend.backgroundServices + [self] + statusInformers
+  }
+  var configurationProblems: [ConfigurationProblem] { backend.configurationProblems }
 
   static func key(for service: NamespacedName) -> Key { .service(service) }
 
@@ -158,18 +160,18 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
   /// Starts the sessions and handles the events of the backend and of BFD until graceful shutdown.
   func run() async throws {
     try await withThrowingDiscardingTaskGroup { group in
-      if let bfd { group.addTask { try await self.runBFD(bfd) } }
+      if let bfdDaemon { group.addTask { try await self.runBFD(bfdDaemon) } }
       group.addTask { [self] in
         // The takeover throws only if it is canceled.
         try? await cancelWhenGracefulShutdown { [self] in
-          try await takeover.perform {
+          try await frrK8sTakeover.perform {
             try await peersLoaded.wait()
             return peers
           }
           startSessions()
         }
       }
-      for await report in backend.reports.cancelOnGracefulShutdown() { handle(report) }
+      for await report in backend.peerReports.cancelOnGracefulShutdown() { handle(report) }
     }
   }
 }

@@ -8,7 +8,7 @@ import NetworkAddresses
 struct BGPSessionHistory {
   private typealias Instant = ContinuousClock.Instant
 
-  private var timestamps: [String: (instant: Instant, timestamp: Timestamp)] = [:]
+  private var transitionTimesByPeer: [String: (instant: Instant, timestamp: Timestamp)] = [:]
   private var passwordsInUse: [String: (establishedAt: Instant, password: BGPPassword?)] = [:]
 
   /// Returns the wall-clock time at which a session entered its state or started to fail. The result is cached so that
@@ -21,9 +21,11 @@ struct BGPSessionHistory {
     -> Timestamp
   {
     let instant = status.failingSince ?? status.stateChangedAt
-    if let cached = timestamps[status.name], cached.instant == instant { return cached.timestamp }
+    if let cached = transitionTimesByPeer[status.name], cached.instant == instant {
+      return cached.timestamp
+    }
     let timestamp = wallTime.advanced(by: instant - now).inWholeSeconds
-    timestamps[status.name] = (instant, timestamp)
+    transitionTimesByPeer[status.name] = (instant, timestamp)
     return timestamp
   }
 

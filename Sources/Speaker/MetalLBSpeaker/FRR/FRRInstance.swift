@@ -10,15 +10,15 @@ protocol FRRInstance: Sendable {
 
   var mode: IntegratedConfiguration.Consumer { get }
   /// The minimum interval between two configurations. Changes in between are batched.
-  var minimumInterval: Duration { get }
-  /// How long after ``apply(_:)`` succeeds FRR may still report that it rejected the configuration.
+  var minimumApplyInterval: Duration { get }
+  /// How long after ``adjustScore(by:)`` succeeds FRR may still report that it rejected the configuration.
   var rejectionWindow: Duration { get }
   /// The object on which errors are reported when they cannot be attributed to a specific resource.
-  var problemObject: ConfigurationObject { get }
+  var defaultProblemObject: ConfigurationObject { get }
   /// The interval at which to call ``readSessions()``, or nil if ``watches`` report every session change.
   var sessionPollInterval: Duration? { get }
   /// The informers that ``watches`` depend on.
-  var services: [any ServiceLifecycle.Service] { get }
+  var backgroundServices: [any ServiceLifecycle.Service] { get }
   var watches: [Watch<FRRReconciler.Key>] { get }
 
   /// Returns the state of the sessions, or nil if it is unknown.

@@ -32,12 +32,12 @@ final class FRRK8sInstance: FRRInstance {
 
   let mode = IntegratedConfiguration.Consumer.frrK8s
   /// frr-k8s batches changes for 3 seconds, so writing more often would have no effect.
-  let minimumInterval = Duration.seconds(1)
+  let minimumApplyInterval = Duration.seconds(1)
   /// frr-k8s takes up to 3 seconds to read an object, and up to 3 more seconds to report an error.
   let rejectionWindow = Duration.seconds(6)
   let sessionPollInterval: Duration? = nil
-  let problemObject: ConfigurationObject
-  private let name: NamespacedName
+  let defaultProblemObject: ConfigurationObject
+  private let configurationName: NamespacedName
   private let node: String
   private let passwordSource: FRRK8sPasswordSource
   private let client: APIClient
@@ -54,18 +54,19 @@ final class FRRK8sInstance: FRRInstance {
   ) {
     let namespace = options.frrK8sNamespace ?? options.namespace
     node = options.nodeName
-    name = NamespacedName(namespace: namespace, name: "metallb-\(node)")
+    configurationName = NamespacedName(namespace: namespace, name: "metallb-\(node)")
     let hasSecrets = namespace == options.namespace || options.frr.passesSecretsThrough
     passwordSource = hasSecrets ? .secrets(namespace: namespace) : .inline
-    problemObject = ConfigurationObject(
+    defaultProblemObject = ConfigurationObject(
       reference: ObjectReference(
         apiVersion: FRRConfiguration.resource.apiVersion, kind: FRRConfiguration.resource.kind,
-        namespace: namespace, name: name.name))
+        namespace: namespace, name: configurationName.name))
     self.client = client
     self.time = time
     self.nodes = nodes
     configurations = Informer(
-      client: client, namespace: namespace, fieldSelector: "metadata.name=\(name.name)",
+      client: client, namespace: namespace,
+      fieldSelector: "metadata.name=\(configurationName.name)",
       isOptional: true, time: time, logger: logger)
     nodeStates = Informer(
       client: client, fieldSelector: "metadata.name=\(node)", isOptional: true, time: time,
@@ -76,7 +77,9 @@ final class FRRK8sInstance: FRRInstance {
       isOptional: true, time: time, logger: logger)
   }
 
-  var services: [any ServiceLifecycle.Service] { [configurations, nodeStates, sessionStates] }
+  var backgroundServices: [any ServiceLifecycle.Service] {
+    [configurations, nodeStates, sessionStates]
+  }
 
   var watches: [Watch<FRRReconciler.Key>] {
     [
@@ -99,7 +102,7 @@ final class FRRK8sInstance: FRRInstance {
     let labels = nodes[NamespacedName(namespace: "", name: node)]?.metadata.labels
     let spec = configuration.frrK8sSpec(
       hostname: labels?["kubernetes.io/hostname"] ?? node, passwords: passwordSource)
-    let live = configurations.store[name]
+    let live = configurations.store[configurationName]
     let current = live.flatMap { currentSpec(of: $0) }
     // The FRRNodeState error may still refer to the previous spec. If so, frr-k8s updates it again later.
     let (error, now) = (nodeStates.store.values.first?.lastError, time.now)
@@ -109,14 +112,15 @@ final class FRRK8sInstance: FRRInstance {
     do {
       if current != choice.spec { try await write(choice.spec, over: live) }
     } catch let error as KubernetesError {
-      return try Self.outcome(of: error, namespace: name.namespace)
+      return try Self.outcome(of: error, namespace: configurationName.namespace)
     }
     return choice.errorMessage.map { .rejected("frr-k8s reported: \($0)") } ?? .applied
   }
 
   func removeConfiguration() async throws {
     do {
-      try await client.delete(FRRConfiguration.self, name.name, namespace: name.namespace)
+      try await client.delete(
+        FRRConfiguration.self, configurationName.name, namespace: configurationName.namespace)
     } catch let error as KubernetesError where error.isNotFound {
       return
     }
@@ -139,7 +143,8 @@ final class FRRK8sInstance: FRRInstance {
     } else {
       stored = try await client.create(
         FRRConfiguration(
-          metadata: ObjectMeta(name: name.name, namespace: name.namespace, labels: labels),
+          metadata: ObjectMeta(
+            name: configurationName.name, namespace: configurationName.namespace, labels: labels),
           spec: spec))
     }
     state.withLock { $0.lastWrite = (spec, stored.spec) }

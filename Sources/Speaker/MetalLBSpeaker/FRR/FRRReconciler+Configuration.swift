@@ -26,9 +26,10 @@ extension FRRReconciler {
   func reconcileConfiguration() async throws -> ReconcileResult {
     let snapshot = state.withLock { $0 }
     let isShuttingDown = snapshot.shutdownMode != nil
-    guard isShuttingDown || snapshot.peers != nil && snapshot.hasAllRoutes, !shutdownComplete.isOpen
+    guard isShuttingDown || snapshot.peers != nil && snapshot.hasInitialRoutes,
+      !shutdownComplete.isOpen
     else { return .done }
-    let delay = snapshot.lastAttempt.map { $0 + frr.minimumInterval - time.now } ?? .zero
+    let delay = snapshot.lastApplyTime.map { $0 + frr.minimumApplyInterval - time.now } ?? .zero
     if delay > .zero, !isShuttingDown { return .requeue(after: delay) }
     if snapshot.shutdownMode == .withdraw {
       try await frr.removeConfiguration()
@@ -40,12 +41,12 @@ extension FRRReconciler {
     let routes = isShuttingDown ? [:] : snapshot.routes
     let configuration = IntegratedConfiguration(
       hostname: options.nodeName, logLevel: options.frr.logLevel, peers: peers,
-      identifier: snapshot.identifier, announcements: routes.values.flatMap { $0 }, extras: extras,
+      identifier: snapshot.routerID, announcements: routes.values.flatMap { $0 }, extras: extras,
       consumer: frr.mode)
     let isNew = configuration != snapshot.appliedConfiguration
     let outcome = isNew ? try await frr.apply(configuration) : .applied
     let now = time.now
-    state.withLock { $0.lastAttempt = now }
+    state.withLock { $0.lastApplyTime = now }
 
     var error: String?
     let result: ReconcileResult
@@ -85,7 +86,7 @@ extension FRRReconciler {
   }
 
   private func logReload(peers: [ConfiguredPeer], serviceCount: Int) {
-    events.base.logger.info(
+    events.announcementRecorder.logger.info(
       "FRR reloaded the configuration successfully",
       metadata: [
         LogKey.event: "frrReloaded", LogKey.peers: "\(peers.map(\.name))",
@@ -121,7 +122,7 @@ extension FRRReconciler {
       // configuration.
       problems.append(
         ConfigurationProblem(
-          object: frr.mode == .frr && hasExtras ? extras : frr.problemObject,
+          object: frr.mode == .frr && hasExtras ? extras : frr.defaultProblemObject,
           error: FieldError(.refusedByFRR, field: "", error),
           consequence: .lastValidVersion, affectsPools: false))
     }

@@ -33,16 +33,16 @@ final class FRRReconciler: Reconciler, BGPBackend {
     /// The peers, or nil until they have been set. Applying a configuration without them would make FRR close its
     /// sessions.
     var peers: [ConfiguredPeer]?
-    var identifier: IPv4Address?
+    var routerID: IPv4Address?
     var routes: AppliedRoutes.Routes = [:]
-    var hasAllRoutes = false
+    var hasInitialRoutes = false
     var shutdownMode: BGPShutdownMode?
 
     /// The last configuration that FRR accepted. Nil when FRR may have lost it.
     var appliedConfiguration: IntegratedConfiguration?
     var appliedRoutes = AppliedRoutes()
     /// The time of the last attempt to apply a configuration.
-    var lastAttempt: ContinuousClock.Instant?
+    var lastApplyTime: ContinuousClock.Instant?
     var unresponsiveSince: ContinuousClock.Instant?
     var problems: [ConfigurationProblem] = []
     /// The last error, and the Services that have received an event about it.
@@ -62,7 +62,7 @@ final class FRRReconciler: Reconciler, BGPBackend {
   /// The second worker keeps the sessions up to date during a reload, which can take many seconds.
   let concurrency = ReconcileConcurrency(workers: 2)
   let state = Mutex(State())
-  let reports: AsyncStream<PeerReport>
+  let peerReports: AsyncStream<PeerReport>
   let reportContinuation: AsyncStream<PeerReport>.Continuation
   let frr: any FRRInstance
   let options: SpeakerOptions
@@ -80,10 +80,11 @@ final class FRRReconciler: Reconciler, BGPBackend {
     self.frr = frr
     self.options = options
     self.informers = informers.configuration
-    self.events = BGPEventRecorder(base: events, services: informers.services.store)
+    self.events = BGPEventRecorder(announcementRecorder: events, services: informers.services.store)
     viewStore = view
     time = manager.time
-    (reports, reportContinuation) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1024))
+    (peerReports, reportContinuation) = AsyncStream.makeStream(
+      bufferingPolicy: .bufferingNewest(1024))
     queue = manager.makeQueue()
     queue.add(.sessions)
   }
@@ -96,7 +97,7 @@ final class FRRReconciler: Reconciler, BGPBackend {
     switch key {
     case .configuration: return try await reconcileConfiguration()
     case .resync:
-      update { $0.appliedConfiguration = nil }
+      updateStateAndEnqueue { $0.appliedConfiguration = nil }
       return .done
     case .sessions:
       let sessions = try await frr.readSessions()
@@ -108,7 +109,7 @@ final class FRRReconciler: Reconciler, BGPBackend {
   }
 
   /// Changes the state and schedules a new configuration.
-  private func update(_ change: (inout State) -> Void) {
+  private func updateStateAndEnqueue(_ change: (inout State) -> Void) {
     state.withLock { change(&$0) }
     queue.add(.configuration)
   }
@@ -124,24 +125,24 @@ final class FRRReconciler: Reconciler, BGPBackend {
 
   // MARK: BGPBackend
 
-  var services: [any ServiceLifecycle.Service] { frr.services }
+  var backgroundServices: [any ServiceLifecycle.Service] { frr.backgroundServices }
   var writesSessionStates: Bool { frr.mode == .frrK8s }
   var peers: [PeerStatus] { state.withLock { $0.sessionTracker.peers } }
-  var problems: [ConfigurationProblem] { state.withLock { $0.problems } }
+  var configurationProblems: [ConfigurationProblem] { state.withLock { $0.problems } }
 
   func setPeers(_ peers: [ConfiguredPeer], identifier: IPv4Address) {
     // Omit the router ID with frr-k8s. Another FRRConfiguration may set one, and frr-k8s rejects all objects if the IDs
     // differ.
     let identifier = frr.mode == .frr ? identifier : nil
-    update { ($0.peers, $0.identifier) = (peers, identifier) }
+    updateStateAndEnqueue { ($0.peers, $0.routerID) = (peers, identifier) }
     reportSessionChanges()
   }
 
   func setRoutes(_ announcements: [RouteAnnouncement], of source: RouteSource) {
-    update { $0.routes[source] = announcements.isEmpty ? nil : announcements }
+    updateStateAndEnqueue { $0.routes[source] = announcements.isEmpty ? nil : announcements }
   }
 
-  func completeInitialRoutes() { update { $0.hasAllRoutes = true } }
+  func completeInitialRoutes() { updateStateAndEnqueue { $0.hasInitialRoutes = true } }
 
   /// Does nothing, because FRR chooses next hops itself.
   func setNodeAndPoolAddresses(_ ownership: NodeAndPoolAddresses) {}
@@ -184,7 +185,7 @@ final class FRRReconciler: Reconciler, BGPBackend {
   func shutDown(_ shutdown: BGPShutdownMode, within duration: Duration) async {
     // On a restart, FRR keeps announcing and the next speaker takes over its configuration.
     guard shutdown != .restart else { return }
-    update { $0.shutdownMode = shutdown }
+    updateStateAndEnqueue { $0.shutdownMode = shutdown }
     _ = try? await time.withTimeout(duration) { [shutdownComplete] in
       try await shutdownComplete.wait()
     }

@@ -12,19 +12,19 @@ import Timekeeping
 /// If FRR starts later than the speaker, the first configurations fail and are retried.
 struct FRRSidecar: FRRInstance {
   let mode = IntegratedConfiguration.Consumer.frr
-  let minimumInterval = Duration.zero
+  let minimumApplyInterval = Duration.zero
   let rejectionWindow = Duration.zero
   /// The reloader's session state file is polled because inotify would require a thread.
   let sessionPollInterval: Duration? = .milliseconds(500)
-  let services: [any ServiceLifecycle.Service] = []
+  let backgroundServices: [any ServiceLifecycle.Service] = []
   let watches: [Watch<FRRReconciler.Key>] = []
-  let problemObject: ConfigurationObject
+  let defaultProblemObject: ConfigurationObject
   private let reloader: FRRReloaderClient
   private let hostname: String
   private let time: TimeSource
 
   init(_ options: SpeakerOptions, time: TimeSource) {
-    problemObject = ConfigurationObject(
+    defaultProblemObject = ConfigurationObject(
       reference: ObjectReference(apiVersion: "v1", kind: "Node", name: options.nodeName))
     reloader = FRRReloaderClient(
       configurationFile: options.frr.configurationFile, pidFile: options.frr.reloaderPIDFile)

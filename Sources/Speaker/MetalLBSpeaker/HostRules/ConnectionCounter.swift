@@ -4,7 +4,7 @@ import NetworkAddresses
 
 /// Counts the connections to each Service address, using a bounded amount of memory.
 struct ConnectionCounter {
-  private struct Endpoints: Hashable {
+  private struct AddressPair: Hashable {
     var client: IPAddress
     var service: IPAddress
   }
@@ -16,11 +16,11 @@ struct ConnectionCounter {
   private static let routeLookupLimit = 256
 
   private var countsByAddress: [IPAddress: Int] = [:]
-  private var countsByPair: [Endpoints: Int] = [:]
+  private var countsByPair: [AddressPair: Int] = [:]
 
   mutating func add(from client: IPAddress, to service: IPAddress) {
     countsByAddress[service, default: 0] += 1
-    let pair = Endpoints(client: client, service: service)
+    let pair = AddressPair(client: client, service: service)
     if countsByPair.count < Self.pairLimit || countsByPair[pair] != nil {
       countsByPair[pair, default: 0] += 1
     }
@@ -30,13 +30,13 @@ struct ConnectionCounter {
   /// never arrive at another node.
   ///
   /// A client counts as a local Pod if it is directly reachable through a veth device or bridge that is not in `links`.
-  func externalConnections(links: [HandoverLink]) throws(LinuxError) -> [IPAddress: Int] {
+  func externalConnectionCounts(links: [HandoverLink]) throws(LinuxError) -> [IPAddress: Int] {
     guard !countsByAddress.isEmpty else { return [:] }
     let podInterfaces = try NetworkInterface.all().filter { interface in
       ["veth", "bridge"].contains(interface.kind)
         && !interface.addresses.contains { own in links.contains { $0.address == own.address } }
     }
-    return connections { client in
+    return connectionCounts { client in
       guard let route = try? RouteLookup(to: client) else { return false }
       return route.isLocal
         || !route.hasGateway && podInterfaces.contains { $0.index == route.interfaceIndex }
@@ -44,7 +44,7 @@ struct ConnectionCounter {
   }
 
   /// Returns the connection count for each address, excluding local clients. Addresses without connections are omitted.
-  func connections(excluding isLocal: (IPAddress) -> Bool) -> [IPAddress: Int] {
+  func connectionCounts(excluding isLocal: (IPAddress) -> Bool) -> [IPAddress: Int] {
     let clients = countsByPair.reduce(into: [IPAddress: Int]()) {
       $0[$1.key.client, default: 0] += $1.value
     }

@@ -21,8 +21,8 @@ struct HandoverTable: Sendable {
   static let name = "metallb-handover"
   private static let renewalInterval = Duration.seconds(15)
   private static let counterName = "forwarded"
-  private static let addressSet = "addresses"
-  private static let policyMap = "policies"
+  private static let addressSetName = "addresses"
+  private static let policyMapName = "policies"
   private static let keepTagChain = "keep-tag"
   private static let dropFloodedChain = "drop-flooded"
 
@@ -31,10 +31,10 @@ struct HandoverTable: Sendable {
   /// The expected contents of the kernel's table.
   private struct Contents {
     var policies: [IPAddress: HandoverPolicy] = [:]
-    var chains: [HandoverPolicy: String] = [:]
+    var chainNamesByPolicy: [HandoverPolicy: String] = [:]
     var ruleCount = 0
     var lastChainNumber = 0
-    var renewalTime: ContinuousClock.Instant
+    var lastRenewalTime: ContinuousClock.Instant
     /// The nftables ruleset generation at which the table was last known to be intact.
     var generation: UInt32?
   }
@@ -52,24 +52,24 @@ struct HandoverTable: Sendable {
   var bridges: [Int32: MACAddress] = [:] {
     didSet { if bridges != oldValue { contents = nil } }
   }
-  private let lifetime: Duration
+  private let elementLifetime: Duration
   /// The table's contents, or nil if the table has to be written from scratch.
   private var contents: Contents?
   /// The last value of the counter, or nil before the first update.
-  private var packetCount: UInt64?
+  private var lastPacketCount: UInt64?
 
-  /// - Parameter lifetime: How long the rules apply after their last renewal.
-  init(family: AddressFamily, lifetime: Duration = .seconds(60)) {
+  /// - Parameter elementLifetime: How long the rules apply after their last renewal.
+  init(family: AddressFamily, elementLifetime: Duration = .seconds(60)) {
     self.family = family
-    self.lifetime = lifetime
+    self.elementLifetime = elementLifetime
   }
 
   var netfilterFamily: NetfilterFamily { family == .ipv4 ? .ip : .ip6 }
 
   /// Returns whether the kernel still has the previous speaker's table with unexpired elements.
   func hasInheritedRules(_ socket: borrowing NetfilterSocket) -> Bool {
-    guard packetCount == nil else { return false }
-    let keys = try? socket.keys(of: Self.addressSet, in: Self.name, family: netfilterFamily)
+    guard lastPacketCount == nil else { return false }
+    let keys = try? socket.keys(of: Self.addressSetName, in: Self.name, family: netfilterFamily)
     return keys?.isEmpty == false
   }
 
@@ -84,10 +84,10 @@ struct HandoverTable: Sendable {
     var report = UpdateResult()
     let generation = try socket.generation()
     let count = try socket.packetCount(of: Self.counterName, in: Self.name, family: netfilterFamily)
-    if let count, let packetCount, count > packetCount {
-      report.forwardedPackets = count - packetCount
+    if let count, let lastPacketCount, count > lastPacketCount {
+      report.forwardedPackets = count - lastPacketCount
     }
-    packetCount = count ?? 0
+    lastPacketCount = count ?? 0
     if let contents, contents.generation != generation,
       try socket.ruleCount(in: Self.name, family: netfilterFamily) != contents.ruleCount
     {
@@ -104,7 +104,7 @@ struct HandoverTable: Sendable {
       guard !isNew else { throw error }
       _ = try update(policies, through: socket, now: now)
     }
-    if isNew { packetCount = 0 }
+    if isNew { lastPacketCount = 0 }
     return report
   }
 
@@ -123,35 +123,37 @@ struct HandoverTable: Sendable {
     for policies: [IPAddress: HandoverPolicy], now: ContinuousClock.Instant
   ) -> NetfilterTransaction {
     var transaction = NetfilterTransaction(table: Self.name, family: netfilterFamily)
-    var contents = contents ?? Contents(ruleCount: createTable(in: &transaction), renewalTime: now)
-    let isRenewal = now - contents.renewalTime >= Self.renewalInterval
+    var contents =
+      contents ?? Contents(ruleCount: createTable(in: &transaction), lastRenewalTime: now)
+    let isRenewal = now - contents.lastRenewalTime >= Self.renewalInterval
     guard isRenewal || policies != contents.policies || !transaction.isEmpty else {
       return transaction
     }
     let used = Set(policies.values)
-    for policy in used where contents.chains[policy] == nil {
+    for policy in used where contents.chainNamesByPolicy[policy] == nil {
       contents.lastChainNumber += 1
       let name = "policy-\(contents.lastChainNumber)"
-      contents.chains[policy] = name
+      contents.chainNamesByPolicy[policy] = name
       contents.ruleCount += transaction.add(NetfilterChain(name: name), rules: rules(of: policy))
     }
     if isRenewal {
-      for set in [Self.addressSet, Self.policyMap] { transaction.flush(set: set) }
-      (contents.policies, contents.renewalTime) = ([:], now)
+      for set in [Self.addressSetName, Self.policyMapName] { transaction.flush(set: set) }
+      (contents.policies, contents.lastRenewalTime) = ([:], now)
     }
     let removed = contents.policies.filter { policies[$0.key] != $0.value }.keys
     let added = policies.filter { contents.policies[$0.key] != $0.value }
-    for set in [Self.addressSet, Self.policyMap] {
+    for set in [Self.addressSetName, Self.policyMapName] {
       transaction.remove(removed.map { NetfilterElement($0.bytes) }, from: set)
     }
-    transaction.add(added.keys.map { NetfilterElement($0.bytes) }, to: Self.addressSet)
+    transaction.add(added.keys.map { NetfilterElement($0.bytes) }, to: Self.addressSetName)
     transaction.add(
       added.map { address, policy in
-        NetfilterElement(address.bytes, verdict: contents.chains[policy].map { .goto(chain: $0) })
-      }, to: Self.policyMap)
-    for (policy, name) in contents.chains where !used.contains(policy) {
+        NetfilterElement(
+          address.bytes, verdict: contents.chainNamesByPolicy[policy].map { .goto(chain: $0) })
+      }, to: Self.policyMapName)
+    for (policy, name) in contents.chainNamesByPolicy where !used.contains(policy) {
       transaction.deleteChain(name)
-      contents.chains[policy] = nil
+      contents.chainNamesByPolicy[policy] = nil
       contents.ruleCount -= rules(of: policy).count
     }
     contents.policies = policies
@@ -166,9 +168,11 @@ struct HandoverTable: Sendable {
     transaction.addTable()
     transaction.addCounter(Self.counterName)
     let key: [NetfilterSet.KeyField] = [family == .ipv4 ? .ipv4Address : .ipv6Address]
-    transaction.add(NetfilterSet(name: Self.addressSet, keyFields: key, timeout: lifetime))
     transaction.add(
-      NetfilterSet(name: Self.policyMap, keyFields: key, timeout: lifetime, isVerdictMap: true))
+      NetfilterSet(name: Self.addressSetName, keyFields: key, timeout: elementLifetime))
+    transaction.add(
+      NetfilterSet(
+        name: Self.policyMapName, keyFields: key, timeout: elementLifetime, isVerdictMap: true))
     let (matches, destination) = (
       unknownConnectionMatches, NetfilterExpression.load(.destination(family))
     )
@@ -177,11 +181,11 @@ struct HandoverTable: Sendable {
     let keepTag = HandoverPolicy.tags.map {
       matchTag($0) + [.setHopLimit($0 + 1, family), .verdict(.return)]
     }
-    let prerouting = matches.map { $0 + [destination, .dispatch(map: Self.policyMap)] }
+    let prerouting = matches.map { $0 + [destination, .dispatch(map: Self.policyMapName)] }
     // Drop these packets instead of routing them. The router would send them back, and their raised TTL would prolong
     // the loop.
     let forward = matches.map {
-      $0 + [destination, .lookup(set: Self.addressSet), .verdict(.drop)]
+      $0 + [destination, .lookup(set: Self.addressSetName), .verdict(.drop)]
     }
     // With br_netfilter, prerouting also sees the frames that a switch floods because the next node is down. Forwarding
     // such a frame again would create a loop.
@@ -223,9 +227,9 @@ struct HandoverTable: Sendable {
     let (icmp, type): (UInt8, [UInt8]) = family == .ipv4 ? (1, [3, 4]) : (58, [2])
     return [
       NetfilterExpression.isNewConnection + flags(syn, areClear: true),
-      NetfilterExpression.isInvalid
+      NetfilterExpression.isInvalidConnection
         + (picksUpConnections ? flags(fin | rst, areClear: false) : flags(syn, areClear: true)),
-      NetfilterExpression.isInvalid + [
+      NetfilterExpression.isInvalidConnection + [
         .load(.transportProtocol), .compare([icmp]),
         .load(.transportHeader(offset: 0, length: UInt32(type.count))), .compare(type),
       ],
@@ -259,7 +263,9 @@ struct HandoverTable: Sendable {
     case .drop: return [.verdict(.drop)]
     case .forward(let address):
       let setTag: Rule = tag.map { [.setHopLimit($0 + 1, family)] } ?? []
-      return setTag + [.count(Self.counterName), .duplicate(to: address), .verdict(.drop)]
+      return setTag + [
+        .incrementCounter(Self.counterName), .duplicate(to: address), .verdict(.drop),
+      ]
     }
   }
 }

@@ -12,12 +12,12 @@ import Timekeeping
 extension HostRulesReconciler {
   struct HandoverMetrics: Sendable {
     let forwardedPackets: Counter
-    let connections: Gauge
+    let openConnections: Gauge
 
     init(factory: any MetricsFactory) {
       forwardedPackets = Counter(
         label: "metallb_handover_forwarded_packets_total", factory: factory)
-      connections = Gauge(label: "metallb_handover_connections", factory: factory)
+      openConnections = Gauge(label: "metallb_handover_connections", factory: factory)
       forwardedPackets.increment(by: 0)
     }
   }
@@ -32,7 +32,8 @@ extension HostRulesReconciler {
   func reconcileConnections() async -> ReconcileResult {
     // Wait until the Services are loaded. Otherwise, the scan would find no connections to Service addresses.
     guard
-      let view = state.withLock({ $0.proxySupport == .supported ? $0.handover.rules.view : nil })
+      let view = state.withLock({ $0.proxySupport == .supported ? $0.handover.rules.lastView : nil }
+      )
     else { return .done }
     let start = time.now
     var counts: [IPAddress: Int]?
@@ -54,15 +55,17 @@ extension HostRulesReconciler {
     }
     let pause = (time.now - start) * Self.scanPauseFactor
     let (isDraining, hasChanged) = state.withLock { state in
-      state.handover.scanPause = pause
+      state.handover.minimumScanInterval = pause
       let old = state.handover.heldAddresses
-      if let counts { state.handover.heldAddresses.setConnected(Set(counts.keys), at: start) }
+      if let counts {
+        state.handover.heldAddresses.setAddressesWithConnections(Set(counts.keys), at: start)
+      }
       let isFirst = !exchange(&state.handover.hasReadConnections, with: true)
       return (
         state.handover.heldAddresses.isDraining, isFirst || state.handover.heldAddresses != old
       )
     }
-    if let counts { handoverMetrics?.connections.record(counts.values.reduce(0, +)) }
+    if let counts { handoverMetrics?.openConnections.record(counts.values.reduce(0, +)) }
     if hasChanged { queue.add(.handoverTables) }
     let interval = isDraining ? Self.drainingScanInterval : Self.scanInterval
     return .requeue(after: max(interval, pause))
@@ -81,7 +84,7 @@ extension HostRulesReconciler {
       try NetfilterSocket().forEachTranslatedConnection {
         if addresses.contains($0.destination) { counter.add(from: $0.source, to: $0.destination) }
       }
-      return try counter.externalConnections(links: links)
+      return try counter.externalConnectionCounts(links: links)
     }
   }
 }

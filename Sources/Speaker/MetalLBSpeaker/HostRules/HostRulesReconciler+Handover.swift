@@ -18,7 +18,7 @@ extension HostRulesReconciler {
     /// Whether ``heldAddresses`` includes the connections from before this process started.
     var hasReadConnections = false
     /// The minimum time between two scans of the conntrack table.
-    var scanPause = Duration.zero
+    var minimumScanInterval = Duration.zero
     /// The MAC address of each Linux bridge on this node. See ``HandoverTable/bridges``.
     var bridges: [Int32: MACAddress] = [:]
     /// This node's addresses on the subnets on which it forwards packets, or nil until they have been read.
@@ -41,18 +41,18 @@ extension HostRulesReconciler {
     /// When to try again after the kernel has rejected the rules.
     var retryTime: ContinuousClock.Instant?
     // The inputs of the last pass.
-    var view: SpeakerView?
-    var planner: HandoverPlanner?
-    var addresses: Set<IPAddress> = []
+    var lastView: SpeakerView?
+    var lastPlanner: HandoverPlanner?
+    var serviceAddresses: Set<IPAddress> = []
     var heldAddresses = HeldAddresses()
     // The results of the last pass.
     var policies: [AddressFamily: [IPAddress: HandoverPolicy]] = [:]
-    var coversLayer2 = false
-    var heldBitmap = AddressBitmap([])
-    var status: HandoverStatus? = HandoverStatus()
+    var coversLayer2Services = false
+    var heldAddressBitmap = AddressBitmap([])
+    var publishedStatus: HandoverStatus? = HandoverStatus()
   }
 
-  private static let checkInterval = Duration.milliseconds(500)
+  private static let handoverCheckInterval = Duration.milliseconds(500)
   /// The delay that coalesces Service changes.
   private static let debounceInterval = Duration.milliseconds(50)
   /// The longest time that the first announcement is delayed while the handover rules are being installed.
@@ -75,14 +75,14 @@ extension HostRulesReconciler {
   func reconcileHandoverTables() async -> ReconcileResult {
     guard let view = viewStore.current else { return .done }
     var rules = state.withLock(\.handover.rules)
-    let isFirstPass = rules.view == nil
-    let limitation = await update(&rules, view: view)
+    let isFirstPass = rules.lastView == nil
+    let limitation = await updateHandoverRules(&rules, view: view)
     let previous = state.withLock { [rules] state in
       state.handover.rules = rules
       return exchange(&state.handover.limitation, with: limitation)
     }
     if isFirstPass { queue.add(.connections) }
-    gossip.setFastFailover(limitation == nil && rules.coversLayer2)
+    gossip.setFastFailover(limitation == nil && rules.coversLayer2Services)
     if limitation != .starting { handoverStarted.open() }
     if limitation != previous {
       logger.log(
@@ -91,20 +91,23 @@ extension HostRulesReconciler {
           ? "connection handover is active" : "connection handover is not active on this node",
         metadata: limitation.map { [LogKey.reason: "\($0.rawValue)"] })
     }
-    return .requeue(after: Self.checkInterval)
+    return .requeue(after: Self.handoverCheckInterval)
   }
 
   /// Updates the tables and this node's gossip metadata. Returns the reason forwarding is disabled, or nil if it is
   /// active.
-  private func update(_ rules: inout HandoverRules, view: SpeakerView) async -> HandoverLimitation?
+  private func updateHandoverRules(_ rules: inout HandoverRules, view: SpeakerView) async
+    -> HandoverLimitation?
   {
     let (proxy, hasReadConnections, links, failure) = state.withLock {
       ($0.proxySupport, $0.handover.hasReadConnections, $0.handover.links, $0.handover.failure)
     }
-    if rules.view == nil { rules.peers = HandoverPeers(awaiting: expectedPeers(in: view)) }
+    if rules.lastView == nil { rules.peers = HandoverPeers(awaiting: expectedPeers(in: view)) }
     let limitation = updatePeers(&rules.peers)
     updateServices(&rules, view: view)
-    if case .unsupported(let failure) = proxy { return await disable(&rules, because: failure) }
+    if case .unsupported(let failure) = proxy {
+      return await disableHandover(&rules, because: failure)
+    }
     if let failure, let retryTime = rules.retryTime, time.now < retryTime {
       return failure.handoverLimitation
     }
@@ -118,33 +121,34 @@ extension HostRulesReconciler {
 
     let held = state.withLock(\.handover.heldAddresses)
     if held != rules.heldAddresses {
-      (rules.heldAddresses, rules.heldBitmap) = (held, AddressBitmap(held.all))
+      (rules.heldAddresses, rules.heldAddressBitmap) = (held, AddressBitmap(held.all))
     }
     let planner = HandoverPlanner(
-      node: view.node, links: links, held: rules.heldBitmap, peers: rules.peers)
-    if planner != rules.planner {
-      rules.planner = planner
-      rules.policies = Dictionary(grouping: rules.addresses, by: \.family)
+      localNode: view.node, localLinks: links, held: rules.heldAddressBitmap, peers: rules.peers)
+    if planner != rules.lastPlanner {
+      rules.lastPlanner = planner
+      rules.policies = Dictionary(grouping: rules.serviceAddresses, by: \.family)
         .mapValues { planner.policies(for: $0) }
     }
     do {
       try await writeHandoverTables(&rules)
     } catch {
       rules.retryTime = time.now + Self.retryInterval
-      return await disable(&rules, because: (error as? LinuxError).map { HostRulesFailure($0) })
+      return await disableHandover(
+        &rules, because: (error as? LinuxError).map { HostRulesFailure($0) })
     }
     setHandoverFailure(nil)
     handoverStarted.open()
     guard hasReadConnections else { return .starting }
     // Other nodes may forward packets through this node from now on.
     let status = HandoverStatus(
-      links: links, addresses: rules.heldBitmap, revision: rules.peers.rejoinCount)
-    publish(status, &rules)
+      links: links, addresses: rules.heldAddressBitmap, revision: rules.peers.rejoinCount)
+    publishHandoverStatus(status, &rules)
     return nil
   }
 
-  private func publish(_ status: HandoverStatus?, _ rules: inout HandoverRules) {
-    guard exchange(&rules.status, with: status) != status else { return }
+  private func publishHandoverStatus(_ status: HandoverStatus?, _ rules: inout HandoverRules) {
+    guard exchange(&rules.publishedStatus, with: status) != status else { return }
     gossip.updateMetadata { $0.handover = status }
   }
 
@@ -173,10 +177,10 @@ extension HostRulesReconciler {
   /// Updates `rules` with the changed Services and the current view.
   private func updateServices(_ rules: inout HandoverRules, view: SpeakerView) {
     var keys = state.withLock { exchange(&$0.handover.changedServices, with: []) }
-    if view.configuration != rules.view?.configuration {
+    if view.configuration != rules.lastView?.configuration {
       keys.formUnion(informers.services.store.keys)
     }
-    var hasChanges = view != rules.view
+    var hasChanges = view != rules.lastView
     for key in keys {
       let service = try? informers.snapshot(of: key, in: view).eligibility.get()
       let isAnnounced = service != nil && coordinator.isAnnounced(key)
@@ -194,16 +198,16 @@ extension HostRulesReconciler {
     }
     guard hasChanges else { return }
     let services = rules.services
-    rules.view = view
-    rules.planner = nil
+    rules.lastView = view
+    rules.lastPlanner = nil
     // Exclude node addresses, because they never move and also receive non-Service traffic.
-    rules.addresses = Set(services.values.flatMap(\.addresses))
+    rules.serviceAddresses = Set(services.values.flatMap(\.addresses))
       .filter { view.cluster.nodeAddresses[$0] == nil }
-    rules.coversLayer2 = view.cluster.handoverCoversLayer2(services.values)
+    rules.coversLayer2Services = view.cluster.handoverCoversLayer2(services.values)
     let addresses = Set(rules.announcedServices.flatMap { services[$0]?.addresses ?? [] })
     let (isDraining, pause) = state.withLock { state in
       state.handover.heldAddresses.setAnnounced(addresses, now: time.now)
-      return (state.handover.heldAddresses.isDraining, state.handover.scanPause)
+      return (state.handover.heldAddresses.isDraining, state.handover.minimumScanInterval)
     }
     if isDraining { queue.add(.connections, after: max(Self.drainingScanInterval, pause)) }
   }
@@ -230,15 +234,17 @@ extension HostRulesReconciler {
     rules.tables = tables
     for (table, report) in zip(tables, reports) {
       handoverMetrics?.forwardedPackets.increment(by: report.forwardedPackets)
-      if report.wasRestored { recordRemoval(of: "\(table.netfilterFamily) \(HandoverTable.name)") }
+      if report.wasRestored {
+        recordRuleRemoval(inTable: "\(table.netfilterFamily) \(HandoverTable.name)")
+      }
     }
   }
 
   /// Withdraws this node's handover status, so that other nodes stop forwarding to it, and removes its rules.
-  private func disable(
+  private func disableHandover(
     _ rules: inout HandoverRules, because failure: HostRulesFailure?
   ) async -> HandoverLimitation {
-    publish(nil, &rules)
+    publishHandoverStatus(nil, &rules)
     await removeHandoverTables(&rules)
     setHandoverFailure(failure)
     return failure?.handoverLimitation ?? .kernelUnsupported
@@ -265,7 +271,7 @@ extension HostRulesReconciler {
   {
     guard options.hasConnectionHandover else { return nil }
     let (limitation, planner) = state.withLock {
-      ($0.handover.limitation, $0.handover.rules.planner)
+      ($0.handover.limitation, $0.handover.rules.lastPlanner)
     }
     let coverage = service.map { service -> SpeakerResponse.Coverage in
       guard limitation == nil, let planner else {

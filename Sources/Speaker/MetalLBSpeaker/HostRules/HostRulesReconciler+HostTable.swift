@@ -49,13 +49,13 @@ extension HostRulesReconciler {
     case .unknown: return .done
     case .unsupported(let failure):
       await removeHostTable()
-      report(failure)
+      setHostRulesFailure(failure)
       return .done
     case .supported: break
     }
     do {
       try await onNetfilterThread { [self] in try writeHostTable() }
-      report(state.withLock(\.hostTable.table.rejectsClosedPorts) ? nil : .pingOnly)
+      setHostRulesFailure(state.withLock(\.hostTable.table.rejectsClosedPorts) ? nil : .pingOnly)
       return .requeue(after: HostRules.updateInterval)
     } catch let error as LinuxError {
       return recover(from: error)
@@ -88,7 +88,7 @@ extension HostRulesReconciler {
       try socket.ruleCount(in: HostTable.name) != table.ruleCount
     {
       state.withLock { $0.hostTable.rules.invalidate() }
-      recordRemoval(of: "inet \(HostTable.name)")
+      recordRuleRemoval(inTable: "inet \(HostTable.name)")
     }
     let change = state.withLock { $0.hostTable.rules.nextChange(now: time.now) }
     if !change.isEmpty { try socket.commit(table.transaction(change)) }
@@ -126,11 +126,11 @@ extension HostRulesReconciler {
     // Retry immediately with a full rewrite: an element may have expired before it was renewed, or the kernel may not
     // support the reject rules.
     if !isFirstWrite || error.isUnsupported && couldReject { return .requeue(after: .zero) }
-    report(HostRulesFailure(error))
+    setHostRulesFailure(HostRulesFailure(error))
     return .requeue(after: Self.retryInterval)
   }
 
-  private func report(_ failure: HostRulesFailure?) {
+  private func setHostRulesFailure(_ failure: HostRulesFailure?) {
     guard state.withLock({ exchange(&$0.hostTable.failure, with: failure) }) != failure else {
       return
     }

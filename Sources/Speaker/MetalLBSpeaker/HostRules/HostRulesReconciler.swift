@@ -44,7 +44,7 @@ final class HostRulesReconciler: Reconciler {
   }
 
   static let retryInterval = Duration.seconds(10)
-  private static let proxyModeInterval = Duration.seconds(10)
+  private static let proxyModePollInterval = Duration.seconds(10)
   /// How long to wait for the first response from kube-proxy, which starts at the same time as the speaker after a
   /// boot.
   private static let proxyModeTimeout = Duration.seconds(30)
@@ -128,7 +128,7 @@ final class HostRulesReconciler: Reconciler {
       queue.add(.connections)
       queue.add(.handoverTables)
     }
-    return .requeue(after: Self.proxyModeInterval)
+    return .requeue(after: Self.proxyModePollInterval)
   }
 
   /// Runs nftables requests on a thread that may block, because a transaction can have tens of thousands of elements.
@@ -159,7 +159,7 @@ final class HostRulesReconciler: Reconciler {
   /// Reports that another process has deleted rules.
   ///
   /// - Parameter table: The family and name of the table, such as `inet metallb`.
-  func recordRemoval(of table: String) {
+  func recordRuleRemoval(inTable table: String) {
     logger.warning("another process removed the host rules; restoring them")
     guard let node = informers.node(named: options.nodeName) else { return }
     recorder.record(

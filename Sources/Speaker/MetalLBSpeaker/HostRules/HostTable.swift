@@ -93,7 +93,7 @@ package struct HostTable: Sendable {
 
     var timeout: Duration {
       switch self {
-      case .ports, .restricted, .sources: HostRules.exceptionLifetime
+      case .ports, .restricted, .sources: HostRules.exemptionLifetime
       case .echo, .addresses: HostRules.elementLifetime
       }
     }
@@ -180,7 +180,8 @@ package struct HostTable: Sendable {
       ] {
         chains.append(
           NetfilterChain(
-            name: Self.name(chain, hookPoint), hook: .init(kind, hookPoint, priority: priority)))
+            name: Self.chainName(chain, at: hookPoint),
+            hook: .init(kind, hookPoint, priority: priority)))
       }
     }
     return chains
@@ -188,7 +189,7 @@ package struct HostTable: Sendable {
 
   private static let hookPoints: [NetfilterChain.Hook.Point] = [.prerouting, .output]
 
-  private static func name(_ chain: Chain, _ hookPoint: NetfilterChain.Hook.Point) -> String {
+  private static func chainName(_ chain: Chain, at hookPoint: NetfilterChain.Hook.Point) -> String {
     hookPoint == .prerouting ? chain.rawValue : "\(chain.rawValue)-own"
   }
 
@@ -203,20 +204,20 @@ package struct HostTable: Sendable {
         let echo = NetfilterExpression.isEchoRequest(family)
         rules.append(
           (
-            Self.name(.filterEcho, hookPoint),
+            Self.chainName(.filterEcho, at: hookPoint),
             echo + matchDestination(in: .addresses, family) + [
               .verdict(.jump(chain: Chain.dropEcho.rawValue))
             ]
           ))
         rules.append(
           (
-            Self.name(.redirectEcho, hookPoint),
+            Self.chainName(.redirectEcho, at: hookPoint),
             echo + matchDestination(in: .echo, family) + [.redirect]
           ))
         guard rejectsClosedPorts else { continue }
         rules.append(
           (
-            Self.name(.filterPorts, hookPoint),
+            Self.chainName(.filterPorts, at: hookPoint),
             NetfilterExpression.isNewConnection + NetfilterExpression.matchFamily(family)
               + matchDestination(in: .addresses, family)
               + [
@@ -235,7 +236,7 @@ package struct HostTable: Sendable {
   /// The rules that drop echo requests that must not get a reply.
   private var dropEchoRules: [Rule] {
     let chain = Chain.dropEcho.rawValue
-    return [(chain, NetfilterExpression.isLocal + [.verdict(.return)])]
+    return [(chain, NetfilterExpression.isLocalDestination + [.verdict(.return)])]
       + AddressFamily.allCases.flatMap { family in
         let isFamily = NetfilterExpression.matchFamily(family)
         return [
@@ -250,7 +251,7 @@ package struct HostTable: Sendable {
 
   private var rejectRules: [Rule] {
     let chain = Chain.reject.rawValue
-    return [(chain, NetfilterExpression.isLocal + [.verdict(.return)])]
+    return [(chain, NetfilterExpression.isLocalDestination + [.verdict(.return)])]
       + AddressFamily.allCases.map { family in
         (
           chain,
@@ -301,15 +302,18 @@ extension NetfilterExpression {
   static var isNewConnection: [Self] { hasConnectionState(1 << 3) }
 
   /// Matches the conntrack state "invalid" (NF_CT_STATE_INVALID_BIT).
-  static var isInvalid: [Self] { hasConnectionState(1 << 0) }
+  static var isInvalidConnection: [Self] { hasConnectionState(1 << 0) }
 
   private static func hasConnectionState(_ bit: UInt32) -> [Self] {
-    [.load(.connectionState), .mask(hostOrder(bit)), .compare(hostOrder(0), isEqual: false)]
+    [
+      .load(.connectionState), .mask(hostOrderBytes(of: bit)),
+      .compare(hostOrderBytes(of: 0), isEqual: false),
+    ]
   }
 
   /// Matches packets whose destination is a local address (RTN_LOCAL).
-  fileprivate static var isLocal: [Self] {
-    [.load(.destinationAddressType), .compare(hostOrder(2))]
+  fileprivate static var isLocalDestination: [Self] {
+    [.load(.destinationAddressType), .compare(hostOrderBytes(of: 2))]
   }
 
   /// Matches TCP packets that have SYN set and ACK, RST and FIN clear. The conntrack state is not sufficient, because
@@ -321,7 +325,7 @@ extension NetfilterExpression {
     ]
   }
 
-  private static func hostOrder(_ value: UInt32) -> [UInt8] {
+  private static func hostOrderBytes(of value: UInt32) -> [UInt8] {
     withUnsafeBytes(of: value) { Array($0) }
   }
 }

@@ -12,7 +12,7 @@ struct CarrierLossDebouncer {
   private static let maximumDelay = Duration.seconds(4)
 
   /// When the interface that carries gossip lost its carrier.
-  private var lossTime: ContinuousClock.Instant?
+  private var carrierLossTime: ContinuousClock.Instant?
 
   /// Returns how long to wait before calling this method again, or nil if the interfaces can be published now.
   mutating func delay(
@@ -24,8 +24,8 @@ struct CarrierLossDebouncer {
       if case .v4(let address) = gossipAddress { return interface.ipv4Address == address }
       return kernel().networks[interface.name, default: []].contains { $0.contains(gossipAddress) }
     }
-    lossTime = isDown ? lossTime ?? now : nil
-    guard let lossTime, now - lossTime < Self.maximumDelay else { return nil }
-    return Self.maximumDelay - (now - lossTime)
+    carrierLossTime = isDown ? carrierLossTime ?? now : nil
+    guard let carrierLossTime, now - carrierLossTime < Self.maximumDelay else { return nil }
+    return Self.maximumDelay - (now - carrierLossTime)
   }
 }

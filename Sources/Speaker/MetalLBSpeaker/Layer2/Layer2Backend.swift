@@ -15,7 +15,7 @@ protocol Layer2Backend: Sendable {
   var events: AsyncStream<AddressEvent> { get }
   /// Answers ARP or NDP requests for the address, and sends gratuitous frames on the interfaces where it was not
   /// announced before.
-  func announce(_ address: IPAddress, interfaces: NameSelection, options: AnnouncementOptions)
+  func announce(_ address: IPAddress, interfaces: NameSelection, options: AddressOptions)
   /// Stops answering for the address. When this returns, no further reply is sent.
   func withdraw(_ address: IPAddress)
   /// Keeps answering until the next owner announces the address or the timeout expires.
@@ -25,15 +25,16 @@ protocol Layer2Backend: Sendable {
   /// Repeats the gratuitous frames of an announced address.
   func defend(_ address: IPAddress)
   /// Answers on behalf of a node whose speaker is temporarily down, using that node's MAC addresses.
-  func assist(_ address: IPAddress, interfaces: NameSelection, as owner: NodeMACAddresses)
+  func respond(
+    for address: IPAddress, interfaces: NameSelection, onBehalfOf owner: NodeMACAddresses)
   /// Stops answering on the owner's behalf when the owner announces the address or the timeout expires.
-  func endAssistance(_ address: IPAddress, within duration: Duration)
+  func stopRespondingForOwner(of address: IPAddress, within duration: Duration)
   /// Sets the other nodes, which may legitimately answer for the same addresses.
   func setPeers(_ peers: Layer2Peers)
   /// Finds the hosts that answer for addresses on the links, and checks whether their ports accept connections.
   func probeLinks(_ request: LinkProbeRequest) async -> LinkProbeResult
   /// Returns the number of frames sent for the addresses since startup.
-  func sentFrames(for addresses: [IPAddress]) -> SentFrameCount
+  func sentFrameCount(for addresses: [IPAddress]) -> SentFrameCount
   /// Returns the frames recorded around the last move of the addresses to this node.
   func recordedFrames(for addresses: [IPAddress]) -> [LinkFrame]
   /// Announces addresses until the task is canceled or ``stop()`` is called.
@@ -55,10 +56,10 @@ extension Layer2Backend {
       case .handOver(let address, let duration): handOver(address, within: duration)
       case .watch(let address, let interfaces): watch(address, interfaces: interfaces)
       case .defend(let address): defend(address)
-      case .assist(let address, let interfaces, let owner):
-        assist(address, interfaces: interfaces, as: owner)
-      case .endAssistance(let address, let duration):
-        endAssistance(address, within: duration)
+      case .respond(let address, let interfaces, let owner):
+        respond(for: address, interfaces: interfaces, onBehalfOf: owner)
+      case .stopRespondingForOwner(let address, let duration):
+        stopRespondingForOwner(of: address, within: duration)
       }
     }
   }
@@ -77,7 +78,7 @@ extension LocalInterfaces {
     let supportByName = statuses.map { status -> (String, FamilySupport) in
       switch status.usability {
       case .usable(let interface): (status.name, .usable(interface.families))
-      case .unusable(let reason): (status.name, .unusable(reason, master: status.master))
+      case .unusable(let reason): (status.name, .unusable(reason, master: status.masterName))
       }
     }
     self.init(Dictionary(supportByName) { first, _ in first })

@@ -12,22 +12,24 @@ import NetworkAddresses
 /// Reports layer 2 announcements, withdrawals and problems in logs, Kubernetes events and metrics.
 struct Layer2EventRecorder: Sendable {
   /// The recorder for the logs, events and metrics that are common to all protocols.
-  let base: AnnouncementEventRecorder
+  let announcementRecorder: AnnouncementEventRecorder
   private let services: Store<KubernetesAPI.Service>
   private let factory: any MetricsFactory
   private let failoverTimer: Metrics.Timer
 
-  init(_ base: AnnouncementEventRecorder, informers: SpeakerInformers, metrics: any MetricsFactory)
-  {
-    self.base = base
+  init(
+    _ announcementRecorder: AnnouncementEventRecorder, informers: SpeakerInformers,
+    metrics: any MetricsFactory
+  ) {
+    self.announcementRecorder = announcementRecorder
     services = informers.services.store
     factory = metrics
     failoverTimer = Metrics.Timer(label: "metallb_layer2_failover_seconds", factory: metrics)
   }
 
-  private var node: String { base.node }
+  private var node: String { announcementRecorder.node }
 
-  private func increment(_ label: String, _ dimensions: [(String, String)]) {
+  private func incrementCounter(_ label: String, dimensions: [(String, String)]) {
     Counter(label: label, dimensions: dimensions, factory: factory).increment()
   }
 
@@ -36,8 +38,8 @@ struct Layer2EventRecorder: Sendable {
   /// Reports a change in this node's announcement of a Service, and any lost replies sent on another node's behalf.
   func record(_ change: Layer2Ownership.Change, of key: NamespacedName) {
     if change.hasChanged { recordTransition(change, of: key, services[key]) }
-    if change.repliesWereLost {
-      base.logger.warning(
+    if change.didReplyVerificationTimeOut {
+      announcementRecorder.logger.warning(
         "replies sent on behalf of a restarting speaker are not being delivered, possibly because of dynamic ARP inspection; for the next 10 minutes, addresses will move when a speaker restarts. If your switches inspect ARP, set onRestart to 'Move' in the L2Advertisement",
         metadata: [LogKey.service: "\(key)"])
     }
@@ -46,7 +48,7 @@ struct Layer2EventRecorder: Sendable {
   private func recordTransition(
     _ change: Layer2Ownership.Change, of key: NamespacedName, _ service: KubernetesAPI.Service?
   ) {
-    base.updateMetric(of: key, from: change.previousAddresses, to: change.addresses)
+    announcementRecorder.updateMetric(of: key, from: change.previousAddresses, to: change.addresses)
     switch change.outcome {
     case .announced(let announcement):
       if let missingInterfaces = announcement.missingInterfaces,
@@ -56,72 +58,73 @@ struct Layer2EventRecorder: Sendable {
       }
       let ignored = announcement.ignoredEntries
       if !ignored.isEmpty, ignored != change.previousOutcome?.announcement?.ignoredEntries {
-        base.recordIgnoredIngress(ignored, of: key, service)
+        announcementRecorder.recordIgnoredIngress(ignored, of: key, service)
       }
       let lost = change.previousAddresses.filter { !announcement.addresses.contains($0) }
       if !lost.isEmpty {
         let cause = announcement.missingInterfaces.flatMap {
           $0.addresses.contains(where: lost.contains) ? $0 : nil
         }
-        base.logWithdrawal(
+        announcementRecorder.logWithdrawal(
           key, lost,
           reason: cause?.descriptor.code ?? AnnouncementEventRecorder.addressChangedReason)
       }
       guard change.previousAddresses != change.addresses, !change.addresses.isEmpty else { return }
-      base.logAnnounced(key, change.addresses, pool: announcement.pool)
-      base.recordNodeAssigned(on: service)
+      announcementRecorder.logAnnounced(key, change.addresses, pool: announcement.pool)
+      announcementRecorder.recordNodeAssigned(on: service)
     case .interfacesMissing(let missingInterfaces):
-      base.logWithdrawal(key, change.previousAddresses, reason: missingInterfaces.descriptor.code)
+      announcementRecorder.logWithdrawal(
+        key, change.previousAddresses, reason: missingInterfaces.descriptor.code)
       record(missingInterfaces, on: service)
     case .withheld(.kubeProxyPending) where !change.previousAddresses.isEmpty:
-      base.logWithdrawal(
+      announcementRecorder.logWithdrawal(
         key, change.previousAddresses, reason: AnnouncementEventRecorder.addressChangedReason)
     case .withheld(let reason):
       let descriptor = reason.descriptor
-      base.logWithdrawal(key, change.previousAddresses, reason: descriptor.code)
+      announcementRecorder.logWithdrawal(key, change.previousAddresses, reason: descriptor.code)
       if case .sharedIPWithServiceSelector(leader: node) = reason {
-        base.logger.warning(
+        announcementRecorder.logger.warning(
           "not announcing a shared address",
           metadata: [LogKey.service: "\(key)", LogKey.reason: "\(descriptor.message)"])
-        base.record(
+        announcementRecorder.record(
           .warning, .announceFailed, "cannot announce from \(eventSource): \(descriptor.message)",
           on: service)
       } else if !change.previousAddresses.isEmpty, reason.owner == nil {
-        base.record(
+        announcementRecorder.record(
           descriptor.severity == .intentional ? .normal : .warning, .serviceWithdrawn,
           "no longer announced from node \"\(node)\": \(descriptor.message)", on: service)
       }
     case .yielded:
-      base.logWithdrawal(
+      announcementRecorder.logWithdrawal(
         key, change.previousAddresses, reason: Layer2Ownership.Outcome.splitBrainCode)
     }
   }
 
   /// Reports that this node has stopped announcing a Service in favor of a node that is not a gossip member.
   func recordYield(of key: NamespacedName, to leader: String) {
-    base.record(
+    announcementRecorder.record(
       .warning, .splitBrain,
       "node \"\(node)\" stopped announcing: node \"\(leader)\", which was considered dead, is announcing the same addresses and takes precedence",
       on: services[key])
   }
 
   /// Counts a move of a Service to this node.
-  func recordMove(_ move: Takeover) {
+  func recordMove(_ move: Layer2Move) {
     for address in move.addresses {
-      increment(
+      incrementCounter(
         "metallb_layer2_takeovers_total",
-        [("ip", "\(address)"), ("cause", move.cause.lowercaseValue)])
+        dimensions: [("ip", "\(address)"), ("cause", move.cause.lowercaseValue)])
     }
     if let outage = move.outage { failoverTimer.record(duration: outage) }
   }
 
   private var eventSource: String {
-    AnnouncementEvent.source(node: node, protocolName: base.protocolName)
+    AnnouncementEvent.sourcePhrase(node: node, protocolName: announcementRecorder.protocolName)
   }
 
   private func record(_ missingInterfaces: MissingInterfaces, on service: KubernetesAPI.Service?) {
     let addresses = missingInterfaces.addresses.map(\.description).joined(separator: ", ")
-    base.record(
+    announcementRecorder.record(
       .warning, .announceFailed,
       "cannot announce \(addresses) from \(eventSource): \(missingInterfaces)",
       on: service)
@@ -133,11 +136,13 @@ struct Layer2EventRecorder: Sendable {
   func record(_ addressEvent: AddressEvent) {
     switch addressEvent {
     case .claimed(let claim):
-      increment(
+      incrementCounter(
         "metallb_layer2_conflicts_total",
-        [("ip", "\(claim.address)"), ("claimant", claim.peer == nil ? "other" : "node")])
+        dimensions: [
+          ("ip", "\(claim.address)"), ("claimant", claim.peer == nil ? "other" : "node"),
+        ])
     case .handedOver(let address, let owner):
-      base.logger.debug(
+      announcementRecorder.logger.debug(
         "address handed over",
         metadata: [
           LogKey.event: "handedOver", LogKey.ips: "\(address)",
@@ -154,12 +159,12 @@ struct Layer2EventRecorder: Sendable {
       case .addressInUse(let claim):
         (
           claim, EventReason.addressInUse,
-          "node \"\(node)\" is not announcing \(claim.address): the address is already in use by \(claim.host); if that host is a proxy ARP router, set spec.extensions.duplicateAddressDetection to Disabled in the L2Advertisement"
+          "node \"\(node)\" is not announcing \(claim.address): the address is already in use by \(claim.hostDescription); if that host is a proxy ARP router, set spec.extensions.duplicateAddressDetection to Disabled in the L2Advertisement"
         )
       case .addressConflict(let claim):
         (
           claim, EventReason.addressConflict,
-          "\(claim.host) is claiming \(claim.address), which node \"\(node)\" is announcing"
+          "\(claim.hostDescription) is claiming \(claim.address), which node \"\(node)\" is announcing"
         )
       case .splitBrain(let claim, let other):
         (
@@ -167,29 +172,29 @@ struct Layer2EventRecorder: Sendable {
           "\(claim.address) is announced by both node \"\(node)\" and node \"\(other)\" (or a host that impersonates it)"
         )
       }
-    base.logger.warning(
+    announcementRecorder.logger.warning(
       "another host is using the address",
       metadata: [
         LogKey.event: "\(reason.rawValue)", LogKey.ips: "\(claim.address)",
         LogKey.mac: "\(claim.macAddress)", LogKey.interface: "\(claim.interface)",
       ])
-    for key in keys { base.record(.warning, reason, message, on: services[key]) }
+    for key in keys { announcementRecorder.record(.warning, reason, message, on: services[key]) }
   }
 
   // MARK: Probes
 
   /// Counts a probe that the owner of an address did not answer.
   func recordUnansweredProbe(_ address: IPAddress) {
-    increment("metallb_layer2_unanswered_total", [("ip", "\(address)")])
+    incrementCounter("metallb_layer2_unanswered_total", dimensions: [("ip", "\(address)")])
   }
 
   /// Reports that a node whose speaker is down has stopped serving traffic.
   func recordNotServing(_ target: ServingProbePolicy.Target, on owner: Node?) {
-    base.logger.warning(
+    announcementRecorder.logger.warning(
       "a node whose speaker is down no longer serves traffic; moving its addresses",
       metadata: [LogKey.node: "\(target.owner)", LogKey.service: "\(target.service)"])
     guard let owner else { return }
-    base.recorder.record(
+    announcementRecorder.recorder.record(
       .warning, reason: EventReason.nodeNotServing.rawValue,
       "the speaker on node \"\(target.owner)\" is down and Service \(target.service) no longer responds through that node, so other nodes take over its addresses",
       on: owner)
@@ -197,18 +202,18 @@ struct Layer2EventRecorder: Sendable {
 
   /// Reports that this node's kernel answers ARP requests for the address of a Service.
   func record(
-    _ exposure: KernelAddresses.Exposure, of address: IPAddress, service: NamespacedName,
+    _ exposure: KernelAddresses.ARPExposure, of address: IPAddress, service: NamespacedName,
     on object: Node
   ) {
     let message =
       "the kernel of node \"\(node)\" responds to ARP requests for \(address) (Service \(service)) on \(exposure.link) because the address is assigned to \(exposure.interface) and arp_ignore is \(exposure.arpIgnore), so clients may not reach the announcing node: run kube-proxy in nftables mode, enable strictARP in IPVS mode, or set net.ipv4.conf.all.arp_ignore to 1"
-    base.logger.warning(
+    announcementRecorder.logger.warning(
       "the kernel is responding to ARP requests for Service addresses",
       metadata: [
         LogKey.service: "\(service)", LogKey.ips: "\(address)",
         LogKey.interface: "\(exposure.interface)",
       ])
-    base.recorder.record(
+    announcementRecorder.recorder.record(
       .warning, reason: EventReason.kernelAnswersARP.rawValue, message, on: object)
   }
 
@@ -216,7 +221,7 @@ struct Layer2EventRecorder: Sendable {
 
   /// Logs how many addresses this speaker is handing over to other speakers.
   func logHandover(addressCount count: Int) {
-    base.logger.info(
+    announcementRecorder.logger.info(
       "handing over addresses to other nodes",
       metadata: [LogKey.event: "handingOver", LogKey.count: "\(count)"])
   }
@@ -226,20 +231,20 @@ struct Layer2EventRecorder: Sendable {
   /// - Parameter isLastSpeaker: Whether no other speaker is alive.
   func recordShutdown(withdrawing announced: [NamespacedName: [IPAddress]], isLastSpeaker: Bool) {
     for (key, addresses) in announced {
-      base.updateMetric(of: key, from: addresses, to: [])
+      announcementRecorder.updateMetric(of: key, from: addresses, to: [])
       guard isLastSpeaker else { continue }
-      base.record(
+      announcementRecorder.record(
         .warning, .serviceWithdrawn,
         "no longer announced from node \"\(node)\": its speaker is shutting down and no other speaker is running",
         on: services[key])
     }
     if !announced.isEmpty {
-      base.logger.info(
+      announcementRecorder.logger.info(
         "withdrew all announcements", metadata: [LogKey.services: "\(announced.count)"])
     }
   }
 }
 
 extension AddressClaim {
-  fileprivate var host: String { "host \(macAddress) on interface \(interface)" }
+  fileprivate var hostDescription: String { "host \(macAddress) on interface \(interface)" }
 }

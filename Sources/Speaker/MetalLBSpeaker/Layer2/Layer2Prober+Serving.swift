@@ -10,9 +10,9 @@ import Timekeeping
 /// Sends the TCP probes, and uses gossip to report address owners whose speaker is down and whose node no longer serves
 /// traffic.
 extension Layer2Prober {
-  func updateAbsences() {
-    let absences = gossip.servingSummary?.absences ?? [:]
-    enqueue(updateServingProbes { $0.setAbsences(absences) }, isUrgent: true)
+  func updateUnavailableSpeakers() {
+    let absences = gossip.servingSummary?.unavailableSpeakers ?? [:]
+    enqueue(updateServingProbes { $0.updateUnavailableSpeakers(absences) }, isUrgent: true)
   }
 
   /// Adds probes to the backlog and wakes the workers that send them.
@@ -57,7 +57,7 @@ extension Layer2Prober {
       let value = change(&state.servingProbes)
       let failed = state.servingProbes.failedOwners
       // Hold the lock so that changes are published in order.
-      if failed != before { gossip.updateMetadata { $0.serving.setFailedOwners(failed) } }
+      if failed != before { gossip.updateMetadata { $0.servingStatus.setFailedOwners(failed) } }
       return value
     }
   }

@@ -19,9 +19,9 @@ final class Layer2Prober: Reconciler {
 
   enum Key: Hashable, Sendable {
     /// Send the ARP or NDP probes that are due.
-    case owners
+    case ownerProbes
     /// Read from gossip which speakers are down.
-    case absences
+    case unavailableSpeakers
     /// Add a TCP probe to the backlog once its delay has passed.
     case due(Probe)
     /// Send the next TCP probe of a kind in the backlog. The number of these keys limits the concurrency of each kind.
@@ -79,7 +79,7 @@ final class Layer2Prober: Reconciler {
   }
 
   var watches: [Watch<Key>] {
-    [Watch { [gossip] enqueue in gossip.onChange { enqueue(.absences) } }]
+    [Watch { [gossip] enqueue in gossip.onChange { enqueue(.unavailableSpeakers) } }]
   }
 
   func waitUntilReady() async throws {
@@ -104,16 +104,16 @@ final class Layer2Prober: Reconciler {
     let now = time.now
     let probes = state.withLock { state in
       state.ownerProbes.setTarget(for: snapshot.key, to: ownerTarget, now: now)
-      return state.servingProbes.setTarget(target, of: snapshot.key)
+      return state.servingProbes.updateTarget(target, of: snapshot.key)
     }
-    if ownerTarget != nil { queue.add(.owners) }
+    if ownerTarget != nil { queue.add(.ownerProbes) }
     enqueue(probes, isUrgent: false)
   }
 
   func reconcile(_ key: Key) async throws -> ReconcileResult {
     switch key {
-    case .owners: return await probeOwners()
-    case .absences: updateAbsences()
+    case .ownerProbes: return await probeOwners()
+    case .unavailableSpeakers: updateUnavailableSpeakers()
     case .due(let probe): enqueue([probe], isUrgent: false)
     case .send(let kind, _): if await sendNextProbe(kind) { queue.add(key) }
     case .strictARP: return checkStrictARP()
@@ -161,7 +161,7 @@ final class Layer2Prober: Reconciler {
     let kernel = backend.kernelAddresses
     for service in informers.services.store.values where service.spec?.type == .loadBalancer {
       for address in informers.handledAddresses(of: service) {
-        guard let exposure = kernel.exposure(of: address) else { continue }
+        guard let exposure = kernel.arpExposure(of: address) else { continue }
         events.record(exposure, of: address, service: service.namespacedName, on: object)
         return .done
       }

@@ -57,7 +57,7 @@ extension Layer2Reconciler {
   }
 
   private func handleInterfaceChange() {
-    viewStore.update(backend.kernelAddresses)
+    viewStore.setKernelAddresses(backend.kernelAddresses)
     interfacesLoaded.open()
     publishInterfaces()
     for (name, outcome) in state.withLock({ Array($0.ownership.outcomes) }) {

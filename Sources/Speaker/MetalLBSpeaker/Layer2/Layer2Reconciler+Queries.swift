@@ -31,7 +31,7 @@ extension Layer2Reconciler {
       LinkProbeRequest(
         addresses: target.service.addresses, ports: connects ? target.ports : [],
         interfaces: target.service.layer2Interfaces))
-    if resolves { response.answer = neighbors(target.service.addresses, result) }
+    if resolves { response.answer = neighbors(for: target.service.addresses, from: result) }
     if connects { response.connection = result.connections.map { SpeakerResponse.Connection($0) } }
   }
 
@@ -60,7 +60,7 @@ extension Layer2Reconciler {
     let unseen = Set(view.cluster.nodes.keys).subtracting(members).sorted()
     status.unseen = unseen.isEmpty ? nil : Array(unseen.prefix(50))
     if let target {
-      let sent = backend.sentFrames(for: target.service.addresses)
+      let sent = backend.sentFrameCount(for: target.service.addresses)
       (status.gratuitousSent, status.requestsAnswered) = (sent.gratuitousFrames, sent.replies)
     }
     return status
@@ -81,7 +81,7 @@ extension Layer2Reconciler {
 
   /// Returns the hosts that replied. A link that was probed without a reply gets an entry with no host.
   private func neighbors(
-    _ addresses: [IPAddress], _ result: LinkProbeResult
+    for addresses: [IPAddress], from result: LinkProbeResult
   ) -> [SpeakerResponse.Neighbor] {
     let probed = backend.interfaces.compactMap(\.responderInterface)
       .filter { result.interfaces.contains($0.name) }

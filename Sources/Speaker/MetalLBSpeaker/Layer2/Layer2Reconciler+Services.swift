@@ -33,7 +33,7 @@ extension Layer2Reconciler {
     {
       statusWriter.schedule(name)
     }
-    if change.repliesWereLost { pauseGracefulRestart() }
+    if change.didReplyVerificationTimeOut { pauseGracefulRestart() }
     if change.isVerifyingReplies {
       queue.add(.service(name), after: GracefulRestartHelper.replyTimeout)
     }
@@ -93,9 +93,9 @@ extension Layer2Reconciler {
   }
 
   /// Returns how a previous owner left, or nil if it is still a working member.
-  private func departure(of node: String, from cluster: ClusterView) -> Takeover.Departure? {
+  private func departure(of node: String, from cluster: ClusterView) -> Layer2Move.Departure? {
     // A node without kube-proxy's rules counts as failed, although its speaker is running.
-    if cluster.kubeProxyFailedMembers.contains(node) { return Takeover.Departure() }
+    if cluster.kubeProxyFailedMembers.contains(node) { return Layer2Move.Departure() }
     // A restarting member counts as departed, because its addresses move if `onRestart` is `Move`.
     return cluster.members.contains(node) && cluster.restartingMembers[node] == nil
       ? nil : gossip.departure(of: node)
@@ -145,7 +145,7 @@ extension SpeakerInformers {
   /// Returns the addresses of a Service, or none if it belongs to another load balancer, which may use the same
   /// addresses on another network.
   func handledAddresses(of service: KubernetesAPI.Service) -> [IPAddress] {
-    guard service.spec?.loadBalancerClass == handledClass else { return [] }
+    guard service.spec?.loadBalancerClass == handledLoadBalancerClass else { return [] }
     return service.ingressIPs.compactMap { IPAddress($0)?.unmapped }
   }
 }

@@ -88,6 +88,6 @@ extension Layer2Reconciler: NodeStatusSource {
   func didLoseAccess() { gossip.updateMetadata { $0.capabilities.remove(.balancedOwnership) } }
 }
 
-extension Takeover {
+extension Layer2Move {
   var gapMilliseconds: Int64? { outage.map { Int64($0 / .milliseconds(1)) } }
 }

@@ -38,7 +38,7 @@ final class Layer2Reconciler: Advertiser {
 
   struct State {
     var ownership: Layer2Ownership
-    var moveHistory: TakeoverHistory
+    var moveHistory: Layer2MoveHistory
     var carrierLossDebouncer = CarrierLossDebouncer()
     /// The Services that this node stopped announcing because of a split brain, with the start time and whether the
     /// split brain has been reported.
@@ -91,7 +91,7 @@ final class Layer2Reconciler: Advertiser {
     gossipAddress = options.gossip?.bindAddress
     policy = Layer2Policy(
       node: options.nodeName, ignoresExclusionLabel: options.ignoresExclusionLabel,
-      refreshInterval: options.gratuitousInterval)
+      refreshInterval: options.gratuitousARPInterval)
     statusCache = NodeStatusCache(
       of: .allNodes, options: options, client: client, time: time, logger: manager.logger)
     statusWriter = statuses.makeWriter(for: statusCache)
@@ -102,14 +102,14 @@ final class Layer2Reconciler: Advertiser {
     state = Mutex(
       State(
         ownership: Layer2Ownership(policy: policy),
-        moveHistory: TakeoverHistory(startTime: time.wallClock)))
+        moveHistory: Layer2MoveHistory(startTime: time.wallClock)))
   }
 
   static func key(for service: NamespacedName) -> Key { .service(service) }
 
-  var protocolName: String { events.base.protocolName }
+  var protocolName: String { events.announcementRecorder.protocolName }
 
-  var services: [any ServiceLifecycle.Service] {
+  var backgroundServices: [any ServiceLifecycle.Service] {
     [statusCache.informer, BackendRunner(reconciler: self)]
   }
 

@@ -4,7 +4,7 @@ import Subprocess
 import Synchronization
 
 /// Records when a router had a route for the Service.
-final class Timeline: Sendable {
+final class RouteTimeline: Sendable {
   typealias Instant = ContinuousClock.Instant
 
   private struct Change {
@@ -31,7 +31,8 @@ final class Timeline: Sendable {
       return await withTaskGroup(of: Void.self) { group in
         group.addTask { [self] in
           do {
-            for try await line in output.strings() where line.contains("\(Topology.service)") {
+            for try await line in output.strings() where line.contains("\(Topology.serviceAddress)")
+            {
               record(isRouted: !line.contains("Deleted") && !line.contains("DELROUTE"))
             }
           } catch {

@@ -14,7 +14,7 @@ struct Response: Equatable {
 }
 
 /// A client for a service that listens on loopback.
-struct ServedEndpoint {
+struct EndpointClient {
   let client: HTTPClient
   let baseURL: String
 
@@ -37,7 +37,7 @@ struct ServedEndpoint {
 /// Runs a service while `body` sends requests to it, then shuts it down gracefully.
 func withService(
   _ make: (_ onListening: @escaping @Sendable (Int) async -> Void) -> any Service,
-  tls: TLSConfiguration? = nil, _ body: (ServedEndpoint) async throws -> Void
+  tls: TLSConfiguration? = nil, _ body: (EndpointClient) async throws -> Void
 ) async throws {
   let (ports, continuation) = AsyncStream<Int>.makeStream()
   let service = make { continuation.yield($0) }
@@ -52,7 +52,7 @@ func withService(
       tasks.addTask { try await group.run() }
       for await port in ports {
         let base = "\(tls == nil ? "http" : "https")://127.0.0.1:\(port)"
-        try await body(ServedEndpoint(client: client, baseURL: base))
+        try await body(EndpointClient(client: client, baseURL: base))
         await group.triggerGracefulShutdown()
         return
       }

@@ -4,7 +4,7 @@ import Testing
 @testable import Layer2
 
 /// Tests replying on behalf of a node whose speaker is temporarily down.
-@Suite struct AssistanceTests {
+@Suite struct RepliesForOwnerTests {
   private let start = ContinuousClock.now
   private let ipv4Address = IPAddress("10.98.0.150") ?? .v4(.unspecified)
   private let ipv6Address = IPAddress("fd98::1000") ?? .v4(.unspecified)
@@ -16,8 +16,8 @@ import Testing
       ResponderInterface(
         index: 1, name: "eth0", macAddress: mac(0x0d),
         linkLocalAddress: try ipv6("fe80::ff:fe00:d")), now: start)
-    responder.assist(ipv4Address, on: .all, as: owner)
-    responder.assist(ipv6Address, on: .all, as: owner)
+    responder.respond(for: ipv4Address, on: .all, onBehalfOf: owner)
+    responder.respond(for: ipv6Address, on: .all, onBehalfOf: owner)
     return responder
   }
 
@@ -43,7 +43,7 @@ import Testing
       decoding: reply.span.bytes.extracting(EthernetHeader.length..<reply.count))
     #expect(packet.senderHardwareAddress == mac(0x0e))
     #expect(packet.operation == .reply)
-    #expect(responder.assists(ipv4Address) && !responder.owns(ipv4Address))
+    #expect(responder.isRespondingForOwner(of: ipv4Address) && !responder.owns(ipv4Address))
   }
 
   @Test func `A neighbor advertisement also has the owner's MAC address`() throws {
@@ -88,7 +88,7 @@ import Testing
 
   @Test func `Replies on the owner's behalf stop at the deadline after it returns`() throws {
     var responder = try responder()
-    responder.endAssistance(ipv4Address, until: start + .seconds(3))
+    responder.stopRespondingForOwner(of: ipv4Address, deadline: start + .seconds(3))
     #expect(!(try sendRequest(&responder, at: .seconds(2))).isEmpty)
     _ = responder.takeDueProbes(now: start + .seconds(3))
     #expect(try sendRequest(&responder, at: .seconds(3)).isEmpty)
@@ -102,15 +102,15 @@ import Testing
       .encodeFrame(to: .broadcast, into: &frame)
     var reply: [UInt8] = []
     _ = responder.handleFrame(frame.span.bytes, receivedOn: 1, now: start, into: &reply)
-    #expect(responder.assists(ipv4Address))
+    #expect(responder.isRespondingForOwner(of: ipv4Address))
     // The owner's MAC address may have changed, so its first frame is sufficient.
-    responder.endAssistance(ipv4Address, until: start + .seconds(3))
-    #expect(!responder.assists(ipv4Address))
+    responder.stopRespondingForOwner(of: ipv4Address, deadline: start + .seconds(3))
+    #expect(!responder.isRespondingForOwner(of: ipv4Address))
 
-    responder.assist(ipv4Address, on: .all, as: owner)
-    responder.endAssistance(ipv4Address, until: start + .seconds(3))
-    #expect(responder.assists(ipv4Address))
+    responder.respond(for: ipv4Address, on: .all, onBehalfOf: owner)
+    responder.stopRespondingForOwner(of: ipv4Address, deadline: start + .seconds(3))
+    #expect(responder.isRespondingForOwner(of: ipv4Address))
     _ = responder.handleFrame(frame.span.bytes, receivedOn: 1, now: start, into: &reply)
-    #expect(!responder.assists(ipv4Address))
+    #expect(!responder.isRespondingForOwner(of: ipv4Address))
   }
 }

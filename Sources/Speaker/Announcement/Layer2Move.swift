@@ -3,7 +3,7 @@ package import MetalLBAPI
 package import NetworkAddresses
 
 /// A record of a Service's move from another node to this node.
-package struct Takeover: Sendable, Hashable {
+package struct Layer2Move: Sendable, Hashable {
   package var service: NamespacedName
   package var addresses: [IPAddress]
   /// The node that previously announced the Service.
@@ -45,13 +45,13 @@ extension Layer2Ownership.Change {
 }
 
 /// The recent moves to this node, and the latest move of each Service that this node announces.
-package struct TakeoverHistory: Sendable {
+package struct Layer2MoveHistory: Sendable {
   package static let capacity = 128
 
   package let startTime: Timestamp
   /// The recent moves, oldest first.
-  package private(set) var moves: [Takeover] = []
-  private var latestByService: [NamespacedName: Takeover] = [:]
+  package private(set) var moves: [Layer2Move] = []
+  private var latestByService: [NamespacedName: Layer2Move] = [:]
   /// The time of the first announcement of each Service that this node has announced since startup and whose previous
   /// owner is still unknown.
   private var initialAnnouncementTimes: [NamespacedName: Timestamp] = [:]
@@ -59,7 +59,7 @@ package struct TakeoverHistory: Sendable {
   package init(startTime: Timestamp) { self.startTime = startTime }
 
   /// The move of the Service to this node, or nil if it had no previous owner or is not announced here.
-  package subscript(service: NamespacedName) -> Takeover? { latestByService[service] }
+  package subscript(service: NamespacedName) -> Layer2Move? { latestByService[service] }
 
   /// Updates the history with the result of reconciling a Service.
   ///
@@ -71,8 +71,8 @@ package struct TakeoverHistory: Sendable {
   package mutating func record(
     _ change: Layer2Ownership.Change, of service: NamespacedName,
     now: (instant: ContinuousClock.Instant, time: Timestamp),
-    departure: (String) -> Takeover.Departure?, isDrained: (String) -> Bool
-  ) -> Takeover? {
+    departure: (String) -> Layer2Move.Departure?, isDrained: (String) -> Bool
+  ) -> Layer2Move? {
     guard change.outcome.announcement != nil else {
       latestByService[service] = nil
       initialAnnouncementTimes[service] = nil
@@ -91,7 +91,7 @@ package struct TakeoverHistory: Sendable {
     } else {
       cause = isDrained(previous) ? .drain : .configuration
     }
-    let move = Takeover(
+    let move = Layer2Move(
       service: service, addresses: change.addresses, previousOwner: previous, cause: cause,
       time: now.time,
       outage: outage)
@@ -104,19 +104,19 @@ package struct TakeoverHistory: Sendable {
   /// - Returns: The move, or nil if the Service did not move to this node.
   package mutating func recordInitialOwner(
     of service: NamespacedName, addresses: [IPAddress], previous: String?
-  ) -> Takeover? {
+  ) -> Layer2Move? {
     guard let time = initialAnnouncementTimes.removeValue(forKey: service), let previous else {
       return nil
     }
     // The other node answered until this one took over, so there was no gap.
-    let move = Takeover(
+    let move = Layer2Move(
       service: service, addresses: addresses, previousOwner: previous, cause: .start, time: time,
       outage: .zero)
     add(move)
     return move
   }
 
-  private mutating func add(_ move: Takeover) {
+  private mutating func add(_ move: Layer2Move) {
     latestByService[move.service] = move
     moves.append(move)
     if moves.count > Self.capacity { moves.removeFirst() }

@@ -6,14 +6,14 @@ import Testing
 
 @testable import Announcement
 
-@Suite struct TakeoverHistoryTests {
+@Suite struct Layer2MoveHistoryTests {
   private static let web = NamespacedName(namespace: "shop", name: "web")
   private let start = ContinuousClock.now
   private let wallClockTime = Timestamp(seconds: 1_800_000_000)
   private let address = IPAddress("192.0.2.8") ?? .v4(.unspecified)
 
-  private func change(
-    _ before: Layer2Ownership.Outcome?, _ outcome: Layer2Ownership.Outcome? = nil
+  private func ownershipChange(
+    from before: Layer2Ownership.Outcome?, to outcome: Layer2Ownership.Outcome? = nil
   ) -> Layer2Ownership.Change {
     let announced = Layer2Ownership.Outcome.announced(
       Layer2Announcement(
@@ -26,9 +26,9 @@ import Testing
   }
 
   private func record(
-    _ history: inout TakeoverHistory, _ change: Layer2Ownership.Change,
-    departure: Takeover.Departure? = nil, isDrained: Bool = false
-  ) -> Takeover? {
+    _ history: inout Layer2MoveHistory, _ change: Layer2Ownership.Change,
+    departure: Layer2Move.Departure? = nil, isDrained: Bool = false
+  ) -> Layer2Move? {
     history.record(
       change, of: Self.web, now: (start + .seconds(10), wallClockTime),
       departure: { _ in departure },
@@ -37,20 +37,22 @@ import Testing
 
   @Test func `The cause of a move is derived from the previous owner's state`() throws {
     let ownedByOther = Layer2Ownership.Outcome.withheld(.ownedByOtherNode("worker-1"))
-    var history = TakeoverHistory(startTime: wallClockTime)
+    var history = Layer2MoveHistory(startTime: wallClockTime)
     let death = try #require(
       record(
-        &history, change(ownedByOther), departure: .init(lastSeen: start + .milliseconds(9_260))))
+        &history, ownershipChange(from: ownedByOther),
+        departure: .init(lastSeen: start + .milliseconds(9_260))))
     #expect(death.cause == .death)
     #expect(death.previousOwner == "worker-1")
     #expect(death.outage == .milliseconds(740))
     let gracefulLeave = record(
-      &history, change(ownedByOther),
+      &history, ownershipChange(from: ownedByOther),
       departure: .init(isGraceful: true, lastSeen: start + .seconds(10)))
     #expect(gracefulLeave?.cause == .handover)
-    #expect(record(&history, change(ownedByOther), departure: .init())?.outage == nil)
-    #expect(record(&history, change(ownedByOther), isDrained: true)?.cause == .drain)
-    let change = record(&history, change(ownedByOther))
+    #expect(
+      record(&history, ownershipChange(from: ownedByOther), departure: .init())?.outage == nil)
+    #expect(record(&history, ownershipChange(from: ownedByOther), isDrained: true)?.cause == .drain)
+    let change = record(&history, ownershipChange(from: ownedByOther))
     #expect(change?.cause == .configuration)
     #expect(change?.outage == .zero)
     #expect(history.moves.count == 5)
@@ -58,19 +60,19 @@ import Testing
   }
 
   @Test func `A first announcement is not a move, and a withdrawal clears the current move`() {
-    var history = TakeoverHistory(startTime: wallClockTime)
-    #expect(record(&history, change(.withheld(.noUsableEndpoint))) == nil)
+    var history = Layer2MoveHistory(startTime: wallClockTime)
+    #expect(record(&history, ownershipChange(from: .withheld(.noUsableEndpoint))) == nil)
     #expect(history.moves.isEmpty)
     let ownedByOther = Layer2Ownership.Outcome.withheld(.ownedByOtherNode("worker-1"))
-    _ = record(&history, change(ownedByOther))
-    #expect(record(&history, change(nil, ownedByOther)) == nil)
+    _ = record(&history, ownershipChange(from: ownedByOther))
+    #expect(record(&history, ownershipChange(from: nil, to: ownedByOther)) == nil)
     #expect(history[Self.web] == nil)
     #expect(history.moves.count == 1)
   }
 
   @Test func `The previous owner at startup is recorded only once`() {
-    var history = TakeoverHistory(startTime: wallClockTime)
-    #expect(record(&history, change(nil)) == nil)
+    var history = Layer2MoveHistory(startTime: wallClockTime)
+    #expect(record(&history, ownershipChange(from: nil)) == nil)
     let move = history.recordInitialOwner(of: Self.web, addresses: [address], previous: "worker-2")
     #expect(move?.cause == .start)
     #expect(move?.time == wallClockTime)
@@ -81,14 +83,15 @@ import Testing
 
   @Test func `The history drops the oldest moves but keeps each Service's current move`() {
     let ownedByOther = Layer2Ownership.Outcome.withheld(.ownedByOtherNode("worker-1"))
-    var history = TakeoverHistory(startTime: wallClockTime)
+    var history = Layer2MoveHistory(startTime: wallClockTime)
     for number in 0..<200 {
       let service = NamespacedName(namespace: "shop", name: "web-\(number)")
       _ = history.record(
-        change(ownedByOther), of: service, now: (start, wallClockTime), departure: { _ in nil },
+        ownershipChange(from: ownedByOther), of: service, now: (start, wallClockTime),
+        departure: { _ in nil },
         isDrained: { _ in false })
     }
-    #expect(history.moves.count == TakeoverHistory.capacity)
+    #expect(history.moves.count == Layer2MoveHistory.capacity)
     #expect(history[NamespacedName(namespace: "shop", name: "web-0")] != nil)
   }
 }
