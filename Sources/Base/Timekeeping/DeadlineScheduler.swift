@@ -14,7 +14,7 @@ final class DeadlineScheduler: Sendable {
 
   private let state = Mutex(State())
 
-  /// Schedules a callback, and returns an ID that can be passed to ``removeInterface(at:)``.
+  /// Schedules a callback, and returns an ID that can be passed to ``remove(_:)``.
   func add(
     _ deadline: ContinuousClock.Instant, _ expire: @escaping @Sendable () -> Void
   ) -> UInt64 {

@@ -41,7 +41,7 @@ package final class ConfigurationStateWriter: Sendable {
   /// The retry interval while the CRD is not installed.
   private static let retryInterval = Duration.seconds(60)
 
-  /// Sends an event after each ``setHostRulesFailure(_:)``.
+  /// Sends an event after each ``report(_:)``.
   package let assessmentUpdates = EventSource<Void>()
   private let component: Component
   private let name: NamespacedName

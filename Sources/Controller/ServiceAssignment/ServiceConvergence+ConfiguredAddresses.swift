@@ -4,7 +4,7 @@ package import KubernetesAPI
 import MetalLBAPI
 package import NetworkAddresses
 
-/// The rules for addresses that are configured on node interfaces (``NodeInterfaceAddresses``).
+/// The rules for addresses that are configured on node interfaces (`NodeInterfaceAddresses`).
 extension ServiceConvergence {
   /// An address configured on more than this many nodes is treated as an anycast address, which any node may announce.
   private static let anycastNodeThreshold = 16

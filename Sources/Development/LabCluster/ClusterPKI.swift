@@ -11,7 +11,7 @@ internal import Timekeeping
 /// | `ca.crt` | the CA certificate, whose key is discarded |
 /// | `NAME.crt`, `NAME.caKey` | the certificate and key of the API server and of each account |
 /// | `NAME.conf` | a self-contained kubeconfig |
-/// | `accounts.caKey`, `accounts.pub` | the key pair that signs service account tokens |
+/// | `accounts.key`, `accounts.pub` | the key pair that signs service account tokens |
 package struct ClusterPKI: Sendable {
   private static let certificateLifetimeSeconds: Int64 = 30 * 86_400
 

@@ -4,7 +4,7 @@ package import KubernetesAPI
 /// compare against the written object instead of a stale one.
 ///
 /// Register each write before sending it, because the informer may deliver the result, or even a later deletion, before
-/// the response arrives. Call ``observeService(_:using:)`` from the informer's handler.
+/// the response arrives. Call ``observe(_:_:)`` from the informer's handler.
 ///
 /// Read the informer's store while holding the lock that protects this value. Otherwise, the informer could deliver a
 /// write after the store is read but before this value is read, and neither would contain the write.

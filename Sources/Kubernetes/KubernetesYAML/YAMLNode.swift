@@ -1,4 +1,4 @@
-/// A syntax node of a YAML text, with the line on which it starts. ``KubernetesAPI/JSONValue`` represents the resolved
+/// A syntax node of a YAML text, with the line on which it starts. `JSONValue` represents the resolved
 /// value.
 package struct YAMLNode: Sendable {
   package enum Content: Sendable {

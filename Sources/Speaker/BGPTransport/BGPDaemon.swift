@@ -171,7 +171,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
 
   // MARK: Lifecycle
 
-  /// Runs the sessions until graceful shutdown, then closes any that are still open, using ``BGPShutdownMode/restart``.
+  /// Runs the sessions until graceful shutdown, then closes any that are still open, using `BGPShutdownMode.restart`.
   ///
   /// Throws if the network namespace cannot be entered.
   package func run() async throws {

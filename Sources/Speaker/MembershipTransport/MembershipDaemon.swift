@@ -80,7 +80,7 @@ package final class MembershipDaemon: ServiceLifecycle.Service {
     updateDesiredState { $0.areKernelProbesEnabled = isEnabled }
   }
 
-  /// Sets whether a silent node is declared dead without waiting for ``MemberlistParameters/unreachableTimeout``.
+  /// Sets whether a silent node is declared dead without waiting for `MemberlistParameters.unreachableTimeout`.
   package func setFastFailover(_ isEnabled: Bool) {
     guard desiredState.withLock({ $0.isFastFailoverEnabled }) != isEnabled else { return }
     updateDesiredState { $0.isFastFailoverEnabled = isEnabled }

@@ -6,7 +6,7 @@ import ServiceLifecycle
 import Synchronization
 import Timekeeping
 
-/// Restricts the EndpointSlice informer to the Services that the speaker needs, following ``EndpointSliceWatchPolicy``.
+/// Restricts the EndpointSlice informer to the Services that the speaker needs, following `EndpointSliceWatchPolicy`.
 final class EndpointSliceFilter: ServiceLifecycle.Service {
   private let services: Informer<KubernetesAPI.Service>
   private let slices: Informer<EndpointSlice>

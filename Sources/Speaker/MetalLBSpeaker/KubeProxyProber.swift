@@ -8,7 +8,7 @@ import Timekeeping
 
 /// Checks whether kube-proxy works on this node, and whether it has programmed the rules for new addresses.
 ///
-/// This is the I/O layer around ``KubeProxyHealth`` and ``KubeProxySyncGate``. ``NodeStateReconciler`` runs the checks.
+/// This is the I/O layer around `KubeProxyHealth` and `KubeProxySyncGate`. ``NodeStateReconciler`` runs the checks.
 final class KubeProxyProber: Sendable {
   /// The Service whose endpoints are the API servers.
   static let apiService = NamespacedName(namespace: "default", name: "kubernetes")

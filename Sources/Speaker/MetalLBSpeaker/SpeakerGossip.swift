@@ -109,7 +109,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   }
 
   /// The nodes on which neither the speaker nor the kernel responds, with the time at which each was last seen. See
-  /// ``MembershipView/deadNodes``.
+  /// `MembershipView.deadNodes`.
   var deadNodes: [String: ContinuousClock.Instant] { state.withLock { $0.view?.deadNodes ?? [:] } }
 
   /// The members that have missed a probe and have not refuted the suspicion yet.

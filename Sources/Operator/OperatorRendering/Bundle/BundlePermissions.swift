@@ -33,7 +33,7 @@ struct BundlePermissions {
     standaloneObjects = unbound + objects.filter { $0.resource == Role.resource } + bindings
   }
 
-  /// Clears the `matching` field of the subjects in the installation's namespace. They then refer to whichever
+  /// Clears the `namespace` field of the subjects in the installation's namespace. They then refer to whichever
   /// namespace OLM creates the binding in.
   private static func removingSubjectNamespaces(
     from binding: RenderedObject, matching: String

@@ -8,7 +8,7 @@ import NetworkAddresses
 /// ```
 /// prerouting  -200  connection tracking
 ///             -150  prerouting  sends packets without a conntrack entry to the chain of their address
-///                   policy-N    forwards them to the next node, as a ``HandoverPolicy`` specifies
+///                   policy-N    forwards them to the next node, as a `HandoverPolicy` specifies
 ///             -100  kube-proxy translates connections to Services
 /// forward        0  forward     drops those that were neither forwarded nor translated
 /// ```

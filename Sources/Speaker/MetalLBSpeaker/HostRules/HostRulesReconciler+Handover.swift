@@ -10,7 +10,7 @@ import NetworkAddresses
 import Synchronization
 import Timekeeping
 
-/// Performs the I/O for `connectionHandover`. ``HandoverPlanner`` makes the decisions.
+/// Performs the I/O for `connectionHandover`. `HandoverPlanner` makes the decisions.
 extension HostRulesReconciler {
   struct HandoverState {
     var changedServices: Set<NamespacedName> = []

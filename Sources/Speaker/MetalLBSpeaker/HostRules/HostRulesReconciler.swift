@@ -23,7 +23,7 @@ final class HostRulesReconciler: Reconciler {
     case proxyMode
     /// Updates the ``HostTable``.
     case hostTable
-    /// Updates the ``HandoverTable`` of each family, and publishes this node's ``HandoverStatus``.
+    /// Updates the ``HandoverTable`` of each family, and publishes this node's `HandoverStatus`.
     case handoverTables
     /// Reads this node's links and open connections.
     case connections

@@ -11,8 +11,8 @@ import Timekeeping
 
 /// Runs the slow checks for ``Layer2Reconciler``, so that they never delay an announcement.
 ///
-/// This node probes each Service that it would take over if the current owner failed. ``OwnerProbeSchedule`` schedules
-/// the ARP and NDP probes of their owners. ``ServingProbePolicy`` schedules the TCP probes that detect when an owner
+/// This node probes each Service that it would take over if the current owner failed. `OwnerProbeSchedule` schedules
+/// the ARP and NDP probes of their owners. `ServingProbePolicy` schedules the TCP probes that detect when an owner
 /// whose speaker is down no longer serves traffic.
 final class Layer2Prober: Reconciler {
   typealias Probe = ServingProbePolicy.Probe
@@ -169,7 +169,7 @@ final class Layer2Prober: Reconciler {
     return .requeue(after: Self.kernelPollInterval)
   }
 
-  /// Updates the ``AnnouncedLinks`` in this node's gossip metadata.
+  /// Updates the `AnnouncedLinks` in this node's gossip metadata.
   private func publishLinkAddresses() throws -> ReconcileResult {
     guard let gossipAddress, let view = viewStore.current else { return .done }
     // The addresses of a VRRP interface move between hosts, so they do not show that this node is alive.
