@@ -113,7 +113,7 @@ extension MembershipStateMachine {
 
   mutating func handleGossipTick(_ context: inout EventContext<some RandomNumberGenerator>) {
     periodicTimers.scheduleNext(.gossip, parameters.gossipInterval, &context)
-    guard !broadcastQueue.isEmpty else { return }
+    guard !broadcastQueue.isEmpty || isFastRejoinEnabled else { return }
     let now = context.now
     let receivers = table.randomRecords(parameters.gossipNodes, using: &context.generator) {
       record in
@@ -123,6 +123,10 @@ extension MembershipStateMachine {
       case .dead: return now - record.stateChangeTime <= parameters.gossipToTheDeadTime
       case .left: return false
       }
+    }
+    // Because the receivers are random, a dead member gets only a few of these per interval, whatever the cluster size.
+    for receiver in receivers where isFastRejoinEnabled && receiver.member.state == .dead {
+      resendSuspicion(to: receiver.member, &context)
     }
     for receiver in receivers {
       let broadcasts = takeBroadcasts(reservingBytes: 0)

@@ -84,7 +84,8 @@ extension MembershipStateMachine {
     context.append(.send(datagram, to: address))
   }
 
-  private mutating func resendSuspicion(
+  /// Sends a suspicion to the suspected or dead member itself, which refutes it if it is alive.
+  mutating func resendSuspicion(
     to member: Member, _ context: inout EventContext<some RandomNumberGenerator>
   ) {
     let incarnation = table[member.name]?.member.incarnation ?? member.incarnation

@@ -27,6 +27,7 @@ package final class MembershipDaemon: ServiceLifecycle.Service {
     var keys: [GossipKey]?
     var areKernelProbesEnabled: Bool?
     var isFastFailoverEnabled = false
+    var isFastRejoinEnabled = false
     var linkAddresses: [String: Set<MemberAddress>] = [:]
     var loop: MembershipEventLoop?
   }
@@ -84,6 +85,12 @@ package final class MembershipDaemon: ServiceLifecycle.Service {
   package func setFastFailover(_ isEnabled: Bool) {
     guard desiredState.withLock({ $0.isFastFailoverEnabled }) != isEnabled else { return }
     updateDesiredState { $0.isFastFailoverEnabled = isEnabled }
+  }
+
+  /// Sets whether recently dead members are contacted continuously, so that they rejoin as soon as an outage ends.
+  package func setFastRejoin(_ isEnabled: Bool) {
+    guard desiredState.withLock({ $0.isFastRejoinEnabled }) != isEnabled else { return }
+    updateDesiredState { $0.isFastRejoinEnabled = isEnabled }
   }
 
   /// Sets each member's addresses on the links where it announces. Kernel probes are also sent to these addresses.

@@ -179,6 +179,7 @@ actor MembershipEventLoop {
     if let metadata = desired.metadata { try? setMetadata(metadata) }
     stateMachine?.setLinkAddresses(desired.linkAddresses)
     stateMachine?.setFastFailover(desired.isFastFailoverEnabled)
+    stateMachine?.isFastRejoinEnabled = desired.isFastRejoinEnabled
     if let isEnabled = desired.areKernelProbesEnabled { setKernelProbesEnabled(isEnabled) }
     if let peers = desired.peers { setPeers(peers.addresses, names: peers.names) }
   }

@@ -145,6 +145,11 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     state.withLock { $0.daemon }?.setFastFailover(isEnabled)
   }
 
+  /// Sets whether a node that was declared dead rejoins within about a second after its outage ends.
+  func setFastRejoin(_ isEnabled: Bool) {
+    state.withLock { $0.daemon }?.setFastRejoin(isEnabled)
+  }
+
   /// Publishes this node's addresses on the links where it announces, and probes silent nodes on those links.
   func setAnnouncedLinks(_ links: AnnouncedLinks) {
     state.withLock { $0.announcedLinks = links }

@@ -71,6 +71,31 @@ struct NodeFailureDetectorTests {
     #expect(simulation.allReportHealth(1, \.isDead) == staysOn)
   }
 
+  @Test(arguments: [2, 3, 5, 30], 0..<5)
+  func `With fast rejoin, an isolated node is alive again within a second after a long outage`(
+    count: Int, seed: Int
+  ) throws {
+    var simulation = try makeCluster(count, seed: seed, unreachableTimeout: .zero)
+    for node in 0..<count {
+      simulation.callStateMachine(of: node) { stateMachine, _, _ in
+        stateMachine.isFastRejoinEnabled = true
+        return []
+      }
+    }
+    let others = Array(1..<count)
+    simulation.network.partition([0], from: others)
+    simulation.run(for: .seconds(9))
+    #expect(simulation.allReportHealth(0, \.isDead))
+    simulation.network.heal()
+    try simulation.run(
+      until: { simulation in
+        others.allSatisfy {
+          simulation.nodes[$0].presentMembers.contains("node0")
+            && simulation.health(seenBy: $0, of: 0) == nil
+        }
+      }, within: .seconds(1))
+  }
+
   @Test(arguments: [2, 3, 5], 0..<5)
   func `A crashed speaker is reported as down until it restarts`(count: Int, seed: Int) throws {
     var simulation = try makeCluster(count, seed: seed)

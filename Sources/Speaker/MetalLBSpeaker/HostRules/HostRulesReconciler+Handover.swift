@@ -83,6 +83,8 @@ extension HostRulesReconciler {
     }
     if isFirstPass { queue.add(.connections) }
     gossip.setFastFailover(limitation == nil && rules.coversLayer2Services)
+    // A silent node has to rejoin before it is removed from the chains, or its connections are reset.
+    gossip.setFastRejoin(limitation == nil)
     if limitation != .starting { handoverStarted.open() }
     if limitation != previous {
       logger.log(
