@@ -24,7 +24,7 @@ struct RouteAdvertisementMeasurement: Sendable {
   var timeToTwoRouters: Duration
   var resourceUsage: ResourceUsage
 
-  /// The addresses of the speaker and the routers. The last router only detects when the speaker has loaded all routes.
+  /// The addresses of the speaker and the routers. The last router is used only to detect that all routes are loaded.
   private static let speakerAddress = IPv4Address(rawValue: 0xc000_0201)
   private static let routers = (11...14).map { IPv4Address(rawValue: 0xc000_0200 + $0) }
   /// The peer that sends the routes to GoBGP, which cannot read them from a file.

@@ -5,7 +5,7 @@ import MetalLBAPI
 /// One version of a pool that is valid on its own.
 struct PoolVersion: Sendable, Hashable {
   var pool: ParsedPool
-  /// The legacy form, which specifies its own protocol. Nil for a pool that advertisements select.
+  /// The legacy definition, including its protocol. Nil for an IPAddressPool.
   var legacy: LegacyPool?
   /// The pool's name as an object. The name of a ConfigMap entry may not be a valid object name.
   var objectName: String

@@ -50,7 +50,7 @@ package struct BGPSessionState: KubernetesResource {
   package struct Extensions: Codable, Sendable, Hashable {
     /// When `bgpStatus` last changed.
     package var since: Timestamp?
-    /// Why the last session went down, including the field to change.
+    /// Why the last session went down, and which configuration field to correct.
     package var lastError: String?
     /// The error on this node that prevents BFD from working.
     package var bfdError: String?

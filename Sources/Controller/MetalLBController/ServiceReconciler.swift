@@ -62,7 +62,7 @@ final class ServiceReconciler: Reconciler {
   let logger: Logger
   let state: Mutex<State>
   private let informers: ControllerInformers
-  private let configuration: ConfigurationReconciler
+  private let configurationReconciler: ConfigurationReconciler
   private let metrics: ControllerMetrics
 
   struct State {
@@ -93,7 +93,7 @@ final class ServiceReconciler: Reconciler {
     self.informers = informers
     services = informers.services.store
     namespace = options.namespace
-    self.configuration = configuration
+    self.configurationReconciler = configuration
     self.stateReconciler = stateReconciler
     self.client = client
     self.recorder = recorder
@@ -112,8 +112,8 @@ final class ServiceReconciler: Reconciler {
 
   var watches: [Watch<Key>] {
     [
-      .handling(configuration.changes) { [weak self] in self?.configure($0) },
-      .handling(configuration.assessments) { [weak self] in
+      .handling(configurationReconciler.changes) { [weak self] in self?.configure($0) },
+      .handling(configurationReconciler.assessments) { [weak self] in
         self?.updateOccupiedAddresses($0.occupiedAddresses)
       },
       .handling(informers.services) { [weak self] in self?.handleChange($0) },

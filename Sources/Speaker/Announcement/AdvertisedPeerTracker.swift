@@ -32,7 +32,7 @@ package struct AdvertisedPeerTracker: Sendable {
 
   /// Updates which peers have the routes of the announced Services, and returns the Services whose status changes.
   ///
-  /// - Parameter services: The Services to compare, whether announced or not, or nil for all Services.
+  /// - Parameter services: Limits the update to these Services, whether announced or not. Nil updates all Services.
   package mutating func update(
     _ present: [NamespacedName: Set<String>], of services: Set<NamespacedName>? = nil,
     now: ContinuousClock.Instant

@@ -58,7 +58,7 @@ package struct Layer2Policy: Sendable, Hashable {
       )
       let holders = cluster.nodesWithAddresses(of: service)
       if !holders.isEmpty {
-        // Only a node to which the address belongs may announce it.
+        // An address that is configured on node interfaces may be announced only by those nodes.
         candidates.removeAll { !holders.allContain($0.node) }
         (cachedElection, owners) = (nil, nil)
       }

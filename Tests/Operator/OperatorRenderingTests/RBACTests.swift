@@ -124,7 +124,7 @@ import Testing
     "controller leases.coordination.k8s.io": .source(
       "Controller/MetalLBController/MetalLBControllerService.swift", "LeaderElector("),
     "controller configurationstates.metallb.io": .source(
-      "Controller/MetalLBController/ControllerInformers.swift", "states = Informer("),
+      "Controller/MetalLBController/ControllerInformers.swift", "speakerStates = Informer("),
     "controller configurationstates/status.metallb.io": .source(
       "Configuration/ConfigurationWatch/ConfigurationStateWriter.swift", "status"),
     "controller ipaddresspools/status.metallb.io": .source(

@@ -153,7 +153,7 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case unreachableFromLocalHost = "NotFromHere"
   /// `loadBalancerSourceRanges` does not include the machine that runs the command.
   case outsideSourceRanges = "OutsideSourceRanges"
-  /// The command runs on a node or in a Pod, so its connections do not use the announcement.
+  /// The command runs on a node or in a Pod, so its connections bypass ARP, NDP and BGP.
   case insideCluster = "InsideCluster"
   case onlyTCP = "OnlyTCP"
   /// `hostRules` is enabled, but the rules that make the address behave like a host are inactive on some nodes.
