@@ -49,7 +49,7 @@ extension Error {
   }
 }
 
-/// An error that supplies its own ``plainText``. Targets add this conformance to errors from packages that `Base` does
+/// An error that supplies its own `plainText`. Targets add this conformance to errors from packages that `Base` does
 /// not depend on.
 package protocol PlainTextError: Error {
   var plainDescription: String { get }

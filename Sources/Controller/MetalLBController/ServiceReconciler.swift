@@ -70,7 +70,7 @@ final class ServiceReconciler: Reconciler {
     var pendingWrites = PendingWrites<NamespacedName, Service>()
     var recentAssignments = RecentAssignments()
     var contentionTracker = StatusContentionTracker()
-    /// Whether ``Key/contentionTracker`` is scheduled.
+    /// Whether ``Key/contention`` is scheduled.
     var isContentionCheckScheduled = false
     /// The quarantined addresses listed in the ConfigurationState's status.
     var reportedQuarantines: Set<IPAddress> = []

@@ -57,7 +57,7 @@ final class OwnedObjects: Sendable {
 
   /// Watches all owned objects.
   ///
-  /// - Parameter handler: Called once ``object(managedFields:)`` reflects a change. It is also called when the repair of an object is
+  /// - Parameter handler: Called once ``object(_:)`` reflects a change. It is also called when the repair of an object is
   ///   postponed, with the delay after which to apply the object again.
   func watch(
     _ handler: @escaping @Sendable (ObjectKey, _ repairDelay: Duration?) -> Void

@@ -16,7 +16,7 @@ enum ShutdownCause: Sendable, Hashable {
 /// | Cause | Routers | Other speakers (layer 2) |
 /// |---|---|---|
 /// | the DaemonSet is deleted or being deleted | drop the routes immediately | take over the addresses |
-/// | the node shuts down or leaves (``SpeakerShutdownReason``) | shift traffic, then drop the routes | take over the addresses |
+/// | the node shuts down or leaves (`SpeakerShutdownReason`) | shift traffic, then drop the routes | take over the addresses |
 /// | anything else, such as an update or a crash | keep the routes until the restart | answer on its behalf until then |
 ///
 /// If the DaemonSet cannot be read, the deletion of the speaker's Pod is treated as an update.
