@@ -14,6 +14,7 @@ import json
 import os
 import pathlib
 import re
+import socket
 import ssl
 import statistics
 import subprocess
@@ -27,6 +28,7 @@ NAMESPACE, SERVER, NODE_ADDRESS = "metallb-system", "198.51.100.1", "198.51.100.
 SERVICES, LOAD_BALANCERS, NODES, SPEAKERS = 10_000, 100, 2_000, 50
 ROUNDS = int(os.environ.get("METALLB_TEST_ROUNDS", 3))
 TIME = "2026-01-01T00:00:00Z"
+ETHERTYPE_ARP, ARP_SENDER_ADDRESS = 0x0806, slice(28, 32)
 
 
 def shell(command):
@@ -222,6 +224,28 @@ def change_unrelated_objects():
             replace(f"/api/v1/nodes/n{i // 4 + 2}/status", "/status/conditions/3/lastHeartbeatTime", time.strftime("%FT%TZ", time.gmtime()))
 
 
+def announcement_delay(address):
+    """Creates a load balancer with an endpoint and an address, and returns the milliseconds until the speaker announces it."""
+    api, name = API(), f"new-{uuid.uuid4()}"
+    services, slices = "/api/v1/namespaces/default/services", "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices"
+    with socket.socket(socket.AF_PACKET, socket.SOCK_RAW) as listener:
+        listener.bind(("lan", ETHERTYPE_ARP))
+        listener.settimeout(30)
+        api("GET", "/version")  # Opens the connection.
+        start = time.monotonic()
+        api("POST", services, {"metadata": {"name": name}, "spec": {"type": "LoadBalancer", "ports": [{"port": 80}]}})
+        api("POST", slices, {"metadata": {"name": name, "labels": {"kubernetes.io/service-name": name}}, "addressType": "IPv4",
+                             "endpoints": [{"addresses": ["10.63.0.1"], "nodeName": "n1", "conditions": {"ready": True}}]})
+        api("PATCH", f"{services}/{name}/status", {"status": {"loadBalancer": {"ingress": [{"ip": address}]}}}, "application/merge-patch+json")
+        while listener.recv(100)[ARP_SENDER_ADDRESS] != socket.inet_aton(address):
+            pass
+        delay = time.monotonic() - start
+    api("DELETE", f"{services}/{name}")
+    api("DELETE", f"{slices}/{name}")
+    time.sleep(1)  # The speaker withdraws the address.
+    return delay * 1000
+
+
 def idle_cost(speaker):
     """Returns the speaker's private memory in MB, and its CPU time in 30 idle seconds."""
     cpu = cpu_seconds(speaker)
@@ -248,6 +272,8 @@ def measure_large(path):
         wait_until_idle(speaker)
         results["2,000 unrelated EndpointSlice changes and 500 node heartbeats: CPU time (s)"] = cpu_seconds(speaker) - cpu
         results["The same changes: data received (MB)"] = received_megabytes() - received
+        # Ten Services would count as a burst, after which the speaker stops filtering EndpointSlices.
+        results["Time to announce a new Service (ms)"] = statistics.median(announcement_delay(f"198.51.100.{i}") for i in range(210, 219))
     start = received_megabytes()
     with running(path, "controller"):
         results["Controller startup: data received (MB)"] = received_megabytes() - start

@@ -13,10 +13,11 @@ struct Comparison<Measurements> {
     _ measure: (Executable) async throws -> Measurements
   ) async throws {
     var runs = implementations.map { _ in [Measurements]() }
+    var order = Array(implementations.indices)
     for _ in 0..<rounds {
-      for (index, executable) in implementations.enumerated() {
-        runs[index].append(try await measure(executable))
-      }
+      for index in order { runs[index].append(try await measure(implementations[index])) }
+      // The API server's speed changes as it warms up and accumulates history, so a fixed order would bias the results.
+      order.reverse()
     }
     self.runs = runs
     print()

@@ -1,12 +1,15 @@
 /// A MetalLB implementation whose controller and speaker are measured.
 enum Implementation: Sendable, CustomStringConvertible {
   case ours
+  /// Another build of this project's `metallb` binary.
+  case baseline(binary: String)
   /// Upstream MetalLB. The directory contains the `controller` and `speaker` binaries.
   case upstream(directory: String)
 
   var description: String {
     switch self {
     case .ours: "This project"
+    case .baseline: "Baseline"
     case .upstream: "Upstream"
     }
   }
@@ -44,6 +47,9 @@ extension BenchmarkCluster {
     var arguments = arguments + ["--kubeconfig", kubeconfig, "--namespace", Self.namespace]
     switch implementation {
     case .ours: arguments.insert(command, at: 0)
+    case .baseline(let binary):
+      executable.binary = binary
+      arguments.insert(command, at: 0)
     case .upstream(let directory): executable.binary = "\(directory)/\(command)"
     }
     return try await executable.withProcess(

@@ -16,12 +16,15 @@ let directory = FileManager.default.temporaryDirectory.appending(
   path: "workload-benchmark-\(getpid())"
 ).path
 let executable = Executable(binary: "\(own)/metallb", directory: directory)
-let implementations: [Implementation] =
-  [.ours] + (environment["METALLB_UPSTREAM"].map { [.upstream(directory: $0)] } ?? [])
+let implementations = [
+  Implementation.ours,
+  environment["METALLB_BASELINE"].map(Implementation.baseline),
+  environment["METALLB_UPSTREAM"].map(Implementation.upstream),
+].compactMap { $0 }
 
 func measureBacklog(_ count: Int, _ cluster: BenchmarkCluster) async throws {
   let single = try await Comparison(
-    "Creating one Service on an idle controller", of: implementations
+    "Creating one Service on an idle controller", of: implementations, rounds: 3
   ) { try await LatencyMeasurement(200, $0, cluster) }
   single.printRow("Time to assign the address, p50", "ms") {
     $0.delays.milliseconds(percentile: 50)
