@@ -42,10 +42,15 @@ import Testing
       ])
   }
 
-  private func expectOnePodAccessWarning(sourceLocation: SourceLocation = #_sourceLocation) {
-    let warnings = log.lines.filter {
-      $0.level >= .warning && $0.metadata["kind"]?.hasPrefix("pods") == true
+  /// Waits for the warning, because a speaker that can list Pods may start announcing before its watch is rejected.
+  private func expectOnePodAccessWarning(sourceLocation: SourceLocation = #_sourceLocation)
+    async throws
+  {
+    @Sendable func isPodWarning(_ line: LogRecorder.Line) -> Bool {
+      line.level >= .warning && line.metadata["kind"]?.hasPrefix("pods") == true
     }
+    try await log.waitForLine(where: isPodWarning)
+    let warnings = log.lines.filter(isPodWarning)
     #expect(warnings.count == 1, "\(warnings)", sourceLocation: sourceLocation)
   }
 
@@ -58,7 +63,7 @@ import Testing
         speaker in
         try await speaker.waitUntilAnnouncing([fixture.address])
         await speaker.readinessChecks.wait(for: .configuration)
-        expectOnePodAccessWarning()
+        try await expectOnePodAccessWarning()
       }
     }
   }
@@ -73,7 +78,7 @@ import Testing
         try await log.waitForLine { $0.metadata["reason"] == "notOwner" }
         try await fixture.setNode(fixture.nodes[0], ready: false)
         try await second.waitUntilAnnouncing([fixture.address])
-        expectOnePodAccessWarning()
+        try await expectOnePodAccessWarning()
       }
     }
   }
@@ -93,7 +98,7 @@ import Testing
           try await leader.waitUntilAnnouncing([fixture.address])
           try await other.waitUntilAnnouncing([])
         }
-        expectOnePodAccessWarning()
+        try await expectOnePodAccessWarning()
       }
     }
   }
