@@ -21,6 +21,7 @@ import Testing
           subjects: [
             Subject(kind: "ServiceAccount", name: "reader", namespace: cluster.namespace)
           ]))
+      try await cluster.waitForRBAC()
       let authorizer = MetricsAuthorizer(client: cluster.client)
       #expect(await decision(of: authorizer, forToken: reader) == "allowed")
       #expect(await decision(of: authorizer, forToken: unauthorized) == "denied")

@@ -35,7 +35,7 @@ struct ShippedInstallationTests {
     }
   }
 
-  /// Returns a client that authenticates with the token of a service account.
+  /// Returns a client that authenticates with the token of a service account, once its permissions are in effect.
   func client(
     forAccount account: String, _ fixture: OperatorFixture
   ) async throws -> APIClient {
@@ -49,6 +49,7 @@ struct ShippedInstallationTests {
           "spec": ["expirationSeconds": 3600],
         ]))
     let token = try #require(response[path: ["status", "token"]]?.stringValue)
+    try await fixture.cluster.waitForRBAC()
     var configuration = fixture.cluster.configuration
     configuration.credentials = .token(.init(token))
     return APIClient(configuration: configuration, userAgent: "metallb-operator")

@@ -1,12 +1,13 @@
 package import KubernetesAPI
 package import KubernetesClient
 internal import KubernetesYAML
+internal import Timekeeping
 
 /// The error thrown when a test's service account has no token.
 package struct MissingTokenError: Error {}
 
 extension TestCluster {
-  /// Returns a client for a new service account.
+  /// Returns a client for a new service account, once its RBAC permissions are in effect.
   ///
   /// - Parameter roleNamespace: The namespace in which the RBAC rules apply, or nil for the whole cluster.
   package func createAccount(
@@ -64,7 +65,54 @@ extension TestCluster {
     guard let token = response[path: ["status", "token"]]?.stringValue else {
       throw MissingTokenError()
     }
+    try await waitForRBAC()
     return token
+  }
+
+  /// Waits until the API server's authorizer uses all roles and bindings that have been stored so far.
+  ///
+  /// The authorizer has one cache for each RBAC kind, and each cache receives changes in order. Once a new role and a
+  /// new binding of each scope are in effect, all earlier roles and bindings are in effect too.
+  package func waitForRBAC() async throws {
+    let (clusterUser, namespaceUser) = (uniqueName("rbac-probe"), uniqueName("rbac-probe"))
+    let rules = [PolicyRule(apiGroups: [""], resources: ["configmaps"], verbs: ["get"])]
+    try await waitUntilEffective(ClusterRole(metadata: ObjectMeta(name: clusterUser), rules: rules))
+    try await waitUntilEffective(
+      Role(metadata: ObjectMeta(name: namespaceUser, namespace: namespace), rules: rules))
+  }
+
+  /// Temporarily grants a role to the user of the same name, and waits until that user may read ConfigMaps.
+  private func waitUntilEffective<R: KubernetesResource>(_ role: R) async throws {
+    let name = role.metadata.name
+    let storedRole = try await client.create(role)
+    let binding = try await client.create(
+      Binding<R>(
+        metadata: role.metadata, roleRef: RoleReference(kind: R.resource.kind, name: name),
+        subjects: [Subject(kind: "User", name: name)]))
+    let review: JSONValue = [
+      "apiVersion": "authorization.k8s.io/v1", "kind": "SubjectAccessReview",
+      "spec": [
+        "user": .string(name),
+        "resourceAttributes": [
+          "namespace": .string(namespace), "resource": "configmaps", "verb": "get",
+        ],
+      ],
+    ]
+    let isEffective = try await TimeSource.system.withTimeout(.seconds(60)) { [client] in
+      let request = APIRequest(
+        .post, "/apis/authorization.k8s.io/v1/subjectaccessreviews", json: review)
+      // Poll, because there is no event when the authorizer updates its caches.
+      while try await client.send(request)[path: ["status", "allowed"]] != .bool(true) {
+        try await Task.sleep(for: .milliseconds(20))
+      }
+      return true
+    }
+    try await client.delete(binding)
+    try await client.delete(storedRole)
+    guard isEffective == true else {
+      throw ConditionTimeoutError(
+        description: "\(R.resource.kind) \(name) did not take effect within 60 s")
+    }
   }
 }
 
