@@ -114,8 +114,12 @@ struct FaultInjectionTests {
           transitions.formUnion(leaders)
         }
         for fault in faults { fault.remove() }
-        while leaders().isEmpty { try await Task.sleep(for: .milliseconds(20)) }
-        #expect(leaders().count == 1)
+        var finalLeaders = leaders()
+        while finalLeaders.isEmpty {
+          try await Task.sleep(for: .milliseconds(20))
+          finalLeaders = leaders()
+        }
+        #expect(finalLeaders.count == 1)
         group.cancelAll()
       }
     }

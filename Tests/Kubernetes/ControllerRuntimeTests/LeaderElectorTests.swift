@@ -25,7 +25,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
   @Test func `one of two candidates leads, and the other takes over when it stops`() async throws {
     try await withTestCluster { cluster in
       let timing = LeaseTiming(
-        duration: .seconds(15), renewDeadline: .seconds(10), retryPeriod: .milliseconds(20))
+        duration: .seconds(600), renewDeadline: .seconds(300), retryPeriod: .milliseconds(20))
       let (a, b) = (
         makeElector("a", in: cluster, timing: timing), makeElector("b", in: cluster, timing: timing)
       )
@@ -41,7 +41,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         #expect(b.holder == "a" && !b.isLeader)
 
         await first.triggerGracefulShutdown()
-        // The lease was released, so this does not wait for the 15-second lease duration.
+        // The lease was released, so this does not wait for the lease to expire.
         try await b.waitForLeadership()
         #expect(b.isLeader && !a.isLeader)
         let lease = try await cluster.client.get(
@@ -77,23 +77,24 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
           }
         }
         try await elector.waitForLeadership()
-        let sentAt = clock.now
+        let renewDeadline = clock.now.advanced(by: .seconds(10))
         let guarded = APIClient(configuration: server.configuration).guardingWrites {
           try elector.checkLeadership()
         }
         // Advance to each deadline in turn: a retry delay, a request timeout, another retry delay, and so on.
-        while clock.now < sentAt.advanced(by: .seconds(10)) {
+        // The last request timeout is later than the renew deadline, and its timer may start first.
+        while clock.now < renewDeadline {
           #expect(elector.isLeader)
           await clock.waitForSleepers()
-          if let next = clock.deadlines.first { clock.advance(to: next) }
+          if let next = clock.deadlines.first { clock.advance(to: min(next, renewDeadline)) }
         }
-        #expect(clock.now == sentAt.advanced(by: .seconds(10)))
         #expect(!elector.isLeader)
         let error = await #expect(throws: KubernetesError.self) {
           try await guarded.delete(
             Lease.resource, "lease", namespace: "ns")
         }
         #expect(error?.failure == .writeRefused)
+        // The elector stops although the clock does not advance beyond the deadline.
         try await group.waitForAll()
       }
     }
@@ -123,7 +124,9 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     } _: { server in
       let elector = LeaderElector(
         client: APIClient(configuration: server.configuration),
-        lease: NamespacedName(namespace: "ns", name: "lease"), identity: "a", logger: noOpLogger)
+        lease: NamespacedName(namespace: "ns", name: "lease"), identity: "a",
+        timing: LeaseTiming(duration: .seconds(600), renewDeadline: .seconds(300)),
+        logger: noOpLogger)
       let group = ServiceGroup(services: [elector], logger: noOpLogger)
       try await withThrowingTaskGroup(of: Void.self) { tasks in
         tasks.addTask {

@@ -76,6 +76,21 @@ import Timekeeping
       }
     }
 
+    /// Waits until the API server calls the webhook and trusts its certificate. Only a denial proves both, because the
+    /// API server admits every ConfigMap until it has loaded the registration.
+    func waitUntilWebhookIsCalled() async throws {
+      let probe = ConfigMap(metadata: ObjectMeta(name: "bad-probe", namespace: cluster.namespace))
+      while true {
+        do {
+          _ = try await cluster.client.create(probe, options: WriteOptions(dryRun: true))
+        } catch let error as KubernetesError {
+          if error.message.contains("denied the request") { return }
+          guard error.code == 500 else { throw error }
+        }
+        try await Task.sleep(for: .milliseconds(20))
+      }
+    }
+
     /// Returns the CA bundle in the registration.
     func caBundle() async throws -> String {
       let object = try await cluster.client.get(registration.resource, registration.name)
@@ -159,6 +174,7 @@ import Timekeeping
         try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
         ) { Fixture.caBundle(of: $0) != nil }
+        try await fixture.waitUntilWebhookIsCalled()
         try await ready.latch.wait()
         try await fixture.createConfigMapWhenAdmitted("good")
         let rejection = await #expect(throws: KubernetesError.self) {
@@ -268,6 +284,7 @@ import Timekeeping
         try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
         ) { Fixture.caBundle(of: $0) != nil }
+        try await fixture.waitUntilWebhookIsCalled()
         try await fixture.createConfigMapWhenAdmitted("good")
       }
       let rejection = await #expect(throws: KubernetesError.self) {
@@ -430,6 +447,7 @@ import Timekeeping
         try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
         ) { Fixture.caBundle(of: $0) != nil }
+        try await fixture.waitUntilWebhookIsCalled()
         let client = fixture.cluster.client
         let calls = try await withAdmissionLoad(fixture) {
           var chain = try await fixture.storedCertificates().chain
@@ -484,6 +502,7 @@ import Timekeeping
         try await fixture.cluster.eventually(
           fixture.registration.resource, fixture.registration.name, "the authority is injected"
         ) { Fixture.caBundle(of: $0) != nil }
+        try await fixture.waitUntilWebhookIsCalled()
         let calls = try await withAdmissionLoad(fixture) {
           ahead.withLock { $0 = .zero }
           // Label the Secret to trigger a reconcile. Otherwise, the next check could be up to twelve hours away.
