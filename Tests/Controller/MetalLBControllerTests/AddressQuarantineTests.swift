@@ -35,6 +35,7 @@ struct AddressQuarantineTests {
         try await harness.waitForService("first", toHave: ["203.0.113.1"])
         try await reportConflict("203.0.113.1", of: "first", announced: false, in: harness)
         try await harness.waitForService("first", toHave: ["203.0.113.2"])
+        _ = try await harness.waitForEvent("ClearAssignment", on: "first")
         // No other Service gets the quarantined address either.
         try await harness.createService("second")
         try await harness.waitForService("second", toHave: ["203.0.113.3"])

@@ -30,9 +30,9 @@ import Timekeeping
       try await harness.createPool("gold", ["203.0.113.1-203.0.113.4"])
       // Names break the tie between Services that are created in the same second.
       try await harness.createService("a-older")
-      try await harness.createService("b-younger")
       try await harness.withController {
         try await harness.waitForService("a-older", toHave: ["203.0.113.1"])
+        try await harness.createService("b-younger")
         try await harness.waitForService("b-younger", toHave: ["203.0.113.2"])
         // The younger Service is given the older one's address, so it is reassigned.
         try await overwriteStatus(of: "b-younger", address: "203.0.113.1", in: harness)

@@ -139,6 +139,7 @@ private final class RecordingEndpoint: FloatingIPClient {
           L2Advertisement.self, "gold", "the endpoint accepted", within: .seconds(20)
         ) { $0?.status?.extensions?.floatingIPs?.first?.state == "Accepted" }
         #expect(stored?.status?.extensions?.floatingIPs?.map(\.node) == ["node2"])
+        _ = try await harness.waitForEvent("floatingIPMoved", on: "web")
       }
       #expect(endpoint.calls.last?.node == "node2")
       let reasons = try await harness.events(on: "web").map(\.reason)

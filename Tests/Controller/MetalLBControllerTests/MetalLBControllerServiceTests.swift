@@ -21,8 +21,9 @@ struct MetalLBControllerServiceTests {
         #expect(first.allocatedFromPool == "gold")
         try await harness.createService("second")
         try await harness.waitForService("second", toHave: ["203.0.113.2"])
+        _ = try await harness.waitForEvent("IPAllocated", on: "first")
       }
-      // The controller has shut down, so all events have been sent.
+      // The controller has shut down, so no more events can arrive.
       let events = try await harness.events(on: "first")
       #expect(events.map(\.reason) == ["IPAllocated"])
       #expect(events.first?.source?.component == "metallb-controller")
@@ -85,6 +86,7 @@ struct MetalLBControllerServiceTests {
         try await harness.createService("waiter")
         try await harness.client.delete(holder)
         try await harness.waitForService("waiter", toHave: ["203.0.113.1"])
+        _ = try await harness.waitForEvent("IPAllocated", on: "waiter")
       }
       let reasons = try await harness.events(on: "waiter").compactMap(\.reason)
       #expect(reasons.last == "IPAllocated")
@@ -192,6 +194,7 @@ struct MetalLBControllerServiceTests {
           $0?.status?.result == "Valid" && $0?.metadata.uid != repaired?.metadata.uid
         }
         #expect(harness.metrics.render().contains("metallb_k8s_client_config_stale_bool 0"))
+        _ = try await harness.waitForEvent("InvalidAddress", on: "bad")
       }
       #expect(try await harness.events(on: "bad").map(\.reason) == ["InvalidAddress"])
     }
@@ -220,6 +223,7 @@ struct MetalLBControllerServiceTests {
           state?.status?.conditions?.last?.message.contains("peer \"typo\"") == true)
         try await harness.createService("web")
         try await harness.waitForService("web", toHave: ["203.0.113.1"])
+        _ = try await harness.waitForEvent("InvalidPeerAddress", on: "router")
       }
       #expect(try await harness.events(on: "router").map(\.reason) == ["InvalidPeerAddress"])
     }

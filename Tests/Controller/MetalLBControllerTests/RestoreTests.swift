@@ -117,6 +117,10 @@ struct RestoreTests {
         try await createService("third", in: harness)
         try await waitForRetentionEntry(of: "third", in: harness) { $0 != nil }
         try await waitForRetentionEntry(of: "web", in: harness) { $0?.retainedSince != nil }
+        // The pool status is debounced, so it may still show the two addresses from before `third` was created.
+        try await harness.cluster.eventually(IPAddressPool.self, "gold") {
+          $0?.status?.assignedIPv4 == 3
+        }
         _ = try await harness.client.patch(
           ConfigMap.self, RetainedAddresses.configMapName, namespace: namespace,
           .json([["op": "remove", "path": .string("/data/\(namespace).web")]]))

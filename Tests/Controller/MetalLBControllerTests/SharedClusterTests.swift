@@ -12,9 +12,10 @@ struct SharedClusterTests {
       try await harness.createPool("a-inside", ["10.96.200.0/30"])
       try await harness.createPool("b-outside", ["203.0.113.1/32"])
       try await harness.withController {
+        // The warning shows that the controller has read the Service network.
+        _ = try await harness.waitForEvent("OccupiedAddresses", on: "a-inside")
         try await harness.createService("web")
         try await harness.waitForService("web", toHave: ["203.0.113.1"])
-        _ = try await harness.waitForEvent("OccupiedAddresses", on: "a-inside")
       }
     }
   }
@@ -28,12 +29,13 @@ struct SharedClusterTests {
           endpoints: [.init(addresses: ["203.0.113.1"])]), fieldManager: "test", force: true)
       try await harness.createPool("gold", ["203.0.113.1-203.0.113.2"])
       try await harness.withController {
+        // The warning shows that the controller has read the API server's address.
+        _ = try await harness.waitForEvent("OccupiedAddresses", on: "gold")
         try await harness.createService("web")
         try await harness.waitForService("web", toHave: ["203.0.113.2"])
         try await harness.createService("api") { $0.spec?.loadBalancerIP = "203.0.113.1" }
         try await harness.waitForService("api", toHave: ["203.0.113.1"])
         _ = try await harness.waitForEvent("AddressOfAPIServer", on: "api")
-        _ = try await harness.waitForEvent("OccupiedAddresses", on: "gold")
       }
     }
   }
