@@ -168,6 +168,8 @@ import Testing
         try await fixture.createMetalLB()
         try await fixture.createPool("gold", ["192.0.2.0/28"])
         try await fixture.eventuallyPool("gold", accepted: "True", reason: "Accepted")
+        // The ConfigMap stores the last valid version of the pool.
+        try await fixture.eventuallyExists(ConfigMap.self, "config")
         try await fixture.createPool("silver", ["192.0.2.15", "192.0.2.64/28"])
         let overlap = try await fixture.eventuallyPool(
           "silver", accepted: "False", reason: "OverlappingAddresses")

@@ -145,10 +145,7 @@ import Testing
         try await fixture.cluster.waitForDeletion(FRRConfiguration.self, "metallb-a")
         try await fixture.cluster.waitForDeletion(FRRConfiguration.self, "metallb-b")
         // Simulate an old speaker that recreates its FRRConfiguration just before it exits.
-        _ = try await fixture.client.create(
-          FRRConfiguration(
-            metadata: ObjectMeta(name: "metallb-a", namespace: fixture.namespace),
-            spec: .init(nodeSelector: LabelSelector(matchLabels: ["kubernetes.io/hostname": "a"]))))
+        try await createFRRConfiguration("metallb-a", node: "a", in: fixture.namespace, fixture)
         try await fixture.reportWorkloadsReady()
         try await fixture.eventuallyCondition("Available", "True")
         try await fixture.cluster.waitForDeletion(FRRConfiguration.self, "metallb-a")
@@ -242,11 +239,24 @@ import Testing
     async throws
   {
     for (name, node) in [("metallb-a", "a"), ("metallb-b", "b"), ("metallb-mine", "c")] {
-      let selector = LabelSelector(matchLabels: ["kubernetes.io/hostname": node])
-      _ = try await fixture.client.create(
-        FRRConfiguration(
-          metadata: ObjectMeta(name: name, namespace: namespace),
-          spec: .init(nodeSelector: selector)))
+      try await createFRRConfiguration(name, node: node, in: namespace, fixture)
+    }
+  }
+
+  /// Creates an FRRConfiguration for one node. Retries while the API server still calls a deleted frr-k8s webhook.
+  private func createFRRConfiguration(
+    _ name: String, node: String, in namespace: String, _ fixture: OperatorFixture
+  ) async throws {
+    let object = FRRConfiguration(
+      metadata: ObjectMeta(name: name, namespace: namespace),
+      spec: .init(nodeSelector: LabelSelector(matchLabels: ["kubernetes.io/hostname": node])))
+    while true {
+      do {
+        _ = try await fixture.client.create(object)
+        return
+      } catch let error as KubernetesError where error.message.contains("failed calling webhook") {
+        try await Task.sleep(for: .milliseconds(20))
+      }
     }
   }
 

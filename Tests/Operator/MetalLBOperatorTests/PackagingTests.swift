@@ -104,7 +104,10 @@ struct PackagingTests {
           plural: "validatingwebhookconfigurations", isNamespaced: false)
         try await fixture.client.delete(webhooks, owner.name)
         try await apply(installation, fixture)
-        try await fixture.cluster.eventually(ClusterRoleBinding.self, name, "it has a new owner") {
+        // The garbage collector of a new control plane can take more than 30 seconds to start.
+        try await fixture.cluster.eventually(
+          ClusterRoleBinding.self, name, "it has a new owner", within: .seconds(120)
+        ) {
           guard let current = $0?.metadata.ownerReferences.first else { return false }
           return current.kind == owner.kind && current.uid != owner.uid
         }

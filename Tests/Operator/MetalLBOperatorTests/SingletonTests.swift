@@ -23,8 +23,10 @@ import Testing
     }
   }
 
-  @Test func `An object with the wrong name does not affect the installation`() async throws {
-    try await withOperatorFixture { fixture in
+  @Test(.needsExclusiveCluster)
+  func `An object with the wrong name does not affect the installation`() async throws {
+    // In a shared cluster, the platform condition changes when the speakers of an earlier test are deleted.
+    try await withOperatorFixture(isExclusive: true) { fixture in
       try await fixture.withOperator {
         try await fixture.createMetalLB("wrong")
         try await fixture.installMetalLB()
