@@ -143,17 +143,17 @@ import WebhookTesting
       try await Self.create(
         .bgpPeer, "first", ["myASN": 64512, "peerASN": 64513, "peerAddress": "10.0.0.2"],
         in: harness)
-      for invalidCases in Self.invalidCases {
+      for invalidCase in Self.invalidCases {
         let error = try await Self.rejectionOfCreate(
-          invalidCases.kind, "bad", invalidCases.spec, in: harness)
-        #expect(error?.code == 403, "\(invalidCases.testDescription): \(error?.message ?? "taken")")
+          invalidCase.kind, "bad", invalidCase.spec, in: harness)
+        #expect(error?.code == 403, "\(invalidCase.testDescription): \(error?.message ?? "taken")")
         #expect(
           error?.message.hasPrefix(
-            "admission webhook \"\(invalidCases.kind.name)\" denied the request: ")
+            "admission webhook \"\(invalidCase.kind.name)\" denied the request: ")
             == true)
         #expect(
-          error?.message.contains(invalidCases.expectedMessage) == true,
-          "\(invalidCases.testDescription): \(error?.message ?? "")")
+          error?.message.contains(invalidCase.expectedMessage) == true,
+          "\(invalidCase.testDescription): \(error?.message ?? "")")
       }
       // The webhook also rejects objects that our CRD schema would already reject.
       let handlers = ConfigurationWebhooks(client: harness.client, options: harness.options())

@@ -69,7 +69,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  /// Runs the manager while `onReconcile` runs, then shuts it down gracefully.
+  /// Runs the manager while `body` runs, then shuts it down gracefully.
   private func withRunningManager(_ manager: Manager, _ body: () async throws -> Void) async throws
   {
     let group = ServiceGroup(services: [manager], logger: noOpLogger)

@@ -126,7 +126,7 @@ import Testing
         try await fixture.eventuallyCondition("Degraded", "True", of: "wrong")
         try await fixture.createMetalLB()
         try await fixture.eventuallyCondition("Progressing", "True")
-        // The operator has a single worker, so the second object's status was written after the first reconcile
+        // Reconciles run one at a time, so the second object's status was written after the first reconcile
         // finished.
         let page = fixture.metrics.render()
         #expect(page.contains("metallb_operator_leader_bool 1"))

@@ -75,7 +75,7 @@ package final class ManualClock: Clock, Sendable {
     }
   }
 
-  /// Waits until at least `minimumSleeperCount` tasks are sleeping on this clock.
+  /// Waits until at least `count` tasks are sleeping on this clock.
   package func waitForSleepers(_ count: Int = 1) async {
     await withCheckedContinuation { continuation in
       let isSatisfied = state.withLock { state in
