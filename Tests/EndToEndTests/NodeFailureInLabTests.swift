@@ -11,10 +11,17 @@ extension SharedLabTests {
       try await Shell.withInstallation { shell in
         try await shell(
           """
+          generation() { kubectl -n metallb-system get daemonset/speaker -o jsonpath='{.metadata.generation}'; }
+          before=$(generation)
           kubectl -n metallb-system patch metallb metallb --type=merge \
             -p '{"spec":{"extensions":{"gossipProfile":"Fast","nodeFailure":"Fast"}}}'
+          # Until the operator has updated a workload, `rollout status` reports the previous rollout.
+          until [ "$(generation)" -gt $before ]; do sleep 0.2; done
+          kubectl -n metallb-system wait deployment/controller --for=jsonpath='{.spec.replicas}'=2 --timeout=2m
           kubectl -n metallb-system rollout status deployment/controller --timeout=2m
-          kubectl -n metallb-system rollout status daemonset/speaker --timeout=2m
+          kubectl -n metallb-system rollout status daemonset/speaker --timeout=2m || exit
+          # The previous controller Pod may still be terminating.
+          until [ $(kubectl -n metallb-system get pods -l component=controller -o name | wc -l) = 2 ]; do sleep 0.2; done
           """)
         let controllers = try await shell.output(
           "kubectl -n metallb-system get pods -l component=controller -o jsonpath='{.items[*].spec.nodeName}'"
@@ -48,8 +55,7 @@ extension Shell {
       kubectl rollout status deployment web --timeout=2m
       """)
     // Find the node that announces the address. In most runs it also hosts a controller.
-    let node = try await output(
-      "kubectl -n metallb-system get servicel2statuses -o jsonpath='{.items[0].status.node}'")
+    let node = try await announcingNode()
     let connections = try await runInBackground(
       "nsenter --net=$CLIENT bash -c '\(Self.connectionLoopScript)'"
     ) {

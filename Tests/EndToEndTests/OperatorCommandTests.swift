@@ -97,6 +97,8 @@ import Testing
           try await cluster.eventually(DaemonSet.self, "speaker") { $0 != nil }
         }
         #expect(other.isSuccess)
+        // Wait for the leader to exit, because a second SIGTERM would abort its shutdown.
+        for await _ in one.outputLines {}
       }
       #expect(end.isSuccess)
     }

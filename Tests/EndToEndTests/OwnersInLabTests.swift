@@ -28,7 +28,10 @@ extension SharedLabTests {
           }
           return owners
         }
-        let before = try await owners(of: spread)
+        // A speaker may receive the Service's new addresses before the updated advertisement.
+        var before = try await owners(of: spread)
+        let deadline = ContinuousClock.now + .seconds(60)
+        while Set(before).count < 3, .now < deadline { before = try await owners(of: spread) }
         #expect(Set(before).count == 3, "\(before)")
 
         // Keep the Pods off the drained node, so that any loss is caused by the address move.

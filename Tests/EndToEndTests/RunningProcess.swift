@@ -70,7 +70,7 @@ struct RunningProcess: Sendable {
             throw error
           }
           let begin = ContinuousClock.now
-          // Terminate the process unless the test has already done so.
+          // The process may already have exited.
           try? process.terminate()
           return begin
         }

@@ -226,6 +226,16 @@ extension Shell {
       """)
   }
 
+  /// Waits until exactly one node reports that it announces the only layer 2 Service, and returns that node.
+  func announcingNode() async throws -> String {
+    try await output(
+      """
+      until nodes=$(kubectl -n metallb-system get servicel2statuses -o jsonpath='{.items[*].status.node}') &&
+        [ $(wc -w <<<"$nodes") = 1 ]; do sleep 0.2; done
+      printf %s $nodes
+      """)
+  }
+
   /// Exposes the quick start's Pods through a second Service, `routed`, which is advertised over BGP without BFD.
   /// Returns the Service's address once the router has all three nodes as next hops.
   func announceToRouter() async throws -> String {

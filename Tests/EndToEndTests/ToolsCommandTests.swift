@@ -41,12 +41,30 @@ struct ToolsCommandTests {
     words + ["--metallb-namespace", cluster.namespace, "--kubeconfig", kubeconfig]
   }
 
+  /// Repeats `operation` until its result satisfies `condition` or 30 seconds have passed, and returns the last result.
+  private func retry<Value>(
+    _ operation: () async throws -> Value, until condition: (Value) throws -> Bool
+  ) async throws -> Value {
+    let deadline = ContinuousClock.now + .seconds(30)
+    while true {
+      let value = try await operation()
+      if try condition(value) || ContinuousClock.now >= deadline { return value }
+      try await Task.sleep(for: .milliseconds(100))
+    }
+  }
+
   @Test func `JSON and YAML output match, and the exit status reflects the result`() async throws {
     try await withCluster { cluster, kubeconfig in
       for words in [["status"], ["explain", "\(cluster.namespace)/web"], ["peers"]] {
         let all = addingClusterFlags(to: words + ["--no-probe"], cluster, kubeconfig)
-        let json = try await MetalLBBinary.run(all + ["-o", "json"])
-        let yaml = try await MetalLBBinary.run(all + ["-o", "yaml"])
+        // Some findings depend on the age of the Service, so the report can change between the two runs.
+        let (json, yaml) = try await retry {
+          let json = try await MetalLBBinary.run(all + ["-o", "json"])
+          let yaml = try await MetalLBBinary.run(all + ["-o", "yaml"])
+          return (json, yaml)
+        } until: { json, yaml in
+          try JSONValue(parsing: json.output) == JSONValue(yaml: yaml.output)
+        }
         let value = try JSONValue(parsing: json.output)
         #expect(try JSONValue(yaml: yaml.output) == value, "\(words)")
         let statuses: [String: Int32] = ["works": 0, "looks right": 0, "unclear": 1, "broken": 2]
@@ -309,7 +327,12 @@ struct ToolsCommandTests {
         try await MetalLBBinary.run(
           addingClusterFlags(to: words + ["-n", home], cluster, file.path))
       }
-      let explained = try await run("explain", "echo")
+      // The RoleBinding takes effect shortly after it is created.
+      let explained = try await retry {
+        try await run("explain", "echo")
+      } until: {
+        $0.output.contains("worker-7")
+      }
       #expect(explained.exitCode != 2, "\(explained)")
       #expect(explained.output.contains("owner       ok       worker-7"), "\(explained)")
       #expect(explained.output.contains("--clusterrole=metallb-tools-view"), "\(explained)")
@@ -386,7 +409,15 @@ struct ToolsCommandTests {
         #expect(outcome.isSuccess)
         return outcome.output.split(separator: "\n").map(String.init)
       }
-      let names = try await complete([
+      // Completion returns no names if the API server takes more than a second to respond.
+      func completeNames(_ words: [String]) async throws -> [String] {
+        try await retry {
+          try await complete(words)
+        } until: {
+          $0.contains { $0.hasSuffix("web") }
+        }
+      }
+      let names = try await completeNames([
         "explain", "--kubeconfig", kubeconfig, "-n", cluster.namespace, "",
       ])
       #expect(names.contains("web"), "\(names)")
@@ -394,13 +425,13 @@ struct ToolsCommandTests {
       #expect(try await complete(["pe"]).first?.hasPrefix("peers\t") == true)
       #expect(try await complete(["explain", "--his"]).first?.hasPrefix("--history\t") == true)
       let cluster = ["--kubeconfig", kubeconfig, "-n", cluster.namespace]
-      #expect(try await complete(["status", "services"] + cluster + [""]) == ["web", ":4"])
+      #expect(try await completeNames(["status", "services"] + cluster + [""]) == ["web", ":4"])
       #expect(try await complete(["status"] + cluster + ["po"]) == ["pools", ":4"])
       let place = cluster[3]
       #expect(
-        try await complete(["explain", "--kubeconfig", kubeconfig, "\(place)/w"])
+        try await completeNames(["explain", "--kubeconfig", kubeconfig, "\(place)/w"])
           == ["\(place)/web", ":4"])
-      #expect(try await complete(["explain"] + cluster + ["svc/"]) == ["svc/web", ":4"])
+      #expect(try await completeNames(["explain"] + cluster + ["svc/"]) == ["svc/web", ":4"])
       for option in ["--namespace", "--metallb-namespace", "--kubeconfig"] {
         let line = try await complete(["status", option]).first
         #expect(line?.hasPrefix("\(option)\t") == true, "\(line ?? "")")

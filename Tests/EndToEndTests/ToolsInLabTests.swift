@@ -13,7 +13,10 @@ extension SharedLabTests {
         try await shell.runQuickStart()
         try await shell.installPlugin()
 
-        try await shell.expect("metallb status", status: 0, output: ["metallb-system", "speaker"])
+        // The speaker writes its status after it starts to announce the address.
+        _ = try await shell.announcingNode()
+        try await shell.expect(
+          "metallb status --wait 1m", status: 0, output: ["metallb-system", "speaker"])
         let works = try await shell.expect(
           "metallb explain web", status: 0, output: ["connection  ok"])
         let owner = try await shell.announcingNode()
@@ -227,12 +230,6 @@ extension Shell {
     try await self(
       "mkdir -p \(directory) && for name in metallb kubectl-metallb kubectl_complete-metallb; do ln -s \(program) \(directory)/$name; done"
     )
-  }
-
-  /// Returns the node that announces the only Service.
-  fileprivate func announcingNode() async throws -> String {
-    try await output(
-      "kubectl -n metallb-system get servicel2statuses -o jsonpath='{.items[0].status.node}'")
   }
 
   /// Runs a command, and checks its exit status and output.
