@@ -30,6 +30,9 @@ struct BFDDaemonNamespaceTests {
         #expect(await node.nextEvent() == .up)
         #expect(await router.nextEvent() == .up)
         #expect(node.daemon.statuses.map(\.state) == [.up])
+        try await node.waitUntil("the slow startup interval to end") {
+          $0.first?.detectionTime == .seconds(3)
+        }
         try await link.router.ip("link", "set", "b0", "down")
         #expect(await node.nextEvent() == .down(.detectionTimeExpired))
         #expect(node.daemon.statuses.map(\.diagnostic) == [.detectionTimeExpired])
@@ -38,13 +41,13 @@ struct BFDDaemonNamespaceTests {
         try await link.router.ip("addr", "replace", "fd00::2/64", "dev", "b0", "nodad")
         #expect(await node.nextEvent() == .up)
         try await TestProcess.waitUntil("metrics") {
-          try node.counterValue("session_up_events", peer: far) == 2
+          node.counterValue("session_up_events", peer: far) == 2
+            && node.counterValue("session_down_events", peer: far) == 1
+            && node.counterValue("zebra_notifications", peer: far) == 3
         }
-        #expect(try node.counterValue("session_down_events", peer: far) == 1)
-        #expect(try node.counterValue("zebra_notifications", peer: far) == 3)
         // A session can be up after the first packet from its peer, so wait for more.
         try await TestProcess.waitUntil("packets") {
-          try node.counterValue("control_packet_input", peer: far) > 3
+          (node.counterValue("control_packet_input", peer: far) ?? 0) > 3
         }
       }
     }
@@ -159,7 +162,7 @@ struct BFDDaemonNamespaceTests {
         #expect(await router.nextEvent() == .up)
         node.daemon.setSessions([try session { $0.transmitInterval = .milliseconds(200) }])
         try await router.waitUntil("the detection time") {
-          $0.first?.detectionTime == .milliseconds(600)
+          $0.first?.detectionTime == .milliseconds(30 * 200)
         }
         node.daemon.setSessions([])
         #expect(await router.nextEvent() == .down(.neighborAdministrativelyDown))
@@ -181,7 +184,7 @@ struct BFDDaemonNamespaceTests {
           $0.first?.lastDrop?.reason == .timeToLive && $0.first?.lastDrop?.timeToLive == 250
         }
         try await TestProcess.waitUntil("metrics") {
-          try node.dropCount(reason: "timeToLive") > 0
+          node.dropCount(reason: "timeToLive") > 0
         }
       }
     }

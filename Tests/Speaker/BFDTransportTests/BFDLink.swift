@@ -70,8 +70,9 @@ struct RunningBFDDaemon {
     try await TestProcess.waitUntil(description) { condition(daemon.statuses) }
   }
 
-  func counterValue(_ name: String, peer: String = "192.0.2.2") throws -> Int64 {
-    try metrics.expectCounter(
+  /// Returns the value of a session's counter, or nil if the daemon has not created the counter yet.
+  func counterValue(_ name: String, peer: String = "192.0.2.2") -> Int64? {
+    try? metrics.expectCounter(
       "metallb_bfd_\(name)", [("peer", peer), ("vrf", "default")]
     ).totalValue
   }
@@ -79,14 +80,17 @@ struct RunningBFDDaemon {
 
 extension RunningBFDDaemon {
   /// Returns the number of packets that were dropped for the given reason.
-  func dropCount(reason: String) throws -> Int64 {
-    try metrics.expectCounter(
-      "metallb_bfd_packets_dropped_total", [("reason", reason)]
-    ).totalValue
+  func dropCount(reason: String) -> Int64 {
+    // The counter does not exist until the first drop is recorded.
+    let counter = try? metrics.expectCounter(
+      "metallb_bfd_packets_dropped_total", [("reason", reason)])
+    return counter?.totalValue ?? 0
   }
 }
 
 /// Returns the settings for a session with `peer`. The intervals default to 100 ms.
+///
+/// The detection time defaults to 3 s, so that the session stays up if a busy machine stalls one end.
 func session(
   _ peer: String = "192.0.2.2", local: String? = nil, interface: String? = nil,
   kind: SessionKind = .singleHop, _ change: (inout SessionSettings) -> Void = { _ in }
@@ -97,6 +101,7 @@ func session(
       interface: interface), kind: kind)
   settings.transmitInterval = .milliseconds(100)
   settings.receiveInterval = .milliseconds(100)
+  settings.detectMultiplier = 30
   change(&settings)
   return settings
 }

@@ -7,7 +7,8 @@ import Testing
 /// Tests interoperability with real routers.
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct RouterNamespaceTests {
-  private static let fastTimers = "receive-interval 50\n transmit-interval 50\n detect-multiplier 3"
+  private static let fastTimers =
+    "receive-interval 50\n transmit-interval 50\n detect-multiplier 30"
 
   @Test func `FRR: the session survives new intervals and recovers after a restart`() async throws {
     try await BFDLink.with { link in
@@ -53,8 +54,8 @@ struct RouterNamespaceTests {
 
   @Test func `FRR: both ends send echo packets`() async throws {
     try await BFDLink.with { link in
-      // Raise the detect multiplier, because a busy machine can stall either end for three echo intervals (150 ms).
-      let settings = try session { ($0.isEchoEnabled, $0.detectMultiplier) = (true, 30) }
+      // Raise FRR's detect multiplier, because a busy machine can stall either end for three echo intervals (150 ms).
+      let settings = try session { $0.isEchoEnabled = true }
       let peer = " peer 192.0.2.1\n  echo-mode\n  detect-multiplier 30"
       try await RunningBFDDaemon.with(in: link.node, [settings]) { node in
         try await Router.withFRR(in: link.router, peer) { router in
@@ -144,6 +145,7 @@ struct RouterNamespaceTests {
             try session(local: "192.0.2.\(host)") {
               $0.transmitInterval = .milliseconds(300)
               $0.receiveInterval = .milliseconds(300)
+              $0.detectMultiplier = 3
             }
           }
           try await RunningBFDDaemon.with(in: link.node, sessions) { node in
@@ -167,7 +169,8 @@ struct RouterNamespaceTests {
       let peer = address.contains(":") ? "fd00::2" : "192.0.2.2"
       try await RunningBFDDaemon.with(in: link.node, [try session(peer)]) { node in
         try await Router.withBIRD(
-          in: link.router, "interface \"b0\" { interval 50 ms; };\nneighbor \(address) dev \"b0\";"
+          in: link.router,
+          "interface \"b0\" { interval 50 ms; multiplier 30; };\nneighbor \(address) dev \"b0\";"
         ) { router in
           #expect(await node.nextEvent() == .up)
           try await TestProcess.waitUntil("BIRD is up") {

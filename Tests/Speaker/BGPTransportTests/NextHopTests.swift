@@ -44,8 +44,8 @@ struct NextHopTests {
       try await link.node.ip("addr", "add", "fd99::7/64", "dev", "eth0", "nodad")
       try await link.node.ip("addr", "del", "fd99::5/64", "dev", "eth0")
       try await router.waitForRoute(Self.prefix, ["fd99::7"], in: link.router)
+      try await speaker.waitForPeer("no withheld families") { $0.withheldFamilies.isEmpty }
       #expect(speaker.peers.map(\.sessionCount) == [1])
-      #expect(speaker.peers.map(\.withheldFamilies) == [[]])
     }
   }
 

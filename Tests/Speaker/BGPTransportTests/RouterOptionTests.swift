@@ -109,9 +109,11 @@ struct RouterOptionTests {
     try await withSession(router) {
       $0.localAS = 64999
     } _: { _, speaker in
-      try await speaker.waitForPeer("its refusal") { $0.lastNotification?.code == 2 }
-      let text = speaker.peers.first?.lastFailure?.description ?? ""
-      #expect(text.contains("Bad Peer AS (2/2)") && text.contains("spec.myASN"))
+      try await speaker.waitForPeer("the router to reject the AS") {
+        let text = $0.lastFailure?.description ?? ""
+        return $0.lastNotification?.code == 2 && text.contains("Bad Peer AS (2/2)")
+          && text.contains("spec.myASN")
+      }
     }
     try await withSession(router) {
       $0.remoteAS = .number(64999)

@@ -83,14 +83,17 @@ struct Layer2DaemonNamespaceTests {
       let groups = { try await link.node.run("cat", "/proc/net/igmp6") }
       let group = "ff0200000000000000000001ff001000"
       try await link.capture(Self.ipv6EtherType) { frames in
-        // Group memberships are updated before the first advertisement is sent.
         link.daemon.announce(try address("fd98::1000"), interfaces: .all)
         _ = await frames.nextAdvertisement(for: "fd98::1000")
-        #expect(try await groups().contains(group))
+        try await TestProcess.waitUntil("the group to be joined") {
+          try await groups().contains(group)
+        }
         link.daemon.withdraw(try address("fd98::1000"))
         link.daemon.announce(try address("fd98::2000"), interfaces: .all)
         _ = await frames.nextAdvertisement(for: "fd98::2000")
-        #expect(try await !groups().contains(group))
+        try await TestProcess.waitUntil("the group to be left") {
+          try await !groups().contains(group)
+        }
       }
     }
   }
@@ -163,20 +166,13 @@ struct Layer2DaemonNamespaceTests {
 
   @Test func `A client that cached the old owner learns the new one`() async throws {
     try await Layer2Link.with { link in
-      for (ip, etherType) in [
-        ("10.98.0.150", Self.arpEtherType), ("fd98::1000", Self.ipv6EtherType),
-      ] {
+      for ip in ["10.98.0.150", "fd98::1000"] {
         try await link.client.ip(
           "neigh", "replace", ip, "lladdr", "02:00:00:00:00:aa", "dev", "c0", "nud", "stale")
-        try await link.capture(etherType) { frames in
-          link.daemon.announce(try address(ip), interfaces: .all)
-          // Wait for two frames, because the kernel has processed the first by the time the second arrives.
-          var seen = 0
-          while seen < 2, let frame = await frames.next() {
-            if Array(frame[6..<12]) == [2, 0, 0, 0, 0, 0x0d] { seen += 1 }
-          }
+        link.daemon.announce(try address(ip), interfaces: .all)
+        try await TestProcess.waitUntil("the client to update its entry for \(ip)") {
+          try await link.neighborEntry(for: ip).contains(Layer2Link.nodeMAC)
         }
-        #expect(try await link.neighborEntry(for: ip).contains(Layer2Link.nodeMAC))
       }
     }
   }

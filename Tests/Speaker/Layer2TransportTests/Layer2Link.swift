@@ -129,7 +129,7 @@ struct Layer2Link {
   /// proves that the client's kernel resolved the address to the node.
   func canReach(_ address: String) async throws -> Bool {
     let output = try await client.run(
-      "timeout", "5", "bash", "-c", "exec 3<>/dev/tcp/\(address)/9 || true")
+      "timeout", "30", "bash", "-c", "exec 3<>/dev/tcp/\(address)/9 || true")
     return output.contains("refused")
   }
 }

@@ -50,7 +50,14 @@ struct LinkProbeNamespaceTests {
         #expect(emptyResult.connections.isEmpty)
 
         link.daemon.announce(address, interfaces: .all)
-        let probeResult = await prober.probeLinks(request)
+        // A link probe waits only 500 ms for replies, so repeat the probe if either daemon stalled.
+        var probeResult = LinkProbeResult()
+        try await TestProcess.waitUntil("a link probe with three replies") {
+          let repliesBefore = link.daemon.sentFrameCount(for: [address]).replies
+          probeResult = await prober.probeLinks(request)
+          return !probeResult.replies.isEmpty
+            && link.daemon.sentFrameCount(for: [address]).replies >= repliesBefore + 3
+        }
         #expect(probeResult.replies.map(\.macAddress) == [node])
         #expect(probeResult.replies.map(\.address) == [address])
         #expect(probeResult.connections.map(\.port) == [9])
@@ -58,7 +65,6 @@ struct LinkProbeNamespaceTests {
           Issue.record("\(probeResult)")
           return
         }
-        #expect(link.daemon.sentFrameCount(for: [address]).replies >= 3)
       }
     }
   }

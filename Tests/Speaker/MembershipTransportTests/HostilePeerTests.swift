@@ -111,7 +111,9 @@ struct HostilePeerTests {
   }
 
   @Test func `Idle and slow connections time out and do not block other members`() async throws {
-    try await ObservedMember.run(configuration()) { member in
+    // The first connection must still be open when the last is accepted, which TCP_DEFER_ACCEPT delays by a second.
+    let configuration = try configuration { $0.parameters.streamTimeout = .seconds(6) }
+    try await ObservedMember.run(configuration) { member in
       let silent = try await (0..<StreamTable.maximumConnectionsPerHost).asyncMap { _ in
         try await connect()
       }

@@ -1,4 +1,5 @@
 import Membership
+import NamespaceTesting
 import NetworkAddresses
 import Testing
 
@@ -29,9 +30,16 @@ struct MembershipDaemonTests {
 
   @Test func `Members discover each other, share metadata and observe a leave`() async throws {
     let addresses = Set(try (1...3).map { try addressBlock.memberAddress($0) })
-    let second = try configuration(2) { $0.metadata = Array("two".utf8) }
-    let third = try configuration(3)
-    try await ObservedMember.run(configuration(1), peers: addresses) { first in
+    // A member that stalls and is declared dead just before it leaves is never listed as left.
+    func tolerateStalls(_ configuration: inout MembershipConfiguration) {
+      configuration.parameters.suspicionMultiplier = 200
+    }
+    let second = try configuration(2) {
+      tolerateStalls(&$0)
+      $0.metadata = Array("two".utf8)
+    }
+    let third = try configuration(3, tolerateStalls)
+    try await ObservedMember.run(configuration(1, tolerateStalls), peers: addresses) { first in
       try await ObservedMember.run(second, peers: addresses) { second in
         try await ObservedMember.run(third, peers: addresses) { third in
           for member in [first, second, third] {
@@ -132,12 +140,13 @@ struct MembershipDaemonTests {
     try await ObservedMember.run(configuration(1) { $0.keys = [key] }, peers: addresses) { first in
       try await ObservedMember.run(wrongKey, peers: addresses) { second in
         try await ObservedMember.run(wrongLabel, peers: addresses) { third in
+          try await TestProcess.waitUntil("both join requests to be rejected") {
+            first.metricValue("metallb_memberlist_ignored_total", label: "notDecryptable") > 0
+              && first.metricValue("metallb_memberlist_ignored_total", label: "labelMismatch") > 0
+          }
           #expect(first.memberNames == ["node1"])
           #expect(second.memberNames == ["node2"])
           #expect(third.memberNames == ["node3"])
-          #expect(
-            first.metricValue("metallb_memberlist_ignored_total", label: "notDecryptable") > 0)
-          #expect(first.metricValue("metallb_memberlist_ignored_total", label: "labelMismatch") > 0)
         }
       }
     }

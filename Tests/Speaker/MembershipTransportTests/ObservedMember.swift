@@ -36,9 +36,9 @@ final class ObservedMember: Sendable {
   private struct State {
     var view = MembershipView()
     var events: [MembershipStateMachine.Event] = []
-    var waiters: [(holds: @Sendable (State) -> Bool, gate: CheckedContinuation<Void, Never>)] = []
+    var waiters: [(holds: @Sendable (State) -> Bool, gate: AsyncStream<Void>.Continuation)] = []
 
-    mutating func takeSatisfiedWaiters() -> [CheckedContinuation<Void, Never>] {
+    mutating func takeSatisfiedWaiters() -> [AsyncStream<Void>.Continuation] {
       let now = self
       waiters.removeAll { $0.holds(now) }
       return now.waiters.filter { $0.holds(now) }.map(\.gate)
@@ -54,7 +54,7 @@ final class ObservedMember: Sendable {
         state.events += events
         return state.takeSatisfiedWaiters()
       }
-      for gate in ready { gate.resume() }
+      for gate in ready { gate.finish() }
     }
   }
 
@@ -100,14 +100,14 @@ final class ObservedMember: Sendable {
 
   /// Waits until the view satisfies a condition.
   func waitForView(_ condition: @escaping @Sendable (MembershipView) -> Bool) async throws {
-    await wait { condition($0.view) }
+    try await wait { condition($0.view) }
   }
 
   /// Waits until a matching event has occurred since the last ``clearEvents()``.
   func waitForEvent(_ predicate: @escaping @Sendable (MembershipStateMachine.Event) -> Bool)
     async throws
   {
-    await wait { $0.events.contains(where: predicate) }
+    try await wait { $0.events.contains(where: predicate) }
   }
 
   func clearEvents() {
@@ -116,15 +116,17 @@ final class ObservedMember: Sendable {
 
   var events: [MembershipStateMachine.Event] { recorder.state.withLock { $0.events } }
 
-  private func wait(_ condition: @escaping @Sendable (State) -> Bool) async {
-    await withCheckedContinuation { gate in
-      let isReady = recorder.state.withLock { state in
-        if condition(state) { return true }
-        state.waiters.append((condition, gate))
-        return false
-      }
-      if isReady { gate.resume() }
+  /// Waits until the condition holds. Throws if the task is canceled, so that the test's time limit ends the wait.
+  private func wait(_ condition: @escaping @Sendable (State) -> Bool) async throws {
+    let (opened, gate) = AsyncStream.makeStream(of: Void.self)
+    let isReady = recorder.state.withLock { state in
+      if condition(state) { return true }
+      state.waiters.append((condition, gate))
+      return false
     }
+    if isReady { return }
+    for await _ in opened {}
+    try Task.checkCancellation()
   }
 
   /// Returns the sum of all series of a metric that contain `label`.

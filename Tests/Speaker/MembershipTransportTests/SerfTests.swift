@@ -117,8 +117,10 @@ struct SerfTests {
       let peers: Set<MemberAddress> = [try addressBlock.memberAddress(1)]
       try await ObservedMember.run(memberConfiguration(3, keys: [Self.firstKey]), peers: peers) {
         member in
+        try await TestProcess.waitUntil("the join to fail") {
+          member.metricValue("metallb_memberlist_join_failures_total") > 0
+        }
         #expect(member.memberNames == ["ours"])
-        #expect(member.metricValue("metallb_memberlist_join_failures_total") > 0)
         #expect(try await status(of: "ours", at: 1) == nil)
         // With Serf's key in second position, our member can decrypt Serf's messages, but not vice versa.
         let keys = try [Self.firstKey, Self.secondKey].map { try #require(GossipKey(bytes: $0)) }
