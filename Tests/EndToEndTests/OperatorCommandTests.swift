@@ -126,7 +126,7 @@ import Testing
 
   @Test func `Logs are JSON and include debug lines only at the debug level`() async throws {
     try await withCluster { cluster, kubeconfig in
-      for (level, saysMore) in [("info", false), ("debug", true)] {
+      for (level, hasDebugLines) in [("info", false), ("debug", true)] {
         let levels = Mutex<Set<String>>([])
         let end = try await withOperator(
           level, cluster, kubeconfig: kubeconfig, logLevel: level
@@ -141,7 +141,7 @@ import Testing
         }
         #expect(end.isSuccess)
         #expect(levels.withLock { $0.contains("info") })
-        #expect(levels.withLock { $0.contains("debug") } == saysMore)
+        #expect(levels.withLock { $0.contains("debug") } == hasDebugLines)
       }
     }
   }

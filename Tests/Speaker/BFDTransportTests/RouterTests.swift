@@ -124,7 +124,7 @@ struct RouterNamespaceTests {
           #expect(await node.nextEvent() == .up)
           await node.daemon.shutDown(.adminDown)
         }
-        try await TestProcess.waitUntil("FRR knows") {
+        try await TestProcess.waitUntil("FRR to report AdminDown") {
           let output = try await router.runCLICommand("show bfd peers json")
           return output.contains("\"status\":\"down\"")
             && output.contains("\"remote-diagnostic\":\"administratively down\"")

@@ -63,7 +63,7 @@ struct BMPStationTests {
               file.path,
             ]
           ) {
-            try await TestProcess.waitUntil("the routes before") { has([32, 203, 0, 113, 1]) }
+            try await TestProcess.waitUntil("the existing route") { has([32, 203, 0, 113, 1]) }
             speaker.setRoutes(
               [first, try RouterLink.route("203.0.113.2/32")], of: RouterLink.service)
             try await TestProcess.waitUntil("the new route") { has([32, 203, 0, 113, 2]) }

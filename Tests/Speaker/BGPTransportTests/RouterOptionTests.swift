@@ -36,7 +36,7 @@ struct RouterOptionTests {
       $0.acceptsConnections = isInitiator
     } _: {
       [router] link, speaker in
-      try await speaker.waitForPeer("silence") {
+      try await speaker.waitForPeer("a connection timeout") {
         $0.lastFailure == .notConnected(.timedOut) && $0.state != .established
       }
       var settings = try RouterLink.peerSettings(for: router)
@@ -118,7 +118,9 @@ struct RouterOptionTests {
     try await withSession(router) {
       $0.remoteAS = .number(64999)
     } _: { _, speaker in
-      try await speaker.waitForPeer("our refusal") { $0.lastFailure == .unexpectedAS(64513) }
+      try await speaker.waitForPeer("the speaker to reject the AS") {
+        $0.lastFailure == .unexpectedAS(64513)
+      }
     }
   }
 

@@ -128,7 +128,7 @@ struct SpeakerShutdownTests {
               [settings], routes: [try RouterLink.route(Self.prefix)], log: log
             ) {
               second in
-              try await second.waitForPeer("its turn") { $0.state == .established }
+              try await second.waitForPeer("the second session") { $0.state == .established }
             }
           }
           // The second speaker's first log entry reports that it is waiting for the lock.

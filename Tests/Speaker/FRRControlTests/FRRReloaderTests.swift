@@ -134,7 +134,7 @@ import Testing
       try fixture.injectFailure(for: "vtysh -C -f frr.conf")
       guard case .rejected(let problem) = try await fixture.apply("198.51.100.1", extras: "x")
       else {
-        Issue.record("it is taken")
+        Issue.record("the configuration was accepted")
         return
       }
       #expect(fixture.takeCommands() == ["vtysh -C -f frr.conf"])

@@ -166,7 +166,7 @@ struct LiveFRRTests {
       try PrivateFile.write(
         configurationText([peer()], routes, extras: extras), to: reloader.configurationFile)
       guard case .rejected(let problem) = try await reloader.run(now: 2) else {
-        Issue.record("FRR takes \(extras)")
+        Issue.record("FRR accepted \(extras)")
         return
       }
       #expect(problem.contains(extras.split(separator: "\n").last ?? "?"), "\(problem)")

@@ -59,7 +59,7 @@ struct Layer2Link {
     for await statuses in daemon.interfaceChanges {
       if isReached(statuses.first { $0.name == name }?.responderInterface) { return }
     }
-    Issue.record("the daemon ended")
+    Issue.record("the daemon stopped")
   }
 
   /// Waits for the next address event.

@@ -32,7 +32,7 @@ package func route(
 ) -> RouteAnnouncement {
   let length = prefix.contains(":") ? 128 : 32
   let text = prefix.contains("/") ? prefix : "\(prefix)/\(length)"
-  guard let block = CIDRBlock(text) else { preconditionFailure("\(prefix) is no prefix") }
+  guard let block = CIDRBlock(text) else { preconditionFailure("\(prefix) is not a valid prefix") }
   return RouteAnnouncement(
     prefix: block, attributes: attributes, peers: peers.isEmpty ? .all : .named(Set(peers)))
 }

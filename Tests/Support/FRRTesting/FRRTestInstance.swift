@@ -105,5 +105,5 @@ package struct FRRTestInstance: Sendable {
 private struct PollTimeoutError: Error, CustomStringConvertible {
   var command: String
   var output: String
-  var description: String { "\(command) still says: \(output)" }
+  var description: String { "\(command) still returns: \(output)" }
 }
