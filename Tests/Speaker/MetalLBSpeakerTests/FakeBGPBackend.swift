@@ -14,6 +14,8 @@ final class FakeBGPBackend: BGPBackend {
   struct State: Sendable {
     var peers: [PeerSettings] = []
     var routes: [RouteSource: [RouteAnnouncement]] = [:]
+    /// The sources whose routes have been marked as draining at any time.
+    var drainedSources: Set<RouteSource> = []
     var hasAllRoutes = false
     /// The session failure of each peer that is down, keyed by peer name.
     var failures: [String: SessionFailure] = [:]
@@ -135,7 +137,10 @@ final class FakeBGPBackend: BGPBackend {
   }
 
   func setRoutes(_ announcements: [RouteAnnouncement], of source: RouteSource) {
-    update { $0.routes[source] = announcements.isEmpty ? nil : announcements }
+    update {
+      $0.routes[source] = announcements.isEmpty ? nil : announcements
+      if announcements.first?.attributes.isDraining == true { $0.drainedSources.insert(source) }
+    }
   }
 
   func setNodeAndPoolAddresses(_ ownership: NodeAndPoolAddresses) {}

@@ -89,6 +89,7 @@ struct HostTableTests {
     class Server(socketserver.ThreadingTCPServer):
       address_family = socketserver.socket.AF_INET6
       allow_reuse_address = True
+      request_queue_size = 128
     Server(("::", 8080), Echo).serve_forever()
     """
 

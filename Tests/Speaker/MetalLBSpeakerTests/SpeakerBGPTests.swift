@@ -275,7 +275,7 @@ import Testing
       let source = RouteSource(fixture.service)
       try await routers.eventually { $0.routes[source] != nil }
       try await fixture.cordon(fixture.nodes[0])
-      try await routers.eventually { $0.routes[source]?.first?.attributes.isDraining == true }
+      try await routers.eventually { $0.drainedSources.contains(source) }
       try await routers.eventually { $0.routes[source] == nil }
     }
   }

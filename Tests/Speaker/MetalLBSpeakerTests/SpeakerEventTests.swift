@@ -62,6 +62,7 @@ import Testing
           try await log.waitForLine { $0.metadata["reason"] == "notOwner" }
           try await fixture.setNode(fixture.nodes[0], ready: true)
           try await first.waitUntilAnnouncing([fixture.address])
+          try await second.waitUntilAnnouncing([])
           try await fixture.labelNode(fixture.nodes[0], with: ["may": "not"])
           try await second.waitUntilAnnouncing([fixture.address])
           try await log.waitForLine { $0.metadata["reason"] == "noMatchingAdvertisement" }

@@ -144,15 +144,15 @@ import Testing
   func `Defaults added by the frr-k8s schema cause no extra writes`() async throws {
     try await withFixture(isExclusive: true) { fixture in
       try await installSchemaWithDefaults(fixture)
+      // Create the profile now, so that the speaker cannot see the peer's reference before it sees the profile.
+      _ = try await fixture.client.create(
+        BFDProfile(
+          metadata: ObjectMeta(name: "new", namespace: fixture.namespace), spec: BFDProfile.Spec()))
       try await withSpeaker(fixture) {
         let first = try await waitForConfiguration(in: fixture) { $0?.spec?.bgp?.routers != nil }
         #expect(first?.spec?.bgp?.routers?.first?.neighbors?.first?.disableMP == false)
         try await setFRRNodeState(in: fixture) { $0.runningConfig = "router bgp 64500" }
         // The speaker rechecks its object after the status change, and must not write it again.
-        _ = try await fixture.client.create(
-          BFDProfile(
-            metadata: ObjectMeta(name: "new", namespace: fixture.namespace), spec: BFDProfile.Spec()
-          ))
         var peer = try await fixture.client.get(
           BGPPeer.self, "router", namespace: fixture.namespace)
         peer.spec.bfdProfile = "new"

@@ -189,6 +189,7 @@ import Testing
     try await SpeakerFixture.with { fixture in
       try await hosts.assignPodIPs(in: fixture)
       try await withSpeaker(1, of: fixture) { second in
+        try await second.waitUntilAnnouncing([fixture.address])
         try await runAndKillFirstSpeaker(fixture) { first in
           try await first.waitUntilAnnouncing([fixture.address])
           try await second.waitUntilAnnouncing([])

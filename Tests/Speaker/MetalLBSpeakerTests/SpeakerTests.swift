@@ -7,6 +7,7 @@ import Layer2
 import Layer2Transport
 import Logging
 import MetalLBAPI
+import NamespaceTesting
 import NetworkAddresses
 import PrometheusMetrics
 import Testing
@@ -120,7 +121,9 @@ import Testing
             $0.count == 1 && $0.first?.status?.node == fixture.nodes[1]
           }
           #expect(statuses.count == 1)
-          #expect(!first.registry.render().contains("metallb_speaker_announced"))
+          try await TestProcess.waitUntil("the first speaker to remove its metric") {
+            !first.registry.render().contains("metallb_speaker_announced")
+          }
 
           try await fixture.setNode(fixture.nodes[0], ready: true)
           try await first.waitUntilAnnouncing([fixture.address])
