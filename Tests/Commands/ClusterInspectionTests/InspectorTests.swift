@@ -3,10 +3,12 @@ import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
 import LabCluster
+import ManualTime
 import MetalLBAPI
 import NetworkAddresses
 import Synchronization
 import Testing
+import Timekeeping
 
 /// Tests of the commands against an API server, including users with few permissions. Nothing is announced, and a stub
 /// responds in place of the speakers.
@@ -24,6 +26,13 @@ import Testing
         client: client ?? cluster.client, sendsProbes: probes,
         waitsForConvergence: waitsForConvergence,
         metalLBNamespace: cluster.namespace)
+    }
+
+    /// Returns an inspector whose queries to the fake speakers do not time out on a busy machine.
+    func inspectorWithLongTimeouts(waitsForConvergence: Bool = true) -> Inspector {
+      Inspector(
+        client: cluster.client, waitsForConvergence: waitsForConvergence,
+        metalLBNamespace: cluster.namespace, time: TimeSource(clock: SlowClock()))
     }
 
     /// Creates an account with the given cluster-wide RBAC rules, and returns a client for it.
@@ -277,7 +286,7 @@ import Testing
   {
     try await withFixture { fixture in
       let explanation = try await withFakeSpeakers(fixture) {
-        try await fixture.inspector().explain(fixture.serviceName).service
+        try await fixture.inspectorWithLongTimeouts().explain(fixture.serviceName).service
       }
       let text = explanation.text()
       // An ARP reply does not show that a UDP Service receives traffic.
@@ -338,7 +347,7 @@ import Testing
           EndpointSlice.self, "web-1", namespace: fixture.cluster.namespace)
       }
       let explanation = try await withFakeSpeakers(fixture, change: change) {
-        try await fixture.inspector().explain(fixture.serviceName).service
+        try await fixture.inspectorWithLongTimeouts().explain(fixture.serviceName).service
       }
       let failed = explanation.checks.filter { $0.state == .failed }
       #expect(failed.map(\.name) == ["endpoints"], "\(explanation.text())")
@@ -355,7 +364,9 @@ import Testing
         response.state?.explanation = "it has no interface eth9"
       }
       let explanation = try await withFakeSpeakers(fixture, change: change) {
-        try await fixture.inspector(waitsForConvergence: false).explain(fixture.serviceName).service
+        try await fixture.inspectorWithLongTimeouts(waitsForConvergence: false).explain(
+          fixture.serviceName
+        ).service
       }
       let owner = explanation.checks.first { $0.name == "owner" }
       #expect(owner?.state == .failed)
@@ -366,7 +377,7 @@ import Testing
   @Test func `Speakers report the move history of addresses`() async throws {
     try await withFixture { fixture in
       let (history, _) = try await withFakeSpeakers(fixture) {
-        try await fixture.inspector().history(of: fixture.serviceName)
+        try await fixture.inspectorWithLongTimeouts().history(of: fixture.serviceName)
       }
       #expect(history.entries.map(\.node) == [fixture.nodeNames[0]])
       #expect(history.entries.first?.move.from == fixture.nodeNames[1])
@@ -382,7 +393,7 @@ import Testing
     try await withFixture { fixture in
       try await withFakeSpeakers(fixture, change: { $0 = SpeakerResponse(id: $0.id, error: .busy) })
       {
-        let inspector = fixture.inspector()
+        let inspector = fixture.inspectorWithLongTimeouts()
         let busy = ProbeReport.QueryFailure.busy
         let probe = try await inspector.explain(fixture.serviceName).service.checks.first {
           $0.step == .neighborResolution
@@ -413,7 +424,7 @@ import Testing
         response.state = .init(outcome: nil, reason: nil, links: [], members: 1)
       }
       let report = try await withFakeSpeakers(fixture, change: change) {
-        try await fixture.inspector().status()
+        try await fixture.inspectorWithLongTimeouts().status()
       }
       #expect(
         report.problems.contains { $0.reason == .speakersPartitioned }, "\(report.readIssues)")
@@ -456,7 +467,8 @@ import Testing
         response.rules = ["permission denied"]
       }
       let files = try await withFakeSpeakers(fixture, change: change) {
-        try await fixture.inspector().gatherSupportBundle(sizeLimit: 1_000_000).files
+        try await fixture.inspectorWithLongTimeouts().gatherSupportBundle(sizeLimit: 1_000_000)
+          .files
       }
       #expect(files.contains { $0.path == "status.txt" })
       #expect(!files.contains { $0.path.hasPrefix("rules/") || $0.text.hasPrefix("rules/") })

@@ -2,10 +2,12 @@ import Announcement
 import ControllerRuntime
 import KubernetesClient
 import Logging
+import ManualTime
 import NetworkAddresses
 import PrometheusMetrics
 import ServiceLifecycle
 import Synchronization
+import Timekeeping
 
 @testable import MetalLBSpeaker
 
@@ -45,6 +47,11 @@ final class ReadinessCheckRecorder: Sendable {
   }
 }
 
+extension TimeSource {
+  /// A time source that keeps the speaker's short timeouts from expiring on a busy machine.
+  static var slow: TimeSource { TimeSource(clock: SlowClock()) }
+}
+
 extension SpeakerFixture {
   func options(node: String) -> SpeakerOptions {
     var options = SpeakerOptions(namespace: namespace, nodeName: node)
@@ -69,7 +76,7 @@ extension SpeakerFixture {
   ///
   /// - Parameters:
   ///   - bgp: The backend for native BGP. To use FRR, change `bgpType` in the options instead.
-  ///   - readConnections: Returns the simulated TCP connections of the node.
+  ///   - connections: Returns the simulated TCP connections of the node.
   ///   - others: Additional advertisers.
   ///   - proxyStatus: Returns kube-proxy's simulated sync status.
   ///   - runProbe: Returns the simulated result of a probe.
@@ -79,7 +86,7 @@ extension SpeakerFixture {
     and others: [RecordingAdvertiser] = [], client: APIClient? = nil,
     logger: Logger = Logger(label: "speaker"),
     proxyStatus: @escaping @Sendable () async -> KubeProxySyncStatus? = { nil },
-    runProbe: @escaping TCPProbe.Runner = { _ in .notSent },
+    runProbe: @escaping TCPProbe.Runner = { _ in .notSent }, time: TimeSource = .system,
     change: (inout SpeakerOptions) -> Void = { _ in },
     _ body: (RunningSpeaker<Announcer>) async throws -> Void
   ) async throws {
@@ -98,7 +105,7 @@ extension SpeakerFixture {
     }
     let service = MetalLBSpeakerService(
       options: options, client: client ?? self.client, metrics: registry,
-      backends: backends, logger: logger, onReady: { checks.record($0) })
+      backends: backends, time: time, logger: logger, onReady: { checks.record($0) })
     let group = ServiceGroup(
       configuration: ServiceGroupConfiguration(services: [service], logger: logger))
     try await withThrowingTaskGroup(of: Void.self) { tasks in

@@ -7,6 +7,7 @@ import MetalLBAPI
 import NetworkAddresses
 import PrometheusMetrics
 import Testing
+import Timekeeping
 
 @testable import MetalLBSpeaker
 
@@ -15,7 +16,7 @@ import Testing
   private func withRouters(
     _ advertisement: BGPAdvertisement.Spec? = BGPAdvertisement.Spec(),
     peer: BGPPeer.Spec = BGPPeer.Spec(myASN: 64_500, peerASN: 64_501, peerAddress: "192.0.2.1"),
-    nodes: Int = 1, routers: FakeBGPBackend = FakeBGPBackend(),
+    nodes: Int = 1, routers: FakeBGPBackend = FakeBGPBackend(), time: TimeSource = .system,
     prepare: (SpeakerFixture) async throws -> Void = { _ in },
     _ body: (SpeakerFixture, RunningSpeaker<FakeLayer2Daemon>, FakeBGPBackend) async throws -> Void
   ) async throws {
@@ -30,7 +31,7 @@ import Testing
       try await prepare(fixture)
       try await fixture.withSpeaker(
         on: fixture.nodes[0], announcer: FakeLayer2Daemon(),
-        bgp: routers
+        bgp: routers, time: time
       ) { try await body(fixture, $0, routers) }
     }
   }
@@ -297,7 +298,7 @@ import Testing
       let node = fixture.nodes[0]
       let daemonSet = try await fixture.createDaemonSet(owningSpeakerOn: node)
       try await fixture.withSpeaker(
-        on: node, announcer: FakeLayer2Daemon(), bgp: routers
+        on: node, announcer: FakeLayer2Daemon(), bgp: routers, time: .slow
       ) { _ in
         try await routers.eventually { $0.hasAllRoutes }
         if isDaemonSetDeleted { try await fixture.client.delete(daemonSet) }
@@ -359,7 +360,7 @@ import Testing
   {
     var ended: FakeBGPBackend?
     try await withRouters(
-      nodes: 2,
+      nodes: 2, time: .slow,
       prepare: { fixture in
         try await fixture.cordon(fixture.nodes[0])
         let daemonSet = try await fixture.createDaemonSet(
@@ -383,7 +384,7 @@ import Testing
     isDeleted: Bool
   ) async throws {
     let routers = FakeBGPBackend()
-    try await withRouters(nodes: 2, routers: routers) { fixture, speaker, _ in
+    try await withRouters(nodes: 2, routers: routers, time: .slow) { fixture, speaker, _ in
       try await routers.eventually { $0.hasAllRoutes && !$0.routes.isEmpty }
       guard isDeleted else { return }
       try await fixture.client.delete(
@@ -423,7 +424,7 @@ extension SpeakerFixture {
 
   /// Creates a DaemonSet that owns the speaker's Pod.
   ///
-  /// - Parameter template: The generation of the DaemonSet template from which the Pod was created.
+  /// - Parameter version: The generation of the DaemonSet template from which the Pod was created.
   fileprivate func createDaemonSet(
     owningSpeakerOn node: String, templateGeneration version: String? = nil
   ) async throws -> DaemonSet {

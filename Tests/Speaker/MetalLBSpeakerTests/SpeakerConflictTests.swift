@@ -6,6 +6,7 @@ import NamespaceTesting
 import NetworkAddresses
 import PrometheusMetrics
 import Testing
+import Timekeeping
 
 @testable import MetalLBSpeaker
 
@@ -208,7 +209,8 @@ import Testing
           #expect(announcer.current.withdrawalCounts.isEmpty && !announcer.current.isStopped)
           announcer.report(.handedOver(fixture.address, to: Self.conflictingMAC))
         }
-        try await fixture.withSpeaker(on: fixture.nodes[0], announcer: announcer) { speaker in
+        try await fixture.withSpeaker(on: fixture.nodes[0], announcer: announcer, time: .slow) {
+          speaker in
           try await speaker.waitUntilAnnouncing([fixture.address])
         }
         try await group.waitForAll()

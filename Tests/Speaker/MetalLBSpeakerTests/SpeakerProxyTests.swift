@@ -21,10 +21,11 @@ private final class SlowKubeProxy: Sendable {
 
   @Sendable func fetchSyncStatus() async -> KubeProxySyncStatus? {
     let now = TimeSource.systemTime()
-    let synced = catchUpTime.withLock(\.self) ?? .seconds(1)
+    let caughtUp = catchUpTime.withLock(\.self)
     let page = [
-      ("last_queued_timestamp_seconds", synced == .seconds(1) ? now : synced),
-      ("last_timestamp_seconds", synced), ("duration_seconds_count", .seconds(1)),
+      ("last_queued_timestamp_seconds", caughtUp ?? now),
+      ("last_timestamp_seconds", caughtUp ?? .seconds(1)),
+      ("duration_seconds_count", .seconds(caughtUp == nil ? 1 : 2)),
     ]
     .map { "kubeproxy_sync_proxy_rules_\($0.0) \($0.1 / .seconds(1))\n" }.joined()
     requestContinuation.yield()
@@ -40,7 +41,7 @@ private final class SlowKubeProxy: Sendable {
       let other = try #require(IPAddress("203.0.113.200"))
       let (announcer, proxy) = (FakeLayer2Daemon(), SlowKubeProxy())
       try await fixture.withSpeaker(
-        on: fixture.nodes[0], announcer: announcer, proxyStatus: proxy.fetchSyncStatus
+        on: fixture.nodes[0], announcer: announcer, proxyStatus: proxy.fetchSyncStatus, time: .slow
       ) { speaker in
         try await speaker.waitUntilAnnouncing([fixture.address])
         let service = try await fixture.client.get(

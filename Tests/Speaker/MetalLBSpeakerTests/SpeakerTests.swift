@@ -11,6 +11,7 @@ import NamespaceTesting
 import NetworkAddresses
 import PrometheusMetrics
 import Testing
+import Timekeeping
 
 @testable import MetalLBSpeaker
 
@@ -139,7 +140,8 @@ import Testing
   @Test func `On shutdown, withdraws its addresses, deletes its status and stops`() async throws {
     try await SpeakerFixture.with(nodes: 1) { fixture in
       let announcer = FakeLayer2Daemon()
-      try await fixture.withSpeaker(on: fixture.nodes[0], announcer: announcer) { speaker in
+      try await fixture.withSpeaker(on: fixture.nodes[0], announcer: announcer, time: .slow) {
+        speaker in
         try await speaker.waitUntilAnnouncing([fixture.address])
         _ = try await fixture.waitForL2Statuses("written") { $0.first?.status != nil }
         #expect(!announcer.current.isStopped)

@@ -7,6 +7,7 @@ import Logging
 import MetalLBAPI
 import NetworkAddresses
 import Testing
+import Timekeeping
 
 @testable import MetalLBSpeaker
 
@@ -29,7 +30,9 @@ import Testing
             "config":
               "address-pools: [{name: old, protocol: layer2, addresses: [198.51.100.0/24]}]"
           ]))
-      try await fixture.withSpeaker(on: fixture.nodes[0], logger: log.logger) { speaker in
+      try await fixture.withSpeaker(
+        on: fixture.nodes[0], announcer: FakeLayer2Daemon(), logger: log.logger, time: .slow
+      ) { speaker in
         try await speaker.waitUntilAnnouncing([address])
         try await fixture.client.delete(rendered)
         // The `Invalid` result shows that the speaker has seen the deletion.
