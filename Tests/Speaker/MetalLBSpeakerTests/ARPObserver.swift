@@ -20,7 +20,7 @@ final class ARPObserver: Sendable {
 
   struct TimeoutError: Error, CustomStringConvertible {
     var observations: Observations
-    var description: String { "not in time: \(observations)" }
+    var description: String { "timed out in state \(observations)" }
   }
 
   private struct State {

@@ -37,7 +37,7 @@ final class FakeLayer2Daemon: Layer2Backend {
 
   struct TimeoutError: Error, CustomStringConvertible {
     var state: State
-    var description: String { "not in time: \(state)" }
+    var description: String { "timed out in state \(state)" }
   }
 
   private struct Waiter {

@@ -72,7 +72,7 @@ struct HostTableTests {
       try await TestProcess.run(
         ["ip", "netns", "exec", node.name, "python3", "-c", Self.serverScript]
       ) {
-        try await TestProcess.waitUntil("the server listens") {
+        try await TestProcess.waitUntil("the server to listen") {
           try await node.run("ss", "-ltn").contains(":8080")
         }
         try await body(node, client)
@@ -193,7 +193,7 @@ struct HostTableTests {
       let file = FileManager.default.temporaryDirectory.appending(path: "\(client.name)-open").path
       async let count = client.run(
         "python3", "-c", script, addresses.joined(separator: ","), file)
-      try await TestProcess.waitUntil("the connections are open") {
+      try await TestProcess.waitUntil("the connections to open") {
         FileManager.default.fileExists(atPath: file)
       }
       for _ in 0..<10 { try await installRules(for: unknown, on: node) }

@@ -27,16 +27,16 @@ import Testing
         .latency(.seconds(2), afterProcessing: false), ["servicel2statuses"], verbs: ["create"])
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
         try await speaker.waitUntilAnnouncing(others)
-        _ = try await fixture.waitForL2Statuses("the first") { !$0.isEmpty }
+        _ = try await fixture.waitForL2Statuses { !$0.isEmpty }
         try await fixture.setAddresses(
           [fixture.address],
           of: fixture.client.get(Service.self, "web", namespace: fixture.namespace))
-        let written = try await fixture.waitForL2Statuses("the later one") {
+        let written = try await fixture.waitForL2Statuses {
           $0.contains { $0.service == fixture.service }
         }
         #expect(written.count < others.count)
         _ = slowness.remove()
-        let all = try await fixture.waitForL2Statuses("all") {
+        let all = try await fixture.waitForL2Statuses {
           $0.count { $0.status?.node != nil } > others.count
         }
         #expect(Set(all.map(\.service)).count == all.count)

@@ -33,7 +33,7 @@ import Timekeeping
         try await fixture.setAddresses([other], of: service)
         try await speaker.waitUntilAnnouncing([other])
         #expect(speaker.announcer.current.options[other]?.probesFirst == true)
-        _ = try await fixture.waitForL2Statuses("written") { $0.first?.status != nil }
+        _ = try await fixture.waitForL2Statuses { $0.first?.status != nil }
       }
     }
   }
@@ -51,7 +51,7 @@ import Timekeeping
         try await fixture.setAddresses([other], of: service)
         try await speaker.waitUntilAnnouncing([other])
         announcer.report(claimEvent(other, .probing))
-        let statuses = try await fixture.waitForL2Statuses("says it") {
+        let statuses = try await fixture.waitForL2Statuses {
           $0.first?.status?.extensions?.conflicts?.isEmpty == false
         }
         #expect(
@@ -65,10 +65,10 @@ import Timekeeping
         #expect(!speaker.registry.render().contains("ip=\"203.0.113.77\",node="))
         // The conflicting host goes away.
         announcer.report(.announcedAfterProbing(other))
-        _ = try await fixture.waitForL2Statuses("is over") {
+        _ = try await fixture.waitForL2Statuses {
           $0.first?.status != nil && $0.first?.status?.extensions == nil
         }
-        try await TestProcess.waitUntil("the metric says so, too") {
+        try await TestProcess.waitUntil("the metric to include the address") {
           speaker.registry.render().contains("ip=\"203.0.113.77\",node=")
         }
       }
@@ -94,13 +94,13 @@ import Timekeeping
           $0.options[other]
             == AddressOptions(probesFirst: true, refreshInterval: .seconds(60))
         }
-        _ = try await fixture.waitForL2Statuses("withdrawn") { $0.isEmpty }
+        _ = try await fixture.waitForL2Statuses { $0.isEmpty }
         #expect(!speaker.registry.render().contains("ip=\"203.0.113.77\",node="))
         try await fixture.editAdvertisement { $0.duplicateAddressDetection = "Disabled" }
         try await announcer.eventually {
           $0.options[other] == AddressOptions(refreshInterval: .seconds(60))
         }
-        _ = try await fixture.waitForL2Statuses("announced") { $0.first?.status != nil }
+        _ = try await fixture.waitForL2Statuses { $0.first?.status != nil }
         #expect(announcer.current.withdrawalCounts == [fixture.address: 1])
       }
     }
@@ -114,7 +114,7 @@ import Timekeeping
         try await speaker.waitUntilAnnouncing([fixture.address])
         speaker.announcer.report(claimEvent(fixture.address, .announcing))
         try await speaker.announcer.eventually { $0.defenseCounts[fixture.address] == 1 }
-        let statuses = try await fixture.waitForL2Statuses("says it") {
+        let statuses = try await fixture.waitForL2Statuses {
           $0.first?.status?.extensions?.conflicts?.first?.announced == true
         }
         #expect(statuses.count == 1)

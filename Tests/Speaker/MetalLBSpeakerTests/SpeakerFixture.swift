@@ -137,7 +137,7 @@ struct SpeakerFixture {
 
   /// Waits until the `ServiceL2Status` objects satisfy the condition and returns them.
   func waitForL2Statuses(
-    _ description: String, where condition: ([ServiceL2Status]) -> Bool
+    where condition: ([ServiceL2Status]) -> Bool
   ) async throws -> [ServiceL2Status] {
     try await cluster.firstResult(listing: ServiceL2Status.self) { condition($0) ? $0 : nil }
   }

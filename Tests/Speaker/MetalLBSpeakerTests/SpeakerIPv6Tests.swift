@@ -50,11 +50,11 @@ struct SpeakerIPv6Tests {
         try await fixture.withSpeaker(
           on: fixture.nodes[0], announcer: announcer, change: { $0.gossip = gossip }
         ) { speaker in
-          _ = try await fixture.waitForL2Statuses("names the owner") {
+          _ = try await fixture.waitForL2Statuses {
             $0.first?.status?.node == fixture.nodes[0]
           }
           // The port is closed, but the connection attempt triggers address resolution.
-          try await TestProcess.waitUntil("the owner is found") {
+          try await TestProcess.waitUntil("the client to resolve the address") {
             try await client.run(
               "sh", "-c", "timeout 1 bash -c 'exec 3<>/dev/tcp/fd98::150/9' || true")
             return try await client.ip("neigh", "show", "fd98::150", "dev", "c0").contains(mac)

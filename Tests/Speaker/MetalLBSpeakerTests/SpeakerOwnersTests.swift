@@ -59,7 +59,7 @@ import Testing
       // The second node starts alone, although the first node would win upstream's election.
       try await withSpeaker(1, of: fixture) { second in
         try await second.waitUntilAnnouncing([fixture.address])
-        let written = try await fixture.waitForL2Statuses("the owner is written down") {
+        let written = try await fixture.waitForL2Statuses {
           $0.first?.status?.extensions?.addresses != nil
         }
         #expect(written.map { $0.status?.node } == [fixture.nodes[1]])
@@ -84,13 +84,13 @@ import Testing
             ]))
           try await first.waitUntilAnnouncing([fixture.address])
           try await second.waitUntilAnnouncing([])
-          _ = try await fixture.waitForL2Statuses("the last owner's object is gone") {
+          _ = try await fixture.waitForL2Statuses {
             $0.map { $0.status?.node } == [fixture.nodes[0]]
           }
         }
         // The first speaker left gracefully.
         try await second.waitUntilAnnouncing([fixture.address])
-        _ = try await fixture.waitForL2Statuses("both wrote") {
+        _ = try await fixture.waitForL2Statuses {
           $0.contains { $0.status?.extensions?.addresses?.first?.term ?? 0 > 2 }
         }
       }
@@ -117,7 +117,7 @@ import Testing
           // One of the two addresses moves as soon as a second node is available.
           try await second.announcer.eventually { $0.announcedAddresses.count == 1 }
           try await first.announcer.eventually { $0.announcedAddresses.count == 1 }
-          let written = try await fixture.waitForL2Statuses("both are written down") {
+          let written = try await fixture.waitForL2Statuses {
             $0.effective.count == 2 && !$0.effective.hasConflictingOwners
           }
           // The placement is stable only once both records are written.

@@ -80,7 +80,7 @@ struct SpeakerPacketTests {
   private func expectOwner(_ index: Int, of fixture: SpeakerFixture, from client: TestNamespace)
     async throws
   {
-    _ = try await fixture.waitForL2Statuses("names the owner") {
+    _ = try await fixture.waitForL2Statuses {
       $0.count == 1 && $0.first?.status?.node == fixture.nodes[index]
     }
     let end = ContinuousClock.now + .seconds(20)

@@ -55,12 +55,12 @@ import Testing
       try await fixture.setNode(fixture.nodes[0], ready: false)
       try await fixture.withSpeaker(on: fixture.nodes[1]) { speaker in
         try await speaker.waitUntilAnnouncing([fixture.address])
-        _ = try await fixture.waitForL2Statuses("of the second node") { !$0.isEmpty }
+        _ = try await fixture.waitForL2Statuses { !$0.isEmpty }
         try await fixture.setNode(fixture.nodes[0], ready: true)
         try await speaker.waitUntilAnnouncing([])
         try await fixture.setNode(fixture.nodes[0], ready: false)
         try await speaker.waitUntilAnnouncing([fixture.address])
-        let statuses = try await fixture.waitForL2Statuses("that name the node before") {
+        let statuses = try await fixture.waitForL2Statuses {
           $0.contains { $0.status?.extensions?.previous != nil }
         }
         let previous = statuses.compactMap { $0.status?.extensions?.previous }.first
@@ -130,7 +130,7 @@ extension SpeakerFixture {
   func query(
     _ node: String, about service: NamespacedName?, _ topics: [SpeakerQuery.Topic]
   ) async throws -> SpeakerResponse {
-    let id = cluster.uniqueName("question")
+    let id = cluster.uniqueName("query")
     let acceptingState = try await waitForConfigurationState(of: node) {
       $0?.acceptsQueries == true
     }

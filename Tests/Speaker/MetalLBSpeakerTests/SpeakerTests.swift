@@ -23,7 +23,7 @@ import Timekeeping
         try await speaker.waitUntilAnnouncing([fixture.address])
         #expect(speaker.announcer.current.announcedAddresses[fixture.address] == .all)
 
-        let statuses = try await fixture.waitForL2Statuses("written") { $0.first?.status != nil }
+        let statuses = try await fixture.waitForL2Statuses { $0.first?.status != nil }
         let status = try #require(statuses.first)
         #expect(statuses.count == 1)
         #expect(status.metadata.name.hasPrefix("l2-"))
@@ -118,7 +118,7 @@ import Timekeeping
           try await fixture.setNode(fixture.nodes[0], ready: false)
           try await second.waitUntilAnnouncing([fixture.address])
           try await first.waitUntilAnnouncing([])
-          let statuses = try await fixture.waitForL2Statuses("moved") {
+          let statuses = try await fixture.waitForL2Statuses {
             $0.count == 1 && $0.first?.status?.node == fixture.nodes[1]
           }
           #expect(statuses.count == 1)
@@ -143,7 +143,7 @@ import Timekeeping
       try await fixture.withSpeaker(on: fixture.nodes[0], announcer: announcer, time: .slow) {
         speaker in
         try await speaker.waitUntilAnnouncing([fixture.address])
-        _ = try await fixture.waitForL2Statuses("written") { $0.first?.status != nil }
+        _ = try await fixture.waitForL2Statuses { $0.first?.status != nil }
         #expect(!announcer.current.isStopped)
       }
       #expect(announcer.current.announcedAddresses.isEmpty)
@@ -208,16 +208,16 @@ import Timekeeping
         try await fixture.client.delete(
           EndpointSlice.self, "web-1", namespace: fixture.namespace)
         try await speaker.waitUntilAnnouncing([])
-        _ = try await fixture.waitForL2Statuses("removed") { $0.isEmpty }
+        _ = try await fixture.waitForL2Statuses { $0.isEmpty }
 
         try await fixture.client.delete(Service.self, "web", namespace: fixture.namespace)
         try await fixture.createService()
         try await speaker.waitUntilAnnouncing([fixture.address])
-        _ = try await fixture.waitForL2Statuses("written again") { $0.first?.status != nil }
+        _ = try await fixture.waitForL2Statuses { $0.first?.status != nil }
         try await fixture.client.delete(
           IPAddressPool.self, "gold", namespace: fixture.namespace)
         try await speaker.waitUntilAnnouncing([])
-        _ = try await fixture.waitForL2Statuses("removed") { $0.isEmpty }
+        _ = try await fixture.waitForL2Statuses { $0.isEmpty }
       }
     }
   }
@@ -262,16 +262,16 @@ import Timekeeping
         try await speaker.waitUntilAnnouncing([fixture.address])
         #expect(
           speaker.announcer.current.announcedAddresses[fixture.address] == .named(["eth8", "eth9"]))
-        let statuses = try await fixture.waitForL2Statuses("written") { $0.first?.status != nil }
+        let statuses = try await fixture.waitForL2Statuses { $0.first?.status != nil }
         #expect(statuses.first?.status?.interfaces?.map(\.name) == ["eth9"])
 
         speaker.announcer.setInterfaces(["eth0", "eth8", "eth9"])
-        _ = try await fixture.waitForL2Statuses("names both") {
+        _ = try await fixture.waitForL2Statuses {
           $0.first?.status?.interfaces?.map(\.name) == ["eth8", "eth9"]
         }
         speaker.announcer.setInterfaces(["eth0"])
         try await speaker.waitUntilAnnouncing([])
-        _ = try await fixture.waitForL2Statuses("removed") { $0.isEmpty }
+        _ = try await fixture.waitForL2Statuses { $0.isEmpty }
       }
     }
   }
@@ -307,7 +307,7 @@ import Timekeeping
         #expect(!speaker.registry.render().contains("metallb_speaker_announced{"))
         announcer.setInterfaces(["eth0"])
         try await speaker.waitUntilAnnouncing([fixture.address])
-        let statuses = try await fixture.waitForL2Statuses("written") { $0.first?.status != nil }
+        let statuses = try await fixture.waitForL2Statuses { $0.first?.status != nil }
         #expect(statuses.first?.status?.interfaces?.map(\.name) == ["eth0"])
       }
     }
@@ -374,7 +374,7 @@ import Timekeeping
     try await SpeakerFixture.with(nodes: 1) { fixture in
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
         try await speaker.waitUntilAnnouncing([fixture.address])
-        let before = try await fixture.waitForL2Statuses("written") { $0.first?.status != nil }
+        let before = try await fixture.waitForL2Statuses { $0.first?.status != nil }
         _ = try await fixture.waitForEvent("nodeAssigned")
         // A configuration change reconciles every Service. Add a second pool with a Service, whose announcement shows
         // that the reconcile has run.
@@ -396,7 +396,7 @@ import Timekeeping
               labels: [EndpointSlice.serviceNameLabel: "zz"]), addressType: "IPv4",
             endpoints: [.init(addresses: ["10.1.0.2"])]))
         try await speaker.waitUntilAnnouncing([fixture.address, address])
-        let after = try await fixture.waitForL2Statuses("both") {
+        let after = try await fixture.waitForL2Statuses {
           $0.count { $0.status != nil } == 2
         }
         #expect(after.contains { $0.metadata == before.first?.metadata })
@@ -424,7 +424,7 @@ import Timekeeping
       ] { _ = try await fixture.client.create(object) }
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
         try await speaker.waitUntilAnnouncing([fixture.address])
-        let left = try await fixture.waitForL2Statuses("cleaned") {
+        let left = try await fixture.waitForL2Statuses {
           $0.count == 1 && $0.first?.status?.node == fixture.nodes[0]
         }
         #expect(left.first?.metadata.ownerReferences.first?.name == "speaker-\(fixture.nodes[0])")
@@ -441,7 +441,7 @@ import Timekeeping
       try await fixture.withSpeaker(
         on: fixture.nodes[0], change: { $0.loadBalancerClass = "example.com/other" }
       ) { _ in
-        _ = try await fixture.waitForL2Statuses("removed") { $0.isEmpty }
+        _ = try await fixture.waitForL2Statuses { $0.isEmpty }
       }
     }
   }
