@@ -61,6 +61,12 @@ struct ChartValuesBuilder {
     problems.append(ChartProblem(reason, path: path, message))
   }
 
+  /// Returns the members of a mapping. Reports an error and returns nil for any other value.
+  mutating func requireMapping(_ value: JSONValue, at path: String) -> JSONObject? {
+    if value.objectValue == nil { report(.invalid, path, "expected a YAML mapping") }
+    return value.objectValue
+  }
+
   func buildSpec() -> MetalLB.Spec {
     var spec = spec
     spec.bgpBackend = backend

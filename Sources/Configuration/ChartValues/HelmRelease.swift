@@ -68,7 +68,7 @@ struct HelmRelease {
     case .configMap, .secret:
       guard !documents.contains(where: { Self.isRelease($0) }) else { return nil }
       guard let text = self.text(of: document, forKey: "values.yaml") else { return nil }
-      merge(try Self.parseMapping(text, at: "data[values.yaml]"))
+      try merge(yaml: text, at: "data[values.yaml]")
       valueSources.insert("\(kind.rawValue) \(name)")
     }
   }
@@ -128,7 +128,7 @@ struct HelmRelease {
       if let target = reference["targetPath"]?.stringValue, !target.isEmpty {
         try set(target, to: .scalar(text), location: location)
       } else {
-        merge(try Self.parseMapping(text, at: location))
+        try merge(yaml: text, at: location)
       }
     }
     merge(spec["values"] ?? .null)
@@ -144,7 +144,7 @@ struct HelmRelease {
     chart = spec["chart"]?.stringValue ?? ""
     namespace = spec["targetNamespace"]?.stringValue
     if let text = spec["valuesContent"]?.stringValue {
-      merge(try Self.parseMapping(text, at: "spec.valuesContent"))
+      try merge(yaml: text, at: "spec.valuesContent")
     }
     for (index, secret) in (spec["valuesSecrets"]?.arrayValue ?? []).enumerated() {
       for key in secret["keys"]?.arrayValue ?? [] {
@@ -153,7 +153,7 @@ struct HelmRelease {
         ]
         let location = "spec.valuesSecrets[\(index)]"
         guard let text = try text(referencedBy: reference, location) else { continue }
-        merge(try Self.parseMapping(text, at: location))
+        try merge(yaml: text, at: location)
       }
     }
     for (path, value) in spec["set"]?.objectValue ?? [:] {
@@ -165,14 +165,7 @@ struct HelmRelease {
     namespace = spec[path: ["destination", "namespace"]]?.stringValue
     let all = spec["sources"]?.arrayValue ?? [spec["source"] ?? .null]
     let charts = all.filter { $0["helm"] != nil || $0["chart"] != nil }
-    let matching = charts.filter { source in
-      ["chart", "path"].contains {
-        source[$0]?.stringValue?.lowercased().contains("metallb") == true
-      }
-    }
-    guard let source = matching.first ?? charts.first, matching.count <= 1,
-      !matching.isEmpty || charts.count == 1
-    else {
+    guard let source = Self.metalLBChart(among: charts, nameKeys: ["chart", "path"]) else {
       guard !charts.isEmpty else {
         throw ChartProblem(
           .invalid, path: "spec.source", "Application \(name) does not install a Helm chart")
@@ -189,7 +182,7 @@ struct HelmRelease {
     if let object = helm["valuesObject"], !object.isNull {
       merge(object)
     } else if let text = helm["values"]?.stringValue {
-      merge(try Self.parseMapping(text, at: "\(location).values"))
+      try merge(yaml: text, at: "\(location).values")
     }
     for parameter in helm["parameters"]?.arrayValue ?? [] {
       let text = parameter["value"]?.stringValue ?? ""
@@ -202,11 +195,7 @@ struct HelmRelease {
 
   private mutating func readKustomize(_ document: JSONValue) throws {
     let charts = document["helmCharts"]?.arrayValue ?? []
-    let matching = charts.filter {
-      $0["name"]?.stringValue?.lowercased().contains("metallb") == true
-    }
-    guard let chart = matching.first ?? charts.first, matching.count == 1 || charts.count == 1
-    else {
+    guard let chart = Self.metalLBChart(among: charts, nameKeys: ["name"]) else {
       throw ChartProblem(
         .invalid, path: "helmCharts",
         charts.isEmpty
@@ -218,6 +207,15 @@ struct HelmRelease {
     try rejectExternalValues(
       in: chart, keys: ["valuesFile", "additionalValuesFiles"], at: "helmCharts[]")
     merge(chart["valuesInline"] ?? .null)
+  }
+
+  /// Returns the only chart, or otherwise the only chart whose name contains `metallb`.
+  private static func metalLBChart(among charts: [JSONValue], nameKeys: [String]) -> JSONValue? {
+    guard charts.count > 1 else { return charts.first }
+    let matching = charts.filter { chart in
+      nameKeys.contains { chart[$0]?.stringValue?.lowercased().contains("metallb") == true }
+    }
+    return matching.count == 1 ? matching.first : .none
   }
 
   // MARK: Values
@@ -249,7 +247,7 @@ struct HelmRelease {
     values[path: path.helmKeys] = value
   }
 
-  private static func parseMapping(_ text: String, at location: String) throws -> JSONValue {
+  private mutating func merge(yaml text: String, at location: String) throws {
     let value: JSONValue
     do {
       value = try JSONValue(yaml: text)
@@ -259,7 +257,7 @@ struct HelmRelease {
     guard value.isNull || value.objectValue != nil else {
       throw ChartProblem(.invalid, path: location, "expected a YAML mapping")
     }
-    return value
+    merge(value)
   }
 
   /// Returns the text of a referenced ConfigMap or Secret in the same file, or nil if the reference is optional and the
@@ -287,10 +285,9 @@ struct HelmRelease {
   }
 
   private func text(of document: JSONValue, forKey key: String) -> String? {
-    if let text = (document["stringData"]?[key] ?? document["data"]?[key])?.stringValue {
-      guard document["kind"] == "Secret", document["stringData"]?[key] == nil else { return text }
-      return decodeBase64(text).map { String(decoding: $0, as: UTF8.self) }
-    }
-    return nil
+    if let plain = document["stringData"]?[key] { return plain.stringValue }
+    guard let text = document["data"]?[key]?.stringValue else { return nil }
+    guard document["kind"] == "Secret" else { return text }
+    return decodeBase64(text).map { String(decoding: $0, as: UTF8.self) }
   }
 }

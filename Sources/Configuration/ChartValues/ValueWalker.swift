@@ -63,10 +63,7 @@ struct ValueWalker {
     if let effect = rules[path] {
       apply(effect, value, location, &builder)
     } else if knownPrefixes.contains(path) {
-      guard let members = value.objectValue else {
-        builder.report(.invalid, location, "expected a YAML mapping")
-        return
-      }
+      guard let members = builder.requireMapping(value, at: location) else { return }
       let initialProblemCount = builder.problems.count
       for (key, member) in members { visit(member, path + [key], prefix, &builder) }
       if toggledGroups.contains(path), members["enabled"] != true {
@@ -152,11 +149,8 @@ extension JSONValue {
   func require<Value: Decodable>(_ type: Value.Type, _ expected: String) throws(ChartValueError)
     -> Value
   {
-    do {
-      return try decode(type)
-    } catch {
-      throw ChartValueError("expected \(expected)")
-    }
+    guard let value = try? decode(type) else { throw ChartValueError("expected \(expected)") }
+    return value
   }
 
   /// Reads a list of strings, or a comma-separated string.

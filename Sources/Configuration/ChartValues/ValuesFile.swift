@@ -40,12 +40,11 @@ struct ValuesFile {
     }
     var releases: [HelmRelease] = []
     for document in documents {
-      if let release = try HelmRelease(document, in: documents) {
-        if let index = releases.firstIndex(where: { $0.isSameRelease(as: release) }) {
-          releases[index].add(release)
-        } else {
-          releases.append(release)
-        }
+      guard let release = try HelmRelease(document, in: documents) else { continue }
+      if let index = releases.firstIndex(where: { $0.isSameRelease(as: release) }) {
+        releases[index].add(release)
+      } else {
+        releases.append(release)
       }
     }
     let chosen = try Self.selectRelease(releases, documents)

@@ -44,20 +44,14 @@ extension ChartValuesBuilder {
   }
 
   private mutating func readCharts(_ charts: JSONValue) {
-    guard let members = charts.objectValue else {
-      report(.invalid, "charts", "expected a YAML mapping")
-      return
-    }
+    guard let members = requireMapping(charts, at: "charts") else { return }
     for (name, chart) in members {
       let path = "charts.\(name)"
       guard name == "metallb-full" || name == "metallb" else {
         report(.unknown, path)
         continue
       }
-      guard let parts = chart.objectValue else {
-        report(.invalid, path, "expected a YAML mapping")
-        continue
-      }
+      guard let parts = requireMapping(chart, at: path) else { continue }
       if name == "metallb" {
         UpstreamChart.walker.walk(chart, prefix: ["charts", name], into: &self)
         continue
@@ -75,12 +69,9 @@ extension ChartValuesBuilder {
 
   /// Reads objects that are keyed by the plural name of their kind and then by object name.
   private mutating func readConfiguration(_ configuration: JSONValue, _ path: String) {
-    guard let kinds = configuration.objectValue else {
-      report(.invalid, path, "expected a YAML mapping")
-      return
-    }
+    guard let kinds = requireMapping(configuration, at: path) else { return }
     for (plural, byName) in kinds {
-      guard let kind = Self.configurationKinds[plural] else {
+      guard let kind = Self.configurationKinds.first(where: { $0.plural == plural }) else {
         report(.unknown, "\(path).\(plural)")
         continue
       }
@@ -96,14 +87,11 @@ extension ChartValuesBuilder {
   }
 
   private mutating func addObject(
-    _ object: JSONValue, _ name: String, _ kind: (version: String, name: String), _ path: String
+    _ object: JSONValue, _ name: String, _ kind: ResourceKind, _ path: String
   ) {
-    guard let members = object.objectValue else {
-      report(.invalid, path, "expected a YAML mapping")
-      return
-    }
+    guard let members = requireMapping(object, at: path) else { return }
     var result: JSONValue = [
-      "apiVersion": "\(metalLBGroup)/\(kind.version)", "kind": .string(kind.name),
+      "apiVersion": .string(kind.apiVersion), "kind": .string(kind.kind),
       "metadata": ["name": .string(name)],
     ]
     for (key, value) in members {
@@ -116,14 +104,10 @@ extension ChartValuesBuilder {
     objects.append(result)
   }
 
-  /// The API version and kind for each plural resource name.
-  private static let configurationKinds: [String: (String, String)] = [
-    "ipaddresspools": ("v1beta1", "IPAddressPool"),
-    "l2advertisements": ("v1beta1", "L2Advertisement"),
-    "bgpadvertisements": ("v1beta1", "BGPAdvertisement"),
-    "bgppeers": ("v1beta2", "BGPPeer"),
-    "communities": ("v1beta1", "Community"),
-    "bfdprofiles": ("v1beta1", "BFDProfile"),
+  /// The kinds that the `configuration` key can contain.
+  private static let configurationKinds = [
+    IPAddressPool.resource, L2Advertisement.resource, BGPAdvertisement.resource, BGPPeer.resource,
+    Community.resource, BFDProfile.resource,
   ]
 
   /// The rules for the `manifests` key, which configures a layer 2 pool.
@@ -132,15 +116,13 @@ extension ChartValuesBuilder {
     .string("metallb.images.speaker") { $0.options.speakerImage = $1 },
     .string("metallb.namespace") { $0.options.namespace = $1 },
     .flag("metallb.avoidBuggyIps") { $0.vendorPackPool["avoid-buggy-ips"] = .bool($1) },
-    .init(
-      "metallb.addresses",
-      .read { builder, value, _ throws(ChartValueError) in
-        let addresses = try value.requireStrings()
-        guard !addresses.isEmpty else {
-          throw ChartValueError("expected at least one address range or CIDR")
-        }
-        builder.vendorPackPool["addresses"] = .strings(addresses)
-      }),
+    .custom("metallb.addresses") { builder, value, _ throws(ChartValueError) in
+      let addresses = try value.requireStrings()
+      guard !addresses.isEmpty else {
+        throw ChartValueError("expected at least one address range or CIDR")
+      }
+      builder.vendorPackPool["addresses"] = .strings(addresses)
+    },
   ])
 
   /// Adds the single layer 2 pool of the manifest flavor to the ConfigMap that the pack's documentation specifies.
@@ -158,13 +140,11 @@ extension ChartValuesBuilder {
   /// The rules for the `pack` key, which sets the namespace of the installation.
   /// The images and charts under `content` are ignored, because only the vendor's platform uses them.
   private static let packWalker = ValueWalker([
-    .init("content", .read { _, _, _ in }),
+    .custom("content") { _, _, _ in },
     .string("namespace") { $0.options.namespace = $1 },
-    .init(
-      "namespaceLabels",
-      .read { builder, value, path throws(ChartValueError) in
-        try builder.addNamespaceLabels(value, path)
-      }),
+    .custom("namespaceLabels") { builder, value, path throws(ChartValueError) in
+      try builder.addNamespaceLabels(value, path)
+    },
   ])
 
   /// Reads labels in the form `"metallb-system": "a=b,c=d"`. A label that contains a vendor template is reported and
