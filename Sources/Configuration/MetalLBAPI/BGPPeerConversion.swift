@@ -102,39 +102,28 @@ package enum BGPPeerConversion {
     switch field {
     case "peerASN": value ?? 0
     case "peerAddress": value ?? ""
-    case "nodeSelectors": value.map { mapRequirements(of: $0, downgraded(requirement:)) }
+    case "nodeSelectors": value.map { settingPlaceholderValues([""], in: $0) }
     default: value
     }
   }
 
   private static func upgraded(_ value: JSONValue?, of field: String) -> JSONValue? {
-    field == "nodeSelectors" ? value.map { mapRequirements(of: $0, upgraded(requirement:)) } : value
+    field == "nodeSelectors" ? value.map { settingPlaceholderValues(.none, in: $0) } : value
   }
 
-  /// Gives `Exists` and `DoesNotExist` requirements an empty string as their value, because the v1beta1 schema requires
-  /// at least one value.
-  private static func downgraded(requirement: JSONValue) -> JSONValue {
-    guard requirement.takesNoValues else { return requirement }
-    var requirement = requirement
-    requirement["values"] = [""]
-    return requirement
-  }
-
-  private static func upgraded(requirement: JSONValue) -> JSONValue {
-    guard requirement.takesNoValues else { return requirement }
-    var requirement = requirement
-    requirement["values"] = nil
-    return requirement
-  }
-
-  private static func mapRequirements(
-    of selectors: JSONValue, _ transform: (JSONValue) -> JSONValue
-  ) -> JSONValue {
+  /// Replaces the values of all `Exists` and `DoesNotExist` requirements. These operators take no values, but the
+  /// v1beta1 schema requires at least one.
+  private static func settingPlaceholderValues(_ values: JSONValue?, in selectors: JSONValue)
+    -> JSONValue
+  {
     .array(
       (selectors.arrayValue ?? []).map { selector in
-        guard let requirements = selector["matchExpressions"]?.arrayValue else { return selector }
+        guard var requirements = selector["matchExpressions"]?.arrayValue else { return selector }
+        for index in requirements.indices where requirements[index].takesNoValues {
+          requirements[index]["values"] = values
+        }
         var selector = selector
-        selector["matchExpressions"] = .array(requirements.map(transform))
+        selector["matchExpressions"] = .array(requirements)
         return selector
       })
   }
@@ -144,11 +133,8 @@ package enum BGPPeerConversion {
     -> Bool
   {
     if left == right { return true }
-    guard durationFields.contains(field), let left = duration(left), let right = duration(right)
-    else {
-      return false
-    }
-    return left == right
+    guard durationFields.contains(field), let left = duration(left) else { return false }
+    return left == duration(right)
   }
 
   private static func duration(_ value: JSONValue?) -> Duration? {

@@ -38,47 +38,38 @@ package struct ValidatingWebhookDescriptor: Sendable, Hashable {
   package var timeoutSeconds: Int? { isAdvisory ? 3 : nil }
 
   private init(
-    _ name: String, _ kind: String, _ plural: String, version: String = "v1beta1",
-    _ operations: [String], isAdvisory: Bool = false
+    _ name: String, _ resource: ResourceKind, _ operations: [String] = ["CREATE", "UPDATE"],
+    isAdvisory: Bool = false
   ) {
     self.name = "\(name).\(metalLBGroup)"
-    resource = ResourceKind(group: metalLBGroup, version: version, kind: kind, plural: plural)
+    self.resource = resource
     self.operations = operations
     self.isAdvisory = isAdvisory
   }
 
-  package static let bgpPeer = ValidatingWebhookDescriptor(
-    "bgppeersvalidationwebhook", "BGPPeer", "bgppeers", version: "v1beta2", ["CREATE", "UPDATE"])
-  package static let bfdProfile = ValidatingWebhookDescriptor(
-    "bfdprofilevalidationwebhook", "BFDProfile", "bfdprofiles", ["CREATE"])
+  package static let bgpPeer = Self("bgppeersvalidationwebhook", BGPPeer.resource)
+  package static let bfdProfile = Self(
+    "bfdprofilevalidationwebhook", BFDProfile.resource, ["CREATE"])
   /// The webhook for BFDProfile deletions. It has the same path as ``bfdProfile`` but a different failure policy.
-  package static let bfdProfileDeletion = ValidatingWebhookDescriptor(
-    "bfdprofiledeletionwebhook", "BFDProfile", "bfdprofiles", ["DELETE"])
-  package static let bgpAdvertisement = ValidatingWebhookDescriptor(
-    "bgpadvertisementvalidationwebhook", "BGPAdvertisement", "bgpadvertisements",
-    ["CREATE", "UPDATE"])
-  package static let community = ValidatingWebhookDescriptor(
-    "communityvalidationwebhook", "Community", "communities", ["CREATE", "UPDATE"])
-  package static let ipAddressPool = ValidatingWebhookDescriptor(
-    "ipaddresspoolvalidationwebhook", "IPAddressPool", "ipaddresspools", ["CREATE", "UPDATE"])
-  package static let l2Advertisement = ValidatingWebhookDescriptor(
-    "l2advertisementvalidationwebhook", "L2Advertisement", "l2advertisements",
-    ["CREATE", "UPDATE"])
-  package static let metalLB = ValidatingWebhookDescriptor(
-    "metallbvalidationwebhook", "MetalLB", "metallbs", ["CREATE", "UPDATE"])
-  package static let addressPool = ValidatingWebhookDescriptor(
-    "addresspoolvalidationwebhook", "AddressPool", "addresspools", ["CREATE", "UPDATE"])
+  package static let bfdProfileDeletion = Self(
+    "bfdprofiledeletionwebhook", BFDProfile.resource, ["DELETE"])
+  package static let bgpAdvertisement = Self(
+    "bgpadvertisementvalidationwebhook", BGPAdvertisement.resource)
+  package static let community = Self("communityvalidationwebhook", Community.resource)
+  package static let ipAddressPool = Self("ipaddresspoolvalidationwebhook", IPAddressPool.resource)
+  package static let l2Advertisement = Self(
+    "l2advertisementvalidationwebhook", L2Advertisement.resource)
+  package static let metalLB = Self("metallbvalidationwebhook", MetalLB.resource)
+  package static let addressPool = Self("addresspoolvalidationwebhook", AddressPool.resource)
 
-  package static let ipAddressPoolPlan = ValidatingWebhookDescriptor(
-    "ipaddresspoolplanwebhook", "IPAddressPool", "ipaddresspools", ["DELETE"], isAdvisory: true)
-  package static let l2AdvertisementPlan = ValidatingWebhookDescriptor(
-    "l2advertisementplanwebhook", "L2Advertisement", "l2advertisements", ["DELETE"],
-    isAdvisory: true)
-  package static let bgpAdvertisementPlan = ValidatingWebhookDescriptor(
-    "bgpadvertisementplanwebhook", "BGPAdvertisement", "bgpadvertisements", ["DELETE"],
-    isAdvisory: true)
-  package static let addressPoolPlan = ValidatingWebhookDescriptor(
-    "addresspoolplanwebhook", "AddressPool", "addresspools", ["UPDATE", "DELETE"], isAdvisory: true)
+  package static let ipAddressPoolPlan = Self(
+    "ipaddresspoolplanwebhook", IPAddressPool.resource, ["DELETE"], isAdvisory: true)
+  package static let l2AdvertisementPlan = Self(
+    "l2advertisementplanwebhook", L2Advertisement.resource, ["DELETE"], isAdvisory: true)
+  package static let bgpAdvertisementPlan = Self(
+    "bgpadvertisementplanwebhook", BGPAdvertisement.resource, ["DELETE"], isAdvisory: true)
+  package static let addressPoolPlan = Self(
+    "addresspoolplanwebhook", AddressPool.resource, ["UPDATE", "DELETE"], isAdvisory: true)
 }
 
 /// The names of a webhook server's objects: its registration, its Service and the Secret with its certificates.
