@@ -69,10 +69,8 @@ package struct AddressPoolAdmission: Sendable {
     /// Whether the existing ConfigMap entry needs no change. Conflicts are not considered.
     var isUpToDate: Bool {
       guard let previousVersion else { return false }
-      switch version {
-      case .success(let version): return version.entry == previousVersion.entry
-      case .failure: return true
-      }
+      guard case .success(let version) = version else { return true }
+      return version.entry == previousVersion.entry
     }
   }
 
@@ -145,14 +143,12 @@ package struct AddressPoolAdmission: Sendable {
 extension LegacyPool {
   /// The pool in a normal form, so that pools that render to the same ConfigMap text are equal.
   fileprivate var normalized: LegacyPool {
-    guard case .listed(let entries) = advertisements else { return self }
+    guard case .listed(var entries) = advertisements else { return self }
+    for index in entries.indices where entries[index].localPref == 0 {
+      entries[index].localPref = nil
+    }
     var pool = self
-    pool.advertisements = .listed(
-      entries.map { entry in
-        var entry = entry
-        if entry.localPref == 0 { entry.localPref = nil }
-        return entry
-      })
+    pool.advertisements = .listed(entries)
     return pool
   }
 }

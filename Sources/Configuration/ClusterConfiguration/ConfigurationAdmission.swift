@@ -25,20 +25,13 @@ package struct ConfigurationAdmission: Sendable {
     let assessment = new.assemble(after)
     let existingErrors = Set(previousAssessment.problems.map { ErrorKey($0) })
     let existingWarnings = Set(previousAssessment.warnings)
-    let newProblems = assessment.problems.filter { problem in
-      object.map { problem.object.isSameObject(as: $0) } == true
-        || !existingErrors.contains(ErrorKey(problem))
+    let newProblems = assessment.problems.filter {
+      $0.object.isSameObject(as: object) || !existingErrors.contains(ErrorKey($0))
     }
     let blocking = newProblems.filter { !$0.error.isMissingReference }
-    let problemInObject = object.flatMap { object in
-      blocking.first { $0.object.isSameObject(as: object) }
-    }
-    denial = (problemInObject ?? blocking.first).map { problem in
-      problemInObject == nil ? "\(problem.object): \(problem.error)" : problem.error.description
-    }
-    warnings =
-      isNew
-      ? [] : newProblems.filter(\.error.isMissingReference).map { "\($0.object): \($0.error)" }
+    let problemInObject = blocking.first { $0.object.isSameObject(as: object) }
+    denial = problemInObject?.error.description ?? blocking.first?.summary
+    warnings = isNew ? [] : newProblems.filter(\.error.isMissingReference).map(\.summary)
     warnings += assessment.warnings.filter {
       !existingWarnings.contains($0) && !(isNew && $0.reason.dependsOnLaterChanges)
     }.map(\.description)
@@ -75,8 +68,9 @@ extension ConfigurationSources {
 
 extension ConfigurationObject {
   /// Returns whether both values refer to the same API object.
-  fileprivate func isSameObject(as other: Self) -> Bool {
-    (reference.kind, reference.namespace, reference.name)
+  fileprivate func isSameObject(as other: Self?) -> Bool {
+    guard let other else { return false }
+    return (reference.kind, reference.namespace, reference.name)
       == (other.reference.kind, other.reference.namespace, other.reference.name)
   }
 }

@@ -68,8 +68,7 @@ extension ConfigurationAssembler {
           ?? Self.echoModeError(of: configured, on: pool.configured, echoModePeers)
         if let error {
           exceptions.append(
-            ConfigurationProblem(
-              object: object, error: error, consequence: .exceptPool(name), affectsPools: false))
+            ConfigurationProblem(object: object, error: error, consequence: .exceptPool(name)))
         } else if let index = pool.configured.bgpAdvertisements.firstIndex(where: {
           pool.isAnnouncedByEntry($0.source) && $0.isEquivalent(to: configured)
         }) {

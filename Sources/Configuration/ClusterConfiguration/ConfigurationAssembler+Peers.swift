@@ -125,9 +125,7 @@ extension ConfigurationAssembler {
       }
       // An entry from a deleted ConfigMap is superseded by any BGPPeer for the same router.
       if object.isConfigMap,
-        let other = accepted.first(where: {
-          !$0.source.isConfigMap && $0.endpoint == peer.endpoint && $0.vrf == peer.vrf
-        })
+        let other = accepted.first(where: { !$0.source.isConfigMap && $0.router == peer.router })
       {
         return .duplicatePeer(peer.name, of: other.source)
       }
@@ -141,9 +139,7 @@ extension ConfigurationAssembler {
         switch conflictChecker.evaluate(peer, &nodes) {
         case .rejected(let error):
           // Report the differing field, which explains why the BGPPeer does not replace the ConfigMap entry.
-          let entry = accepted.first {
-            $0.source.isConfigMap && $0.endpoint == peer.endpoint && $0.vrf == peer.vrf
-          }
+          let entry = accepted.first { $0.source.isConfigMap && $0.router == peer.router }
           guard !object.isConfigMap, let entry else { return error }
           if displaced[entry.name] == nil { displaced[entry.name] = peer.name }
           return peer.difference(from: entry)?.conflictError(owner: entry.source) ?? error
@@ -151,9 +147,7 @@ extension ConfigurationAssembler {
           peer.excludedNodeSelectors = excludedNodeSelectors
           if let error {
             overlaps.append(
-              ConfigurationProblem(
-                object: object, error: error, consequence: .exceptSharedNodes, affectsPools: false)
-            )
+              ConfigurationProblem(object: object, error: error, consequence: .exceptSharedNodes))
           }
         }
         conflictChecker.insert(peer)
@@ -223,6 +217,13 @@ struct AcceptedCommunities {
 }
 
 extension Array where Element: KubernetesResource {
-  /// The objects in order of precedence: oldest first, and then by name.
-  var sortedByPrecedence: [Element] { sorted { $0.metadata.takesPrecedence(over: $1.metadata) } }
+  /// The objects in order of precedence: oldest first, and then by name. An object that has not been stored yet ranks
+  /// last.
+  var sortedByPrecedence: [Element] { sorted { $0.metadata.precedence < $1.metadata.precedence } }
+}
+
+extension ObjectMeta {
+  fileprivate var precedence: (Int64, NamespacedName) {
+    (creationTimestamp?.microseconds ?? .max, namespacedName)
+  }
 }

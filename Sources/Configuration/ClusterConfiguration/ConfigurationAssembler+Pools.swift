@@ -21,9 +21,7 @@ extension ConfigurationAssembler {
 
     var accepted = AcceptedPools(
       namespaces: NamespaceSelection(sources.namespaces), communities: communities)
-    assessment.problems += pools.accept(candidates, affectsPools: true) { version, object in
-      accepted.admit(version, object)
-    }
+    assessment.problems += pools.accept(candidates, affectsPools: true) { accepted.admit($0, $1) }
     assessment.warnings += accepted.warnings
     return accepted.pools
   }
@@ -45,7 +43,7 @@ extension ConfigurationAssembler {
     _ assessment: inout ConfigurationAssessment
   ) {
     for (name, pool) in pools.sorted(by: { $0.key < $1.key }) where pool.replacesDeletedEntry {
-      if pool.configured.l2Advertisements.isEmpty, pool.configured.bgpAdvertisements.isEmpty {
+      if pool.advertisementSources.isEmpty {
         pools[name]?.addImpliedAdvertisements(communities: communities, &assessment)
       } else {
         self.pools.removeOrphanedEntries { $0.version.objectName == name }
@@ -68,6 +66,11 @@ struct AcceptedPool {
   /// Whether advertisements can select the pool. A legacy pool specifies its own protocol instead.
   var isSelectableByAdvertisements: Bool { version.legacy == nil }
 
+  /// The objects that announce the pool.
+  var advertisementSources: [ConfigurationObject] {
+    configured.l2Advertisements.map(\.source) + configured.bgpAdvertisements.map(\.source)
+  }
+
   /// Returns whether `source` is the ConfigMap entry that announces the pool. An equal advertisement object replaces
   /// the entry's advertisement.
   func isAnnouncedByEntry(_ source: ConfigurationObject) -> Bool { legacyEntry?.source == source }
@@ -81,8 +84,7 @@ struct AcceptedPool {
     configured.l2Advertisements = advertisements.l2
     configured.bgpAdvertisements = advertisements.bgp
     assessment.problems += advertisements.errors.map {
-      ConfigurationProblem(
-        object: legacyEntry.source, error: $0, consequence: .excluded, affectsPools: false)
+      ConfigurationProblem(object: legacyEntry.source, error: $0, consequence: .excluded)
     }
   }
 }

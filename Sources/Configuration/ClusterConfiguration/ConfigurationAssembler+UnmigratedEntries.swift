@@ -14,21 +14,16 @@ extension ConfigurationAssembler {
       let name = legacy.poolNames[pool.name] ?? pool.name
       guard let accepted = pools[name] else { continue }
       if accepted.configured.source.isConfigMap {
-        entries.append(
-          UnmigratedEntry(
-            entry: "pool \"\(pool.name)\"",
-            reason: problems.problemDescription(
-              kinds: ["AddressPool", "IPAddressPool"], name: name)))
-      } else if accepted.isAnnouncedByConfigMap {
+        let reason = problems.problemDescription(
+          kinds: ["AddressPool", "IPAddressPool"], name: name)
+        entries.append(UnmigratedEntry(entry: "pool \"\(pool.name)\"", reason: reason))
+      } else if accepted.advertisementSources.contains(where: \.isConfigMap) {
         entries.append(UnmigratedEntry(entry: "the advertisement of pool \"\(pool.name)\""))
       }
     }
     for peer in legacy.document.peers {
-      guard
-        let accepted = peers.first(where: {
-          $0.source == legacy.configurationObject(forEntry: "peers[\(peer.index)]")
-        })
-      else { continue }
+      let source = legacy.configurationObject(forEntry: "peers[\(peer.index)]")
+      guard let accepted = peers.first(where: { $0.source == source }) else { continue }
       entries.append(
         UnmigratedEntry(
           entry: peer.description,
@@ -36,7 +31,7 @@ extension ConfigurationAssembler {
             ?? problems.first {
               $0.object.reference.kind == "BGPPeer"
                 && $0.error.message.contains("\(accepted.source)")
-            }.map { "\($0.object): \($0.error)" }
+            }?.summary
             ?? peers.lazy.filter { !$0.source.isConfigMap && $0.endpoint == accepted.endpoint }
             .compactMap { other in
               other.difference(from: accepted).map {
@@ -52,10 +47,8 @@ extension ConfigurationAssembler {
       {
         continue
       }
-      entries.append(
-        UnmigratedEntry(
-          entry: "BFD profile \"\(profile.name)\"",
-          reason: problems.problemDescription(kinds: ["BFDProfile"], name: name)))
+      let reason = problems.problemDescription(kinds: ["BFDProfile"], name: name)
+      entries.append(UnmigratedEntry(entry: "BFD profile \"\(profile.name)\"", reason: reason))
     }
     for community in legacy.document.communities
     where communities.sourcesByName[community.name]?.isConfigMap == true {
@@ -65,7 +58,7 @@ extension ConfigurationAssembler {
           reason: problems.first {
             $0.error.reason == .duplicateCommunity
               && $0.error.message.contains("\"\(community.name)\"")
-          }.map { "\($0.object): \($0.error)" }))
+          }?.summary))
     }
     entries += problems.filter(\.object.isConfigMap).map {
       UnmigratedEntry(entry: $0.object.entry ?? "the configuration", reason: "\($0.error)")
@@ -74,17 +67,10 @@ extension ConfigurationAssembler {
   }
 }
 
-extension AcceptedPool {
-  fileprivate var isAnnouncedByConfigMap: Bool {
-    configured.l2Advertisements.contains { $0.source.isConfigMap }
-      || configured.bgpAdvertisements.contains { $0.source.isConfigMap }
-  }
-}
-
 extension [ConfigurationProblem] {
   /// Describes the first problem of an object that has the given name and one of the given kinds.
   fileprivate func problemDescription(kinds: Set<String>, name: String) -> String? {
-    first { kinds.contains($0.object.reference.kind ?? "") && $0.object.reference.name == name }
-      .map { "\($0.object): \($0.error)" }
+    first { kinds.contains($0.object.reference.kind ?? "") && $0.object.reference.name == name }?
+      .summary
   }
 }

@@ -78,21 +78,10 @@ extension AcceptedPool {
             "spec.extensions.addressResolution is Disabled and no floatingIPHook is set, so clients cannot reach the addresses: add a floatingIPHook, or remove addressResolution"
           ))
       }
-      guard
-        let other = advertisements[..<index].first(where: { other in
-          other.source != advertisement.source && other.overlaps(advertisement)
-            && (other.isBalanced != advertisement.isBalanced
-              || other.respondsToAddressResolution != advertisement.respondsToAddressResolution
-              || other.floatingIPHook != advertisement.floatingIPHook && other.floatingIPHook != nil
-                && advertisement.floatingIPHook != nil)
-        })
-      else { continue }
-      let consequence =
-        other.isBalanced != advertisement.isBalanced
-        ? "ownership: Upstream applies"
-        : other.respondsToAddressResolution != advertisement.respondsToAddressResolution
-          ? "nodes respond to ARP and NDP requests"
-          : "only the floatingIPHook of the first advertisement is called"
+      let conflicts = advertisements[..<index].lazy.compactMap { other in
+        other.ownershipConflict(with: advertisement).map { (other, $0) }
+      }
+      guard let (other, consequence) = conflicts.first else { continue }
       warnings.append(
         ConfigurationWarning(
           object: advertisement.source, reason: .differentOwnership,
@@ -101,17 +90,24 @@ extension AcceptedPool {
     }
     return warnings
   }
-
-  /// The objects that announce the pool.
-  fileprivate var advertisementSources: [ConfigurationObject] {
-    configured.l2Advertisements.map(\.source) + configured.bgpAdvertisements.map(\.source)
-  }
 }
 
 extension ConfiguredL2Advertisement {
+  /// Describes the consequence if both advertisements apply to the same Services with different ownership settings.
+  fileprivate func ownershipConflict(with other: Self) -> String? {
+    guard source != other.source, overlaps(other) else { return nil }
+    if isBalanced != other.isBalanced { return "ownership: Upstream applies" }
+    if respondsToAddressResolution != other.respondsToAddressResolution {
+      return "nodes respond to ARP and NDP requests"
+    }
+    guard let floatingIPHook, let otherHook = other.floatingIPHook, floatingIPHook != otherHook
+    else { return nil }
+    return "only the floatingIPHook of the first advertisement is called"
+  }
+
   /// Returns whether both advertisements can apply to the same Service. Different selectors are assumed to select
   /// different Services.
-  fileprivate func overlaps(_ other: Self) -> Bool {
+  private func overlaps(_ other: Self) -> Bool {
     serviceSelectors.isEmpty || other.serviceSelectors.isEmpty
       || serviceSelectors == other.serviceSelectors
   }

@@ -11,9 +11,7 @@ package struct ConfigurationObject: Sendable, Hashable {
     self.reference = reference
     self.entry = entry
   }
-}
 
-extension ConfigurationObject {
   /// Whether the source is a ConfigMap entry rather than a separate object.
   var isConfigMap: Bool { reference.kind == "ConfigMap" }
 }
@@ -79,10 +77,7 @@ package struct FieldError: Error, Hashable {
   /// Whether the error is a reference to a missing object. The object may still appear, because objects can be created
   /// in any order.
   package var isMissingReference: Bool {
-    switch reason {
-    case .unknownCommunity, .unknownBFDProfile, .secretNotFound: true
-    default: false
-    }
+    [.unknownCommunity, .unknownBFDProfile, .secretNotFound].contains(reason)
   }
 
   /// Whether the error is normally transient: the operator restores the ConfigMap immediately, objects soon replace it,
@@ -129,7 +124,7 @@ package struct ConfigurationProblem: Sendable, Hashable {
 
   package init(
     object: ConfigurationObject, error: FieldError, consequence: Consequence,
-    affectsPools: Bool
+    affectsPools: Bool = false
   ) {
     self.object = object
     self.error = error
@@ -139,6 +134,9 @@ package struct ConfigurationProblem: Sendable, Hashable {
 }
 
 extension ConfigurationProblem: CustomStringConvertible {
+  /// The object and its error, without the consequence.
+  var summary: String { "\(object): \(error)" }
+
   /// One line for conditions, events and logs.
   package var description: String {
     let consequence =
@@ -148,7 +146,7 @@ extension ConfigurationProblem: CustomStringConvertible {
       case .exceptPool(let pool): "this definition is not applied to pool \"\(pool)\""
       case .exceptSharedNodes: "this definition is ignored on nodes that both peers select"
       }
-    return "\(object): \(error) (\(consequence))"
+    return "\(summary) (\(consequence))"
   }
 }
 

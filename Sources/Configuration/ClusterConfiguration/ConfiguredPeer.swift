@@ -73,6 +73,14 @@ package struct ConfiguredPeer: Sendable, Hashable {
     package var connect: Duration?
   }
 
+  /// Identifies the router at the other end of the session.
+  struct Router: Hashable {
+    var vrf: String
+    var endpoint: Endpoint
+  }
+
+  var router: Router { Router(vrf: vrf, endpoint: endpoint) }
+
   /// The address families that the session carries, with IPv4 first.
   package var families: [AddressFamily] {
     guard case .address(let address) = endpoint, !dualStackAddressFamily else {

@@ -73,9 +73,7 @@ package struct ConfiguredPool: Sendable, Hashable {
   /// Returns whether speakers announce this pool's addresses for a Service that another controller handles.
   package func announcesService(
     ofOtherClass name: String?, namespace: String, labels: [String: String]
-  )
-    -> Bool
-  {
+  ) -> Bool {
     name.map(extensions.announceForClasses.contains) == true
       && isAvailable(toNamespace: namespace, labels: labels)
   }

@@ -31,11 +31,9 @@ struct EntryDifference: Sendable, Hashable {
   }
 
   /// - Parameter owner: The source that contains the entry.
-  func conflictError(
-    _ reason: FieldError.Reason = .duplicateName, owner: ConfigurationObject
-  ) -> FieldError {
+  func conflictError(owner: ConfigurationObject) -> FieldError {
     FieldError(
-      reason, field: field,
+      .duplicateName, field: field,
       "\(owner) already exists and \(entryValue.phrase): make the two definitions match, or change the existing definition first"
     )
   }
@@ -53,12 +51,6 @@ private struct EntryComparison {
   ) {
     guard difference == nil, !isSame else { return }
     difference = EntryDifference(field: "spec.\(field)", entryValue: value())
-  }
-
-  mutating func compare<Value: Equatable>(
-    _ field: String, _ resourceValue: Value, _ entryValue: Value
-  ) {
-    compare(field, resourceValue == entryValue, .init(entryValue))
   }
 
   mutating func compare<Value: Equatable>(
@@ -161,11 +153,10 @@ extension ConfiguredPeer {
   }
 
   private func hasSameBFDProfile(as entry: ConfiguredPeer) -> Bool {
-    switch (bfdProfile, entry.bfdProfile) {
-    case (nil, nil): true
-    case (let resourceValue?, let entryValue?): resourceValue.difference(from: entryValue) == nil
-    case (_, _): false
+    guard let bfdProfile, let other = entry.bfdProfile else {
+      return bfdProfile == entry.bfdProfile
     }
+    return bfdProfile.difference(from: other) == nil
   }
 }
 

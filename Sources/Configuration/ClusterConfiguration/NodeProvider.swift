@@ -30,13 +30,11 @@ package enum NodeProvider: String, Sendable, Hashable, CaseIterable {
 
   package var support: Support {
     switch self {
-    case .aws: .unsupported(Self.unsupportedNetworkMessage(alternative: "the EKS load balancers"))
-    case .azure: .unsupported(Self.unsupportedNetworkMessage(alternative: "the AKS load balancers"))
+    case .aws: Self.unsupportedNetwork(alternative: "the EKS load balancers")
+    case .azure: Self.unsupportedNetwork(alternative: "the AKS load balancers")
     case .digitalOcean:
-      .unsupported(
-        Self.unsupportedNetworkMessage(alternative: "the DigitalOcean Kubernetes load balancers"))
-    case .googleCloud:
-      .unsupported(Self.unsupportedNetworkMessage(alternative: "the GKE load balancers"))
+      Self.unsupportedNetwork(alternative: "the DigitalOcean Kubernetes load balancers")
+    case .googleCloud: Self.unsupportedNetwork(alternative: "the GKE load balancers")
     case .equinixMetal:
       .conditional(
         "use BGP mode with the provider's routers, because layer 2 announcements do not reach other servers"
@@ -58,8 +56,10 @@ package enum NodeProvider: String, Sendable, Hashable, CaseIterable {
     }
   }
 
-  private static func unsupportedNetworkMessage(alternative: String) -> String {
-    "the provider's network does not accept BGP routes and resolves only provider-assigned addresses, so neither layer 2 nor BGP mode works: use \(alternative) instead"
+  private static func unsupportedNetwork(alternative: String) -> Support {
+    .unsupported(
+      "the provider's network does not accept BGP routes and resolves only provider-assigned addresses, so neither layer 2 nor BGP mode works: use \(alternative) instead"
+    )
   }
 
   /// Detects the provider from the scheme of `spec.providerID` or, if that is empty, from provider-specific labels. A
@@ -69,15 +69,12 @@ package enum NodeProvider: String, Sendable, Hashable, CaseIterable {
     // Check for OVH first, because its managed clusters run on OpenStack and have OpenStack provider IDs.
     if labels.contains(where: { $0.contains("k8s.ovh") }) {
       self = .ovh
-      return
-    }
-    let identifier = node.spec?.providerID ?? ""
-    guard identifier.isEmpty else {
+    } else if let identifier = node.spec?.providerID, !identifier.isEmpty {
       self = Self.provider(ofIdentifier: identifier)
-      return
+    } else {
+      let hint = Self.providerLabels.first { hint in labels.contains { $0.hasPrefix(hint.prefix) } }
+      self = hint?.provider ?? .onPremises
     }
-    let hint = Self.providerLabels.first { hint in labels.contains { $0.hasPrefix(hint.prefix) } }
-    self = hint?.provider ?? .onPremises
   }
 
   private static func provider(ofIdentifier identifier: String) -> NodeProvider {

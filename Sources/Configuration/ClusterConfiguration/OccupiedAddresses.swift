@@ -64,10 +64,8 @@ package struct OccupiedAddresses: Sendable, Hashable {
     clusterIPs = Set(services.flatMap(\.parsedClusterIPs))
     serviceNetworks = serviceCIDRs.flatMap { $0.spec?.cidrs ?? [] }.compactMap { CIDRBlock($0) }
       .sorted()
-    apiServers = Set(
-      apiServerSlices.flatMap { $0.endpoints ?? [] }.flatMap(\.addresses).compactMap {
-        IPAddress($0)
-      })
+    let endpoints = apiServerSlices.flatMap { $0.endpoints ?? [] }
+    apiServers = Set(endpoints.flatMap(\.addresses).compactMap { IPAddress($0) })
   }
 
   /// Returns only the addresses that affect allocation. This omits the Pod networks, and the cluster IPs that are not
@@ -82,18 +80,11 @@ package struct OccupiedAddresses: Sendable, Hashable {
   /// Returns warnings for pools that contain the cluster's own addresses: one per pool and kind of address, sorted by
   /// pool.
   func warnings(about configuration: ValidatedConfiguration) -> [ConfigurationWarning] {
-    let owners = nodes.nodeByAddress.merging(
-      interfaceAddresses.nodesByAddress.compactMapValues { $0.min() }
-    ) { node, _ in
-      node
-    }
-    let hosts: [(String, [IPAddress: String])] = [
-      (
-        "node addresses",
-        Dictionary(
-          uniqueKeysWithValues: owners.map { ($0.key, "\($0.key) of node \($0.value)") })
-      ),
-      ("API server addresses", Dictionary(uniqueKeysWithValues: apiServers.map { ($0, "\($0)") })),
+    let interfaceOwners = interfaceAddresses.nodesByAddress.compactMapValues { $0.min() }
+    let owners = nodes.nodeByAddress.merging(interfaceOwners) { node, _ in node }
+    let hosts: [(String, [(IPAddress, String)])] = [
+      ("node addresses", owners.map { ($0.key, "\($0.key) of node \($0.value)") }),
+      ("API server addresses", apiServers.map { ($0, "\($0)") }),
     ]
     var warnings: [ConfigurationWarning] = []
     for (kind, descriptions) in hosts {
@@ -121,11 +112,8 @@ package struct OccupiedAddresses: Sendable, Hashable {
     for (name, blocks, consequence) in networks {
       let overlapping = blocks.filter { configuration.pool(overlapping: AddressRange($0)) != nil }
       for pool in configuration.pools {
-        guard
-          let block = overlapping.first(where: { block in
-            pool.ranges.contains { $0.overlaps(AddressRange(block)) }
-          })
-        else { continue }
+        let block = overlapping.first { pool.ranges.contains(where: AddressRange($0).overlaps) }
+        guard let block else { continue }
         warnings.append(
           ConfigurationWarning(
             object: pool.source, reason: .occupiedAddresses,

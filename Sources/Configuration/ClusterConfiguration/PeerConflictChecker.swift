@@ -24,17 +24,12 @@ struct PeerConflictChecker {
     case accepted(excludedNodeSelectors: [[LabelSelector]], FieldError?)
   }
 
-  private struct Router: Hashable {
-    var vrf: String
-    var endpoint: ConfiguredPeer.Endpoint
-  }
-
   private let backend: ConfigurationSources.Backend
   private var peers: [ConfiguredPeer] = []
   /// The distinct router IDs of the accepted peers. There is usually only one, and only one local ASN per VRF.
   private var routerIDs: Set<IPv4Address?> = []
   private var localASNs: [String: Set<UInt32>] = [:]
-  private var peersByRouter: [Router: [ConfiguredPeer]] = [:]
+  private var peersByRouter: [ConfiguredPeer.Router: [ConfiguredPeer]] = [:]
 
   init(backend: ConfigurationSources.Backend) {
     self.backend = backend
@@ -44,14 +39,13 @@ struct PeerConflictChecker {
     peers.append(peer)
     routerIDs.insert(peer.routerID)
     localASNs[peer.vrf, default: []].insert(peer.myASN)
-    peersByRouter[Router(vrf: peer.vrf, endpoint: peer.endpoint), default: []].append(peer)
+    peersByRouter[peer.router, default: []].append(peer)
   }
 
   func evaluate(_ peer: ConfiguredPeer, _ nodes: inout NodeSelection) -> Decision {
     var excludedNodeSelectors: [[LabelSelector]] = []
     var overlap: FieldError?
-    for other in peersByRouter[Router(vrf: peer.vrf, endpoint: peer.endpoint)] ?? []
-    where isSameSession(peer, other) {
+    for other in peersByRouter[peer.router] ?? [] where isSameSession(peer, other) {
       let sharesNodes = nodes.haveCommonNode(peer.nodeSelectors, other.nodeSelectors)
       guard sharesNodes != false else { continue }
       let error = duplicateSessionError(peer, other)
@@ -104,13 +98,17 @@ struct PeerConflictChecker {
         || !localASNs[peer.vrf, default: []].isSubset(of: [peer.myASN])
     else { return nil }
     for other in peers where !excludedNodeSelectors.contains(other.nodeSelectors) {
-      if other.routerID != peer.routerID, haveCommonNode(peer, other, &nodes) {
+      // If the nodes are unknown, assume that both peers select a common node.
+      var sharesNodes: Bool {
+        nodes.haveCommonNode(peer.nodeSelectors, other.nodeSelectors) ?? true
+      }
+      if other.routerID != peer.routerID, sharesNodes {
         return FieldError(
           .conflictingPeers, field: "spec.routerID",
           "\(other.source) uses a different router ID and selects some of the same nodes, but FRR supports only one router ID per node: use the same routerID"
         )
       }
-      if other.myASN != peer.myASN, other.vrf == peer.vrf, haveCommonNode(peer, other, &nodes) {
+      if other.myASN != peer.myASN, other.vrf == peer.vrf, sharesNodes {
         return FieldError(
           .conflictingPeers, field: "spec.myASN",
           "\(other.source) uses local ASN \(other.myASN) and selects some of the same nodes, but FRR supports only one ASN per VRF: use the same myASN, and set localASN to present a different ASN to a peer"
@@ -118,12 +116,5 @@ struct PeerConflictChecker {
       }
     }
     return nil
-  }
-
-  /// Returns whether some node is selected by both peers. Returns true if this cannot be determined.
-  private func haveCommonNode(
-    _ left: ConfiguredPeer, _ right: ConfiguredPeer, _ nodes: inout NodeSelection
-  ) -> Bool {
-    nodes.haveCommonNode(left.nodeSelectors, right.nodeSelectors) ?? true
   }
 }

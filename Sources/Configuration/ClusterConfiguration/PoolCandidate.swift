@@ -72,16 +72,3 @@ extension FieldError {
     self.init(.invalidDocument, field: problem.location, problem.message)
   }
 }
-
-extension ObjectMeta {
-  /// Returns whether this object takes precedence over another of the same kind. The older object wins, and ties are
-  /// broken by name. An object that has not been stored yet ranks last.
-  func takesPrecedence(over other: ObjectMeta) -> Bool {
-    switch (creationTimestamp, other.creationTimestamp) {
-    case (let own?, let others?) where own != others: own < others
-    case (.some, nil): true
-    case (nil, .some): false
-    case (.some, .some), (nil, nil): namespacedName < other.namespacedName
-    }
-  }
-}

@@ -20,23 +20,15 @@ package struct RouteAttributes: Sendable, Hashable {
 
   /// Returns the first field that differs, along with both of its values.
   func difference(from other: Self) -> (field: String, own: String, others: String)? {
-    if localPref != other.localPref {
-      return ("localPref", "\(localPref ?? 0)", "\(other.localPref ?? 0)")
-    }
-    if med != other.med {
-      return (
-        "extensions.med", med.map(String.init) ?? "unset", other.med.map(String.init) ?? "unset"
-      )
-    }
-    if asPathPrepend != other.asPathPrepend {
-      return ("extensions.asPathPrepend", "\(asPathPrepend)", "\(other.asPathPrepend)")
-    }
-    if linkBandwidth != other.linkBandwidth {
-      return (
-        "extensions.linkBandwidth", linkBandwidth?.rawValue ?? "unset",
-        other.linkBandwidth?.rawValue ?? "unset"
-      )
-    }
-    return nil
+    zip(fields, other.fields).first { $0.value != $1.value }.map { ($0.name, $0.value, $1.value) }
+  }
+
+  private var fields: [(name: String, value: String)] {
+    [
+      ("localPref", "\(localPref ?? 0)"),
+      ("extensions.med", med.map(String.init) ?? "unset"),
+      ("extensions.asPathPrepend", "\(asPathPrepend)"),
+      ("extensions.linkBandwidth", linkBandwidth?.rawValue ?? "unset"),
+    ]
   }
 }

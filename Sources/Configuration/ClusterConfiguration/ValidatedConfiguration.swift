@@ -22,7 +22,12 @@ package struct ValidatedConfiguration: Sendable, Hashable {
   /// The peers, sorted by name.
   package let peers: [ConfiguredPeer]
   /// All ranges, sorted by first address, each with the index of its pool.
-  private let ranges: [(range: AddressRange, pool: Int)]
+  private let ranges: [PoolRange]
+
+  private struct PoolRange: Hashable {
+    var range: AddressRange
+    var pool: Int
+  }
 
   /// - Parameter pools: The pools, in any order. They must have unique names and must not overlap.
   package init(pools: [ConfiguredPool] = [], peers: [ConfiguredPeer] = []) {
@@ -30,8 +35,8 @@ package struct ValidatedConfiguration: Sendable, Hashable {
     let sorted = pools.sorted { $0.name < $1.name }
     self.pools = sorted
     ranges = sorted.indices
-      .flatMap { index in sorted[index].ranges.map { ($0, index) } }
-      .sorted { $0.0.first < $1.0.first }
+      .flatMap { index in sorted[index].ranges.map { PoolRange(range: $0, pool: index) } }
+      .sorted { $0.range.first < $1.range.first }
   }
 
   package func pool(named name: String) -> ConfiguredPool? {
@@ -62,13 +67,5 @@ package struct ValidatedConfiguration: Sendable, Hashable {
     let next = ranges.partitioningIndex { $0.range.first > range.last }
     guard next > 0, ranges[next - 1].range.overlaps(range) else { return nil }
     return pools[ranges[next - 1].pool]
-  }
-
-  package static func == (left: Self, right: Self) -> Bool {
-    left.pools == right.pools && left.peers == right.peers
-  }
-  package func hash(into hasher: inout Hasher) {
-    hasher.combine(pools)
-    hasher.combine(peers)
   }
 }

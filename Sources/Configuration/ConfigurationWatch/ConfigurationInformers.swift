@@ -127,10 +127,7 @@ package struct ConfigurationInformers: Sendable {
     secrets?.onChange { _ in handler() }
     namespaces.onChange { change in
       // Ignore Namespace updates that leave the labels unchanged.
-      if let old = change.old, let new = change.new, old.metadata.labels == new.metadata.labels {
-        return
-      }
-      handler()
+      if change.old?.metadata.labels != change.new?.metadata.labels { handler() }
     }
   }
 

@@ -60,16 +60,15 @@ extension ConfigurationState.Status {
 
   /// Joins as many messages as fit into a condition message, one per line.
   private static func conditionMessage(joining messages: [String]) -> String {
-    var text = ""
     var length = 0
     for (index, message) in messages.enumerated() {
       length += message.count + 1
       // Leave room for the final "… and N more" line.
       guard length <= maximumMessageLength - 40 else {
-        return text + (text.isEmpty ? "" : "\n") + "… and \(messages.count - index) more"
+        let lines = messages[..<index] + ["… and \(messages.count - index) more"]
+        return lines.joined(separator: "\n")
       }
-      text += (text.isEmpty ? "" : "\n") + message
     }
-    return text
+    return messages.joined(separator: "\n")
   }
 }

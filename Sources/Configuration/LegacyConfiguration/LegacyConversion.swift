@@ -52,12 +52,10 @@ package struct LegacyConversion: Sendable {
     }
     renamedPools = poolNames.names.filter { $0.key != $0.value }
     if !document.communities.isEmpty {
+      let aliases = document.communities.sorted { $0.name < $1.name }
+        .map { Community.Alias(name: $0.name, value: $0.value) }
       communities = [
-        Community(
-          metadata: metadata("communities"),
-          spec: .init(
-            communities: document.communities.sorted { $0.name < $1.name }
-              .map { .init(name: $0.name, value: $0.value) }))
+        Community(metadata: metadata("communities"), spec: .init(communities: aliases))
       ]
     }
     notes += profileNames.notes + poolNames.notes
@@ -139,10 +137,14 @@ package struct LegacyConversion: Sendable {
   }
 
   private mutating func add(_ entry: LegacyAdvertisement, pool: String) {
-    bgpAdvertisements.append(
-      entry.bgpAdvertisement(
-        name: "bgpadvertisement\(bgpAdvertisements.count + 1)", pool: pool,
-        namespace: options.namespace))
+    var spec = BGPAdvertisement.Spec()
+    spec.aggregationLength = entry.aggregationLength
+    spec.aggregationLengthV6 = entry.aggregationLengthV6
+    spec.localPref = entry.localPref == 0 ? nil : entry.localPref
+    spec.communities = entry.communities.isEmpty ? nil : entry.communities
+    spec.ipAddressPools = [pool]
+    let name = "bgpadvertisement\(bgpAdvertisements.count + 1)"
+    bgpAdvertisements.append(BGPAdvertisement(metadata: metadata(name), spec: spec))
   }
 }
 

@@ -35,9 +35,7 @@ extension LegacyDocument {
       document: reader.document, problems: reader.problems, skippedKeys: unknownKeys?.problems ?? []
     )
   }
-}
 
-extension LegacyDocument {
   private static let topLevelKeys: Set = [
     "peers", "address-pools", "communities", "bgp-communities", "bfd-profiles",
   ]
@@ -74,25 +72,24 @@ private struct LegacyReader {
       document.communities += pairs.map { LegacyCommunity(name: $0.key, value: $0.value) }
     }
     for (index, node) in (try mapping.readNodes("peers") ?? []).enumerated() {
-      readEntry(node, entry: .peer(index), path: "peers[\(index)]") {
-        (mapping) throws(LegacyProblem) in
-        var peer = try LegacyPeer(reading: &mapping)
-        peer.index = index
-        return peer
-      }.map { document.peers.append($0) }
+      let peer = readEntry(node, entry: .peer(index), path: "peers[\(index)]", LegacyPeer.init)
+      guard var peer else { continue }
+      peer.index = index
+      document.peers.append(peer)
     }
     for (index, node) in (try mapping.readNodes("address-pools") ?? []).enumerated() {
       let entry = node.name.map { LegacyProblem.Entry.pool($0) } ?? .document
-      readEntry(node, entry: entry, path: "address-pools[\(index)]") {
+      let pool = readEntry(node, entry: entry, path: "address-pools[\(index)]") {
         (mapping) throws(LegacyProblem) in
         try LegacyPool(reading: &mapping, mayUseEarlyFormat: mayUseEarlyFormat)
-      }.map { document.pools.append($0) }
+      }
+      if let pool { document.pools.append(pool) }
     }
     for (index, node) in (try mapping.readNodes("bfd-profiles") ?? []).enumerated() {
       let entry = node.name.map { LegacyProblem.Entry.bfdProfile($0) } ?? .document
-      readEntry(node, entry: entry, path: "bfd-profiles[\(index)]") {
-        (mapping) throws(LegacyProblem) in try BFDProfileEntry(reading: &mapping)
-      }.map { document.bfdProfiles.append($0) }
+      let profile = readEntry(
+        node, entry: entry, path: "bfd-profiles[\(index)]", BFDProfileEntry.init)
+      if let profile { document.bfdProfiles.append(profile) }
     }
     try mapping.checkForUnknownKeys()
   }

@@ -9,13 +9,10 @@ extension LegacyDocument {
   package static func addressPools(
     _ objects: some Sequence<AddressPool>
   ) throws(LegacyProblem) -> LegacyDocument {
-    var document = LegacyDocument()
-    for object in objects.sorted(by: {
+    let sorted = objects.sorted {
       $0.metadata.name.utf8.lexicographicallyPrecedes($1.metadata.name.utf8)
-    }) {
-      document.pools.append(try LegacyPool(object))
     }
-    return document
+    return LegacyDocument(pools: try sorted.map(LegacyPool.init(_:)))
   }
 
   /// Returns the document as YAML in the 0.12 format. Keys have a fixed order, default values are omitted, and an empty

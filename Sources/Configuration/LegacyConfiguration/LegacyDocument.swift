@@ -59,19 +59,11 @@ package struct LegacyPeer: Sendable, Hashable {
   package var keepaliveTime: Duration?
   package var routerID: String?
   /// A node must match at least one of these selectors. An empty list selects all nodes.
-  package var nodeSelectors: [LabelSelector]
+  package var nodeSelectors: [LabelSelector] = []
   /// The password. It must never appear in logs, events or error messages.
   package var password: String?
   package var bfdProfile: String?
-  package var ebgpMultiHop: Bool
-
-  package init(myASN: UInt32, peerASN: UInt32, peerAddress: String) {
-    self.myASN = myASN
-    self.peerASN = peerASN
-    self.peerAddress = peerAddress
-    nodeSelectors = []
-    ebgpMultiHop = false
-  }
+  package var ebgpMultiHop = false
 }
 
 /// Omits the password, so that it never appears in logs.

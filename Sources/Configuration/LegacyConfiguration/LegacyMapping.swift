@@ -90,9 +90,8 @@ struct LegacyMapping {
     }
   }
 
-  mutating func readInteger<Value: FixedWidthInteger>(
-    _ key: String, as type: Value.Type = Value.self
-  ) throws(LegacyProblem) -> Value? {
+  mutating func readInteger<Value: FixedWidthInteger>(_ key: String) throws(LegacyProblem) -> Value?
+  {
     guard let node = read(key) else { return nil }
     guard let value = Value(try string(node, keyPath(key))) else {
       throw typeMismatch(
@@ -101,10 +100,10 @@ struct LegacyMapping {
     return value
   }
 
-  mutating func readRequiredInteger<Value: FixedWidthInteger>(
-    _ key: String, as type: Value.Type = Value.self
-  ) throws(LegacyProblem) -> Value {
-    guard let value = try readInteger(key, as: type) else {
+  mutating func readRequiredInteger<Value: FixedWidthInteger>(_ key: String) throws(LegacyProblem)
+    -> Value
+  {
+    guard let value: Value = try readInteger(key) else {
       throw problem(.missingKey, key, "\(key) is required")
     }
     return value
@@ -121,22 +120,18 @@ struct LegacyMapping {
 
   mutating func readStrings(_ key: String) throws(LegacyProblem) -> [String]? {
     guard let nodes = try readNodes(key) else { return nil }
-    var strings: [String] = []
-    for (index, node) in nodes.enumerated() {
-      strings.append(try string(node, "\(keyPath(key))[\(index)]"))
+    return try nodes.enumerated().map { (index, node) throws(LegacyProblem) in
+      try string(node, "\(keyPath(key))[\(index)]")
     }
-    return strings
   }
 
   /// Reads a string-to-string mapping, in the order written.
   mutating func readPairs(_ key: String) throws(LegacyProblem) -> [(key: String, value: String)]? {
     guard let node = read(key) else { return nil }
     var mapping = try LegacyMapping(node, entry: entry, path: keyPath(key))
-    var pairs: [(String, String)] = []
-    for name in mapping.keys.map(\.name) {
-      pairs.append((name, try mapping.readString(name) ?? ""))
+    return try mapping.keys.map(\.name).map { (name) throws(LegacyProblem) in
+      (name, try mapping.readString(name) ?? "")
     }
-    return pairs
   }
 
   /// Returns the unparsed items of a list.

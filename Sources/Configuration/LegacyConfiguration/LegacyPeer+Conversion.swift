@@ -22,21 +22,6 @@ extension LegacyPeer {
   }
 }
 
-extension LegacyAdvertisement {
-  /// Converts the entry to a BGPAdvertisement for one pool.
-  package func bgpAdvertisement(
-    name: String, pool: String, namespace: String
-  ) -> BGPAdvertisement {
-    var spec = BGPAdvertisement.Spec()
-    spec.aggregationLength = aggregationLength
-    spec.aggregationLengthV6 = aggregationLengthV6
-    spec.localPref = localPref == 0 ? nil : localPref
-    spec.communities = communities.isEmpty ? nil : communities
-    spec.ipAddressPools = [pool]
-    return BGPAdvertisement(metadata: ObjectMeta(name: name, namespace: namespace), spec: spec)
-  }
-}
-
 extension Duration {
   fileprivate var wholeSeconds: Duration { .seconds(components.seconds) }
 }

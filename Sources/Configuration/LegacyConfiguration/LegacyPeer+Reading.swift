@@ -13,10 +13,7 @@ extension LegacyPeer {
     holdTime = try mapping.readDuration("hold-time")
     keepaliveTime = try mapping.readDuration("keepalive-time")
     routerID = try mapping.readString("router-id")
-    nodeSelectors =
-      try mapping.readItems("node-selectors") { (item) throws(LegacyProblem) in
-        try LabelSelector(reading: &item)
-      } ?? []
+    nodeSelectors = try mapping.readItems("node-selectors", LabelSelector.init(reading:)) ?? []
     password = try mapping.readString("password")
     bfdProfile = try mapping.readString("bfd-profile")
     ebgpMultiHop = try mapping.readBool("ebgp-multihop") ?? false

@@ -37,6 +37,14 @@ extension LegacyPool {
 }
 
 extension LegacyAdvertisement {
+  /// The entry with each unset value replaced by its default, for comparison.
+  package var withDefaults: LegacyAdvertisement {
+    LegacyAdvertisement(
+      aggregationLength: effectiveAggregationLength(for: .ipv4),
+      aggregationLengthV6: effectiveAggregationLength(for: .ipv6),
+      localPref: localPref ?? 0, communities: communities)
+  }
+
   /// Returns the aggregation length for a family, which defaults to that of a host route.
   package func effectiveAggregationLength(for family: AddressFamily) -> Int32 {
     switch family {

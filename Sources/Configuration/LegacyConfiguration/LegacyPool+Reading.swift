@@ -83,10 +83,7 @@ extension LegacyPool {
     }
     var entries: [LegacyAdvertisement] = []
     for key in ["advertisements", "bgp-advertisements"] {
-      entries +=
-        try mapping.readItems(key) { (item) throws(LegacyProblem) in
-          try LegacyAdvertisement(reading: &item)
-        } ?? []
+      entries += try mapping.readItems(key, LegacyAdvertisement.init(reading:)) ?? []
     }
     return entries
   }

@@ -14,14 +14,14 @@ package struct LegacyPool: Sendable, Hashable {
   package var `protocol`: AnnouncementProtocol
   /// The CIDRs, hyphenated ranges and single addresses, as written in the document.
   package var addresses: [String]
-  package var autoAssign: Bool
+  package var autoAssign = true
   /// Whether IPv4 addresses that end in `.0` or `.255` stay unused.
-  package var avoidBuggyIPs: Bool
+  package var avoidBuggyIPs = false
   /// The BGP advertisements. Each address is advertised once per entry.
-  package var advertisements: Advertisements
+  package var advertisements = Advertisements.implicit
   /// The network and broadcast address of an `arp-network` (versions 0.3 and 0.4). They are never assigned, even if the
   /// pool contains them.
-  package var reservedAddresses: [IPAddress]
+  package var reservedAddresses: [IPAddress] = []
 
   package enum Advertisements: Sendable, Hashable {
     /// The key is absent, which implies one advertisement with default values.
@@ -30,20 +30,6 @@ package struct LegacyPool: Sendable, Hashable {
     case listed([LegacyAdvertisement])
     /// Addresses are assigned but not announced, as in versions 0.1 and 0.2 if `advertisements` is absent.
     case none
-  }
-
-  package init(
-    name: String, protocol: AnnouncementProtocol, addresses: [String], autoAssign: Bool = true,
-    avoidBuggyIPs: Bool = false, advertisements: Advertisements = .implicit,
-    reservedAddresses: [IPAddress] = []
-  ) {
-    self.name = name
-    self.protocol = `protocol`
-    self.addresses = addresses
-    self.autoAssign = autoAssign
-    self.avoidBuggyIPs = avoidBuggyIPs
-    self.advertisements = advertisements
-    self.reservedAddresses = reservedAddresses
   }
 }
 
@@ -56,17 +42,7 @@ package struct LegacyAdvertisement: Sendable, Hashable {
   /// Nil or 0 means that no LOCAL_PREF is set.
   package var localPref: UInt32?
   /// Community names or `16bit:16bit` literals.
-  package var communities: [String]
-
-  package init(
-    aggregationLength: Int32? = nil, aggregationLengthV6: Int32? = nil, localPref: UInt32? = nil,
-    communities: [String] = []
-  ) {
-    self.aggregationLength = aggregationLength
-    self.aggregationLengthV6 = aggregationLengthV6
-    self.localPref = localPref
-    self.communities = communities
-  }
+  package var communities: [String] = []
 }
 
 extension LegacyPool {
@@ -79,7 +55,11 @@ extension LegacyPool {
         .invalidValue, entry: entry, path: "spec.protocol",
         message: "unsupported protocol \"\(pool.spec.protocol)\": must be layer2 or bgp")
     }
-    let advertisements = pool.spec.bgpAdvertisements ?? []
+    let advertisements = (pool.spec.bgpAdvertisements ?? []).map {
+      LegacyAdvertisement(
+        aggregationLength: $0.aggregationLength, aggregationLengthV6: $0.aggregationLengthV6,
+        localPref: $0.localPref, communities: $0.communities ?? [])
+    }
     guard announcement == .bgp || advertisements.isEmpty else {
       throw LegacyProblem(
         .conflictingKeys, entry: entry, path: "spec.bgpAdvertisements",
@@ -89,14 +69,7 @@ extension LegacyPool {
     self.init(
       name: pool.metadata.name, protocol: announcement, addresses: pool.spec.addresses,
       autoAssign: pool.spec.autoAssign ?? true,
-      advertisements: advertisements.isEmpty
-        ? .implicit
-        : .listed(
-          advertisements.map {
-            LegacyAdvertisement(
-              aggregationLength: $0.aggregationLength, aggregationLengthV6: $0.aggregationLengthV6,
-              localPref: $0.localPref, communities: $0.communities ?? [])
-          }))
+      advertisements: advertisements.isEmpty ? .implicit : .listed(advertisements))
   }
 
   /// The address ranges with the reserved addresses removed. Malformed entries are left unchanged, so that validation

@@ -66,12 +66,3 @@ enum AddressPoolAdvertisements {
     }
   }
 }
-
-extension LegacyAdvertisement {
-  fileprivate var withDefaults: LegacyAdvertisement {
-    LegacyAdvertisement(
-      aggregationLength: effectiveAggregationLength(for: .ipv4),
-      aggregationLengthV6: effectiveAggregationLength(for: .ipv6),
-      localPref: localPref ?? 0, communities: communities)
-  }
-}

@@ -6,13 +6,8 @@ extension ParsedPool {
   package var suspiciousAddresses: [(index: Int, message: String)] {
     zip(ranges, notations).enumerated().compactMap { index, entry in
       let (range, notation) = entry
-      guard
-        let message = Self.reachabilityWarning(of: range)
-          ?? Self.hostBitsWarning(of: range, notation)
-      else {
-        return nil
-      }
-      return (index, "\"\(notation)\" \(message)")
+      let message = Self.reachabilityWarning(of: range) ?? Self.hostBitsWarning(of: range, notation)
+      return message.map { (index, "\"\(notation)\" \($0)") }
     }
   }
 
