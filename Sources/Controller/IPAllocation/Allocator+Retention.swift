@@ -1,3 +1,4 @@
+import Algorithms
 package import NetworkAddresses
 
 /// The addresses of a deleted Service, which are kept for a new Service with the same namespace and name.
@@ -104,8 +105,7 @@ extension Allocator {
         ? nil : (order: (retention.deletionTime, retention.service), slots: slots)
     }
     let slots = candidates.sorted { $0.order < $1.order }.flatMap(\.slots)
-    var tried: Set<Int> = []
-    for pool in slots.map({ table.pool(of: $0) }) where tried.insert(pool).inserted {
+    for pool in slots.map({ table.pool(of: $0) }).uniqued() {
       let found = request.families.families.compactMap { family in
         firstAvailableSlot(for: request, in: pool, family)
           ?? slots.first { table.pool(of: $0) == pool && table.address(at: $0).family == family }

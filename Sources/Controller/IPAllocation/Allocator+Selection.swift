@@ -66,9 +66,7 @@ extension Allocator {
     for request: ServiceRequest, in pool: Int
   ) throws(AllocationError) -> Placement {
     try checkCompatibility(request, pool: pool)
-    let found = request.families.firstResult { choice in
-      placement(for: request, in: pool, choice)
-    }
+    let found = request.families.firstResult { placement(for: request, in: pool, $0) }
     if let found { return found }
     // Throw the error that explains why the full requirement cannot be met.
     return try firstPlacement(for: request, in: pool, request.families.preferredChoice)
@@ -107,20 +105,11 @@ extension Allocator {
     }
     let found = request.families.firstResult { choice in unpinnedPlacement(request, choice) }
     if let found { return found }
-    let shortage = self.shortageError(of: request.families.families, pinned: pinned)
-    if case .exhausted(let families) = shortage, pinned.count + table.unpinnedPools.count == 1,
-      let pool = pinned.first ?? table.unpinnedPools.first
-    {
-      throw conflict(of: request, in: pool, families) ?? shortage
-    }
-    if case .exhausted(let families) = shortage,
-      let reason = (pinned + table.unpinnedPools).lazy.compactMap({
-        exclusionError(in: $0, families)
-      }).first
-    {
-      throw reason
-    }
-    throw shortage
+    let shortage = shortageError(of: request.families.families, pinned: pinned)
+    guard case .exhausted(let families) = shortage else { throw shortage }
+    let eligible = pinned + table.unpinnedPools
+    if eligible.count == 1 { throw conflict(of: request, in: eligible[0], families) ?? shortage }
+    throw eligible.lazy.compactMap { exclusionError(in: $0, families) }.first ?? shortage
   }
 
   /// Searches the unpinned pools. The first pool with free addresses is used, unless an earlier pool has an address
@@ -151,7 +140,7 @@ extension Allocator {
       guard let head = firstAvailableSlot(for: request, in: pool, first),
         let tail = firstAvailableSlot(for: request, in: pool, first.other)
       else { return nil }
-      return Placement(first: head, second: tail)
+      return Placement(first: head, additionalSlots: [tail])
     }
   }
 

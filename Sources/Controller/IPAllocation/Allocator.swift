@@ -345,8 +345,6 @@ extension Allocator {
       }
       if placement == nil {
         placement = Placement(first: slot)
-      } else if placement?.second == nil {
-        placement?.second = slot
       } else {
         placement?.additionalSlots.append(slot)
       }

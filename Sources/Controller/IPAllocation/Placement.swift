@@ -15,18 +15,16 @@ struct PoolSlot: Hashable, Comparable {
 /// several addresses per family.
 struct Placement {
   var first: PoolSlot
-  var second: PoolSlot?
   var additionalSlots: [PoolSlot] = []
 
-  var all: [PoolSlot] { [first] + (second.map { [$0] } ?? []) + additionalSlots }
+  var all: [PoolSlot] { [first] + additionalSlots }
 }
 
 extension Placement {
   /// Returns `nil` if there are no slots.
   init?(_ slots: [PoolSlot]) {
     guard let first = slots.first else { return nil }
-    self.init(
-      first: first, second: slots.dropFirst().first, additionalSlots: Array(slots.dropFirst(2)))
+    self.init(first: first, additionalSlots: Array(slots.dropFirst()))
   }
 }
 

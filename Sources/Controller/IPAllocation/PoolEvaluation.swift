@@ -1,3 +1,4 @@
+import Algorithms
 package import NetworkAddresses
 
 /// The result of trying to allocate an address for a Service from one pool.
@@ -90,11 +91,8 @@ extension Allocator {
     if let name = request.requestedPool {
       return table.index(ofPool: name).map { [evaluate(pool: $0, for: request)] } ?? []
     }
-    let all = (0..<table.poolCount).map { pool in
-      (isEligible: isEligible(pool, for: request), evaluation: evaluate(pool: pool, for: request))
-    }
-    return all.filter(\.isEligible).map(\.evaluation)
-      + all.filter { !$0.isEligible }.map(\.evaluation)
+    let (ineligible, eligible) = (0..<table.poolCount).partitioned { isEligible($0, for: request) }
+    return (eligible + ineligible).map { evaluate(pool: $0, for: request) }
   }
 
   private func isEligible(_ pool: Int, for request: ServiceRequest) -> Bool {

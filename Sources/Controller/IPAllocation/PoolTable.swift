@@ -263,10 +263,9 @@ extension PoolTable {
 
   /// Whether `avoidBuggyIPs` excludes any of the pool's addresses of these families.
   func avoidsAnyAddress(in pool: Int, _ families: [AddressFamily]) -> Bool {
-    families.contains { family in
-      let all = poolStates[pool].families[family].blocks.lazy.map { blocks[$0].range }
-      return poolStates[pool].pool.avoidBuggyIPs && family == .ipv4
-        && all.contains { Self.avoidedCount(in: $0) > 0 }
+    guard poolStates[pool].pool.avoidBuggyIPs, families.contains(.ipv4) else { return false }
+    return blocks[poolStates[pool].families.ipv4.blocks].contains {
+      Self.avoidedCount(in: $0.range) > 0
     }
   }
 

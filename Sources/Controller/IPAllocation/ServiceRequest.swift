@@ -68,12 +68,7 @@ package enum FamilyRequirement: Sendable, Hashable {
   case requireDual(first: AddressFamily)
 
   /// The requested families, in the order of the Service's status.
-  package var families: [AddressFamily] {
-    switch self {
-    case .single(let family): [family]
-    case .preferDual(let first), .requireDual(let first): [first, first.other]
-    }
-  }
+  package var families: [AddressFamily] { preferredChoice.families }
 }
 
 /// The properties of a Service that the allocator needs. The caller extracts them, so this module has no logic for

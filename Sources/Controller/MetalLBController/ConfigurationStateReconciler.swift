@@ -58,8 +58,7 @@ final class ConfigurationStateReconciler: Reconciler {
     let pod = CurrentPod(options.podName, namespace: options.namespace, client: client)
     writer = ConfigurationStateWriter(
       .controller, namespace: options.namespace, states: configurationStates.store, client: client,
-      time: time,
-      logger: logger, owner: { try await pod.reference() })
+      time: time, logger: logger, owner: { try await pod.reference() })
   }
 
   var watches: [Watch<Key>] {
@@ -114,10 +113,8 @@ final class ConfigurationStateReconciler: Reconciler {
   private func writeAllocationStatus() async throws -> ReconcileResult {
     let current = state.withLock { $0 }
     let quarantines = current.quarantines.sorted { $0.key < $1.key }.map(\.value)
-    let contested = current.contestedServices.sorted { $0.key < $1.key }.prefix(
-      Self.maximumContestedServices
-    ).map(
-      \.value)
+    let contested = current.contestedServices.sorted { $0.key < $1.key }
+      .prefix(Self.maximumContestedServices).map(\.value)
     guard !current.isForbidden, let object = configurationStates.store[name],
       quarantines != object.status?.extensions?.quarantined ?? []
         || contested != object.contestedServices

@@ -32,6 +32,14 @@ struct ControllerInformers: Sendable {
   init(
     client: APIClient, options: ControllerOptions, time: TimeSource, logger: Logger
   ) {
+    /// Returns an optional informer for a single object in MetalLB's namespace.
+    func informer<R>(named name: String, transform: (@Sendable (inout R) -> Void)? = nil)
+      -> Informer<R>
+    {
+      Informer(
+        client: client, namespace: options.namespace, fieldSelector: "metadata.name=\(name)",
+        isOptional: true, time: time, logger: logger, transform: transform)
+    }
     let compressed = ListPolicy(isCompressed: true)
     services = Informer(client: client, listPolicy: compressed, time: time, logger: logger) {
       $0.dropUnusedFields()
@@ -41,11 +49,7 @@ struct ControllerInformers: Sendable {
     configuration = ConfigurationInformers(
       client: client, namespace: options.namespace, configMapName: options.configMapName,
       options: informerOptions, time: time, logger: logger)
-    controllerState = Informer(
-      client: client, namespace: options.namespace,
-      fieldSelector: "metadata.name=\(ConfigurationStateWriter.Component.controller.name)",
-      isOptional: true,
-      time: time, logger: logger)
+    controllerState = informer(named: ConfigurationStateWriter.Component.controller.name)
     speakerStates = Informer(
       client: client, namespace: options.namespace,
       labelSelector: "\(StatusLabel.componentType)=speaker", isOptional: true, time: time,
@@ -79,32 +83,20 @@ struct ControllerInformers: Sendable {
       client: client, namespace: OccupiedAddresses.apiServerSlice.namespace,
       fieldSelector: OccupiedAddresses.apiServerSlice.selector, isOptional: true, time: time,
       logger: logger)
-    retainedAddresses = Informer(
-      client: client, namespace: options.namespace,
-      fieldSelector: "metadata.name=\(RetainedAddresses.configMapName)", isOptional: true,
-      time: time,
-      logger: logger)
+    retainedAddresses = informer(named: RetainedAddresses.configMapName)
     layer2Statuses = Informer(
       client: client, namespace: options.namespace, isOptional: true, time: time, logger: logger
     ) { $0.dropUnusedFields() }
     let secretName = options.memberlistSecretName
-    memberlistSecret =
-      secretName.isEmpty
-      ? nil
-      : Informer(
-        client: client, namespace: options.namespace,
-        fieldSelector: "metadata.name=\(secretName)", isOptional: true, time: time, logger: logger
-      ) { $0.data = nil }
+    memberlistSecret = secretName.isEmpty ? nil : informer(named: secretName) { $0.data = nil }
   }
 
   var allInformers: [any ServiceLifecycle.Service] {
     let secrets: [any ServiceLifecycle.Service] = memberlistSecret.map { [$0] } ?? []
     return [
       services, controllerState, speakerStates, nodes, serviceCIDRs, apiServerSlices,
-      retainedAddresses,
-      layer2Statuses,
-    ]
-      + configuration.allInformers + secrets
+      retainedAddresses, layer2Statuses,
+    ] + configuration.allInformers + secrets
   }
 
   /// Creates the tracker that assembles the configuration from the caches.
@@ -112,8 +104,7 @@ struct ControllerInformers: Sendable {
     ConfigurationTracker(
       configuration, nodes: { nodeLabels }, occupied: { occupiedAddresses },
       retainedAddresses: { RetainedAddresses.entries(of: retainedAddresses.store.values.first) },
-      bgpType: bgpType,
-      time: time)
+      bgpType: bgpType, time: time)
   }
 
   /// Waits until ``occupiedAddresses`` is known, with a short timeout so that address assignment is not held up.

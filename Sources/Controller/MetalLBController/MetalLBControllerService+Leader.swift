@@ -23,12 +23,10 @@ extension MetalLBControllerService {
       trigger: manager.makeTrigger())
     let state = ConfigurationStateReconciler(
       options, configurationStates: informers.controllerState, configuration: configuration,
-      client: client,
-      manager: manager)
+      client: client, manager: manager)
     let services = ServiceReconciler(
       options, informers: informers, configuration: configuration, stateReconciler: state,
-      client: client,
-      recorder: recorder, metrics: metrics, manager: manager)
+      client: client, recorder: recorder, metrics: metrics, manager: manager)
     let retention = RetentionReconciler(
       namespace: options.namespace, configMaps: informers.retainedAddresses, services: services,
       client: client, manager: manager)

@@ -55,7 +55,9 @@ final class PoolStatusReconciler: SingletonReconciler {
   private func write(_ counters: PoolCounters, to pool: ConfiguredPool) async throws {
     let name = NamespacedName(
       namespace: pool.source.reference.namespace ?? "", name: pool.name)
-    let status = IPAddressPool.Status(counters)
+    let status = IPAddressPool.Status(
+      assignedIPv4: counters.ipv4.assigned, assignedIPv6: counters.ipv6.assigned,
+      availableIPv4: counters.ipv4.available, availableIPv6: counters.ipv6.available)
     guard var object = pools.store[name], object.status != status, !isForbidden.withLock({ $0 })
     else {
       return
@@ -74,13 +76,5 @@ final class PoolStatusReconciler: SingletonReconciler {
         "not permitted to update pool status; address counts are available only as metrics",
         metadata: ["error": "\(error)"])
     }
-  }
-}
-
-extension IPAddressPool.Status {
-  init(_ counters: PoolCounters) {
-    self.init(
-      assignedIPv4: counters.ipv4.assigned, assignedIPv6: counters.ipv6.assigned,
-      availableIPv4: counters.ipv4.available, availableIPv6: counters.ipv6.available)
   }
 }

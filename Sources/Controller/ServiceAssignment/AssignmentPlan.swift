@@ -201,11 +201,7 @@ private struct AssignmentSimulation {
     // Every round except the last assigns an address to at least one Service. The iteration limit prevents an infinite
     // loop if the rules never converge.
     for _ in 0...services.count {
-      while !queue.isEmpty {
-        let round = queue
-        queue = []
-        for name in round { queue += converge(name) }
-      }
+      while !queue.isEmpty { queue = queue.flatMap { converge($0) } }
       guard convergence.shouldRetryPending else { return }
       queue = convergence.retryPending().map(\.namespacedName)
     }
@@ -232,15 +228,15 @@ extension ValidatedConfiguration {
   /// Returns the unique names of the pools that contain the addresses.
   fileprivate func poolNames(of addresses: [String]) -> [String] {
     var names: [String] = []
-    for address in addresses {
-      guard let pool = IPAddress(address).flatMap({ pool(containing: $0) }) else { continue }
-      if !names.contains(pool.name) { names.append(pool.name) }
-    }
+    for pool in pools(of: addresses) where !names.contains(pool.name) { names.append(pool.name) }
     return names
   }
 
   fileprivate func hasAdvertisement(for addresses: [String]) -> Bool {
-    let pools = addresses.compactMap { IPAddress($0) }.compactMap { pool(containing: $0) }
-    return pools.contains { !$0.l2Advertisements.isEmpty || !$0.bgpAdvertisements.isEmpty }
+    pools(of: addresses).contains { !$0.l2Advertisements.isEmpty || !$0.bgpAdvertisements.isEmpty }
+  }
+
+  private func pools(of addresses: [String]) -> [ConfiguredPool] {
+    addresses.compactMap { IPAddress($0) }.compactMap { pool(containing: $0) }
   }
 }

@@ -10,11 +10,10 @@ struct LastAddresses: Sendable, Hashable, CustomStringConvertible {
   var service: NamespacedName
   var addresses: [IPAddress]
 
-  init(service: NamespacedName, addresses: [IPAddress]) {
-    self.service = service
-    self.addresses = addresses
-  }
+  var description: String { "\(service)=\(addresses.commaSeparated)" }
+}
 
+extension LastAddresses {
   /// Returns `nil` if the text is malformed.
   init?(_ text: String) {
     let parts = text.split(separator: "=", omittingEmptySubsequences: false)
@@ -25,6 +24,4 @@ struct LastAddresses: Sendable, Hashable, CustomStringConvertible {
     service = NamespacedName(namespace: String(names[0]), name: String(names[1]))
     self.addresses = addresses
   }
-
-  var description: String { "\(service)=\(addresses.commaSeparated)" }
 }

@@ -40,13 +40,10 @@ extension ServiceAnnotation {
 
   /// Finds the annotation that was most likely intended. Returns `nil` if there is no clear match.
   fileprivate init?(closestTo name: String) {
-    let names = Self.allCases.filter {
-      ![.allocatedFromPool, .configuredOnNodes, .lastAddresses].contains($0)
-    }.map {
-      ($0.rawValue, $0)
-    }
-    let known = Dictionary(uniqueKeysWithValues: names).merging(Self.commonMistakes) { first, _ in
-      first
+    let writtenByController: [Self] = [.allocatedFromPool, .configuredOnNodes, .lastAddresses]
+    var known = Self.commonMistakes
+    for annotation in Self.allCases where !writtenByController.contains(annotation) {
+      known[annotation.rawValue] = annotation
     }
     let matches = Set(name.closestMatches(among: known.keys).compactMap { known[$0] })
     guard let annotation = matches.first, matches.count == 1 else { return nil }

@@ -62,9 +62,7 @@ package struct RecentAssignments: Sendable {
   /// Returns whether an address was assigned to a Service recently and no speaker has reported an announcement.
   package func isRecentAndUnannounced(
     _ address: IPAddress, of service: ServiceKey, now: ContinuousClock.Instant
-  )
-    -> Bool
-  {
+  ) -> Bool {
     guard let entry = entries[address], entry.service == service else { return false }
     return now - entry.assignedAt < Self.lifetime
       && entry.announcedAt.map { now - $0 < Self.probeGracePeriod } ?? true

@@ -42,11 +42,10 @@ extension ServiceConvergence {
     case .ignored, .kept: break
     case .assigned(let assignment):
       decision.update = context.statusView.assigning(assignment.addresses, pool: assignment.pool)
-      let outdated = context.statusView.staleAddresses.map { "\"\($0)\"" }.joined(separator: " ")
-      if decision.update != nil, !outdated.isEmpty {
-        decision.events.append(
-          ServiceEvent(
-            .clearAssignment, "releasing current IP [\(outdated)] because it is not in any pool"))
+      let stale = context.statusView.staleAddresses
+      if decision.update != nil, !stale.isEmpty {
+        let message = "releasing current IP \(quoted(stale)) because it is not in any pool"
+        decision.events.append(ServiceEvent(.clearAssignment, message))
       }
       let annotation = holders.nodesByAddress.isEmpty ? nil : "\(holders)"
       if annotation != intent.annotations.configuredOnNodes {
@@ -127,9 +126,7 @@ extension ServiceConvergence {
   /// Returns a warning for each annotation or external IP that has no effect, unless it was already reported.
   private mutating func newWarnings(
     for context: DecisionContext, _ outcome: ServiceDecision.Outcome
-  )
-    -> [ServiceEvent]
-  {
+  ) -> [ServiceEvent] {
     guard let reported = records[context.key]?.reportedWarnings else { return [] }
     var warnings = context.service.metadata.annotationWarnings.map {
       ServiceEvent(.unknownAnnotation, $0)
@@ -245,9 +242,7 @@ extension ServiceConvergence {
   /// not being announced: either it was restored without a status, or all pools were deleted.
   private mutating func missingPoolToWaitFor(
     _ families: FamilyRequirement, _ context: DecisionContext
-  ) -> (
-    String, Duration
-  )? {
+  ) -> (pool: String, delay: Duration)? {
     guard let now, let pool = context.intent.annotations.allocatedFromPool,
       configuration.pool(named: pool) == nil, allocator.assignment(of: context.key) == nil,
       let record = records[context.key],
@@ -448,7 +443,7 @@ extension ServiceConvergence {
     records[key]?.needsStatusWrite = false
   }
 
-  private func quoted(_ addresses: [IPAddress]) -> String {
+  private func quoted(_ addresses: [some CustomStringConvertible]) -> String {
     "[" + addresses.map { "\"\($0)\"" }.joined(separator: " ") + "]"
   }
 }

@@ -19,8 +19,8 @@ package import NetworkAddresses
 /// ``confirm(_:)``. A claim (the allocator's record of a Service's addresses) remains valid for the next decision even
 /// if it is unconfirmed, so a failed write or a stale Service does not lose an address.
 package struct ServiceConvergence: Sendable {
-  /// The load balancer class to handle, or `nil` to handle Services without a class.
-  let loadBalancerClass: String?
+  /// The load balancer class to handle, or empty to handle Services without a class.
+  private let loadBalancerClass: String
   package internal(set) var allocator = Allocator()
   /// Whether a configuration has been applied. No decisions are made until then.
   package private(set) var isConfigured = false
@@ -66,22 +66,17 @@ package struct ServiceConvergence: Sendable {
 
   /// A sort key that orders Services by creation time, which breaks ties when two Services have the same address.
   struct CreationOrder: Comparable {
-    var creationTimestamp: Timestamp?
+    /// The creation time in microseconds. A Service that has not been stored yet has the maximum value, and sorts last.
+    var creationTime: Int64
     var key: ServiceKey
 
-    /// Orders older Services first. A Service without a creation timestamp has not been stored yet, so it sorts last.
     static func < (left: CreationOrder, right: CreationOrder) -> Bool {
-      switch (left.creationTimestamp, right.creationTimestamp) {
-      case (let own?, let others?) where own != others: own < others
-      case (.some, nil): true
-      case (nil, .some): false
-      case (.some, .some), (nil, nil): left.key < right.key
-      }
+      (left.creationTime, left.key) < (right.creationTime, right.key)
     }
   }
 
   package init(loadBalancerClass: String? = nil) {
-    self.loadBalancerClass = loadBalancerClass.flatMap { $0.isEmpty ? nil : $0 }
+    self.loadBalancerClass = loadBalancerClass ?? ""
   }
 
   // MARK: Cluster-wide inputs
@@ -244,9 +239,7 @@ package struct ServiceConvergence: Sendable {
   // MARK: Queries
 
   /// Returns whether this controller handles the Service's load balancer class.
-  package func isManaged(_ service: Service) -> Bool {
-    service.hasClass(loadBalancerClass ?? "")
-  }
+  package func isManaged(_ service: Service) -> Bool { service.hasClass(loadBalancerClass) }
 
   /// Returns the Service's allocator request, or `nil` if its families or requested addresses are invalid.
   package func request(of service: Service) -> ServiceRequest? {
@@ -285,8 +278,8 @@ package struct ServiceConvergence: Sendable {
 
   func creationOrder(of service: Service) -> CreationOrder {
     CreationOrder(
-      creationTimestamp: service.metadata.creationTimestamp, key: ServiceKey(service.namespacedName)
-    )
+      creationTime: service.metadata.creationTimestamp?.microseconds ?? .max,
+      key: ServiceKey(service.namespacedName))
   }
 }
 

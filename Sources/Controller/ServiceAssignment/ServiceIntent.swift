@@ -131,10 +131,9 @@ package struct ServiceIntent: Sendable, Hashable {
         .map { String($0.trimmingSpaces) }
     }
     guard texts.count <= 2 else { throw .tooManyAddresses(texts) }
-    var addresses: [IPAddress] = []
-    for text in texts {
+    let addresses = try texts.map { (text) throws(RequestError) in
       guard let address = IPAddress(text) else { throw .invalidAddress(text) }
-      addresses.append(address)
+      return address
     }
     if addresses.count == 2, addresses[0].family == addresses[1].family {
       throw .sameFamily(addresses[0], addresses[1])

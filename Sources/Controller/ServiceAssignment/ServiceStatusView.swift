@@ -47,9 +47,7 @@ package struct ServiceStatusView: Sendable {
     self.addressLimit = limit
     let entries = service.status?.loadBalancer?.ingress ?? []
     let withAddress = entries.filter { $0.ip?.isEmpty == false }
-    let known = withAddress.filter { entry in
-      entry.ip.flatMap { IPAddress($0) }.map(isKnown) ?? true
-    }
+    let known = withAddress.filter { $0.address.map(isKnown) ?? true }
     let hasPoolAnnotation = intent.annotations.allocatedFromPool != nil
     let isWellFormed = Self.isWellFormed(withAddress, limit)
     let managesAll =
@@ -71,7 +69,7 @@ package struct ServiceStatusView: Sendable {
 
   /// Returns whether all entries are IP addresses and no family exceeds the limit.
   private static func isWellFormed(_ entries: [Service.LoadBalancerIngress], _ limit: Int) -> Bool {
-    let families = entries.compactMap { $0.ip.flatMap { IPAddress($0) }?.family }
+    let families = entries.compactMap { $0.address?.family }
     return families.count == entries.count
       && AddressFamily.allCases.allSatisfy { family in families.count { $0 == family } <= limit }
   }
@@ -104,7 +102,7 @@ package struct ServiceStatusView: Sendable {
   /// Returns the Service with these addresses and the annotations that record them, or `nil` if it is already up to date.
   func assigning(_ addresses: [IPAddress], pool: String) -> Service? {
     let entries = addresses.map { address in
-      managedIngress.first { $0.ip.flatMap { IPAddress($0) } == address }
+      managedIngress.first { $0.address == address }
         ?? Service.LoadBalancerIngress(ip: address.description)
     }
     return updatedService(withIngress: entries, pool: pool)
@@ -119,9 +117,7 @@ package struct ServiceStatusView: Sendable {
     var annotations = service.metadata.annotations
     annotations[ServiceAnnotation.allocatedFromPool.key] = pool
     // The most recent addresses stay in the annotation after they are released.
-    let last = (entries.isEmpty ? managedIngress : entries).compactMap {
-      $0.ip.flatMap { IPAddress($0) }
-    }
+    let last = (entries.isEmpty ? managedIngress : entries).compactMap(\.address)
     if !last.isEmpty {
       annotations[ServiceAnnotation.lastAddresses.key] =
         LastAddresses(service: service.namespacedName, addresses: last).description
@@ -140,4 +136,8 @@ package struct ServiceStatusView: Sendable {
     changed.status = status
     return changed
   }
+}
+
+extension Service.LoadBalancerIngress {
+  fileprivate var address: IPAddress? { ip.flatMap { IPAddress($0) } }
 }

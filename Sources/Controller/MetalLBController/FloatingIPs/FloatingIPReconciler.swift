@@ -107,9 +107,8 @@ final class FloatingIPReconciler: Reconciler {
   /// Queues the addresses of a Service after the Service or its owning node changes.
   private func queueAddresses(of name: NamespacedName) {
     let service = informers.services.store[name]
-    let (isOwnClass, labels) = (
-      service?.hasClass(loadBalancerClass) ?? false, service?.metadata.labels ?? [:]
-    )
+    let isOwnClass = service?.hasClass(loadBalancerClass) ?? false
+    let labels = service?.metadata.labels ?? [:]
     let addresses = state.withLock { state -> Set<IPAddress> in
       guard state.hasHooks || state.addressesByService[name] != nil else { return [] }
       var found: [IPAddress: HookAssignment] = [:]
@@ -150,10 +149,8 @@ final class FloatingIPReconciler: Reconciler {
       assignment.advertisement]?
       .status?.extensions?.floatingIPs?.first { $0.address == text }
     let known = state.withLock { $0.lastWrittenStatuses[address] } ?? stored
-    let owner = informers.layer2Statuses.store.values.filter {
-      $0.announcedService == assignment.service
-    }
-    .owner(of: text)
+    let statuses = informers.layer2Statuses.store.values
+    let owner = statuses.filter { $0.announcedService == assignment.service }.owner(of: text)
     let step = FloatingIPStep(
       known, address: text, owner: owner, milliseconds: time.wallClock.microseconds / 1000)
     guard case .call(let entry) = step else { return .done }
@@ -166,9 +163,9 @@ final class FloatingIPReconciler: Reconciler {
         previousNode: entry.previousNode, number: entry.number),
       try await resolveTarget(for: assignment.hook))
     metrics.countFloatingIPCall(response)
-    try await writeStatus(entry.applying(response), for: address, assignment: assignment)
-    report(
-      response, entry, assignment, hasChanged: known?.message != entry.applying(response).message)
+    let updated = entry.applying(response)
+    try await writeStatus(updated, for: address, assignment: assignment)
+    report(response, entry, assignment, hasChanged: known?.message != updated.message)
     guard response != .accepted else {
       state.withLock { $0.failureCounts[address] = nil }
       // If the owner changed during the call, the address has already been requeued.
