@@ -52,7 +52,7 @@ extension ConfigurationAssembler {
     let storedPeers = sources.bgpPeers.map { Set($0.map(\.metadata.name)) }
     let storedPools = Set(sources.ipAddressPools.map(\.metadata.name))
     var warnings: [ConfigurationWarning] = []
-    var exceptions: [ConfigurationProblem] = []
+    var poolProblems: [ConfigurationProblem] = []
     assessment.problems += bgpAdvertisements.accept(candidates) { parsed, object in
       var configured = parsed.configured
       configured.source = object
@@ -67,7 +67,7 @@ extension ConfigurationAssembler {
           AggregationLength.validationError(of: configured, on: pool.version.pool)
           ?? Self.echoModeError(of: configured, on: pool.configured, echoModePeers)
         if let error {
-          exceptions.append(
+          poolProblems.append(
             ConfigurationProblem(object: object, error: error, consequence: .exceptPool(name)))
         } else if let index = pool.configured.bgpAdvertisements.firstIndex(where: {
           pool.isAnnouncedByEntry($0.source) && $0.isEquivalent(to: configured)
@@ -100,7 +100,7 @@ extension ConfigurationAssembler {
       }
       return nil
     }
-    assessment.problems += exceptions
+    assessment.problems += poolProblems
     assessment.warnings += warnings
   }
 
@@ -118,12 +118,12 @@ extension ConfigurationAssembler {
         nodes.haveCommonNode(advertisement.nodeSelectors, other.nodeSelectors) != true
       }
       if !isCompatible,
-        let (field, own, others) = advertisement.attributes.difference(from: other.attributes)
+        let (field, value, otherValue) = advertisement.attributes.difference(from: other.attributes)
       {
         return FieldError(
           field == "localPref" ? .conflictingLocalPref : .conflictingAttribute,
           field: "spec.\(field)",
-          "\(own) conflicts with the value in \(other.source) (\(others)) for pool \"\(pool.name)\": use the same value, or use different peers, nodes or aggregation lengths"
+          "\(value) conflicts with the value in \(other.source) (\(otherValue)) for pool \"\(pool.name)\": use the same value, or use different peers, nodes or aggregation lengths"
         )
       }
     }

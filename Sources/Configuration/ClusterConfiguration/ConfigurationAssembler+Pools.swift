@@ -159,12 +159,15 @@ private struct AcceptedPools {
     of version: PoolVersion, from entry: AcceptedPool
   ) -> EntryDifference? {
     if let difference = version.pool.difference(from: entry.version.pool) { return difference }
-    guard let own = version.legacy, let (others, source) = entry.legacyEntry else { return nil }
-    let advertisements = [own, others].map {
+    guard let legacy = version.legacy, let (otherLegacy, source) = entry.legacyEntry else {
+      return nil
+    }
+    let advertisements = [legacy, otherLegacy].map {
       ImpliedAdvertisements($0, of: version.pool, source: source, communities: communities)
     }
-    if own.protocol != others.protocol {
-      return EntryDifference(field: "spec.protocol", entryValue: .text(others.protocol.rawValue))
+    if legacy.protocol != otherLegacy.protocol {
+      return EntryDifference(
+        field: "spec.protocol", entryValue: .text(otherLegacy.protocol.rawValue))
     }
     guard !advertisements[0].isEquivalent(to: advertisements[1]) else { return nil }
     return EntryDifference(field: "spec.bgpAdvertisements", entryValue: .other)

@@ -43,10 +43,10 @@ package struct ConfigurationAssembler: Sendable {
     assessment.warnings += replacements.apply(to: &sources)
     var nodes = NodeSelection(nodes: sources.nodes)
     if let legacy {
-      let hidesEntries = pools.versionsByKey.keys.contains { key in
+      let hasUnreadablePools = pools.versionsByKey.keys.contains { key in
         key.kind == .legacyPool && !legacy.document.pools.contains { $0.name == key.name }
       }
-      assessment.problems += legacy.documentProblems(hasUnreadablePools: hidesEntries)
+      assessment.problems += legacy.documentProblems(hasUnreadablePools: hasUnreadablePools)
     }
     let profiles = acceptProfiles(of: sources, legacy, &assessment)
     let communities = acceptCommunities(of: sources, legacy, &assessment)

@@ -23,12 +23,12 @@ package enum DrainTrigger: String, Sendable, Hashable, CaseIterable {
 
   /// Returns the triggers that currently apply to the Node.
   package static func active(on node: Node) -> Set<DrainTrigger> {
-    var present = conditions.filter { node.condition($0.rawValue) == .true }
-    if node.spec?.unschedulable == true { present.insert(.cordoned) }
+    var triggers = conditions.filter { node.condition($0.rawValue) == .true }
+    if node.spec?.unschedulable == true { triggers.insert(.cordoned) }
     if node.spec?.taints?.contains(where: { $0.key == outOfServiceTaint }) == true {
-      present.insert(.outOfService)
+      triggers.insert(.outOfService)
     }
-    return present
+    return triggers
   }
 
   /// Parses `drainOn`. The schema allows no other values, and values added by a newer version are ignored.

@@ -42,7 +42,8 @@ struct ImpliedAdvertisements {
 
   func isEquivalent(to other: Self) -> Bool {
     l2.isEmpty == other.l2.isEmpty && bgp.count == other.bgp.count
-      && bgp.allSatisfy { own in other.bgp.contains { $0.isEquivalent(to: own) } }
+      && bgp.allSatisfy { advertisement in other.bgp.contains { $0.isEquivalent(to: advertisement) }
+      }
   }
 }
 

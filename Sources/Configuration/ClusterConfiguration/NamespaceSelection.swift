@@ -11,7 +11,7 @@ struct NamespaceSelection {
 
   /// Returns the names of the Namespaces that match at least one selector.
   mutating func names(matching selectors: [LabelSelector]) -> Set<String> {
-    if let known = cachedNames[selectors] { return known }
+    if let cached = cachedNames[selectors] { return cached }
     var names: Set<String> = []
     for (name, labels) in namespaces where selectors.contains(where: { $0.matches(labels) }) {
       names.insert(name)

@@ -36,7 +36,7 @@ struct NodeSelection {
 
   /// Returns the indices of the selected nodes. An empty list selects all nodes.
   private mutating func nodeIndices(matching selectors: [LabelSelector]) -> Set<Int> {
-    if let known = nodeIndicesBySelectors[selectors] { return known }
+    if let cached = nodeIndicesBySelectors[selectors] { return cached }
     let nodes = nodes ?? []
     let found = Set(nodes.indices.filter { selectors.matches(nodes[$0]) })
     nodeIndicesBySelectors[selectors] = found

@@ -12,13 +12,13 @@ package struct NodeAddresses: Sendable, Hashable {
 
   package init() {}
 
-  package init(_ all: some Sequence<Node>) {
+  package init(_ nodes: some Sequence<Node>) {
     var duplicates: Set<IPAddress> = []
-    for node in all {
-      let own = (node.status?.addresses ?? []).filter {
+    for node in nodes {
+      let addresses = (node.status?.addresses ?? []).filter {
         ["InternalIP", "ExternalIP"].contains($0.type)
       }
-      for address in Set(own.compactMap { IPAddress($0.address) }) {
+      for address in Set(addresses.compactMap { IPAddress($0.address) }) {
         if nodeByAddress.updateValue(node.metadata.name, forKey: address) != nil {
           duplicates.insert(address)
         }

@@ -62,8 +62,10 @@ struct PeerConflictChecker {
   private func isSameSession(_ left: ConfiguredPeer, _ right: ConfiguredPeer) -> Bool {
     guard backend == .native else { return true }
     guard left.port == right.port else { return false }
-    guard let own = left.sourceAddress, let others = right.sourceAddress else { return true }
-    return own == others
+    guard let leftSource = left.sourceAddress, let rightSource = right.sourceAddress else {
+      return true
+    }
+    return leftSource == rightSource
   }
 
   private func duplicateSessionError(

@@ -19,7 +19,7 @@ package struct RouteAttributes: Sendable, Hashable {
   package init() {}
 
   /// Returns the first field that differs, along with both of its values.
-  func difference(from other: Self) -> (field: String, own: String, others: String)? {
+  func difference(from other: Self) -> (field: String, value: String, otherValue: String)? {
     zip(fields, other.fields).first { $0.value != $1.value }.map { ($0.name, $0.value, $1.value) }
   }
 

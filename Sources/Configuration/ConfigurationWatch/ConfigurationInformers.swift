@@ -59,20 +59,21 @@ package struct ConfigurationInformers: Sendable {
       time: time,
       logger: logger
     ) { configMap in
-      let isRead =
+      let isRelevant =
         configMap.metadata.name == configMapName || configMap.isFromLegacyChart
         || options.watchesFRRExtras && configMap.metadata.name == Self.frrExtrasName
-      if !isRead { configMap.data = nil }
+      if !isRelevant { configMap.data = nil }
     }
-    let isNeeded = Latch()
-    if options.watchesNamespaces { isNeeded.open() }
+    let needsNamespaces = Latch()
+    if options.watchesNamespaces { needsNamespaces.open() }
     customResources.ipAddressPools.onChange { change in
       guard let spec = change.new?.spec, spec.extensions?.announceForClasses?.isEmpty == false,
         spec.serviceAllocation?.namespaceSelectors?.isEmpty == false
       else { return }
-      isNeeded.open()
+      needsNamespaces.open()
     }
-    namespaces = Informer(client: client, startsAfter: isNeeded, time: time, logger: logger) {
+    namespaces = Informer(client: client, startsAfter: needsNamespaces, time: time, logger: logger)
+    {
       $0.metadata.annotations = [:]
     }
     secrets =

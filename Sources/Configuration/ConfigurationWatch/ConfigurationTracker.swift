@@ -40,14 +40,14 @@ package final class ConfigurationTracker: Sendable {
   ///   - bgpType: The value of `METALLB_BGP_TYPE`, or empty for the native backend.
   package convenience init(
     _ informers: ConfigurationInformers, nodes: @escaping @Sendable () -> [[String: String]]?,
-    occupied: @escaping @Sendable () -> OccupiedAddresses = { OccupiedAddresses() },
+    occupiedAddresses: @escaping @Sendable () -> OccupiedAddresses = { OccupiedAddresses() },
     retainedAddresses: @escaping @Sendable () -> [RetainedAddresses] = { [] },
     bgpType: String, time: TimeSource
   ) {
     let backend = ConfigurationSources.Backend(nil, bgpType: bgpType)
     self.init(time: time, retainedAddresses: retainedAddresses) {
       var sources = informers.sources(nodes: nodes(), backend: backend)
-      sources.occupiedAddresses = occupied()
+      sources.occupiedAddresses = occupiedAddresses()
       return sources
     }
   }

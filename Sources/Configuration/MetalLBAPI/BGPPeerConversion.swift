@@ -24,8 +24,10 @@ package enum BGPPeerConversion {
       throw .unknownKind(object["kind"]?.stringValue ?? "")
     }
     guard let target = Version(rawValue: apiVersion) else { throw .unknownVersion(apiVersion) }
-    let present = object["apiVersion"]?.stringValue ?? ""
-    guard let source = Version(rawValue: present) else { throw .unknownVersion(present) }
+    let sourceVersion = object["apiVersion"]?.stringValue ?? ""
+    guard let source = Version(rawValue: sourceVersion) else {
+      throw .unknownVersion(sourceVersion)
+    }
     guard source != target else { return object }
     var result = object
     result["apiVersion"] = .string(target.rawValue)

@@ -137,10 +137,10 @@ extension Allocator {
     case .one(let family):
       return firstAvailableSlot(for: request, in: pool, family).map { Placement(first: $0) }
     case .both(let first):
-      guard let head = firstAvailableSlot(for: request, in: pool, first),
-        let tail = firstAvailableSlot(for: request, in: pool, first.other)
+      guard let primary = firstAvailableSlot(for: request, in: pool, first),
+        let secondary = firstAvailableSlot(for: request, in: pool, first.other)
       else { return nil }
-      return Placement(first: head, additionalSlots: [tail])
+      return Placement(first: primary, additionalSlots: [secondary])
     }
   }
 
@@ -162,8 +162,8 @@ extension Allocator {
   ) throws(AllocationError) -> Placement {
     if let placement = placement(for: request, in: pool, choice) { return placement }
     let name = table.pool(pool).name
-    let lacking = choice.families.filter { !table.hasFamily($0, pool: pool) }
-    guard lacking.isEmpty else { throw .poolMissingFamilies(pool: name, lacking) }
+    let missing = choice.families.filter { !table.hasFamily($0, pool: pool) }
+    guard missing.isEmpty else { throw .poolMissingFamilies(pool: name, missing) }
     let exhausted = choice.families.filter { firstAvailableSlot(for: request, in: pool, $0) == nil }
     throw conflict(of: request, in: pool, exhausted) ?? .poolExhausted(pool: name, exhausted)
   }

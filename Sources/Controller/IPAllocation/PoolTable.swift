@@ -221,10 +221,10 @@ extension PoolTable {
   /// Returns the pool's first free address, trying its blocks in configuration order.
   func firstFreeSlot(in pool: Int, _ family: AddressFamily) -> PoolSlot? {
     let blocks = poolStates[pool].families[family].blocks
-    guard let distance = poolStates[pool].families[family].availableBlocks.firstFree else {
+    guard let relativeIndex = poolStates[pool].families[family].availableBlocks.firstFree else {
       return nil
     }
-    let block = blocks.lowerBound + Int(distance)
+    let block = blocks.lowerBound + Int(relativeIndex)
     guard let offset = self.blocks[block].freeOffsets.firstFree else { return nil }
     return PoolSlot(block: block, offset: offset)
   }
@@ -271,12 +271,12 @@ extension PoolTable {
 
   /// Returns the first unpinned pool that has a free address in each of the chosen families.
   func firstAvailableUnpinnedPool(_ choice: FamilyChoice) -> Int? {
-    let distance =
+    let relativeIndex =
       switch choice {
       case .one(let family): availableUnpinnedPools[family].firstFree
       case .both: availableDualStackPools.firstFree
       }
-    return distance.map { unpinnedPools.lowerBound + Int($0) }
+    return relativeIndex.map { unpinnedPools.lowerBound + Int($0) }
   }
 
   func isReserved(_ slot: PoolSlot) -> Bool { blocks[slot.block].isReserved }
@@ -287,10 +287,11 @@ extension PoolTable {
 
   /// Returns the pinned auto-assign pools that include this namespace or do not restrict namespaces, in order.
   func pinnedPools(for namespace: String) -> [Int] {
-    guard !pinnedByNamespace.isEmpty, let here = pinnedByNamespace[namespace] else {
+    guard !pinnedByNamespace.isEmpty, let inNamespace = pinnedByNamespace[namespace] else {
       return pinnedToAllNamespaces
     }
-    return pinnedToAllNamespaces.isEmpty ? here : (here + pinnedToAllNamespaces).sorted()
+    return pinnedToAllNamespaces.isEmpty
+      ? inNamespace : (inNamespace + pinnedToAllNamespaces).sorted()
   }
 
   func counters(of pool: Int) -> PoolCounters {
@@ -315,8 +316,8 @@ extension PoolTable {
     guard !blocks[slot.block].isReserved, blocks[slot.block].freeOffsets.firstFree == nil else {
       return
     }
-    let distance = slot.block - poolStates[pool].families[family].blocks.lowerBound
-    poolStates[pool].families[family].availableBlocks.markUsed(UInt128(distance))
+    let relativeIndex = slot.block - poolStates[pool].families[family].blocks.lowerBound
+    poolStates[pool].families[family].availableBlocks.markUsed(UInt128(relativeIndex))
     if unpinnedPools.contains(pool), !poolStates[pool].families[family].hasFreeAddress {
       markUnpinnedPoolFull(
         at: UInt128(pool - unpinnedPools.lowerBound), available: availableFamilies(of: pool))
@@ -330,8 +331,8 @@ extension PoolTable {
     blocks[slot.block].freeOffsets.markFree(slot.offset)
     poolStates[pool].families[family].assignedCount -= 1
     guard !blocks[slot.block].isReserved else { return }
-    let distance = slot.block - poolStates[pool].families[family].blocks.lowerBound
-    poolStates[pool].families[family].availableBlocks.markFree(UInt128(distance))
+    let relativeIndex = slot.block - poolStates[pool].families[family].blocks.lowerBound
+    poolStates[pool].families[family].availableBlocks.markFree(UInt128(relativeIndex))
     guard unpinnedPools.contains(pool), !hadFreeAddress else { return }
     let position = UInt128(pool - unpinnedPools.lowerBound)
     availableUnpinnedPools[family].markFree(position)

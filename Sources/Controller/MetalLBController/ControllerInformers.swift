@@ -102,7 +102,7 @@ struct ControllerInformers: Sendable {
   /// Creates the tracker that assembles the configuration from the caches.
   func makeTracker(bgpType: String, time: TimeSource) -> ConfigurationTracker {
     ConfigurationTracker(
-      configuration, nodes: { nodeLabels }, occupied: { occupiedAddresses },
+      configuration, nodes: { nodeLabels }, occupiedAddresses: { occupiedAddresses },
       retainedAddresses: { RetainedAddresses.entries(of: retainedAddresses.store.values.first) },
       bgpType: bgpType, time: time)
   }

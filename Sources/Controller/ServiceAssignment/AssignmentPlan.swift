@@ -163,14 +163,14 @@ extension AssignmentPlan.Change: CustomStringConvertible {
   /// A sentence such as `Service default/a would change its address from 10.0.0.1 to 10.1.0.1: …`.
   package var description: String {
     let (old, new) = (before.joined(separator: ", "), after.joined(separator: ", "))
-    let what =
+    let effect =
       switch kind {
       case .loses: "would lose its address \(old)"
       case .changes: "would change its address from \(old) to \(new)"
       case .notAnnounced: "would keep its address \(old), but no node would announce it"
       case .gains: "would be assigned the address \(new)"
       }
-    return "Service \(service) \(what)\(reason.isEmpty ? "" : ": \(reason)")"
+    return "Service \(service) \(effect)\(reason.isEmpty ? "" : ": \(reason)")"
   }
 }
 
@@ -185,8 +185,8 @@ private struct AssignmentSimulation {
 
   init(_ services: [Service], loadBalancerClass: String) {
     let convergence = ServiceConvergence(loadBalancerClass: loadBalancerClass)
-    let own = services.filter { convergence.isManaged($0) }
-    self.services = Dictionary(own.map { ($0.namespacedName, $0) }) { first, _ in first }
+    let managed = services.filter { convergence.isManaged($0) }
+    self.services = Dictionary(managed.map { ($0.namespacedName, $0) }) { first, _ in first }
     otherClassServices = services.filter { !convergence.isManaged($0) }
     self.convergence = convergence
   }

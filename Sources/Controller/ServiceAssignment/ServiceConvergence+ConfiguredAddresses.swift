@@ -14,9 +14,9 @@ extension ServiceConvergence {
   mutating func updateInterfaceAddresses(_ configured: NodeInterfaceAddresses) -> [IPAddress] {
     Set(nodesByConfiguredAddress.keys).union(configured.nodesByAddress.keys).filter { address in
       let previous = nodesByConfiguredAddress[address] ?? []
-      let holders = configured.nodeNames(with: address, previous: previous)
-      nodesByConfiguredAddress[address] = holders.isEmpty ? nil : holders
-      return holders != previous
+      let nodes = configured.nodeNames(with: address, previous: previous)
+      nodesByConfiguredAddress[address] = nodes.isEmpty ? nil : nodes
+      return nodes != previous
     }.sorted()
   }
 
@@ -29,12 +29,12 @@ extension ServiceConvergence {
     var annotation = ConfiguredOnNodesAnnotation()
     // Skip addresses that appear in a Node's status, because speakers read those directly.
     for address in addresses where occupiedAddresses.nodes[address] == nil {
-      let holders = occupiedAddresses.interfaceAddresses.nodeNames(
+      let nodes = occupiedAddresses.interfaceAddresses.nodeNames(
         with: address, previous: previous.nodesByAddress[address] ?? [])
-      guard !holders.isEmpty, holders.count <= Self.anycastNodeThreshold else { continue }
-      annotation.nodesByAddress[address] = holders
+      guard !nodes.isEmpty, nodes.count <= Self.anycastNodeThreshold else { continue }
+      annotation.nodesByAddress[address] = nodes
       // After a controller restart, the annotation is the only record of a node whose speaker has not reported yet.
-      if nodesByConfiguredAddress[address] == nil { nodesByConfiguredAddress[address] = holders }
+      if nodesByConfiguredAddress[address] == nil { nodesByConfiguredAddress[address] = nodes }
     }
     return annotation
   }

@@ -20,11 +20,11 @@ extension ServiceConvergence {
     var context = DecisionContext(
       service: service, key: key, intent: intent, statusView: statusView(of: service, intent))
     let outcome = decide(&context)
-    var holders = ConfiguredOnNodesAnnotation()
+    var configuredOnNodes = ConfiguredOnNodesAnnotation()
     if case .assigned(let assignment) = outcome {
-      holders = configuredOnNodesAnnotation(for: assignment.addresses, intent)
+      configuredOnNodes = configuredOnNodesAnnotation(for: assignment.addresses, intent)
       if records[key]?.pendingEvent == nil {
-        warnIfOccupied(assignment.addresses, holders, &context)
+        warnIfOccupied(assignment.addresses, configuredOnNodes, &context)
       }
       if records[key]?.pendingEvent == nil, !context.statusView.unmanagedAddresses.isEmpty {
         let entries = context.statusView.unmanagedAddresses.map { "\"\($0)\"" }.joined(
@@ -47,7 +47,7 @@ extension ServiceConvergence {
         let message = "releasing current IP \(quoted(stale)) because it is not in any pool"
         decision.events.append(ServiceEvent(.clearAssignment, message))
       }
-      let annotation = holders.nodesByAddress.isEmpty ? nil : "\(holders)"
+      let annotation = configuredOnNodes.nodesByAddress.isEmpty ? nil : "\(configuredOnNodes)"
       if annotation != intent.annotations.configuredOnNodes {
         var update = decision.update ?? service
         update.metadata.annotations[ServiceAnnotation.configuredOnNodes.key] = annotation
@@ -289,13 +289,13 @@ extension ServiceConvergence {
   private mutating func claimCurrentAddresses(
     _ addresses: [IPAddress], _ request: ServiceRequest, _ context: inout DecisionContext
   ) -> Result<Allocator.Assignment, AllocationError> {
-    let isDiscovery =
+    let isAdopting =
       allocator.assignment(of: context.key) == nil && records[context.key]?.isStatusStale == false
     while true {
       do {
         return .success(try allocator.assign(request, to: addresses))
       } catch .held(let address, let holder, let conflict) {
-        guard isDiscovery, let own = records[context.key]?.creationOrder,
+        guard isAdopting, let own = records[context.key]?.creationOrder,
           let other = records[holder]?.creationOrder, own < other
         else {
           return .failure(.held(address, by: holder, conflict))
@@ -375,15 +375,16 @@ extension ServiceConvergence {
     _ context: inout DecisionContext
   ) -> ServiceDecision.Outcome {
     let count = request.addressesPerFamily * request.families.families.count
-    var grown = assignment
+    var extended = assignment
     do {
-      while grown.addresses.count < count { grown = try allocator.addAddress(request) }
-      return recordAssignment(grown, isNew: isNew || grown != assignment, &context)
+      while extended.addresses.count < count { extended = try allocator.addAddress(request) }
+      return recordAssignment(extended, isNew: isNew || extended != assignment, &context)
     } catch {
-      let outcome = recordAssignment(grown, isNew: isNew || grown != assignment, &context)
+      let outcome = recordAssignment(extended, isNew: isNew || extended != assignment, &context)
       reportOnce(
         .additionalAssignFailed,
-        "Failed to assign \(count) IPs, assigned only \(grown.addresses.count): \(error)", &context)
+        "Failed to assign \(count) IPs, assigned only \(extended.addresses.count): \(error)",
+        &context)
       pendingRequests[context.key] = request
       return outcome
     }

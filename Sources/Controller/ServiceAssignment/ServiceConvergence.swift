@@ -106,13 +106,13 @@ package struct ServiceConvergence: Sendable {
   package mutating func adopt(_ services: some Collection<Service>) {
     for service in services { recordExternalUse(of: service) }
     var pending: [ServiceRequest] = []
-    let holders = services.filter { isManaged($0) && $0.spec?.type == .loadBalancer }
+    let loadBalancers = services.filter { isManaged($0) && $0.spec?.type == .loadBalancer }
     // Sort indices instead of Services. Services are large values, and moving thousands of them would dominate the
     // running time.
-    let order = holders.indices.map { (age: creationOrder(of: holders[$0]), index: $0) }
+    let order = loadBalancers.indices.map { (age: creationOrder(of: loadBalancers[$0]), index: $0) }
       .sorted { $0.age < $1.age }
     for (creationOrder, index) in order {
-      let service = holders[index]
+      let service = loadBalancers[index]
       records[creationOrder.key, default: Record(creationOrder: creationOrder)].creationOrder =
         creationOrder
       // A Service whose status has only another load balancer's entries is treated as having no address.

@@ -54,14 +54,14 @@ package struct ServiceStatusView: Sendable {
       known.isEmpty
       ? hasPoolAnnotation || mayBeMissingPools && isWellFormed
       : (hasPoolAnnotation || mayBeMissingPools) && isWellFormed && withAddress.count > 1
-    let own = managesAll ? withAddress : known
+    let managed = managesAll ? withAddress : known
     mayBeAmbiguous = mayBeMissingPools && known.isEmpty
-    self.managedIngress = own
-    let others = entries.filter { entry in !own.contains(entry) }
-    let isOutdated =
-      own.isEmpty && isWellFormed && withAddress.count == entries.count
+    self.managedIngress = managed
+    let others = entries.filter { entry in !managed.contains(entry) }
+    let isStale =
+      managed.isEmpty && isWellFormed && withAddress.count == entries.count
       && !service.metadata.finalizers.contains(Self.cloudFinalizer)
-    (staleIngress, unmanagedIngress) = isOutdated ? (others, []) : ([], others)
+    (staleIngress, unmanagedIngress) = isStale ? (others, []) : ([], others)
   }
 
   /// The finalizer that cloud providers and K3s set on Services whose load balancer they manage.

@@ -42,10 +42,9 @@ struct CommunityNames: Sendable, Hashable {
     }
   }
 
-  static func duplicateNameError(_ name: String, field: String, detail owner: String) -> FieldError
-  {
+  static func duplicateNameError(_ name: String, field: String, detail: String) -> FieldError {
     FieldError(
       .duplicateCommunity, field: field,
-      "duplicate definition of community \"\(name)\"\(owner): remove one of them")
+      "duplicate definition of community \"\(name)\"\(detail): remove one of them")
   }
 }

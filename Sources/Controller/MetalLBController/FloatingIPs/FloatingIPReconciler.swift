@@ -148,11 +148,11 @@ final class FloatingIPReconciler: Reconciler {
     let stored = informers.configuration.customResources.l2Advertisements.store[
       assignment.advertisement]?
       .status?.extensions?.floatingIPs?.first { $0.address == text }
-    let known = state.withLock { $0.lastWrittenStatuses[address] } ?? stored
+    let lastStatus = state.withLock { $0.lastWrittenStatuses[address] } ?? stored
     let statuses = informers.layer2Statuses.store.values
     let owner = statuses.filter { $0.announcedService == assignment.service }.owner(of: text)
     let step = FloatingIPStep(
-      known, address: text, owner: owner, milliseconds: time.wallClock.microseconds / 1000)
+      lastStatus, address: text, owner: owner, milliseconds: time.wallClock.microseconds / 1000)
     guard case .call(let entry) = step else { return .done }
     // Persist the entry before the call so that the next leader continues with a higher request number.
     try await writeStatus(entry, for: address, assignment: assignment)
@@ -165,7 +165,7 @@ final class FloatingIPReconciler: Reconciler {
     metrics.countFloatingIPCall(response)
     let updated = entry.applying(response)
     try await writeStatus(updated, for: address, assignment: assignment)
-    report(response, entry, assignment, hasChanged: known?.message != updated.message)
+    report(response, entry, assignment, hasChanged: lastStatus?.message != updated.message)
     guard response != .accepted else {
       state.withLock { $0.failureCounts[address] = nil }
       // If the owner changed during the call, the address has already been requeued.

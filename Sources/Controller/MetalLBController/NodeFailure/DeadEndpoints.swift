@@ -25,7 +25,7 @@ struct DeadEndpoints: Hashable {
   ///   - dead: The nodes whose Pods should be removed.
   ///   - suspected: The nodes that may also be dead.
   init(_ slices: some Sequence<EndpointSlice>, dead: Set<String>, suspected: Set<String>) {
-    var groups: [EndpointGroup: (pods: [Endpoint], hasOthers: Bool)] = [:]
+    var groups: [EndpointGroup: (pods: [Endpoint], hasHealthyEndpoint: Bool)] = [:]
     for slice in slices {
       guard let group = EndpointGroup(slice) else { continue }
       for endpoint in slice.endpoints ?? [] where endpoint.conditions?.ready ?? true {
@@ -35,16 +35,16 @@ struct DeadEndpoints: Hashable {
             Endpoint(
               pod: pod.namespacedName, uid: uid, node: node, services: [slice.serviceReference]))
         } else if !dead.contains(node), !suspected.contains(node) {
-          groups[group, default: ([], false)].hasOthers = true
+          groups[group, default: ([], false)].hasHealthyEndpoint = true
         }
       }
     }
     var pods: [String: Endpoint] = [:]
     var kept: Set<String> = []
-    for (found, hasOthers) in groups.values {
+    for (found, hasHealthyEndpoint) in groups.values {
       for endpoint in found {
         pods[endpoint.uid, default: endpoint].services.formUnion(endpoint.services)
-        if !hasOthers { kept.insert(endpoint.uid) }
+        if !hasHealthyEndpoint { kept.insert(endpoint.uid) }
       }
     }
     keptPodCount = kept.count
@@ -65,7 +65,7 @@ struct KubeletLivenessTracker: Sendable {
 
   /// Records the current endpoints, and returns the nodes in `dead` whose kubelet has made a Pod ready again.
   mutating func update(_ slices: some Sequence<EndpointSlice>, dead: Set<String>) -> Set<String> {
-    var (existing, alive): (Set<Key>, Set<String>) = ([], [])
+    var (unready, alive): (Set<Key>, Set<String>) = ([], [])
     for slice in slices {
       guard let group = EndpointGroup(slice) else { continue }
       for endpoint in slice.endpoints ?? [] {
@@ -74,13 +74,13 @@ struct KubeletLivenessTracker: Sendable {
         }
         let key = Key(group: group, uid: uid)
         if endpoint.conditions?.ready == false {
-          existing.insert(key)
+          unready.insert(key)
         } else if unreadyEndpoints.contains(key) {
           alive.insert(node)
         }
       }
     }
-    unreadyEndpoints = existing
+    unreadyEndpoints = unready
     return alive
   }
 }

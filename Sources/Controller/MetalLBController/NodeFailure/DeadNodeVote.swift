@@ -70,15 +70,15 @@ struct DeadNodeVote: Sendable {
       exemptSince[node] = now
     }
     exemptSince = exemptSince.filter { now - $0.value < Self.exemptionPeriod }
-    var existing: [Claim: Instant] = [:]
+    var arrivalTimes: [Claim: Instant] = [:]
     for (speaker, nodes) in reports {
       // A node without a speaker has left the cluster.
       for node in nodes where node != speaker && reports[node] != nil {
         let claim = Claim(speaker: speaker, node: node)
-        existing[claim] = claimArrivalTimes[claim] ?? now
+        arrivalTimes[claim] = claimArrivalTimes[claim] ?? now
       }
     }
-    claimArrivalTimes = existing
+    claimArrivalTimes = arrivalTimes
   }
 
   /// Records that a node is alive because its kubelet has written a Pod's status.
