@@ -24,7 +24,7 @@ package struct ChartProblem: Error, Sendable, Hashable {
     self.message = message
   }
 
-  /// Whether the problem must be fixed. Other problems are only informational.
+  /// Whether the problem prevents installation. If false, the problem is only a warning.
   package var isError: Bool {
     switch reason {
     case .unknown, .withoutEffect, .assumed: false

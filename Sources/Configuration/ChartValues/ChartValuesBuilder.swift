@@ -116,8 +116,8 @@ struct ChartValuesBuilder {
     prometheusLabels[kind]?.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: ",")
   }
 
-  /// Returns the image that the values specify, or nil if they keep the chart's default. The installation then uses its
-  /// own default image.
+  /// Returns the image that the values specify, or nil if they keep the chart's default. If the result is nil, the
+  /// installation uses its own default image.
   private func imageOverride(for component: ImageComponent) -> String? {
     guard let parts = images[component], !hasOnlyUpstreamTag(component) else { return nil }
     let chart = component.chartDefault

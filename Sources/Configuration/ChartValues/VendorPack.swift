@@ -2,7 +2,8 @@ import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
 
-/// Reads the values of a vendor pack, which comes in a chart flavor and a manifest flavor.
+/// Reads the values of a vendor pack, which is a platform vendor's packaging of MetalLB. A pack has its settings under
+/// either `charts` (the chart flavor) or `manifests` (the manifest flavor).
 extension ChartValuesBuilder {
   /// Reads a whole file in any of the supported layouts.
   mutating func read(_ document: JSONValue) {
@@ -125,7 +126,7 @@ extension ChartValuesBuilder {
     },
   ])
 
-  /// Adds the single layer 2 pool of the manifest flavor to the ConfigMap that the pack's documentation specifies.
+  /// Writes the layer 2 pool from the `manifests` key to the legacy ConfigMap, as the vendor pack does.
   private mutating func addVendorPackPool() {
     guard vendorPackPool["addresses"] != nil else { return }
     var pool: JSONValue = ["name": "default", "protocol": "layer2"]

@@ -12,7 +12,7 @@ import NetworkAddresses
 package struct AddressPoolAdmission: Sendable {
   package struct Decision: Sendable, Hashable {
     package var pool: AddressPool
-    /// Why the pool was rejected, or `nil` if it was accepted.
+    /// The reason why the pool was rejected, or `nil` if it was accepted.
     package var error: FieldError?
     /// The ConfigMap entry for the current object, or for its last valid version.
     package var entry: LegacyPool?
@@ -46,7 +46,7 @@ package struct AddressPoolAdmission: Sendable {
     self.decisions = decisions.sorted { $0.pool.metadata.name < $1.pool.metadata.name }
   }
 
-  /// The ConfigMap's document: all entries, sorted by name.
+  /// The document to write to the ConfigMap, with its pools sorted by name.
   package var document: LegacyDocument { LegacyDocument(pools: decisions.compactMap(\.entry)) }
 
   /// Returns warnings about likely mistakes in a valid pool.

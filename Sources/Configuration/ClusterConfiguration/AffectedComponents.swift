@@ -17,7 +17,8 @@ package enum ConfigurationConsumer: Sendable, Hashable {
 /// | an L2Advertisement | if it has a `floatingIPHook` | all, because every speaker computes the same election |
 /// | a BFD profile or a community | no | all |
 ///
-/// The result covers both the invalid version of an object and the version that is still in effect.
+/// A component is affected if either the invalid version of the object or the version that is still in effect applies
+/// to it.
 struct AffectedComponents: Sendable, Hashable {
   var includesController: Bool
   /// The node selectors of each version of the object, or nil if all speakers are affected.

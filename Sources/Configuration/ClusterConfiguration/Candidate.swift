@@ -94,7 +94,8 @@ struct LastValidVersions<Version: Sendable & Hashable>: Sendable {
     return problems
   }
 
-  /// Moves the entries of a deleted or adopted ConfigMap to `orphanedEntries`, so that they stay in effect.
+  /// Moves the entries of a ConfigMap that was deleted, or that the operator took over, to `orphanedEntries`, so that
+  /// they stay in effect.
   ///
   /// - Parameter present: The names of the entries to skip, because the current ConfigMap still defines them.
   mutating func markOrphaned(

@@ -6,7 +6,8 @@ package import KubernetesAPI
 /// reference is only a warning, because objects can be created in any order. When an object is created, warnings that a
 /// subsequently created object could resolve are omitted. They are reported later if they persist.
 package struct ConfigurationAdmission: Sendable {
-  /// Why the change is denied, as one line with the object, the field and the fix. Nil if the change is allowed.
+  /// The reason for denying the change, as one line with the object, the field and the fix. Nil if the change is
+  /// allowed.
   package var denial: String?
   /// The warnings that the change introduces.
   package var warnings: [String]

@@ -106,7 +106,8 @@ extension ConfigurationAssembler {
     var conflictChecker = PeerConflictChecker(backend: sources.backend)
     var warnings: [ConfigurationWarning] = []
     var overlaps: [ConfigurationProblem] = []
-    // The name of the BGPPeer that each entry has displaced, keyed by the entry's name.
+    // Maps the name of a ConfigMap entry to the name of the BGPPeer that was rejected because it conflicts with the
+    // entry.
     var displaced: [String: String] = [:]
     assessment.problems += peers.accept(candidates) { peer, object in
       var peer = peer
@@ -156,7 +157,8 @@ extension ConfigurationAssembler {
       accepted.append(peer)
       return nil
     }
-    // Advertisements that name a displaced BGPPeer must still reach its router, so the entry takes over the name.
+    // If a BGPPeer was rejected in favor of a ConfigMap entry, give the entry the BGPPeer's name, so that
+    // advertisements that refer to the BGPPeer still reach the router.
     let referenced = Set(sources.bgpAdvertisements.flatMap { $0.spec?.peers ?? [] })
     for index in accepted.indices where !referenced.contains(accepted[index].name) {
       guard let name = displaced[accepted[index].name], referenced.contains(name),

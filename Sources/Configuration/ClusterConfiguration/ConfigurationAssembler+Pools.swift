@@ -60,7 +60,7 @@ struct AcceptedPool {
   var configured: ConfiguredPool
   /// The ConfigMap entry that announces the pool, and its source. Nil if only advertisements announce it.
   var legacyEntry: (pool: LegacyPool, source: ConfigurationObject)?
-  /// Whether the `legacyEntry` entry comes from a deleted ConfigMap and has been replaced by an IPAddressPool.
+  /// Whether `legacyEntry` comes from a deleted ConfigMap and has been replaced by an IPAddressPool.
   var replacesDeletedEntry = false
 
   /// Whether advertisements can select the pool. A legacy pool specifies its own protocol instead.
@@ -71,8 +71,8 @@ struct AcceptedPool {
     configured.l2Advertisements.map(\.source) + configured.bgpAdvertisements.map(\.source)
   }
 
-  /// Returns whether `source` is the ConfigMap entry that announces the pool. An equal advertisement object replaces
-  /// the entry's advertisement.
+  /// Returns whether `source` is the ConfigMap entry that announces the pool. An equivalent L2Advertisement or
+  /// BGPAdvertisement replaces the advertisement that the entry implies.
   func isAnnouncedByEntry(_ source: ConfigurationObject) -> Bool { legacyEntry?.source == source }
 
   fileprivate mutating func addImpliedAdvertisements(

@@ -8,8 +8,8 @@ import MetalLBAPI
 /// oldest to newest and then by name. The source with the lower precedence is excluded and reported. An object that is
 /// equal to an entry (see `EntryDifference`) does not conflict with it, so a ConfigMap can be deleted once objects
 /// replace all of its entries. An object that is invalid or loses a conflict keeps its last accepted version, unless
-/// that version also conflicts. The assembler stores the accepted versions, so a new assembler has none to fall back
-/// to.
+/// that version also conflicts. Accepted versions are stored only in the assembler, so this fallback is not available
+/// after a restart.
 ///
 /// Deleting a user's ConfigMap does not remove anything immediately. Its entries stay in effect with the lowest
 /// precedence until objects replace them, because those objects may be created after the deletion. An accidental

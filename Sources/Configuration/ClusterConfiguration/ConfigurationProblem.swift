@@ -80,14 +80,14 @@ package struct FieldError: Error, Hashable {
     [.unknownCommunity, .unknownBFDProfile, .secretNotFound].contains(reason)
   }
 
-  /// Whether the error is normally transient: the operator restores the ConfigMap immediately, objects soon replace it,
-  /// or the whole installation is being removed.
+  /// Whether the error normally resolves itself. This is true only for a deleted ConfigMap: either the operator
+  /// restores it, custom resources replace it, or the whole installation is being removed.
   package var isTransient: Bool { reason == .configMapGone }
 
   package var reason: Reason
   /// The field, such as `spec.addresses[1]`, or the location in the ConfigMap's document.
   package var field: String
-  /// What is wrong and how to fix it.
+  /// A description of the error and its fix.
   package var message: String
 
   package init(_ reason: Reason, field: String, _ message: String) {
@@ -189,8 +189,7 @@ package struct ConfigurationWarning: Sendable, Hashable {
     case portTaken = "PortTaken"
     /// Nodes do not answer ARP or NDP for the addresses, and no hook moves the addresses.
     case nothingMovesAddresses = "NothingMovesAddresses"
-    /// The nftables rules for `hostRules`, which make announced addresses respond like a host, cannot or must not be
-    /// installed on a node.
+    /// `hostRules` is enabled, but its nftables rules cannot be installed on a node or would be unsafe there.
     case noHostRules = "NoHostRules"
 
     /// Whether the warning is typically resolved by a later change, such as creating a referenced object.

@@ -12,8 +12,8 @@ package struct ConfigurationSources: Sendable {
   package var communities: [Community]
   /// The legacy ConfigMap, either rendered by the operator or written by a user.
   package var legacy: ConfigMap?
-  /// The AddressPools, which take precedence over IPAddressPools, as ConfigMap entries do. Only the operator, which
-  /// renders them into the ConfigMap, needs them.
+  /// The AddressPools. Like ConfigMap entries, they take precedence over IPAddressPools. The controller and the
+  /// speakers leave this list empty, because they read these pools from the ConfigMap that the operator renders.
   package var addressPools: [AddressPool]
   /// The Namespaces, for evaluating the namespace selectors of pools. Only the controller needs them.
   package var namespaces: [Namespace]
@@ -86,7 +86,7 @@ package struct ConfigurationAssessment: Sendable, Hashable {
 
   package var isValid: Bool { problems.isEmpty }
 
-  /// Whether addresses may be missing because of an error. If so, a missing address was not necessarily removed by a
-  /// user.
+  /// Whether addresses may be missing because of an error. If so, callers must not assume that a user removed those
+  /// addresses on purpose.
   package var mayBeMissingAddresses: Bool { problems.contains { $0.affectsPools } }
 }

@@ -1,7 +1,7 @@
 package import KubernetesAPI
 package import NetworkAddresses
 
-/// How the addresses of a pool are announced over BGP. It applies to the pools that it is attached to.
+/// The validated settings for announcing a pool's addresses over BGP.
 package struct ConfiguredBGPAdvertisement: Sendable, Hashable {
   /// The object or ConfigMap entry that defines the advertisement.
   package var source: ConfigurationObject

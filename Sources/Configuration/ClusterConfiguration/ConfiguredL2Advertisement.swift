@@ -1,7 +1,7 @@
 package import KubernetesAPI
 package import MetalLBAPI
 
-/// How the addresses of a pool are announced with ARP and NDP. It applies to the pools that it is attached to.
+/// The validated settings for announcing a pool's addresses with ARP and NDP.
 package struct ConfiguredL2Advertisement: Sendable, Hashable {
   /// The object or ConfigMap entry that defines the advertisement.
   package var source: ConfigurationObject

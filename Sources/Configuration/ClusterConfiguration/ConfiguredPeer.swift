@@ -54,7 +54,7 @@ package struct ConfiguredPeer: Sendable, Hashable {
   /// that they select.
   var excludedNodeSelectors: [[LabelSelector]] = []
 
-  /// How long routers retain the routes of a node whose BGP process is restarting (RFC 4724 §3).
+  /// The time for which routers retain the routes of a node whose BGP process is restarting (RFC 4724 §3).
   ///
   /// After the second and third crash of a container, the kubelet backs off for 10 s and 20 s, and it may take another
   /// 15 s to notice that the back-off has expired. The restart time covers only that delay, because if a node never

@@ -25,7 +25,7 @@ package struct ConfiguredPool: Sendable, Hashable {
 
   /// The settings that upstream does not have.
   package struct Extensions: Sendable, Hashable {
-    /// How long the addresses of a deleted Service are kept for it. Nil if they are released immediately.
+    /// The retention period for the addresses of a deleted Service. Nil if they are released immediately.
     package var retainFor: Duration?
     package var externalIPs = IPAddressPool.ExternalIPsPolicy.ignore
     /// The load balancer classes that other controllers handle, but whose Services the speakers announce.
@@ -36,8 +36,8 @@ package struct ConfiguredPool: Sendable, Hashable {
   package struct ServiceAllocation: Sendable, Hashable {
     /// The priority. Lower values are preferred, except that 0 comes last.
     package var priority: Int
-    /// The namespaces that the pool serves; nil for all. An empty set serves none: selectors that match no
-    /// namespace do not open a pool to every namespace.
+    /// The namespaces that the pool serves; nil for all. The set is empty if the selectors match no namespace, in which
+    /// case no Service can use the pool.
     package var namespaces: Set<String>?
     /// A Service must match at least one of these selectors. An empty list selects all Services.
     package var serviceSelectors: [LabelSelector] = []

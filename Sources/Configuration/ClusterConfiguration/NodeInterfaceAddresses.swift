@@ -4,8 +4,8 @@ package import NetworkAddresses
 
 /// The addresses that speakers have found on the network interfaces of their nodes.
 ///
-/// Unlike ``NodeAddresses``, these include virtual IPs, such as the address that keepalived or kube-vip maintains for the
-/// API server.
+/// Unlike ``NodeAddresses``, these include virtual IPs, such as the address that keepalived or kube-vip maintains for
+/// the API server.
 ///
 /// ```
 ///  kernel ─▶ speaker ─▶ ConfigurationState ─▶ controller ─▶ annotation of the Service ─▶ all speakers
@@ -41,8 +41,8 @@ package struct NodeInterfaceAddresses: Sendable, Hashable {
 
   /// Returns the nodes on which the address is configured.
   ///
-  /// A report is deleted with the speaker's Pod, while the node keeps its addresses. A node without a report is therefore
-  /// assumed to still have the address, unless another node reports it.
+  /// A speaker's report is deleted together with the speaker's Pod, but the node keeps its addresses. A node without a
+  /// report is therefore assumed to still have the address, unless another node reports it.
   ///
   /// - Parameter previous: The nodes that were last known to have the address.
   package func nodeNames(with address: IPAddress, previous: Set<String>) -> Set<String> {

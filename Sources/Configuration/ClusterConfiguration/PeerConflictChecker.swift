@@ -9,9 +9,9 @@ import NetworkAddresses
 /// | one router ID for each | session | node |
 /// | one local AS number for each | session | VRF of a node |
 ///
-/// A router keeps one session per node address. Each new connection closes the previous one, so two such peers would
-/// keep resetting each other's sessions. A peer without a `sourceAddress` may end up using the same address as the
-/// other peer.
+/// A router keeps one session per node address. Each new connection closes the previous one, so two peers with the same
+/// router and source address would keep resetting each other's sessions. A peer without a `sourceAddress` may end up
+/// using the same address as the other peer.
 struct PeerConflictChecker {
   enum Decision {
     /// Another peer already defines the session on all selected nodes, or the backend does not support the peer.

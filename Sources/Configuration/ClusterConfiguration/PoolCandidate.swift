@@ -7,7 +7,7 @@ struct PoolVersion: Sendable, Hashable {
   var pool: ParsedPool
   /// The legacy definition, including its protocol. Nil for an IPAddressPool.
   var legacy: LegacyPool?
-  /// The pool's name as an object. The name of a ConfigMap entry may not be a valid object name.
+  /// The pool's name, converted to a valid Kubernetes object name if the pool comes from the ConfigMap.
   var objectName: String
 }
 

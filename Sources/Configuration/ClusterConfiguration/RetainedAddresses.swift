@@ -5,15 +5,16 @@ package import NetworkAddresses
 /// An entry of the ConfigMap in which the controller records the addresses of pools that set `retainFor`.
 ///
 /// The key is `NAMESPACE.NAME`. The value is a comma-separated list of addresses, followed by a space and an RFC 3339
-/// time once the Service is deleted. Existing Services are recorded too, so that the controller can retain the addresses
-/// of a Service that is deleted while the controller is not running.
+/// time once the Service is deleted. Existing Services are recorded too, so that the controller can retain the
+/// addresses of a Service that is deleted while the controller is not running.
 package struct RetainedAddresses: Sendable, Hashable {
   /// The name of the ConfigMap, in MetalLB's namespace.
   package static let configMapName = IPAddressPool.retentionConfigMapName
 
   package var service: NamespacedName
   package var addresses: [IPAddress]
-  /// When the controller noticed the deletion, or `nil` if the Service still had the addresses.
+  /// The time at which the controller detected the Service's deletion, or `nil` if the Service still existed when the
+  /// entry was written.
   package var retainedSince: Timestamp?
 
   package init(service: NamespacedName, addresses: [IPAddress], retainedSince: Timestamp?) {

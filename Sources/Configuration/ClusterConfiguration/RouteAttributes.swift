@@ -7,7 +7,7 @@ package struct RouteAttributes: Sendable, Hashable {
   package var med: UInt32?
   /// The number of times to prepend the local ASN to the AS_PATH, from 0 to 10. Applies only to eBGP sessions.
   package var asPathPrepend = 0
-  /// What the link bandwidth community is derived from, or nil to omit the community.
+  /// The source of the value in the link bandwidth community, or nil to omit the community.
   package var linkBandwidth: LinkBandwidth?
 
   package enum LinkBandwidth: String, Sendable, Hashable, CaseIterable {

@@ -2,8 +2,8 @@
 package struct UnmigratedEntry: Sendable, Hashable {
   /// A description of the entry, such as `pool "gold"` or `peer 192.0.2.1 (AS 64513)`.
   package var entry: String
-  /// Why the entry has not been migrated: either the field in which the corresponding object differs, or the entry's
-  /// own error.
+  /// The reason why the entry has not been migrated: either the field in which the corresponding object differs, or the
+  /// entry's own error.
   package var reason: String?
 }
 

@@ -97,8 +97,9 @@ package struct ConfigurationInformers: Sendable {
     try await verifyConfigMapAccess()
   }
 
-  /// Confirms that access to ConfigMaps is really forbidden. Unreadable ConfigMaps are treated as absent, which would
-  /// remove all their pools if an RBAC role merely took effect late.
+  /// Waits until the ConfigMap informer works or a direct request confirms that access is forbidden. An unreadable
+  /// ConfigMap is treated as absent, so without this check, an RBAC role that takes effect late would remove all pools
+  /// that the ConfigMap defines.
   private func verifyConfigMapAccess() async throws {
     while configMaps.unavailableError != nil {
       do {

@@ -105,8 +105,8 @@ extension ConfigurationSources.Backend {
 }
 
 extension APIClient {
-  /// Lists objects, or returns `nil` if the kind is unknown or forbidden. If `onReadFailure` is set, other errors that are
-  /// specific to this request also return `nil`.
+  /// Lists objects, or returns `nil` if the kind is unknown or forbidden. If `onReadFailure` is set, other errors that
+  /// are specific to this request also return `nil`.
   package func listIfReadable<R: KubernetesResource>(
     _ type: R.Type, _ namespace: String?, fieldSelector: String? = nil,
     onReadFailure: ConfigurationSources.ReadFailureHandler? = nil

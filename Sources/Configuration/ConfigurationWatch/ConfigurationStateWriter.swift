@@ -10,8 +10,9 @@ package import Timekeeping
 /// Maintains a component's `ConfigurationState` object, which shows whether the component accepts the current
 /// configuration and which objects it rejects.
 ///
-/// A reconciler drives the writer: it watches ``assessmentUpdates`` and the informer of the object, and calls ``reconcile()``.
-/// The object is therefore written whenever the state changes, and after another client modifies or deletes it.
+/// A reconciler drives the writer: it watches ``assessmentUpdates`` and the informer of the object, and calls
+/// ``reconcile()``. The object is therefore written whenever the state changes, and after another client modifies or
+/// deletes it.
 package final class ConfigurationStateWriter: Sendable {
   /// The component that the `ConfigurationState` describes.
   package struct Component: Sendable {

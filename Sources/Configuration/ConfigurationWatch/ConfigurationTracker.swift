@@ -14,7 +14,8 @@ package final class ConfigurationTracker: Sendable {
     package var hasChanged: Bool
     /// Problems that have not been reported yet.
     package var newProblems: [ConfigurationProblem]
-    /// Whether a problem may need to be reported later. If so, call ``update(for:)`` again after ``DelayedReports/delay``.
+    /// Whether a problem may need to be reported later. If so, call ``update(for:)`` again after
+    /// ``DelayedReports/delay``.
     package var hasPendingReports: Bool
   }
 
@@ -32,8 +33,8 @@ package final class ConfigurationTracker: Sendable {
 
   /// - Parameters:
   ///   - nodes: Returns the labels of all nodes, or nil while they are unknown.
-  ///   - occupiedAddresses: Returns the addresses that pools should not contain. Only the component that warns about them sets
-  ///     it.
+  ///   - occupiedAddresses: Returns the addresses that pools should not contain. Only the controller passes this
+  ///     parameter.
   ///   - retainedAddresses: Returns the recorded Service addresses from pools that set `retainFor`, for the component
   ///     that allocates addresses. Only the first assessment includes them, because the allocator keeps track of them
   ///     from then on.

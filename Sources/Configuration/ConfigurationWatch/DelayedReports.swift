@@ -10,7 +10,7 @@ package typealias DelayedProblems = DelayedReports<ConfigurationProblem>
 package struct DelayedReports<Report: Hashable & Sendable>: Sendable {
   package static var delay: Duration { .seconds(10) }
 
-  /// When each current condition was first seen, or nil once it has been reported.
+  /// The time at which each current condition was first seen, or nil once it has been reported.
   private var firstSeenTimes: [Report: ContinuousClock.Instant?] = [:]
 
   package init() {}

@@ -4,10 +4,10 @@ package import MetalLBAPI
 /// The legacy configuration: the YAML document under the data key `config` of the ConfigMap `config`.
 ///
 /// The operator builds a document from `AddressPool` objects and writes it with ``yamlText()``, always in the last
-/// version of the format (0.12). The controller, the speaker and the converter use ``read(_:skipsUnknownKeys:)``, which parses every
-/// version from 0.1 to 0.12 into the same values. Only the reader handles older spellings (`cidr`, `advertisements`,
-/// `communities`, the protocols `arp` and `ndp`, and `arp-network`). ``LegacyPool`` converts to the current kinds, so
-/// all other code works with a single model.
+/// version of the format (0.12). The controller, the speaker and the converter use ``read(_:skipsUnknownKeys:)``, which
+/// parses every version from 0.1 to 0.12 into the same values. Only the reader handles older spellings (`cidr`,
+/// `advertisements`, `communities`, the protocols `arp` and `ndp`, and `arp-network`). ``LegacyPool`` converts to the
+/// current kinds, so all other code works with a single model.
 ///
 /// The reader checks keys, types, and whether the current model can express the document. `ClusterConfiguration`
 /// validates addresses and communities, in the same way for all sources.

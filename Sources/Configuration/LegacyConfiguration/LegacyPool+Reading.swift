@@ -3,8 +3,8 @@ import NetworkAddresses
 extension LegacyPool {
   /// Reads one item of `address-pools` in any version of the format.
   ///
-  /// - Parameter mayUseEarlyFormat: Whether the rest of the document is consistent with versions 0.1 and 0.2, which had no
-  ///   `protocol` key.
+  /// - Parameter mayUseEarlyFormat: Whether the rest of the document is consistent with versions 0.1 and 0.2, which had
+  ///   no `protocol` key.
   init(reading mapping: inout LegacyMapping, mayUseEarlyFormat: Bool) throws(LegacyProblem) {
     let name = try mapping.readRequiredString("name")
     let usesCIDR = mapping.contains("cidr")

@@ -26,7 +26,7 @@ package struct LegacyProblem: Error, Hashable {
   package var path: String
   /// The one-based line number in the document.
   package var line: Int?
-  /// What is wrong and how to write it correctly.
+  /// A description of the error and its fix.
   package var message: String
 
   package init(

@@ -1,6 +1,6 @@
 package import KubernetesAPI
 
-/// Why the addresses of a Service moved to another node.
+/// The reason why the addresses of a Service moved to another node.
 package enum MoveCause: String, CamelCaseValue {
   /// The previous node died.
   case death = "Death"

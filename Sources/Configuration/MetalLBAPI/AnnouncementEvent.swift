@@ -5,7 +5,7 @@ package struct AnnouncementEvent: Sendable, Hashable {
   package var node: String
   /// The announcement protocol: `layer2` or `bgp`.
   package var protocolName: String
-  /// Why the node cannot announce the Service, or nil if the node announces it.
+  /// The reason why the node cannot announce the Service, or nil if the node announces it.
   package var failure: String?
   package var event: Event
 

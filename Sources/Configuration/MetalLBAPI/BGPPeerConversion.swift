@@ -145,7 +145,7 @@ package enum BGPPeerConversion {
   }
 }
 
-/// Why an object cannot be converted.
+/// An error that prevents the conversion of a BGPPeer.
 package enum BGPPeerConversionError: Error, Hashable, CustomStringConvertible {
   case unknownKind(String)
   case unknownVersion(String)

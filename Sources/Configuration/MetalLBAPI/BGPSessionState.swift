@@ -48,13 +48,13 @@ package struct BGPSessionState: KubernetesResource {
 
   /// Fields that upstream does not have.
   package struct Extensions: Codable, Sendable, Hashable {
-    /// When `bgpStatus` last changed.
+    /// The time at which `bgpStatus` last changed.
     package var since: Timestamp?
-    /// Why the last session went down, and which configuration field to correct.
+    /// The error that ended the last session, including the configuration field to correct.
     package var lastError: String?
     /// The error on this node that prevents BFD from working.
     package var bfdError: String?
-    /// When the peer started to refuse every connection. Absent while it accepts connections.
+    /// The time at which the peer started to refuse every connection. Absent while it accepts connections.
     package var refusedSince: Timestamp?
     /// Settings that have changed and take effect with the next session, such as `password`.
     package var pendingSettings: [String]?

@@ -55,7 +55,7 @@ package enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
   case hostRulesOff = "HostRulesOff"
 }
 
-/// Why an AddressPool is or is not in the configuration, in addition to the reasons in `FieldError`.
+/// A reason for the `Accepted` condition of an AddressPool. The condition can also have a `FieldError` reason.
 package enum AddressPoolReason: String, Sendable, Hashable, CaseIterable {
   case accepted = "Accepted"
   /// The ConfigMap `config` was written by a user.

@@ -24,7 +24,7 @@ extension ConfigurationState {
   /// The message with which FRR rejected the configuration on the speaker's node, if it did.
   package var frrRejection: String? { conditionMessage(ofType: Self.rejectedByFRRCondition) }
 
-  /// Why the speaker's node has no host rules. Nil if the rules are installed or not enabled.
+  /// The reason why the speaker's node has no host rules. Nil if the rules are installed or not enabled.
   package var hostRulesFailure: String? { conditionMessage(ofType: Self.withoutHostRulesCondition) }
 
   private func conditionMessage(ofType type: String) -> String? {

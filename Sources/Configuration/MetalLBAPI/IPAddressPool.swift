@@ -34,7 +34,7 @@ package struct IPAddressPool: KubernetesResource {
 
   /// Fields that upstream does not have.
   package struct Extensions: Codable, Sendable, Hashable {
-    /// How long the addresses of a deleted Service are kept for it, as a Go duration such as `24h`.
+    /// The retention period for the addresses of a deleted Service, as a Go duration such as `24h`.
     package var retainFor: String?
     /// A raw value of ``ExternalIPsPolicy``. Defaults to `Ignore`.
     package var externalIPs: String?

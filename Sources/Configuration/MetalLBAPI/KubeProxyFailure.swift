@@ -35,8 +35,8 @@ extension ConfigurationState {
 
   /// Returns the kube-proxy failures that any speaker reports, keyed by node name.
   ///
-  /// Pass the objects of all speakers. A node without kube-proxy's rules usually cannot reach the API server, so another
-  /// speaker reports the failure.
+  /// Pass the objects of all speakers. A node without kube-proxy's rules usually cannot reach the API server, so
+  /// another speaker reports the failure.
   package static func kubeProxyFailures(in states: [ConfigurationState]) -> [String:
     KubeProxyFailure]
   {

@@ -108,7 +108,7 @@ package struct L2Advertisement: KubernetesResource {
     /// A sequence number that increases each time the node changes.
     package var number: Int64
     package var state: FloatingIPState
-    /// Why the last hook call failed.
+    /// The error from the last hook call, if it failed.
     package var message: String?
 
     package init(

@@ -84,7 +84,7 @@ package struct MetalLB: KubernetesResource {
     package var needsNftables: Bool { hostRules == .enabled || connectionHandover == .enabled }
   }
 
-  /// How speakers treat the node label `node.kubernetes.io/exclude-from-external-load-balancers`.
+  /// The speakers' policy for nodes that have the label `node.kubernetes.io/exclude-from-external-load-balancers`.
   package enum ExclusionLabelPolicy: String, Codable, Sendable, Hashable, CaseIterable {
     case honor = "Honor"
     case ignore = "Ignore"

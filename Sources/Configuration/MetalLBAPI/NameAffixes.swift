@@ -1,5 +1,5 @@
-/// The `namePrefix` and `nameSuffix` that kustomize has added to the names of an installation's objects. A process derives
-/// them from the name of its service account.
+/// The `namePrefix` and `nameSuffix` that kustomize has added to the names of an installation's objects. A process
+/// derives them from the name of its service account.
 package struct NameAffixes: Sendable, Hashable {
   package private(set) var prefix = ""
   package private(set) var suffix = ""

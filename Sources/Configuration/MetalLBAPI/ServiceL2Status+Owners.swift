@@ -1,7 +1,8 @@
 import KubernetesAPI
 
-/// Determines the owner of each address from the status objects of all nodes. An object that records no ownership terms
-/// is always considered current, because only the current owner has such an object.
+/// Determines the owner of each address from the status objects of all nodes. A term is a counter that increases
+/// whenever an address changes owner. A status object without terms is always considered current, because only the
+/// current owner has such an object.
 extension [ServiceL2Status] {
   /// The status objects of the nodes that still own at least one address and are currently announcing.
   package var effective: [ServiceL2Status] {

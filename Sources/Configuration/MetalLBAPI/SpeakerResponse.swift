@@ -37,7 +37,7 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
 
   /// The speaker's decision about the Service.
   package struct State: Codable, Sendable, Hashable {
-    /// What the speaker does with a Service.
+    /// The result of a speaker's decision about whether to announce a Service.
     package struct Outcome: OpenEnum {
       package static let announced: Self = "announced"
       package static let withheld: Self = "withheld"
@@ -48,7 +48,7 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
       package init(rawValue: String) { self.rawValue = rawValue }
     }
 
-    /// What the speaker does with the Service. Absent if the query does not name a Service.
+    /// The result of the decision. Absent if the query does not name a Service.
     package var outcome: Outcome?
     /// The reason for the outcome, as it appears in the log.
     package var reason: String?
@@ -206,14 +206,14 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
     }
   }
 
-  /// Why the last session went down, or why no session can be established.
+  /// The error that ended the last session or that prevents a new session.
   package struct SessionError: Codable, Sendable, Hashable {
     /// The error code of the NOTIFICATION (RFC 4271 §4.5) that the peer sent. Absent if there was no connection.
     package var code: Int?
     package var subcode: Int?
     package var message: String
 
-    // The message for a refused TCP connection, which may require a fix on the router.
+    /// The message for a TCP connection that the router refused.
     package static let connectionRefused = "connection refused"
     package static let noReply = "no reply"
 
@@ -253,8 +253,8 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
     self = response
   }
 
-  /// The text of the annotation. If it would exceed ``maximumSize``, data is dropped in this order: the last routes of each
-  /// session, the oldest moves, the last rules, and the latest frames.
+  /// The text of the annotation. If it would exceed ``maximumSize``, data is dropped in this order: the last routes of
+  /// each session, the oldest moves, the last rules, and the latest frames.
   package var annotationValue: String {
     var response = self
     while true {

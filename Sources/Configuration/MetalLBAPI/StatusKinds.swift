@@ -82,7 +82,7 @@ package struct ServiceL2Status: KubernetesResource {
 
   package struct PreviousOwner: Codable, Sendable, Hashable {
     package var node: String
-    /// When this node took over, in whole seconds.
+    /// The time at which this node took over, in whole seconds.
     package var at: Timestamp
     /// The raw value of a ``MoveCause``.
     package var cause: String

@@ -1,6 +1,6 @@
 package import KubernetesAPI
 
-/// What the API server does with a request if it cannot reach a webhook.
+/// The action that the API server takes on a request if it cannot reach a webhook.
 package enum WebhookFailurePolicy: String, Sendable, Hashable {
   case fail = "Fail"
   case ignore = "Ignore"
@@ -27,9 +27,9 @@ package struct ValidatingWebhookDescriptor: Sendable, Hashable {
 
   /// The default failure policy.
   ///
-  /// Deletions succeed while the server is down, because deleting the namespace stops the server first. The operator
-  /// validates a MetalLB resource again before acting on it, so that resource can also be changed while the server is
-  /// down, and a chart can install both together.
+  /// Deletions are allowed while the webhook server is down, because deleting the namespace stops the server first.
+  /// Changes to the MetalLB resource are also allowed, so that a chart can install the resource together with the
+  /// operator. This is safe because the operator validates the resource again before acting on it.
   package var failurePolicy: WebhookFailurePolicy {
     operations.contains("DELETE") || self == .metalLB ? .ignore : .fail
   }

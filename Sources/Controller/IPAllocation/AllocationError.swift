@@ -30,7 +30,7 @@ package enum AllocationError: Error, Hashable {
   case nothingToExtend
 }
 
-/// Why two Services may not share an address.
+/// The reason why two Services may not share an address.
 package enum SharingConflict: Hashable, Sendable {
   /// The holder has no sharing key.
   case holderDoesNotShare

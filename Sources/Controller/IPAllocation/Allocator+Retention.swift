@@ -5,7 +5,7 @@ package import NetworkAddresses
 package struct Retention: Sendable, Hashable {
   package var service: ServiceKey
   package var addresses: [IPAddress]
-  /// When the Service was deleted, measured from the Unix epoch.
+  /// The time at which the Service was deleted, measured from the Unix epoch.
   package var deletionTime: Duration
 
   package init(service: ServiceKey, addresses: [IPAddress], deletionTime: Duration) {
@@ -36,10 +36,10 @@ struct AddressIndex: Sendable {
 // MARK: - Retained addresses
 
 extension Allocator {
-  /// How long addresses outside all pools are retained, in case their pool is restored.
+  /// The time for which addresses outside all pools are retained, in case their pool is restored.
   private static let retentionPeriodWithoutPool = Duration.seconds(30 * 86_400)
 
-  /// Keeps addresses for a Service that has no claim. The retention ends when the Service gets any address.
+  /// Reserves addresses for a Service that currently has none. The retention ends when the Service gets any address.
   package mutating func retain(_ retention: Retention) {
     endRetention(of: retention.service)
     retentions[retention.service] = retention
@@ -86,7 +86,8 @@ extension Allocator {
   /// Returns the other Services' retentions that would be canceled by a new claim on these addresses.
   func retentions(displacedBy service: ServiceKey, taking addresses: [IPAddress]) -> [Retention] {
     guard !retentions.isEmpty else { return [] }
-    // Services that shared an address, or still share it, do not displace each other.
+    // Skip addresses that are also retained for this Service or that other Services still hold. Taking such a shared
+    // address does not cancel the retentions of other Services.
     let taken = addresses.filter {
       !retainingServices[$0].contains(service) && services(on: $0).isEmpty
     }

@@ -42,8 +42,8 @@ extension Allocator {
     return Placement(slots).flatMap { hasRequiredFamilies($0, for: request) ? $0 : nil }
   }
 
-  /// Returns the slot of an address if the Service could get it without requesting it, disregarding retentions and
-  /// external uses.
+  /// Returns the slot of an address if automatic allocation may assign the address to the Service. Retentions and
+  /// external uses are not checked.
   func selectableSlot(of address: IPAddress, for request: ServiceRequest) -> PoolSlot? {
     guard request.families.families.contains(address.family), !reservedAddresses.contains(address),
       let placement = try? placement(of: [address], requestedPool: request.requestedPool),
@@ -168,8 +168,9 @@ extension Allocator {
     throw conflict(of: request, in: pool, exhausted) ?? .poolExhausted(pool: name, exhausted)
   }
 
-  /// Returns the reason why the Service cannot use the pool's only address, or the pool's first address with the
-  /// Service's sharing key. If neither conflicts, returns the reason why an unassigned address is skipped, if any.
+  /// Returns a more specific error than "pool exhausted", if there is one. This checks the pool's only address, or
+  /// otherwise its first address with the Service's sharing key, and then the addresses that automatic allocation
+  /// skips.
   private func conflict(
     of request: ServiceRequest, in pool: Int, _ families: [AddressFamily]
   ) -> AllocationError? {

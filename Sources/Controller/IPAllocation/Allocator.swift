@@ -2,15 +2,16 @@ package import NetworkAddresses
 
 /// Allocates addresses from pools to Services.
 ///
-/// The table of claims is the source of truth. The free addresses, the holders of each address and the addresses of
-/// each sharing key are indexes derived from it. This module is independent of Kubernetes: the controller converts a
-/// Service to a ``ServiceRequest``, adopts existing addresses with ``assign(_:to:)``, and requests new ones with
-/// ``allocate(_:)``. It is a value type, so a copy can simulate a change.
+/// A claim records the addresses that one Service holds, and the table of claims is the source of truth. The free
+/// addresses, the holders of each address and the addresses of each sharing key are indexes derived from it. This
+/// module is independent of Kubernetes: the controller converts a Service to a ``ServiceRequest``, adopts existing
+/// addresses with ``assign(_:to:)``, and requests new ones with ``allocate(_:)``. It is a value type, so a copy can
+/// simulate a change.
 ///
-/// Selection is deterministic. Pools pinned to the Service are tried first, by priority (0 last) and then name,
-/// followed by unpinned pools by name. All addresses of a Service come from one pool. Within a pool, blocks are tried
-/// in configuration order, each from its lowest address. An address that the Service may share is treated like a free
-/// one.
+/// Selection is deterministic. Pinned pools (those with a `serviceAllocation`) that match the Service are tried first,
+/// by priority (0 last) and then name, followed by unpinned pools by name. All addresses of a Service come from one
+/// pool. Within a pool, blocks are tried in configuration order, each from its lowest address. An address that the
+/// Service may share is treated like a free one.
 ///
 /// Finding an address takes a bounded number of steps regardless of how full the pools are. Only the addresses of a
 /// single sharing key are scanned linearly.
@@ -382,7 +383,7 @@ extension Allocator {
     return Assignment(pool: table.pool(table.pool(of: slot)).name, addresses: claim.addresses)
   }
 
-  /// Records a verified claim of the Service, unless it is recorded already.
+  /// Stores a claim that has passed all checks. The indexes are updated only if the Service had no claim before.
   @discardableResult
   private mutating func commit(
     _ service: ServiceKey, _ claim: Claim, at placement: Placement

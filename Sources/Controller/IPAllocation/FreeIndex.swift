@@ -77,7 +77,7 @@ struct FreeIndex: Sendable {
     _ = markUsed(position, level: levelCount - 1, node: 0)
   }
 
-  /// Marks a position as free. It must have been taken with ``markUsed(_:)``.
+  /// Marks a position as free. The position must have been taken with ``markUsed(_:)``.
   mutating func markFree(_ position: UInt128) {
     guard position <= last else { return }
     _ = markFree(position, level: levelCount - 1, node: 0)

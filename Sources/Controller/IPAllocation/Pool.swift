@@ -12,7 +12,7 @@ package struct Pool: Sendable, Hashable {
   package var avoidBuggyIPs: Bool
   /// The Services that the pool is restricted to, or `nil` for an unpinned pool.
   package var serviceAllocation: ServiceAllocation?
-  /// How long the addresses of a deleted Service are kept for it, or `nil` to release them immediately.
+  /// The retention period for the addresses of a deleted Service, or `nil` to release them immediately.
   package var retainFor: Duration?
 
   package init(

@@ -19,7 +19,7 @@ package struct PoolEvaluation: Sendable, Hashable {
   }
 }
 
-/// Why a pool has no address for a Service.
+/// The reason why a pool has no address for a Service.
 package enum PoolRejection: Sendable, Hashable {
   case autoAssignDisabled
   /// The pool is restricted to these namespaces, which are sorted.

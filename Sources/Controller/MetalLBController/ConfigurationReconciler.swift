@@ -91,7 +91,7 @@ final class ConfigurationReconciler: SingletonReconciler {
       (warnings.takeDue(update.assessment.warnings, now: time.now), warnings.hasPendingReports)
     }
     for problem in update.newProblems {
-      // The MetalLB documentation quotes this message.
+      // Do not change this message, because the MetalLB documentation quotes it.
       logger.error("failed to parse the configuration", metadata: ["problem": "\(problem)"])
       recorder.record(
         .warning, reason: problem.error.reason.rawValue, "\(problem)", on: problem.object.reference)

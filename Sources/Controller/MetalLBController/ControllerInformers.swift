@@ -136,8 +136,8 @@ struct ControllerInformers: Sendable {
 }
 
 extension ServiceL2Status {
-  /// Drops unused fields. The Service name, the address owners and the conflicts found before the first announcement
-  /// are kept.
+  /// Drops unused fields to save memory. The Service name, the address owners and the conflicts found before the first
+  /// announcement are kept.
   fileprivate mutating func dropUnusedFields() {
     metadata.annotations = [:]
     metadata.ownerReferences = []

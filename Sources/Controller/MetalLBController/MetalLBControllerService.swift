@@ -35,8 +35,8 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
   /// Creates the controller service.
   ///
   /// - Parameters:
-  ///   - onReadinessChange: Called with the reason why the process is not ready, or with `nil` once it is. It is ready when it
-  ///     is the leader and its informers have synced, or when another replica is the leader.
+  ///   - onReadinessChange: Called with the reason why the process is not ready, or with `nil` once it is. It is ready
+  ///     when it is the leader and its informers have synced, or when another replica is the leader.
   package init(
     options: ControllerOptions, client: APIClient, metrics factory: any MetricsFactory,
     time: TimeSource = .system, leaseTiming: LeaseTiming = LeaseTiming(), logger: Logger,

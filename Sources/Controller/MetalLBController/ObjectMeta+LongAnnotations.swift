@@ -8,8 +8,8 @@ extension ObjectMeta {
   /// The limit in bytes for all third-party annotations combined. The annotation that `kubectl apply` adds to a typical
   /// Service fits within it.
   private static let maximumAnnotationBytes = 2048
-  /// A placeholder for the dropped annotations. It is not a valid annotation key, so the server rejects any write that
-  /// still lacks the dropped annotations.
+  /// A placeholder for the dropped annotations. The key is deliberately invalid, so the API server rejects a write if
+  /// the annotations were not restored first.
   private static let droppedAnnotationsKey = "(dropped)"
 
   var hasDroppedAnnotations: Bool { annotations[Self.droppedAnnotationsKey] != nil }

@@ -39,7 +39,8 @@ final class RetentionReconciler: SingletonReconciler {
     guard var state = services.updateRetentions(releasing: []) else { return .done }
     var current = known
     if Self.configMapData(for: state.entries) != known || cached != known {
-      // The cache may not include the last write yet, which would look like a removal by an administrator.
+      // Read from the API server. The cache may not include the last write yet, and the missing entries would look as
+      // if an administrator had removed them.
       let object = try await client.find(ConfigMap.self, name.name, namespace: name.namespace)
       current = object?.data ?? [:]
       let removed = known.filter { current[$0.key] == nil }

@@ -11,8 +11,8 @@ import Timekeeping
 
 /// Replaces newly assigned addresses that turn out to be in use by another host or by a node.
 extension ServiceReconciler {
-  /// How long an address stays quarantined after a conflict with another host. If the host still uses the address
-  /// afterward, a speaker detects the conflict again when the address is next assigned.
+  /// The time for which an address stays quarantined after a conflict with another host. If the host still uses the
+  /// address afterward, a speaker detects the conflict again when the address is next assigned.
   static let quarantineDuration = Duration.seconds(600)
 
   /// Handles a speaker's status report. If another host uses an address that was never announced, the Service is

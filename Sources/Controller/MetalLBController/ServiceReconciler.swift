@@ -37,9 +37,9 @@ final class ServiceReconciler: Reconciler {
 
   /// The number of concurrent status writes.
   private static let maximumConcurrentWrites = 16
-  /// How long to wait after an address is released before retrying the pending Services.
+  /// The delay between releasing an address and retrying the pending Services.
   private static let pendingRetryDelay = Duration.milliseconds(5)
-  /// How often to check whether contested Services are still contested.
+  /// The interval at which to check whether another client is still overwriting the status of Services.
   private static let contentionCheckInterval = Duration.seconds(15)
   /// The delay before a conflicting write is retried, unless a watch event triggers the retry sooner.
   private static let conflictRetryDelay = Duration.milliseconds(100)

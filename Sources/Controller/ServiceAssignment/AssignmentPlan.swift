@@ -40,8 +40,8 @@ package struct AssignmentPlan: Sendable, Hashable {
   ///   - loadBalancerClass: The class that the controller handles, or empty for Services without a class.
   ///   - newLoadBalancerClass: The class that the controller would handle after the change, or `nil` if the class does
   ///     not change.
-  ///   - unannouncedReason: Returns the reason why a configuration does not announce a Service even though its pool has an
-  ///     advertisement, or nil if there is none.
+  ///   - unannouncedReason: Returns the reason why a configuration does not announce a Service even though its pool has
+  ///     an advertisement, or nil if there is none.
   package init(
     services: [Service], before: ConfigurationAssessment, after: ConfigurationAssessment,
     loadBalancerClass: String = "", newLoadBalancerClass: String? = nil,

@@ -3,15 +3,15 @@ package import NetworkAddresses
 
 /// The addresses that this process assigned recently and that no speaker has announced yet.
 ///
-/// Only these addresses are replaced when a speaker reports a conflict with another host, because a stolen speaker
-/// token is enough to forge such a report. Addresses that have been announced, or that an earlier process assigned, are
-/// never replaced.
+/// Only these addresses are replaced when a speaker reports a conflict with another host. This limits the damage that
+/// an attacker can do by forging such reports with a stolen speaker token. Addresses that have been announced, or that
+/// an earlier process assigned, are never replaced.
 package struct RecentAssignments: Sendable {
-  /// How long an address counts as new. Speakers probe an address within ten minutes of its assignment, and a probe
-  /// takes up to 30 s.
+  /// The time for which an address counts as new. Speakers probe an address within ten minutes of its assignment, and a
+  /// probe takes up to 30 s.
   private static let lifetime = Duration.seconds(640)
-  /// How long conflict reports are still accepted after a speaker reports that it owns an address. If owners are
-  /// recorded in the status, a speaker reports ownership before it has probed the address.
+  /// The time for which conflict reports are still accepted after a speaker reports that it owns an address. If owners
+  /// are recorded in the status, a speaker reports ownership before it has probed the address.
   private static let probeGracePeriod = Duration.seconds(5)
   /// The maximum number of times that one Service's address is replaced within ``lifetime``.
   package static let maximumReplacements = 8

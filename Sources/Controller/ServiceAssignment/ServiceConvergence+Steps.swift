@@ -235,7 +235,7 @@ extension ServiceConvergence {
     return addMissingAddresses(request, isNew: false, &context)
   }
 
-  /// How long a Service waits for its previous pool to reappear. Backup tools restore pools one at a time.
+  /// The time for which a Service waits for its previous pool to reappear. Backup tools restore pools one at a time.
   private static let poolGracePeriod = Duration.seconds(10)
 
   /// Returns the missing pool that the Service should wait for, and the remaining time. A Service waits only if it is
@@ -310,7 +310,8 @@ extension ServiceConvergence {
 
   /// Allocates new addresses to the Service.
   ///
-  /// - Parameter first: The request to use for the initial allocation, if it is narrower than `request`.
+  /// - Parameter first: The request to use for the initial allocation, if it differs from `request` because of
+  ///   `externalIPs`.
   private mutating func allocate(
     _ request: ServiceRequest, as first: ServiceRequest? = nil, _ context: inout DecisionContext
   ) -> ServiceDecision.Outcome {

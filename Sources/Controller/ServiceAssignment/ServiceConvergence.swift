@@ -34,7 +34,7 @@ package struct ServiceConvergence: Sendable {
   /// The current time, which the caller sets before each call. If `nil`, as in a dry run, nothing expires and no
   /// Service waits for a missing pool.
   package var now: Timestamp?
-  /// When a pool was last added.
+  /// The time at which a pool was last added.
   private(set) var lastPoolAddedAt: Timestamp?
   /// The most recently reported warnings for each Service of another load balancer class.
   var reportedOtherClassWarnings: [ServiceKey: [ServiceEvent]] = [:]
@@ -60,7 +60,7 @@ package struct ServiceConvergence: Sendable {
     var pendingWarnings: [ServiceEvent] = []
     /// Whether the Service kept its addresses because no pool existed.
     var hasKeptAddressesWithoutPools = false
-    /// When the Service started waiting for its previous pool to reappear.
+    /// The time at which the Service started waiting for its previous pool to reappear.
     var waitingForPoolSince: Timestamp?
   }
 
@@ -81,7 +81,7 @@ package struct ServiceConvergence: Sendable {
 
   // MARK: Cluster-wide inputs
 
-  /// Replaces the pools. Every Service has to be adopted and converged afterwards.
+  /// Replaces the pools. The caller must then pass all Services to `adopt(_:)` and `converge(_:)`.
   /// - Returns: The claims that no pool covers anymore.
   package mutating func configure(_ assessment: ConfigurationAssessment) -> [Allocator.LostClaim] {
     if !isConfigured { restoreRetentions(assessment.retainedAddresses) }

@@ -3,7 +3,7 @@ package import KubernetesAPI
 import MetalLBAPI
 package import NetworkAddresses
 
-/// What a Service requests, parsed from its spec, labels and annotations.
+/// The address requirements of a Service, parsed from its spec, labels and annotations.
 package struct ServiceIntent: Sendable, Hashable {
   /// The reason why a Service's address families cannot be determined.
   package enum FamilyError: Error, Sendable, Hashable {

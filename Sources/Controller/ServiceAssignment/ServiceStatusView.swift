@@ -5,8 +5,8 @@ package import NetworkAddresses
 /// The load balancer status of a Service, split into MetalLB's ingress entries ("ours") and those of other controllers.
 ///
 /// Entries without `ip` are never ours. An address is ours if the allocator holds it for the Service or it belongs to a
-/// pool. An address outside all pools is ours if the Service has the pool annotation and no other address is a better
-/// match, which means that its pool was deleted. While pools may be missing, every plausible address is treated as
+/// pool. An address outside all pools is assumed to come from a deleted pool, and is ours, if the Service has the pool
+/// annotation and no other address is a better match. While pools may be missing, every plausible address is treated as
 /// ours.
 ///
 /// MetalLB before 0.13.9 did not write the annotation. If such a version assigned an address from a pool that has since
@@ -99,7 +99,8 @@ package struct ServiceStatusView: Sendable {
   /// The addresses from a deleted pool, which are removed as soon as the Service gets a new address.
   var staleAddresses: [String] { staleIngress.compactMap(\.ip) }
 
-  /// Returns the Service with these addresses and the annotations that record them, or `nil` if it is already up to date.
+  /// Returns the Service with these addresses and the annotations that record them, or `nil` if it is already up to
+  /// date.
   func assigning(_ addresses: [IPAddress], pool: String) -> Service? {
     let entries = addresses.map { address in
       managedIngress.first { $0.address == address }

@@ -7,15 +7,15 @@ import MetalLBAPI
 /// A status that is overwritten only occasionally is always restored immediately. The controller backs off only when
 /// its writes are repeatedly overwritten within seconds, because more writes would then only load the API server.
 package struct StatusContentionTracker: Sendable {
-  /// When a status write may be sent, and whether to report a conflict.
+  /// A decision about when to write a Service's status and whether to report a conflict.
   package struct WriteDecision: Sendable, Hashable {
-    /// How long to postpone the write. Zero means that the controller writes now.
+    /// The delay before the write. Zero means that the controller writes now.
     package var delay = Duration.zero
     /// Whether the Service has just become contested, so that the conflict should be reported.
     package var isNewConflict = false
   }
 
-  /// How long a write must remain in place before the Service is no longer contested.
+  /// The time for which a write must remain in place before the Service is no longer contested.
   package static let contentionWindow = Duration.seconds(300)
   /// The number of consecutive overwrites after which a Service counts as contested.
   private static let overwriteThreshold = 3
@@ -29,7 +29,7 @@ package struct StatusContentionTracker: Sendable {
     /// Service.
     var fingerprint: Int
     var writtenAt: ContinuousClock.Instant
-    /// When the status may be restored, or `nil` if the last write is still in place.
+    /// The time at which the status may be restored, or `nil` if the last write is still in place.
     var nextWriteAt: ContinuousClock.Instant?
     var overwriteCount = 0
     var quickOverwriteCount = 0

@@ -22,7 +22,7 @@ struct DeadNodeVote: Sendable {
     var suspectedNodes: Set<String> = []
     /// Whether so many nodes are reported as dead that a network failure is the more likely cause.
     var isWidespreadFailure = false
-    /// When to reevaluate if no new reports arrive.
+    /// The time at which to reevaluate the vote if no new reports arrive.
     var nextDeadline: Instant?
   }
 
@@ -31,18 +31,18 @@ struct DeadNodeVote: Sendable {
     var node: String
   }
 
-  /// How long a claim counts as a vote. After this time, Kubernetes detects the failure itself.
+  /// The time for which a claim counts as a vote. After this time, Kubernetes detects the failure itself.
   static let claimLifetime = Duration.seconds(30)
-  /// How long a majority must persist before a node is declared dead. The delay is needed because speakers detect
-  /// simultaneous node failures one at a time.
+  /// The time for which a majority must persist before a node is declared dead. The delay is needed because speakers
+  /// detect simultaneous node failures one at a time.
   static let confirmationDelay = Duration.milliseconds(800)
-  /// How long a recovered node is exempt from being declared dead, so that a flapping link does not make endpoints
-  /// flap.
+  /// The time for which a recovered node is exempt from being declared dead, so that a flapping link does not make
+  /// endpoints flap.
   static let exemptionPeriod = Duration.seconds(60)
 
   /// The number of speakers.
   private var speakerCount = 0
-  /// When each claim arrived.
+  /// The arrival time of each claim.
   private var claimArrivalTimes: [Claim: Instant] = [:]
   /// For each node, the time since which a majority of speakers has reported it as dead.
   private var majoritySince: [String: Instant] = [:]
@@ -98,7 +98,8 @@ struct DeadNodeVote: Sendable {
     var decision = Decision(
       suspectedNodes: suspected, isWidespreadFailure: 3 * suspected.count > speakerCount)
     guard !decision.isWidespreadFailure else {
-      // Nodes that were partitioned together recover one at a time, and the last one must not be declared dead.
+      // Exempt all suspected nodes. They recover from a partition one at a time, so the last node to recover would
+      // otherwise look like a single failed node.
       for node in suspected { exemptSince[node] = now }
       (majoritySince, deadNodes) = ([:], [])
       return decision
