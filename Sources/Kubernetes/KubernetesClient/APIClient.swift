@@ -93,10 +93,8 @@ package struct APIClient: Sendable {
   }
 
   /// Gets a JSON document, such as `/version` or a discovery document.
-  package func getJSON(_ path: String, accept: String = "application/json") async throws
-    -> JSONValue
-  {
-    try await send(APIRequest(.get, path, accept: accept))
+  package func getJSON(_ path: String) async throws -> JSONValue {
+    try await send(APIRequest(.get, path))
   }
 
   private func sendWithTimeout(

@@ -27,24 +27,20 @@ extension ExecPlugin {
       variables[Environment.Key(stringLiteral: name)] = value
     }
     variables["KUBERNETES_EXEC_INFO"] = try plugin.execInfo(for: configuration).jsonText
-    let output: String
     do {
       let result = try await Subprocess.run(
         // env(1) accepts both paths and names in PATH, and exits with 127 if it cannot find the command.
         .name("env"), arguments: Arguments([plugin.command] + plugin.arguments),
         environment: .inherit.updating(variables),
         output: .string(limit: maximumOutputSize), error: .discarded)
-      guard result.terminationStatus.isSuccess else {
-        switch result.terminationStatus {
-        case .exited(let code): throw plugin.credentialsError("exited with status \(code)")
-        case .signaled(let signal): throw plugin.credentialsError("terminated by signal \(signal)")
-        }
+      switch result.terminationStatus {
+      case .exited(0): return try plugin.parse(result.standardOutput)
+      case .exited(let code): throw plugin.credentialsError("exited with status \(code)")
+      case .signaled(let signal): throw plugin.credentialsError("terminated by signal \(signal)")
       }
-      output = result.standardOutput
     } catch let error as SubprocessError {
       throw plugin.credentialsError("failed to start: \(error)")
     }
-    return try plugin.parse(output)
   }
 
   func credentialsError(_ reason: String) -> KubernetesError {
@@ -78,13 +74,11 @@ extension ExecPlugin {
       throw credentialsError("the output is not an ExecCredential with apiVersion \(apiVersion)")
     }
     let status = value["status"]
-    var credential = ExecCredential()
-    credential.token = status?["token"]?.stringValue.map { SecretBytes($0) }
-    credential.clientCertificate = status?["clientCertificateData"]?.stringValue.map {
-      SecretBytes($0)
-    }
-    credential.clientKey = status?["clientKeyData"]?.stringValue.map { SecretBytes($0) }
-    credential.expiration = status?["expirationTimestamp"]?.stringValue.flatMap { Timestamp($0) }
+    let credential = ExecCredential(
+      token: status?["token"]?.stringValue.map { SecretBytes($0) },
+      clientCertificate: status?["clientCertificateData"]?.stringValue.map { SecretBytes($0) },
+      clientKey: status?["clientKeyData"]?.stringValue.map { SecretBytes($0) },
+      expiration: status?["expirationTimestamp"]?.stringValue.flatMap { Timestamp($0) })
     if (credential.clientCertificate == nil) != (credential.clientKey == nil) {
       throw credentialsError("the output must contain both a client certificate and its key")
     }

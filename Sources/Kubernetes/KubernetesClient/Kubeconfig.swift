@@ -100,27 +100,20 @@ struct Kubeconfig: Decodable, Sendable {
       let documents = try JSONValue.documents(yaml: String(decoding: bytes, as: UTF8.self))
       self = try documents.first?.decode(Kubeconfig.self) ?? Kubeconfig()
     } catch {
-      let reason = error.plainText
-      throw .malformed(path: path, reason: reason)
+      throw .malformed(path: path, reason: error.plainText)
     }
     let directory = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
     for index in (clusters ?? []).indices { clusters?[index].directory = directory }
     for index in (users ?? []).indices { users?[index].directory = directory }
   }
 
-  /// Merges another file as kubectl does: the first definition of each entry wins.
+  /// Merges another file as kubectl does: the first definition of each entry wins, because lookups return the first
+  /// match.
   mutating func merge(_ other: Kubeconfig) {
     if (currentContext ?? "").isEmpty { currentContext = other.currentContext }
-    contexts = Self.merged(contexts, other.contexts)
-    clusters = Self.merged(clusters, other.clusters)
-    users = Self.merged(users, other.users)
-  }
-
-  private static func merged<Value>(
-    _ first: [NamedEntry<Value>]?, _ second: [NamedEntry<Value>]?
-  ) -> [NamedEntry<Value>] {
-    let known = Set((first ?? []).map(\.name))
-    return (first ?? []) + (second ?? []).filter { !known.contains($0.name) }
+    contexts = (contexts ?? []) + (other.contexts ?? [])
+    clusters = (clusters ?? []) + (other.clusters ?? [])
+    users = (users ?? []) + (other.users ?? [])
   }
 }
 

@@ -203,12 +203,9 @@ final class Transport: Sendable {
     _ error: any Error, _ request: APIRequest
   ) throws -> KubernetesError {
     if error is CancellationError || Task.isCancelled { throw CancellationError() }
-    if let error = error as? HTTPClientError, error == .connectTimeout {
-      return KubernetesError(
-        .connection, request: request.summary, detail: "could not connect within 10s", cause: error)
-    }
-    return KubernetesError(
-      .connection, request: request.summary, detail: error.plainText, cause: error)
+    let isTimeout = error as? HTTPClientError == .connectTimeout
+    let detail = isTimeout ? "could not connect within 10s" : error.plainText
+    return KubernetesError(.connection, request: request.summary, detail: detail, cause: error)
   }
 }
 
