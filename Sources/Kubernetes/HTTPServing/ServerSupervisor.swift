@@ -9,14 +9,9 @@ import Timekeeping
 struct ServerSupervisor: Sendable {
   private static let backoff = Backoff(initial: .milliseconds(100), cap: .seconds(30))
 
-  private let name: String
-  private let logger: Logger
-
-  /// - Parameter name: The name used in log messages.
-  init(name: String, logger: Logger) {
-    self.name = name
-    self.logger = logger
-  }
+  /// The name used in log messages.
+  let name: String
+  let logger: Logger
 
   /// Runs until graceful shutdown or cancellation.
   ///

@@ -134,7 +134,7 @@ package struct AdmissionResponse: Sendable, Hashable {
 
 extension String {
   /// Returns the string, truncated with an ellipsis if it is longer than `limit` characters.
-  fileprivate func truncated(to limit: Int) -> String {
+  package func truncated(to limit: Int) -> String {
     count <= limit ? self : "\(prefix(limit - 1))…"
   }
 }

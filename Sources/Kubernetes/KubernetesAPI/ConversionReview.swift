@@ -32,16 +32,12 @@ package enum ConversionResponse: Sendable, Hashable {
 
   /// Returns the `ConversionReview` to send as the response body.
   package func reviewBody(uid: String) -> JSONValue {
-    let objects: [JSONValue]
-    let result: JSONValue
-    switch self {
-    case .converted(let converted):
-      objects = converted
-      result = ["metadata": .object([:]), "status": "Success"]
-    case .failed(let message):
-      objects = []
-      result = ["metadata": .object([:]), "status": "Failure", "message": .string(message)]
-    }
+    let (objects, result): ([JSONValue], JSONValue) =
+      switch self {
+      case .converted(let objects): (objects, ["metadata": [:], "status": "Success"])
+      case .failed(let message):
+        ([], ["metadata": [:], "status": "Failure", "message": .string(message)])
+      }
     return [
       "apiVersion": .string(ConversionRequest.apiVersion),
       "kind": .string(ConversionRequest.reviewKind),

@@ -36,18 +36,18 @@ extension JSONValue {
 
   package var jsonText: String { String(decoding: jsonBytes, as: UTF8.self) }
 
-  /// Returns multiline JSON with `indent` spaces per level. `kubectl -o json` uses four.
-  package func prettyPrinted(indent: Int = 2) -> String {
+  /// Returns multiline JSON that is indented by two spaces per level.
+  package func prettyPrinted() -> String {
     var bytes: [UInt8] = []
-    writePretty(to: &bytes, indent: indent, level: 0)
+    writePretty(to: &bytes, level: 0)
     bytes.append(UInt8(ascii: "\n"))
     return String(decoding: bytes, as: UTF8.self)
   }
 
-  private func writePretty(to bytes: inout [UInt8], indent: Int, level: Int) {
+  private func writePretty(to bytes: inout [UInt8], level: Int) {
     func newline(_ level: Int) {
       bytes.append(UInt8(ascii: "\n"))
-      bytes.append(contentsOf: repeatElement(UInt8(ascii: " "), count: indent * level))
+      bytes.append(contentsOf: repeatElement(UInt8(ascii: " "), count: 2 * level))
     }
     switch self {
     case .array(let values) where !values.isEmpty:
@@ -55,7 +55,7 @@ extension JSONValue {
       for (index, value) in values.enumerated() {
         if index > 0 { bytes.append(UInt8(ascii: ",")) }
         newline(level + 1)
-        value.writePretty(to: &bytes, indent: indent, level: level + 1)
+        value.writePretty(to: &bytes, level: level + 1)
       }
       newline(level)
       bytes.append(UInt8(ascii: "]"))
@@ -66,7 +66,7 @@ extension JSONValue {
         newline(level + 1)
         Self.write(key, to: &bytes)
         bytes.append(contentsOf: ": ".utf8)
-        value.writePretty(to: &bytes, indent: indent, level: level + 1)
+        value.writePretty(to: &bytes, level: level + 1)
       }
       newline(level)
       bytes.append(UInt8(ascii: "}"))

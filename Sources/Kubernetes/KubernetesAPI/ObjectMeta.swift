@@ -123,3 +123,12 @@ package struct NamespacedName: Sendable, Hashable, Comparable, CustomStringConve
     (left.namespace, left.name) < (right.namespace, right.name)
   }
 }
+
+extension JSONValue {
+  /// The namespace and name in the `metadata` of a Kubernetes object. A missing part is empty.
+  package var namespacedName: NamespacedName {
+    NamespacedName(
+      namespace: self["metadata"]?["namespace"]?.stringValue ?? "",
+      name: self["metadata"]?["name"]?.stringValue ?? "")
+  }
+}

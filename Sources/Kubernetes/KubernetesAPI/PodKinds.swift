@@ -152,33 +152,17 @@ package struct EnvVar: Codable, Sendable, Hashable {
     package var fieldRef: FieldReference?
     package var secretKeyRef: KeyReference?
     package var configMapKeyRef: KeyReference?
-
-    package init() {}
   }
 
   package struct FieldReference: Codable, Sendable, Hashable {
     package var apiVersion: String?
     package var fieldPath: String
-
-    /// Creates a reference with `apiVersion` set explicitly to its default, `v1`. Server-side apply treats the
-    /// reference as atomic, so reapplying an object without the version would conflict with the stored, defaulted
-    /// value.
-    package init(fieldPath: String) {
-      apiVersion = "v1"
-      self.fieldPath = fieldPath
-    }
   }
 
   package struct KeyReference: Codable, Sendable, Hashable {
     package var name: String?
     package var key: String
     package var optional: Bool?
-
-    package init(name: String, key: String, optional: Bool? = nil) {
-      self.name = name
-      self.key = key
-      self.optional = optional
-    }
   }
 
   package init(name: String, value: String) {
@@ -189,9 +173,16 @@ package struct EnvVar: Codable, Sendable, Hashable {
   /// Creates an environment variable from a downward API field, such as `spec.nodeName` or `status.podIP`.
   package init(name: String, fieldPath: String) {
     self.name = name
-    var source = Source()
-    source.fieldRef = FieldReference(fieldPath: fieldPath)
-    self.valueFrom = source
+    // Set `apiVersion` explicitly to its default. Server-side apply treats the reference as atomic, so reapplying an
+    // object without the version would conflict with the stored, defaulted value.
+    valueFrom = Source(fieldRef: FieldReference(apiVersion: "v1", fieldPath: fieldPath))
+  }
+
+  /// Creates an environment variable from the ConfigMap key of the same name. The variable is not set if the ConfigMap
+  /// or the key does not exist.
+  package init(name: String, optionalConfigMap configMap: String) {
+    self.name = name
+    valueFrom = Source(configMapKeyRef: KeyReference(name: configMap, key: name, optional: true))
   }
 }
 
@@ -284,22 +275,14 @@ package struct Volume: Codable, Sendable, Hashable {
     package var path: String
   }
 
-  package init(name: String) { self.name = name }
-
-  package init(name: String, secret: SecretSource) {
+  package init(
+    name: String, secret: SecretSource? = nil, configMap: ConfigMapSource? = nil,
+    emptyDir: JSONValue? = nil
+  ) {
     self.name = name
     self.secret = secret
-  }
-
-  package init(name: String, configMap: ConfigMapSource) {
-    self.name = name
     self.configMap = configMap
-  }
-
-  package static func emptyDir(name: String) -> Volume {
-    var volume = Volume(name: name)
-    volume.emptyDir = .object([:])
-    return volume
+    self.emptyDir = emptyDir
   }
 }
 

@@ -79,11 +79,10 @@ extension APIClient {
     _ object: JSONValue, _ kind: ResourceKind, subresource: String? = nil,
     options: WriteOptions = WriteOptions()
   ) async throws -> JSONValue {
-    let namespace = object[path: ["metadata", "namespace"]]?.stringValue
-    var path = try kind.collectionPath(namespace: namespace)
+    let key = object.namespacedName
+    var path = try kind.collectionPath(namespace: key.namespace)
     if let subresource {
-      path = try kind.objectPath(
-        namespace: namespace, name: object.objectName, subresource: subresource)
+      path = try kind.objectPath(namespace: key.namespace, name: key.name, subresource: subresource)
     }
     var request = APIRequest(.post, path, json: object)
     request.add(options)
@@ -95,9 +94,9 @@ extension APIClient {
     _ object: JSONValue, _ kind: ResourceKind, subresource: String? = nil,
     options: WriteOptions = WriteOptions()
   ) async throws -> JSONValue {
+    let key = object.namespacedName
     let path = try kind.objectPath(
-      namespace: object[path: ["metadata", "namespace"]]?.stringValue, name: object.objectName,
-      subresource: subresource)
+      namespace: key.namespace, name: key.name, subresource: subresource)
     var request = APIRequest(.put, path, json: object)
     request.add(options)
     return try await send(request)
@@ -119,7 +118,7 @@ extension APIClient {
     subresource: String? = nil
   ) async throws -> JSONValue {
     try await patch(
-      kind, object.objectName, namespace: object[path: ["metadata", "namespace"]]?.stringValue,
+      kind, object.namespacedName.name, namespace: object.namespacedName.namespace,
       .apply(object, force: force), subresource: subresource,
       options: WriteOptions(fieldManager: fieldManager))
   }
@@ -171,10 +170,6 @@ extension APIRequest {
     if options.dryRun { addQuery("dryRun", "All") }
     addQuery("fieldValidation", options.fieldValidation)
   }
-}
-
-extension JSONValue {
-  fileprivate var objectName: String { self[path: ["metadata", "name"]]?.stringValue ?? "" }
 }
 
 extension ResourceKind {

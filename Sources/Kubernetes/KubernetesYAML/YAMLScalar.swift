@@ -22,8 +22,7 @@ package struct YAMLScalar: Sendable, Hashable {
     guard isPlain else { return .string }
     let plain = PlainScalar(text)
     switch tag {
-    case nil: return plain.value
-    case "tag:yaml.org,2002:int", "tag:yaml.org,2002:bool", "tag:yaml.org,2002:null":
+    case nil, "tag:yaml.org,2002:int", "tag:yaml.org,2002:bool", "tag:yaml.org,2002:null":
       return plain.value
     case "tag:yaml.org,2002:float":
       guard case .integer(let number) = plain.value else { return plain.value }

@@ -21,8 +21,7 @@ extension AdmissionRequest {
     do {
       decoded = try object.decode(R.self)
     } catch {
-      let reason = error.plainText
-      return .undecodable("cannot decode \(kind): \(reason)")
+      return .undecodable("cannot decode \(kind): \(error.plainText)")
     }
     guard decoded.metadata.deletionTimestamp == nil else { return .allowed() }
     return await validate(decoded)

@@ -17,8 +17,8 @@ package import Timekeeping
 /// 3. The server switches to the Secret's certificate once every target has trusted it for `propagationDelay`. Until
 ///    then it serves the previous certificate, which is still trusted, so no call fails.
 package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle.Service {
-  /// The field manager name, which matches upstream's.
-  static let fieldManager = "MetalLB"
+  /// The options for all writes. The field manager name matches upstream's.
+  private static let writeOptions = WriteOptions(fieldManager: "MetalLB")
   /// The time allowed for API servers to pick up a changed webhook registration.
   static let propagationDelay = Duration.seconds(2)
 
@@ -33,7 +33,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
   private let onReadinessChange: @Sendable (_ failure: String?) -> Void
   private let onDisabled: @Sendable () -> Void
   private let secrets: Informer<Secret>
-  private let targets: [(target: InjectionTarget, informer: Informer<InjectedObject>)]
+  private let targets: [(target: InjectionTarget, informer: Informer<LiveObject>)]
   private let state = Mutex(State())
 
   private struct State {
@@ -140,8 +140,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
       // The informer will deliver the written Secret shortly, which triggers another reconcile.
       return .done
     case .keep(let certificates, let nextCheck):
-      let microseconds = nextCheck.microseconds - time.wallClock.microseconds
-      var next = max(.seconds(1), Duration.microseconds(microseconds))
+      var next = max(.seconds(1), nextCheck.duration(since: time.wallClock))
       let wait = try await injectCABundle(certificates, secret: secret)
       if let wait { next = min(next, wait) }
       if let wait = try updateServedCertificate(certificates) { next = min(next, wait) }
@@ -173,13 +172,11 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
       if var secret = existing {
         secret.data = (secret.data ?? [:]).merging(data) { _, new in new }
         if certificates.authorityKey == nil { secret.data?["ca.key"] = nil }
-        stored = try await client.update(
-          secret, options: WriteOptions(fieldManager: Self.fieldManager))
+        stored = try await client.update(secret, options: Self.writeOptions)
       } else {
         let metadata = ObjectMeta(name: secretName.name, namespace: secretName.namespace)
         stored = try await client.create(
-          Secret(metadata: metadata, data: data),
-          options: WriteOptions(fieldManager: Self.fieldManager))
+          Secret(metadata: metadata, data: data), options: Self.writeOptions)
       }
     } catch let error as KubernetesError
       where error.isConflict || error.isAlreadyExists || existing != nil && error.isNotFound
@@ -229,8 +226,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
         return .milliseconds(200)
       }
       do {
-        _ = try await client.update(
-          changed, target.resource, options: WriteOptions(fieldManager: Self.fieldManager))
+        _ = try await client.update(changed, target.resource, options: Self.writeOptions)
       } catch let error as KubernetesError where error.isConflict || error.isNotFound {
         wait = .milliseconds(200)
         continue

@@ -32,21 +32,8 @@ package struct InjectionTarget: Sendable, Hashable, CustomStringConvertible {
   package var description: String { "\(resource.kind) \(name)" }
 }
 
-/// The API object of an injection target.
-struct InjectedObject: KubernetesResource {
-  /// A placeholder. Each target's informer specifies the actual resource.
-  static let resource = ResourceKind(version: "v1", kind: "Object", plural: "objects")
-
-  var metadata: ObjectMeta
-  private(set) var value: JSONValue
-
-  init(from decoder: any Decoder) throws {
-    value = try JSONValue(from: decoder)
-    metadata = try (value["metadata"] ?? .object([:])).decode(ObjectMeta.self)
-  }
-
-  func encode(to encoder: any Encoder) throws { try value.encode(to: encoder) }
-
+/// CA bundle injection for the API object of an ``InjectionTarget``.
+extension LiveObject {
   /// Returns whether every `caBundle` field includes this CA, possibly among others.
   func trusts(authority: String) -> Bool {
     caBundles.allSatisfy { bundle in bundle?.contains(authority) ?? false }

@@ -5,12 +5,7 @@ import Timekeeping
 /// The certificate that a webhook server currently presents. Existing connections keep the certificate that they
 /// started with.
 package final class ServedCertificate: Sendable {
-  private struct CertificateState: Sendable {
-    var certificates: WebhookCertificates
-    var servingCertificate: ServingCertificate
-  }
-
-  private let state = Mutex<CertificateState?>(nil)
+  private let state = Mutex<(certificates: WebhookCertificates, serving: ServingCertificate)?>(nil)
   private let availabilityLatch = Latch()
 
   package init() {}
@@ -21,7 +16,7 @@ package final class ServedCertificate: Sendable {
   /// The certificate source for the server. Loading from it fails until there is a certificate.
   package var source: CertificateSource {
     .provider { [self] in
-      guard let serving = state.withLock({ $0?.servingCertificate }) else {
+      guard let serving = state.withLock({ $0?.serving }) else {
         throw UnusableCertificateError("no certificate is available yet")
       }
       return serving
@@ -32,9 +27,7 @@ package final class ServedCertificate: Sendable {
 
   func replace(_ certificates: WebhookCertificates) throws {
     let serving = try certificates.servingCertificate
-    state.withLock {
-      $0 = CertificateState(certificates: certificates, servingCertificate: serving)
-    }
+    state.withLock { $0 = (certificates, serving) }
     availabilityLatch.open()
   }
 }

@@ -117,7 +117,10 @@ struct WebhookEndpoint: ServiceLifecycle.Service {
       return error.response
     }
     do throws(ReviewError) {
-      return .json(try await handler.respond(to: body.bytes.readableBytesView))
+      let review = try await handler.respond(to: body.bytes.readableBytesView)
+      return Response(
+        status: .ok, headers: [.contentType: "application/json"],
+        body: ResponseBody(byteBuffer: ByteBuffer(bytes: review.jsonBytes)))
     } catch {
       logger.warning(
         "received an invalid review request",
@@ -178,13 +181,5 @@ struct WebhookEndpoint: ServiceLifecycle.Service {
       return .failure(.incomplete)
     }
     return .success(body)
-  }
-}
-
-extension Response {
-  fileprivate static func json(_ value: JSONValue) -> Response {
-    Response(
-      status: .ok, headers: [.contentType: "application/json"],
-      body: ResponseBody(byteBuffer: ByteBuffer(bytes: value.jsonBytes)))
   }
 }

@@ -38,11 +38,8 @@ package enum WebhookHandler: Sendable {
       do {
         converted.append(try convert(object, request.desiredAPIVersion))
       } catch {
-        let metadata = object["metadata"]
-        let name = NamespacedName(
-          namespace: metadata?["namespace"]?.stringValue ?? "",
-          name: metadata?["name"]?.stringValue ?? "")
-        return .failed("\(object["kind"]?.stringValue ?? "object") \(name): \(error.plainText)")
+        let kind = object["kind"]?.stringValue ?? "object"
+        return .failed("\(kind) \(object.namespacedName): \(error.plainText)")
       }
     }
     return .converted(converted)

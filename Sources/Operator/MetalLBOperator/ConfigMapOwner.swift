@@ -63,6 +63,9 @@ extension LiveObject {
       ? nil : try? value.decode(ConfigMap.self)
   }
 
+  /// Whether this operator or upstream's operator created the object for a MetalLB resource.
+  var isOwnedByMetalLB: Bool { metadata.ownerReferences.contains { $0.kind == "MetalLB" } }
+
   var isRenderedConfigMap: Bool {
     metadata.labels[LegacyConfigMap.renderedByLabel] == LegacyConfigMap.renderedByValue
   }

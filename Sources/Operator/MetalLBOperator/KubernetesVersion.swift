@@ -8,11 +8,14 @@ struct KubernetesVersion: Sendable, Hashable, Comparable, CustomStringConvertibl
   /// The oldest version that this operator supports.
   static let oldestSupported = KubernetesVersion(major: 1, minor: 26)
 
-  init(major: Int, minor: Int) {
-    self.major = major
-    self.minor = minor
-  }
+  var description: String { "\(major).\(minor)" }
 
+  static func < (left: Self, right: Self) -> Bool {
+    (left.major, left.minor) < (right.major, right.minor)
+  }
+}
+
+extension KubernetesVersion {
   /// Parses the response of `/version`. Some vendors add a suffix to the minor version, as in `27+`.
   init?(_ document: JSONValue) {
     let numbers = ["major", "minor"].compactMap { key in
@@ -20,11 +23,5 @@ struct KubernetesVersion: Sendable, Hashable, Comparable, CustomStringConvertibl
     }
     guard numbers.count == 2 else { return nil }
     self.init(major: numbers[0], minor: numbers[1])
-  }
-
-  var description: String { "\(major).\(minor)" }
-
-  static func < (left: Self, right: Self) -> Bool {
-    (left.major, left.minor) < (right.major, right.minor)
   }
 }

@@ -5,6 +5,7 @@ import OperatorRendering
 struct LiveWorkload: Sendable, Hashable {
   var key: ObjectKey
   var metadata: ObjectMeta
+  var selector: LabelSelector?
   var template: PodTemplateSpec?
   /// The number of Pods that should exist.
   var desiredCount: Int
@@ -29,6 +30,7 @@ struct LiveWorkload: Sendable, Hashable {
     let (name, status) = (daemonSet.metadata.name, daemonSet.status)
     metadata = daemonSet.metadata
     key = ObjectKey(DaemonSet.resource, daemonSet.namespacedName)
+    selector = daemonSet.spec?.selector
     template = daemonSet.spec?.template
     desiredCount = status?.desiredNumberScheduled ?? 0
     createdCount = status?.currentNumberScheduled ?? 0
@@ -41,6 +43,7 @@ struct LiveWorkload: Sendable, Hashable {
     let (name, status) = (deployment.metadata.name, deployment.status)
     metadata = deployment.metadata
     key = ObjectKey(Deployment.resource, deployment.namespacedName)
+    selector = deployment.spec?.selector
     template = deployment.spec?.template
     desiredCount = deployment.spec?.replicas ?? 1
     createdCount = status?.updatedReplicas ?? 0

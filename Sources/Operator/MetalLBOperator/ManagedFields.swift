@@ -51,10 +51,10 @@ struct ManagedFields {
     else { return nil }
     var result = entries
     let all = entries.filter(isReplaced) + [entries[index]]
-    result[index]["fieldsV1"] = all.compactMap { $0["fieldsV1"]?.objectValue }
-      .reduce(nil as JSONObject?) { union, fields in union.map { Self.union($0, fields) } ?? fields
-      }
-      .map(JSONValue.object)
+    let fields = all.compactMap { $0["fieldsV1"]?.objectValue }
+    result[index]["fieldsV1"] = fields.first.map {
+      .object(fields.dropFirst().reduce($0, Self.union))
+    }
     return result.filter { !isReplaced($0) }
   }
 

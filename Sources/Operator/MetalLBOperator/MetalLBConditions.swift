@@ -24,7 +24,8 @@ struct MetalLBConditions: Sendable, Hashable {
       return Condition(
         type: type.rawValue, status: status, observedGeneration: generation,
         lastTransitionTime: old?.status == status ? old?.lastTransitionTime ?? now : now,
-        reason: reason?.rawValue ?? type.rawValue, message: Self.truncated(message))
+        reason: reason?.rawValue ?? type.rawValue,
+        message: message.truncated(to: Self.maximumMessageLength))
     }
   }
 
@@ -57,10 +58,8 @@ struct MetalLBConditions: Sendable, Hashable {
     }
   }
 
-  /// Truncates a message to the 32,768 characters that the schema allows.
-  private static func truncated(_ message: String) -> String {
-    message.count <= 32768 ? message : message.prefix(32767) + "…"
-  }
+  /// The maximum number of characters that the schema allows in a message.
+  private static let maximumMessageLength = 32768
 }
 
 extension MetalLBConditions.Problem {

@@ -52,9 +52,7 @@ package struct OperatorWebhooks: Sendable {
         """)
     } else if metalLB.metadata.name != MetalLB.singletonName {
       warnings.append(
-        """
-        this MetalLB resource will be ignored: metadata.name must be \(MetalLB.singletonName)
-        """)
+        "this MetalLB resource will be ignored: metadata.name must be \(MetalLB.singletonName)")
     }
     return .allowed(warnings: warnings)
   }
@@ -100,9 +98,7 @@ package struct OperatorWebhooks: Sendable {
     var warnings = AddressPoolAdmission.warnings(for: pool)
     if !isInOwnNamespace {
       warnings.append(
-        """
-        this AddressPool will be ignored: metadata.namespace must be \(environment.namespace)
-        """)
+        "this AddressPool will be ignored: metadata.namespace must be \(environment.namespace)")
     }
     return .allowed(warnings: warnings)
   }

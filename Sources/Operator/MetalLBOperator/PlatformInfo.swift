@@ -66,19 +66,14 @@ struct PlatformInfo: Sendable, Hashable {
       let arguments = try? JSONValue(parsing: text).arrayValue?.compactMap(\.stringValue),
       arguments.first == "server"
     else { return false }
-    let isDisabled = arguments.indices.contains { index in
-      for flag in ["--disable", "--no-deploy"] {
-        var value: Substring?
-        if arguments[index] == flag, arguments.indices.contains(index + 1) {
-          value = arguments[index + 1][...]
-        } else if arguments[index].hasPrefix("\(flag)=") {
-          value = arguments[index].dropFirst(flag.count + 1)
-        }
-        if value?.split(separator: ",").contains("servicelb") == true { return true }
+    // A flag's value is either the next argument or follows an equals sign.
+    let disabledLists = ["--disable", "--no-deploy"].flatMap { flag in
+      zip(arguments, arguments.dropFirst()).compactMap { previous, argument -> Substring? in
+        if argument.hasPrefix("\(flag)=") { return argument.dropFirst(flag.count + 1) }
+        return previous == flag ? argument[...] : nil
       }
-      return false
     }
-    return !isDisabled
+    return !disabledLists.contains { $0.split(separator: ",").contains("servicelb") }
   }
 
   /// Returns whether the container runs keepalived, as OpenShift's IP failover and keepalived-vip do.

@@ -45,11 +45,8 @@ final class PlatformScanner: ServiceLifecycle.Service {
 
   /// A watch on the findings. It counts as synced after the first scan, even if that scan failed.
   var watch: Watch<Void> {
-    Watch(waitForSync: { try await self.waitForFirstScan() }) { self.changes.subscribe($0) }
+    Watch(waitForSync: { try await self.firstScanLatch.wait() }) { self.changes.subscribe($0) }
   }
-
-  /// Waits until the first scan has finished. Throws `CancellationError` if the task is canceled.
-  func waitForFirstScan() async throws { try await firstScanLatch.wait() }
 
   func run() async throws {
     try? await cancelWhenGracefulShutdown {

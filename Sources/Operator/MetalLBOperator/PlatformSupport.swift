@@ -51,13 +51,8 @@ extension PlatformSupport {
       + (contestedServices.isEmpty ? [] : [Self.statusConflictFinding(contestedServices)])
     // The sort is stable, so the first of several equally severe findings wins.
     let ranked = findings.sorted { $0.status > $1.status }
-    guard let worst = ranked.first else {
-      self = .supported
-      return
-    }
-    self.init(
-      status: worst.status, reason: worst.reason,
-      message: ranked.map(\.message).joined(separator: "; "))
+    self = ranked.first ?? .supported
+    message = ranked.map(\.message).joined(separator: "; ")
   }
 
   private static func priorityClassFinding(_ rejections: [String: String]) -> Finding {

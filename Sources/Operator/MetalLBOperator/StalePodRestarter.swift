@@ -119,9 +119,6 @@ final class StalePodRestarter: Sendable {
   }
 
   private func workloads() throws -> [Workload] {
-    func selector(_ selector: LabelSelector) -> String {
-      (selector.matchLabels ?? [:]).map { "\($0.key)=\($0.value)" }.sorted().joined(separator: ",")
-    }
     let (namespace, names) = (settings.namespace, settings.environment.nameAffixes)
     var workloads = [
       Workload(
@@ -129,24 +126,19 @@ final class StalePodRestarter: Sendable {
         serviceAccountName: names(ServiceAccountName.webhookServer),
         labelSelector: WebhookServerPods.selector)
     ]
-    for name in [ComponentName.controller, ComponentName.statusCleaner] {
-      let deployment: Deployment? = try objects.object(name, namespace: namespace)
-      guard let spec = deployment?.spec, let account = spec.template.spec.serviceAccountName
+    for name in [
+      ComponentName.controller, ComponentName.statusCleaner, ComponentName.speaker,
+      ComponentName.frrK8s,
+    ] {
+      guard let live = try objects.workload(name, namespace: namespace),
+        let account = live.template?.spec.serviceAccountName
       else { continue }
+      let labels = (live.selector?.matchLabels ?? [:]).map { "\($0.key)=\($0.value)" }
       workloads.append(
         Workload(
-          description: "Deployment \(name)", serviceAccountName: account,
-          labelSelector: selector(spec.selector)))
-    }
-    for name in [ComponentName.speaker, ComponentName.frrK8s] {
-      let daemonSet: DaemonSet? = try objects.object(name, namespace: namespace)
-      guard let spec = daemonSet?.spec, let account = spec.template.spec.serviceAccountName
-      else { continue }
-      workloads.append(
-        Workload(
-          description: "DaemonSet \(name)", serviceAccountName: account,
-          labelSelector: selector(spec.selector),
-          expectedPodCount: daemonSet?.status?.desiredNumberScheduled ?? 0,
+          description: "\(live.key.resource.kind) \(name)", serviceAccountName: account,
+          labelSelector: labels.sorted().joined(separator: ","),
+          expectedPodCount: live.key.resource == DaemonSet.resource ? live.desiredCount : nil,
           isSpeaker: name == ComponentName.speaker))
     }
     return workloads

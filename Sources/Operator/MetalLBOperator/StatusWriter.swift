@@ -46,7 +46,7 @@ final class StatusWriter: Sendable {
         "name": .string(object.metadata.name),
         "namespace": .string(object.metadata.namespace ?? ""),
       ],
-      "status": ["conditions": .array(try conditions.map { try JSONValue(encoding: $0) })],
+      "status": ["conditions": try JSONValue(encoding: conditions)],
     ]
     pendingWrites.withLock { $0.beginWrite(of: uid) }
     do {

@@ -76,11 +76,8 @@ final class UpstreamObjectCleaner: Sendable {
       (NetworkPolicy.resource, ["controller"]),
     ]
     if platform == .openshift {
-      names.append(
-        (
-          SecurityContextConstraints.resource,
-          [ObjectName.speakerSecurityContextConstraints]
-        ))
+      let constraints = ObjectName.speakerSecurityContextConstraints
+      names.append((SecurityContextConstraints.resource, [constraints]))
     }
     return names
   }

@@ -34,13 +34,12 @@ extension Roles {
 
   /// Returns the ClusterRole that is bound to the controller while `nodeFailure: Fast` is set. See ``NodeFailure``.
   func nodeFailureRole() throws -> RenderedObject {
-    try RenderedObject(
-      ClusterRole(
-        metadata: ObjectMeta(name: NodeFailure.name),
-        rules: [
-          .allow(["list", "watch"], "endpointslices", group: "discovery.k8s.io"),
-          .allow(["patch"], "pods/status"),
-        ]))
+    try unboundClusterRole(
+      NodeFailure.name,
+      [
+        .allow(["list", "watch"], "endpointslices", group: "discovery.k8s.io"),
+        .allow(["patch"], "pods/status"),
+      ])
   }
 
   func speakerRoles() throws -> [RenderedObject] {

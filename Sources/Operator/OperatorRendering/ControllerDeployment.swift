@@ -16,7 +16,12 @@ enum ControllerDeployment {
     pod.containers = [
       container(input, resources: configuration?.resources ?? priority.resources)
     ]
-    pod.volumes = volumes(input)
+    // The volume is optional, because the certificate is not needed when webhooks are disabled.
+    let certificate = Volume.SecretSource(
+      secretName: ObjectName.webhookCertificateSecret, defaultMode: 0o644, optional: true)
+    pod.volumes =
+      [Volume(name: "cert", secret: certificate)]
+      + input.metricsCertificateVolumes(for: .controller)
     pod.apply(configuration)
 
     let labels = ObjectLabel.pod(ComponentName.controller)
@@ -52,31 +57,13 @@ enum ControllerDeployment {
         EnvVar(name: "METALLB_DEPLOYMENT", value: ComponentName.controller),
       ] + input.backendVariables
       + (input.usesFastNodeFailure ? [NodeFailure.environmentVariable] : [])
-    container.ports = [
-      ContainerPort(
-        name: "metricshttps", containerPort: input.environment.ports.metrics, protocol: .tcp)
-    ]
+    container.ports = [.tcp("metricshttps", input.environment.ports.metrics)]
     input.setProbes(of: &container, generation)
     container.resources = resources
     container.securityContext = .restricted()
-    container.volumeMounts = [
-      VolumeMount(name: "cert", mountPath: MountPath.webhookCertificates, readOnly: true)
-    ]
-    if input.platform == .openshift {
-      container.volumeMounts?.append(input.metricsCertificateMount)
-    }
+    container.volumeMounts =
+      [VolumeMount(name: "cert", mountPath: MountPath.webhookCertificates, readOnly: true)]
+      + input.metricsCertificateMounts
     return container
-  }
-
-  private static func volumes(_ input: RenderingInput) -> [Volume] {
-    // The volume is optional, because the certificate is not needed when webhooks are disabled.
-    let certificate = Volume.SecretSource(
-      secretName: ObjectName.webhookCertificateSecret, defaultMode: 0o644, optional: true)
-    var volumes = [Volume(name: "cert", secret: certificate)]
-    if input.platform == .openshift {
-      volumes.append(
-        input.servingCertificateVolume(secret: ObjectName.controllerCertificateSecret))
-    }
-    return volumes
   }
 }

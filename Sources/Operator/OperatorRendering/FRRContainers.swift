@@ -14,8 +14,6 @@ struct FRRContainers {
   let resources: JSONValue?
   /// Whether frr-metrics serves HTTP instead of HTTPS, as it does in older upstream releases.
   var usesPlainHTTP = false
-  /// Whether OpenShift issues a serving certificate for the metrics.
-  private var hasServingCertificate: Bool { input.platform == .openshift }
 
   private var image: String { input.environment.images.effectiveFRRImage }
 
@@ -46,12 +44,10 @@ struct FRRContainers {
     container.resources = resources
     container.livenessProbe = .http(healthEndpoint, .liveness, initialDelay: 10, period: 10)
     container.startupProbe = .http(healthEndpoint, .startup, period: 5)
-    var context = Self.readOnlySecurityContext
+    var context = SecurityContext.readOnly
     context.capabilities = .init(add: Self.capabilities)
     container.securityContext = context
-    container.volumeMounts = [
-      Directory.sockets, Directory.conf, Directory.temporary, Directory.persistentState,
-    ].map(Directory.mount)
+    container.volumeMounts = [.sockets, .conf, .temporary, .persistentState].map(Directory.mount)
     return container
   }
 
@@ -63,9 +59,7 @@ struct FRRContainers {
     var container = Container(name: "reloader", image: image)
     container.command = ["/etc/frr_reloader/frr-reloader.sh"]
     container.securityContext = context
-    container.volumeMounts = [
-      Directory.sockets, Directory.conf, Directory.reloader, Directory.log,
-    ].map(Directory.mount)
+    container.volumeMounts = [.sockets, .conf, .reloader, .log].map(Directory.mount)
     return container
   }
 
@@ -78,25 +72,15 @@ struct FRRContainers {
       container.args? += ["--metrics-bind-address=0.0.0.0"] + certificateArguments + input.tlsFlags
     }
     container.env = [EnvVar(name: "VTYSH_HISTFILE", value: "/dev/null")]
-    container.ports = [
-      ContainerPort(name: "frrmetricshttps", containerPort: metricsPort, protocol: .tcp)
-    ]
+    container.ports = [.tcp("frrmetricshttps", metricsPort)]
     container.securityContext = context
-    container.volumeMounts = [Directory.sockets, Directory.conf, Directory.metrics]
-      .map(Directory.mount)
-    if hasServingCertificate { container.volumeMounts?.append(input.metricsCertificateMount) }
+    container.volumeMounts =
+      [.sockets, .conf, .metrics].map(Directory.mount) + input.metricsCertificateMounts
     return container
   }
 
-  static let readOnlySecurityContext: SecurityContext = {
-    var context = SecurityContext()
-    context.allowPrivilegeEscalation = false
-    context.readOnlyRootFilesystem = true
-    return context
-  }()
-
   private var certificateArguments: [String] {
-    guard hasServingCertificate else { return [] }
+    guard input.platform == .openshift else { return [] }
     let directory = MountPath.metricsCertificates
     return [
       "--tls-cert-file=\(directory)/tls.crt", "--tls-private-key-file=\(directory)/tls.key",
@@ -132,13 +116,11 @@ struct FRRContainers {
 
   /// The volumes that FRR needs in both the speaker Pod and the frr-k8s Pod.
   var volumes: [Volume] {
-    [
-      Volume(
-        name: Directory.startupVolumeName, configMap: .init(name: ObjectName.frrStartupConfigMap))
+    let startupFiles = Volume(
+      name: Directory.startupVolumeName, configMap: .init(name: ObjectName.frrStartupConfigMap))
+    let directories: [Directory] = [
+      .sockets, .conf, .reloader, .metrics, .temporary, .persistentState, .log,
     ]
-      + [
-        Directory.sockets, Directory.conf, Directory.reloader, Directory.metrics,
-        Directory.temporary, Directory.persistentState, Directory.log,
-      ].map { Volume.emptyDir(name: $0.name) }
+    return [startupFiles] + directories.map { Volume(name: $0.name, emptyDir: [:]) }
   }
 }

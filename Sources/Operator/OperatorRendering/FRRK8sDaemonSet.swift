@@ -31,11 +31,9 @@ enum FRRK8sDaemonSet {
       statusContainer(input),
     ]
     pod.setSidecarResources(input.spec.extensions?.sidecarResources)
-    pod.volumes = parts.volumes + [.emptyDir(name: FRRContainers.Directory.status.name)]
-    if input.platform == .openshift {
-      pod.volumes?.append(
-        input.servingCertificateVolume(secret: ObjectName.frrK8sCertificateSecret))
-    }
+    pod.volumes =
+      parts.volumes + [Volume(name: FRRContainers.Directory.status.name, emptyDir: [:])]
+      + input.metricsCertificateVolumes(for: .frrK8s)
     pod.apply(configuration)
 
     let labels = ObjectLabel.frrK8sPod
@@ -65,19 +63,12 @@ enum FRRK8sDaemonSet {
         EnvVar(name: "NODE_NAME", fieldPath: "spec.nodeName"),
         EnvVar(name: "NAMESPACE", fieldPath: "metadata.namespace"),
       ]
-    container.ports = [
-      ContainerPort(name: "metricshttps", containerPort: ports.frrK8sMetrics, protocol: .tcp)
-    ]
-    container.livenessProbe = input.livenessProbe(
-      port: ports.frrK8sHealth, host: "127.0.0.1")
-    container.readinessProbe = input.readinessProbe(
-      port: ports.frrK8sHealth, host: "127.0.0.1")
+    container.ports = [.tcp("metricshttps", ports.frrK8sMetrics)]
+    container.setProbes(port: ports.frrK8sHealth, host: "127.0.0.1")
     container.resources = resources
     container.securityContext = .restricted(adding: ["NET_RAW"])
-    container.volumeMounts = [FRRContainers.Directory.mount(.reloader)]
-    if input.platform == .openshift {
-      container.volumeMounts?.append(input.metricsCertificateMount)
-    }
+    container.volumeMounts =
+      [FRRContainers.Directory.mount(.reloader)] + input.metricsCertificateMounts
     return container
   }
 

@@ -68,9 +68,6 @@ extension Roles {
     let rule = PolicyRule(nonResourceURLs: ["/metrics"], verbs: ["get"])
     return try clusterRole(
       "\(namespace):metrics-reader", accounts: [ServiceAccountName.metricsReader], [rule])
-      + [
-        RenderedObject(
-          ClusterRole(metadata: ObjectMeta(name: "metallb-metrics-reader"), rules: [rule]))
-      ]
+      + [unboundClusterRole("metallb-metrics-reader", [rule])]
   }
 }

@@ -1,4 +1,5 @@
 package import KubernetesAPI
+import MetalLBAPI
 
 /// The `admissionregistration.k8s.io/v1 ValidatingWebhookConfiguration` of frr-k8s. It is deleted before the webhook
 /// server, because the API server would otherwise reject every `FRRConfiguration`.
@@ -10,35 +11,13 @@ package enum FRRK8sWebhook {
     if input.platform == .openshift {
       metadata["annotations"] = [OpenShiftAnnotation.injectCABundle: "true"]
     }
-    return RenderedObject(
-      resource,
-      [
-        "metadata": metadata,
-        "webhooks": [
-          [
-            "name": "frrconfigurationsvalidationwebhook.metallb.io",
-            "admissionReviewVersions": ["v1"],
-            // The certificate's issuer injects the CA bundle.
-            "clientConfig": [
-              "service": [
-                "name": .string(ObjectName.frrK8sWebhookService),
-                "namespace": .string(input.namespace),
-                "path": "/validate-frrk8s-metallb-io-v1beta1-frrconfiguration",
-              ]
-            ],
-            "failurePolicy": "Fail",
-            "rules": [
-              [
-                "apiGroups": ["frrk8s.metallb.io"],
-                "apiVersions": ["v1beta1"],
-                "operations": ["CREATE", "UPDATE"],
-                "resources": ["frrconfigurations"],
-                "scope": "*",
-              ]
-            ],
-            "sideEffects": "None",
-          ]
-        ],
-      ])
+    // The certificate's issuer injects the CA bundle.
+    let webhook = WebhookRegistrations.webhook(
+      name: "frrconfigurationsvalidationwebhook.metallb.io",
+      service: NamespacedName(namespace: input.namespace, name: ObjectName.frrK8sWebhookService),
+      path: "/validate-frrk8s-metallb-io-v1beta1-frrconfiguration", failurePolicy: .fail,
+      rule: WebhookRegistrations.rule(
+        for: FRRConfiguration.resource, operations: ["CREATE", "UPDATE"]))
+    return RenderedObject(resource, ["metadata": metadata, "webhooks": [webhook]])
   }
 }

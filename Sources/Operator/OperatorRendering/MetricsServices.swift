@@ -65,13 +65,8 @@ enum MetricsTarget: String, CaseIterable {
   /// The labels of the metrics Service, other than its `name` label.
   fileprivate var serviceLabels: [String: String] { self == .controller ? [:] : objectLabels }
 
-  fileprivate var certificateSecretName: String {
-    switch self {
-    case .controller: ObjectName.controllerCertificateSecret
-    case .speaker: ObjectName.speakerCertificateSecret
-    case .frrK8s: ObjectName.frrK8sCertificateSecret
-    }
-  }
+  /// The name of the Secret in which OpenShift stores the certificate for the metrics Service.
+  var certificateSecretName: String { "\(rawValue)-certs-secret" }
 
   /// Returns the URL scheme of `/metrics`. Older upstream images serve it over HTTP without authorization.
   func scheme(_ input: RenderingInput) -> String {

@@ -15,7 +15,7 @@ package enum Monitors {
     ResourceKind(group: group, version: "v1", kind: kind, plural: plural)
   }
 
-  static func render(_ input: RenderingInput) throws -> [RenderedObject] {
+  static func render(_ input: RenderingInput) -> [RenderedObject] {
     var objects: [RenderedObject] = []
     switch input.environment.monitors {
     case .none: break

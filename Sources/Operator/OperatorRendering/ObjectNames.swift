@@ -20,9 +20,6 @@ package enum ObjectName {
   package static let memberlistConfigMap = "metallb-memberlist-config"
   package static let webhookCertificateSecret = "metallb-webhook-cert"
   package static let speakerSecurityContextConstraints = "metallb-speaker"
-  package static let controllerCertificateSecret = "controller-certs-secret"
-  package static let speakerCertificateSecret = "speaker-certs-secret"
-  package static let frrK8sCertificateSecret = "frr-k8s-certs-secret"
   /// The ConfigMap with FRR's startup files.
   package static let frrStartupConfigMap = "frr-startup"
   package static let frrK8sWebhookSecret = "frr-k8s-webhook-server-cert"

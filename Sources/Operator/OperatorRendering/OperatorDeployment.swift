@@ -32,9 +32,8 @@ package enum OperatorDeployment {
     container.args = arguments(installation)
     container.env = variables(installation)
     container.ports = [
-      ContainerPort(name: "webhook", containerPort: WebhookServerNames.port, protocol: .tcp),
-      ContainerPort(name: "metricshttps", containerPort: metricsPort, protocol: .tcp),
-      ContainerPort(name: "health", containerPort: 8080, protocol: .tcp),
+      .tcp("webhook", WebhookServerNames.port), .tcp("metricshttps", metricsPort),
+      .tcp("health", 8080),
     ]
     container.resources = Installation.defaultResources
     container.livenessProbe = .http(

@@ -44,13 +44,10 @@ extension RenderingInput {
   func setProbes(of container: inout Container, _ generation: ImageGeneration, host: String? = nil)
   {
     guard generation < .healthPort else {
-      container.livenessProbe = livenessProbe(host: host)
-      container.readinessProbe = readinessProbe(host: host)
-      return
+      return container.setProbes(port: environment.ports.liveness, host: host)
     }
     let port = environment.ports.metrics
-    container.livenessProbe = livenessProbe("/metrics", port: port)
-    container.readinessProbe = readinessProbe("/metrics", port: port)
+    container.setProbes(port: port, livenessPath: "/metrics", readinessPath: "/metrics")
     guard generation == .secureMetrics else { return }
     // Use TCP probes, because the kubelet is not authorized to read the metrics endpoint.
     for probe in [\Container.livenessProbe, \.readinessProbe] {
@@ -59,40 +56,20 @@ extension RenderingInput {
     }
   }
 
-  /// Returns a probe that restarts a stuck process. `host` is the address to probe, or `nil` for the Pod's address.
-  /// `port` defaults to the health check port of the controller and the speakers.
-  func livenessProbe(
-    _ path: String = "/healthz", port: Int? = nil, host: String? = nil, scheme: String? = nil
-  ) -> Probe {
-    .http(
-      probeEndpoint(port: port, path: path, host: host, scheme: scheme), .liveness,
-      initialDelay: 10, period: 10)
+  /// Returns the volume for the certificate that OpenShift issues for a metrics Service, or an empty array on other
+  /// platforms. The volume is optional, because a speaker must announce even before it can serve metrics.
+  func metricsCertificateVolumes(for target: MetricsTarget) -> [Volume] {
+    metricsCertificateMounts.map {
+      Volume(name: $0.name, secret: .init(secretName: target.certificateSecretName, optional: true))
+    }
   }
 
-  /// Returns a readiness probe that starts early and runs often, because nothing is announced or assigned until it
-  /// first succeeds.
-  func readinessProbe(
-    _ path: String = "/readyz", port: Int? = nil, host: String? = nil, scheme: String? = nil
-  ) -> Probe {
-    .http(
-      probeEndpoint(port: port, path: path, host: host, scheme: scheme), .readiness,
-      initialDelay: 1, period: 2)
-  }
-
-  private func probeEndpoint(
-    port: Int?, path: String, host: String?, scheme: String?
-  ) -> Probe.HTTPGet {
-    .init(path: path, port: .int(port ?? environment.ports.liveness), host: host, scheme: scheme)
-  }
-
-  /// Returns the volume for the certificate that OpenShift issues for the metrics Service. It is optional, because a
-  /// speaker must announce even before it can serve metrics.
-  func servingCertificateVolume(secret name: String) -> Volume {
-    Volume(name: metricsCertificateMount.name, secret: .init(secretName: name, optional: true))
-  }
-
-  var metricsCertificateMount: VolumeMount {
-    VolumeMount(name: "metrics-certs", mountPath: MountPath.metricsCertificates, readOnly: true)
+  /// The mount of the metrics certificate on OpenShift, or an empty array on other platforms.
+  var metricsCertificateMounts: [VolumeMount] {
+    guard platform == .openshift else { return [] }
+    return [
+      VolumeMount(name: "metrics-certs", mountPath: MountPath.metricsCertificates, readOnly: true)
+    ]
   }
 }
 
@@ -104,12 +81,41 @@ enum MountPath {
   static let excludedInterfaces = "/etc/metallb"
 }
 
+extension Container {
+  /// Sets the liveness and readiness probes. The readiness probe starts early and runs often, because nothing is
+  /// announced or assigned until it first succeeds.
+  ///
+  /// - Parameter host: The address to probe, or `nil` for the Pod's address.
+  mutating func setProbes(
+    port: Int, host: String? = nil, scheme: String? = nil, livenessPath: String = "/healthz",
+    readinessPath: String = "/readyz"
+  ) {
+    func endpoint(_ path: String) -> Probe.HTTPGet {
+      Probe.HTTPGet(path: path, port: .int(port), host: host, scheme: scheme)
+    }
+    livenessProbe = .http(endpoint(livenessPath), .liveness, initialDelay: 10, period: 10)
+    readinessProbe = .http(endpoint(readinessPath), .readiness, initialDelay: 1, period: 2)
+  }
+}
+
+extension ContainerPort {
+  static func tcp(_ name: String, _ port: Int) -> ContainerPort {
+    ContainerPort(name: name, containerPort: port, protocol: .tcp)
+  }
+}
+
 extension SecurityContext {
-  /// Returns a security context that grants no privileges other than the given capabilities.
-  static func restricted(adding capabilities: [String] = []) -> SecurityContext {
+  /// A security context that forbids privilege escalation and writes to the root file system.
+  static var readOnly: SecurityContext {
     var context = SecurityContext()
     context.allowPrivilegeEscalation = false
     context.readOnlyRootFilesystem = true
+    return context
+  }
+
+  /// Returns a security context that grants no privileges other than the given capabilities.
+  static func restricted(adding capabilities: [String] = []) -> SecurityContext {
+    var context = readOnly
     context.capabilities = .init(add: capabilities.isEmpty ? nil : capabilities, drop: ["ALL"])
     return context
   }
@@ -141,7 +147,7 @@ extension PodSpec {
   /// Applies the Pod settings of `controllerConfig` or `speakerConfig`, except for the priority class.
   mutating func apply(_ configuration: MetalLB.ComponentConfig?) {
     guard let configuration else { return }
-    runtimeClassName = configuration.runtimeClassName.nonEmpty
+    runtimeClassName = configuration.runtimeClassName.flatMap { $0.isEmpty ? nil : $0 }
     affinity = configuration.affinity
   }
 
@@ -172,8 +178,4 @@ extension String {
     let tail = drop(while: \.isWhitespace)
     return String(tail.reversed().drop(while: \.isWhitespace).reversed())
   }
-}
-
-extension Optional<String> {
-  fileprivate var nonEmpty: String? { flatMap { $0.isEmpty ? nil : $0 } }
 }

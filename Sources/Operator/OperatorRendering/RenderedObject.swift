@@ -27,12 +27,7 @@ package struct RenderedObject: Sendable, Hashable {
   }
 
   /// The object's namespace and name. The namespace is empty for cluster-scoped objects.
-  package var name: NamespacedName {
-    let metadata = value["metadata"]
-    return NamespacedName(
-      namespace: metadata?["namespace"]?.stringValue ?? "",
-      name: metadata?["name"]?.stringValue ?? "")
-  }
+  package var name: NamespacedName { value.namespacedName }
 
   package mutating func setLabel(_ key: String, _ text: String) {
     value[path: ["metadata", "labels", key]] = .string(text)

@@ -12,13 +12,17 @@ struct Roles {
       + frrK8sRoles() + metricsReaderRoles() + toolRoles() + prometheusRoles()
   }
 
+  func unboundClusterRole(_ name: String, _ rules: [PolicyRule]) throws -> RenderedObject {
+    try RenderedObject(ClusterRole(metadata: ObjectMeta(name: name), rules: rules))
+  }
+
   /// Returns a ClusterRole and its binding to service accounts in the operator's namespace. The binding is named after
   /// the role by default.
   func clusterRole(
     _ name: String, binding: String? = nil, accounts: [String], _ rules: [PolicyRule]
   ) throws -> [RenderedObject] {
     [
-      try RenderedObject(ClusterRole(metadata: ObjectMeta(name: name), rules: rules)),
+      try unboundClusterRole(name, rules),
       try RenderedObject(
         ClusterRoleBinding(
           metadata: ObjectMeta(name: binding ?? name),

@@ -17,8 +17,8 @@ extension SpeakerDaemonSet {
     ]
     pod.containers?.append(contentsOf: [
       parts.frrContainer,
-      parts.reloaderContainer(securityContext: FRRContainers.readOnlySecurityContext),
-      parts.metricsContainer(securityContext: FRRContainers.readOnlySecurityContext),
+      parts.reloaderContainer(securityContext: .readOnly),
+      parts.metricsContainer(securityContext: .readOnly),
     ])
     pod.volumes?.append(contentsOf: parts.volumes)
     pod.setSidecarResources(input.spec.extensions?.sidecarResources)

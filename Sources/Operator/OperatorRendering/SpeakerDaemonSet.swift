@@ -51,8 +51,7 @@ enum SpeakerDaemonSet {
       + input.tlsArguments(generation)
     container.env = variables(input)
     container.ports = [
-      ContainerPort(name: "metricshttps", containerPort: ports.metrics, protocol: .tcp),
-      ContainerPort(name: "memberlist-tcp", containerPort: ports.memberlist, protocol: .tcp),
+      .tcp("metricshttps", ports.metrics), .tcp("memberlist-tcp", ports.memberlist),
       ContainerPort(name: "memberlist-udp", containerPort: ports.memberlist, protocol: .udp),
     ]
     input.setProbes(of: &container, generation, host: "127.0.0.1")
@@ -68,9 +67,7 @@ enum SpeakerDaemonSet {
     }
     container.volumeMounts?.append(
       VolumeMount(name: "metallb-excludel2", mountPath: MountPath.excludedInterfaces))
-    if input.platform == .openshift {
-      container.volumeMounts?.append(input.metricsCertificateMount)
-    }
+    container.volumeMounts? += input.metricsCertificateMounts
     return container
   }
 
@@ -161,7 +158,7 @@ enum SpeakerDaemonSet {
   }
 
   private static func volumes(_ input: RenderingInput) -> [Volume] {
-    var volumes = [
+    [
       Volume(
         name: "memberlist",
         secret: .init(secretName: ObjectName.memberlistSecret, defaultMode: 0o644)),
@@ -171,10 +168,6 @@ enum SpeakerDaemonSet {
       Volume(
         name: "memberlist-config",
         configMap: .init(name: ObjectName.memberlistConfigMap, optional: true)),
-    ]
-    if input.platform == .openshift {
-      volumes.append(input.servingCertificateVolume(secret: ObjectName.speakerCertificateSecret))
-    }
-    return volumes
+    ] + input.metricsCertificateVolumes(for: .speaker)
   }
 }

@@ -62,10 +62,8 @@ enum StatusCleaner {
         "--namespace=$(NAMESPACE)",
       ] + input.tlsFlags
     container.env = [EnvVar(name: "NAMESPACE", fieldPath: "metadata.namespace")]
-    container.ports = [ContainerPort(name: portName, containerPort: port, protocol: .tcp)]
-    container.livenessProbe = input.livenessProbe(port: port, scheme: "HTTPS")
-    container.readinessProbe = input.readinessProbe(
-      "/healthz", port: port, scheme: "HTTPS")
+    container.ports = [.tcp(portName, port)]
+    container.setProbes(port: port, scheme: "HTTPS", readinessPath: "/healthz")
     container.securityContext = .restricted()
     container.volumeMounts = [
       VolumeMount(name: "cert", mountPath: MountPath.webhookCertificates, readOnly: true)
@@ -82,19 +80,12 @@ enum StatusCleaner {
   }
 
   static func service(_ input: RenderingInput) -> Service {
-    var spec = Service.Spec()
-    spec.selector = ObjectLabel.statusCleanerPod
-    spec.ports = [
-      .init(protocol: .tcp, port: 443, targetPort: .string(portName))
-    ]
-    var annotations: [String: String] = [:]
+    var metadata = ObjectMeta(name: ObjectName.frrK8sWebhookService, namespace: input.namespace)
     if input.platform == .openshift {
-      annotations[OpenShiftAnnotation.servingCertificate] = ObjectName.frrK8sWebhookSecret
+      metadata.annotations[OpenShiftAnnotation.servingCertificate] = ObjectName.frrK8sWebhookSecret
     }
-    return Service(
-      metadata: ObjectMeta(
-        name: ObjectName.frrK8sWebhookService, namespace: input.namespace, annotations: annotations),
-      spec: spec)
+    return WebhookRegistrations.service(
+      metadata, pods: ObjectLabel.statusCleanerPod, targetPort: .string(portName))
   }
 }
 

@@ -38,8 +38,6 @@ extension Roles {
     return try [
       ("metallb-tools-view", view), ("metallb-tools-probe", probe),
       ("metallb-tools-rebalance", rebalance),
-    ].map { name, rules in
-      try RenderedObject(ClusterRole(metadata: ObjectMeta(name: name), rules: rules))
-    }
+    ].map(unboundClusterRole)
   }
 }

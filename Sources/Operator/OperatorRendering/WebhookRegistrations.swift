@@ -18,66 +18,71 @@ enum WebhookRegistrations {
         // The Secret is empty. The server populates it, and reapplying the manifest does not remove that data.
         try RenderedObject(
           Secret(metadata: ObjectMeta(name: names.secret, namespace: namespace))),
-        try RenderedObject(service(names, pods: pods, namespace)),
+        try RenderedObject(
+          service(
+            ObjectMeta(name: names.service, namespace: namespace), pods: pods,
+            targetPort: .int(WebhookServerNames.port))),
         configuration(names, installation),
       ]
     }
   }
 
-  private static func service(
-    _ names: WebhookServerNames, pods: [String: String], _ namespace: String
-  ) -> Service {
+  static func service(_ metadata: ObjectMeta, pods: [String: String], targetPort: IntOrString)
+    -> Service
+  {
     var spec = Service.Spec()
     spec.selector = pods
-    spec.ports = [
-      .init(protocol: .tcp, port: 443, targetPort: .int(WebhookServerNames.port))
-    ]
-    return Service(
-      metadata: ObjectMeta(name: names.service, namespace: namespace), spec: spec)
+    spec.ports = [.init(protocol: .tcp, port: 443, targetPort: targetPort)]
+    return Service(metadata: metadata, spec: spec)
   }
 
   /// Returns the webhook configuration. The server injects its CA certificate as `caBundle`.
   private static func configuration(
     _ names: WebhookServerNames, _ installation: Installation
   ) -> RenderedObject {
-    RenderedObject(
+    let service = NamespacedName(namespace: installation.namespace, name: names.service)
+    let webhooks = names.webhooks.map { descriptor in
+      var entry = webhook(
+        name: descriptor.name, service: service, path: descriptor.path,
+        failurePolicy: installation.failurePolicy(of: descriptor),
+        rule: rule(for: descriptor.resource, operations: descriptor.operations))
+      entry["timeoutSeconds"] = descriptor.timeoutSeconds.map { .integer(Int64($0)) }
+      return entry
+    }
+    return RenderedObject(
       configurationResource,
-      [
-        "metadata": ["name": .string(names.configuration)],
-        "webhooks": .array(names.webhooks.map { webhook($0, of: names, installation) }),
-      ])
+      ["metadata": ["name": .string(names.configuration)], "webhooks": .array(webhooks)])
   }
 
-  private static func webhook(
-    _ webhook: ValidatingWebhookDescriptor, of names: WebhookServerNames,
-    _ installation: Installation
+  /// Returns an entry for the `webhooks` list of a webhook configuration.
+  static func webhook(
+    name: String, service: NamespacedName, path: String, failurePolicy: WebhookFailurePolicy,
+    rule: JSONValue
   ) -> JSONValue {
-    var registered: JSONValue = [
-      "name": .string(webhook.name),
+    [
+      "name": .string(name),
       "admissionReviewVersions": ["v1"],
       "clientConfig": [
         "service": [
-          "name": .string(names.service), "namespace": .string(installation.namespace),
-          "path": .string(webhook.path),
+          "name": .string(service.name), "namespace": .string(service.namespace),
+          "path": .string(path),
         ]
       ],
-      "failurePolicy": .string(installation.failurePolicy(of: webhook).rawValue),
-      "rules": [rule(webhook)],
+      "failurePolicy": .string(failurePolicy.rawValue),
+      "rules": [rule],
       "sideEffects": "None",
     ]
-    registered["timeoutSeconds"] = webhook.timeoutSeconds.map { .integer(Int64($0)) }
-    return registered
   }
 
   /// Returns a webhook's admission rule. The API server converts other versions of the kind before it calls the
   /// webhook. The default scope is set explicitly, because server-side apply treats the rule list as atomic, so
   /// omitting the scope would cause a field manager conflict.
-  static func rule(_ webhook: ValidatingWebhookDescriptor) -> JSONValue {
+  static func rule(for resource: ResourceKind, operations: [String]) -> JSONValue {
     [
-      "apiGroups": [.string(webhook.resource.group)],
-      "apiVersions": [.string(webhook.resource.version)],
-      "operations": .strings(webhook.operations),
-      "resources": [.string(webhook.resource.plural)],
+      "apiGroups": [.string(resource.group)],
+      "apiVersions": [.string(resource.version)],
+      "operations": .strings(operations),
+      "resources": [.string(resource.plural)],
       "scope": "*",
     ]
   }

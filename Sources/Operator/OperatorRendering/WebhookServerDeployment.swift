@@ -29,15 +29,8 @@ enum WebhookServerDeployment {
     container.env =
       [EnvVar(name: "METALLB_POD_NAME", fieldPath: "metadata.name"), .serviceAccount]
       + tlsVariables
-    container.ports = [
-      ContainerPort(
-        name: "webhook", containerPort: WebhookServerNames.port, protocol: .tcp),
-      ContainerPort(name: "metricshttps", containerPort: 9120, protocol: .tcp),
-    ]
-    container.livenessProbe = .http(
-      .init(path: "/healthz", port: 17472), .liveness, initialDelay: 10, period: 10)
-    container.readinessProbe = .http(
-      .init(path: "/readyz", port: 17472), .readiness, initialDelay: 1, period: 2)
+    container.ports = [.tcp("webhook", WebhookServerNames.port), .tcp("metricshttps", 9120)]
+    container.setProbes(port: 17472)
     // The container needs a CPU request, because the API server rejects changes if the webhook does not respond in
     // time.
     container.resources = Installation.defaultResources
@@ -49,11 +42,5 @@ enum WebhookServerDeployment {
   /// the operator.
   private static let tlsVariables = [
     "TLS_CIPHER_SUITES", "TLS_CURVE_PREFERENCES", "TLS_MIN_VERSION",
-  ].map { name in
-    var variable = EnvVar(name: name, value: "")
-    var source = EnvVar.Source()
-    source.configMapKeyRef = .init(name: ObjectName.tlsConfigMap, key: name, optional: true)
-    (variable.value, variable.valueFrom) = (nil, source)
-    return variable
-  }
+  ].map { EnvVar(name: $0, optionalConfigMap: ObjectName.tlsConfigMap) }
 }

@@ -35,7 +35,7 @@ package enum Workloads {
     }
     objects.append(try RenderedObject(SpeakerDaemonSet.render(input)))
     objects.append(try RenderedObject(ControllerDeployment.render(input)))
-    objects += try Monitors.render(input)
+    objects += Monitors.render(input)
     if input.backend == .frrK8s { objects.append(FRRK8sWebhook.render(input)) }
 
     let owner = input.metalLB.ownerReference(controller: true, blockOwnerDeletion: true)

@@ -58,8 +58,8 @@ import Testing
     var container = Container(name: "speaker", image: "example.org/speaker")
     container.args = flags + ["--ml-bindaddr=status.podIP", "--ml-labels=app=metallb"]
     container.env = [EnvVar(name: "METALLB_ML_SECRET_KEY", value: "")]
-    container.env?[0].valueFrom = .init()
-    container.env?[0].valueFrom?.secretKeyRef = .init(name: "memberlist", key: "secretkey")
+    let source: JSONValue = ["secretKeyRef": ["name": "memberlist", "key": "secretkey"]]
+    container.env?[0].valueFrom = try source.decode(EnvVar.Source.self)
     var speaker = ShopCluster.speakerDaemonSet(container, ready: 3, of: 3)
     speaker.spec?.template.metadata.labels = speaker.metadata.labels
     speaker.spec?.template.spec.tolerations = [

@@ -7,12 +7,12 @@ import Testing
 @Suite struct InjectionTargetTests {
   private static let service = NamespacedName(namespace: "net", name: "acme-webhooks")
 
-  private static func makeCRD(clientConfig client: JSONValue) throws -> InjectedObject {
+  private static func makeCRD(clientConfig client: JSONValue) throws -> LiveObject {
     try
       ([
         "metadata": ["name": "bgppeers.metallb.io"],
         "spec": ["conversion": ["strategy": "Webhook", "webhook": ["clientConfig": client]]],
-      ] as JSONValue).decode(InjectedObject.self)
+      ] as JSONValue).decode(LiveObject.self)
   }
 
   @Test func `A conversion webhook that refers to an old Service is updated`() throws {
@@ -25,7 +25,7 @@ import Testing
       client?["service"] == ["name": "acme-webhooks", "namespace": "net", "path": "/convert"])
     // The object is now up to date, so it is not written again.
     #expect(
-      try changed.decode(InjectedObject.self).injecting("authority", service: Self.service) == nil)
+      try changed.decode(LiveObject.self).injecting("authority", service: Self.service) == nil)
   }
 
   @Test func `A conversion webhook with a URL keeps its URL`() throws {

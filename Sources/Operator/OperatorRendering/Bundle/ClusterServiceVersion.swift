@@ -118,7 +118,9 @@ struct ClusterServiceVersion {
         definition["type"] = "ValidatingAdmissionWebhook"
         definition["failurePolicy"] = .string(installation.failurePolicy(of: webhook).rawValue)
         definition["timeoutSeconds"] = webhook.timeoutSeconds.map { .integer(Int64($0)) }
-        definition["rules"] = [WebhookRegistrations.rule(webhook)]
+        definition["rules"] = [
+          WebhookRegistrations.rule(for: webhook.resource, operations: webhook.operations)
+        ]
         return definition
       }
         + names.convertedCRDs.map { converted in
@@ -148,12 +150,9 @@ struct ClusterServiceVersion {
 
   /// All images that the operator may run, so that a disconnected cluster can mirror them.
   private var relatedImages: [JSONValue] {
-    var named: [(name: String, image: String)] = []
-    for (name, image) in installation.namedImages
-    where !named.contains(where: { $0.image == image.description }) {
-      named.append((name, image.description))
-    }
-    return named.map { ["name": .string($0.name), "image": .string($0.image)] }
+    var seen: Set<String> = []
+    return installation.namedImages.filter { seen.insert($0.image).inserted }
+      .map { ["name": .string($0.name), "image": .string($0.image)] }
   }
 
   private static let description = """

@@ -21,16 +21,13 @@ package enum OperatorBundle {
     var installation = installation
     installation.packaging = .lifecycleManager
     let version = try ClusterServiceVersion(installation: installation).render()
-    var files = [
-      File(
-        path: "manifests/\(ClusterServiceVersion.packageName).clusterserviceversion.yaml",
-        text: try version.yamlText()),
-      File(
-        path: "metadata/annotations.yaml",
-        text: try annotations(installation.platform).yamlText()),
-      File(path: "tests/scorecard/config.yaml", text: try scorecard.yamlText()),
+    let versionPath = "manifests/\(ClusterServiceVersion.packageName).clusterserviceversion.yaml"
+    var files = try [
+      File(path: versionPath, text: version.yamlText()),
+      File(path: "metadata/annotations.yaml", text: annotations(installation.platform).yamlText()),
+      File(path: "tests/scorecard/config.yaml", text: scorecard.yamlText()),
       File(path: "bundle.Dockerfile", text: dockerfile(installation.platform)),
-      File(path: "catalog/index.yaml", text: try BundleCatalog.yaml(for: version)),
+      File(path: "catalog/index.yaml", text: BundleCatalog.yaml(for: version)),
     ]
     let namespace = installation.namespace
     for (plural, text) in CustomResourceDefinitions.packaged(namespace: namespace) {

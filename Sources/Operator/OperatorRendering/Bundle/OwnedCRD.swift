@@ -66,11 +66,8 @@ struct OwnedCRD {
   }
 
   /// The kinds of the objects that the operator creates for a MetalLB object.
-  private static let managedResources: JSONValue = [
-    ["kind": "ConfigMap", "name": "", "version": "v1"],
-    ["kind": "DaemonSet", "name": "", "version": "v1"],
-    ["kind": "Deployment", "name": "", "version": "v1"],
-    ["kind": "NetworkPolicy", "name": "", "version": "v1"],
-    ["kind": "Service", "name": "", "version": "v1"],
-  ]
+  private static let managedResources = JSONValue.array(
+    ["ConfigMap", "DaemonSet", "Deployment", "NetworkPolicy", "Service"].map {
+      ["kind": .string($0), "name": "", "version": "v1"]
+    })
 }

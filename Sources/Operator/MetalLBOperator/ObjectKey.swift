@@ -1,0 +1,23 @@
+import KubernetesAPI
+import OperatorRendering
+
+/// Identifies an object by kind and name.
+struct ObjectKey: Sendable, Hashable, CustomStringConvertible {
+  var resource: ResourceKind
+  var name: NamespacedName
+
+  init(_ resource: ResourceKind, _ name: NamespacedName) {
+    self.resource = resource
+    self.name = name
+  }
+
+  /// Creates a key. The namespace is ignored if the kind is cluster-scoped.
+  init(_ resource: ResourceKind, _ name: String, namespace: String = "") {
+    self.init(
+      resource, NamespacedName(namespace: resource.isNamespaced ? namespace : "", name: name))
+  }
+
+  init(_ object: RenderedObject) { self.init(object.resource, object.name) }
+
+  var description: String { "\(resource.kind) \(name)" }
+}
