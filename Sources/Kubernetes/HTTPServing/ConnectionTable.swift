@@ -1,8 +1,8 @@
 /// The open connections of a server, grouped by client.
 ///
-/// Every new connection is accepted, because it may come from the kubelet or the API server. If the client exceeds its
-/// limit, its oldest connection is closed. If the total limit is exceeded, the oldest connection of the client with the
-/// most connections is closed.
+/// A new connection is never rejected, because it may carry a kubelet probe or a webhook call. If the client exceeds
+/// its limit, its oldest connection is closed. If the total limit is exceeded, the oldest connection of the client with
+/// the most connections is closed.
 struct ConnectionTable: Sendable {
   /// The network address of a client.
   typealias Client = String

@@ -13,8 +13,8 @@ package struct ServerTLSOptions: Sendable, Hashable {
 
   /// Parses the flag values. An empty string selects the default.
   ///
-  /// A cluster's TLS profile applies to many kinds of servers, so valid values that this server does not support are
-  /// ignored: versions before 1.2, suites without forward secrecy, and some curves. The server never offers a value
+  /// A cluster's TLS profile applies to many kinds of servers, so this server ignores valid values that it does not
+  /// support: versions before 1.2, suites without forward secrecy, and some curves. The server never offers a value
   /// that the profile does not allow.
   ///
   /// - Parameters:

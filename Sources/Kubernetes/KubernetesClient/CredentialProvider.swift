@@ -16,8 +16,8 @@ struct RequestCredentials: Sendable {
 /// Caches and refreshes credentials. Token and certificate files are reloaded after a minute, exec plugins are rerun
 /// when their credentials expire, and all credentials are renewed after a 401 response.
 actor CredentialProvider {
-  /// How long file contents are cached. Projected service account tokens are valid for at least ten minutes and are
-  /// rotated at 80% of their lifetime, so one minute is short enough.
+  /// The time for which file contents are cached. Projected service account tokens are valid for at least ten minutes
+  /// and are rotated at 80% of their lifetime, so one minute is short enough.
   static let fileCacheLifetime = Duration.seconds(60)
 
   private let configuration: ClientConfiguration

@@ -55,7 +55,7 @@ package struct WriteOptions: Sendable, Hashable {
   package var fieldManager: String?
   /// Whether the server validates the request and responds without persisting anything.
   package var dryRun: Bool
-  /// How the server handles unknown and duplicate fields: `Ignore`, `Warn` or `Strict`.
+  /// The server's policy for unknown and duplicate fields: `Ignore`, `Warn` or `Strict`.
   package var fieldValidation: String?
 
   package init(

@@ -1,5 +1,5 @@
-/// A syntax node of a YAML text, with the line on which it starts. `JSONValue` represents the resolved
-/// value.
+/// A syntax node of a YAML text, with the line on which it starts. Use `JSONValue` instead if only the parsed values
+/// are needed.
 package struct YAMLNode: Sendable {
   package enum Content: Sendable {
     case scalar(YAMLScalar)

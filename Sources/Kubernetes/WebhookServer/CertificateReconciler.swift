@@ -264,7 +264,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
   // MARK: The served certificate
 
   /// Switches the server to `certificates` once all targets have trusted them for `propagationDelay`, or immediately if
-  /// it has no usable certificate. Returns the remaining propagation delay, if any.
+  /// the server has no usable certificate. Returns the remaining propagation delay, if any.
   private func updateServedCertificate(_ certificates: WebhookCertificates) throws -> Duration? {
     let authority = certificates.signingAuthorityPEM
     let waiting = targets.filter { _, informer in

@@ -8,11 +8,12 @@ struct CertificatePolicy: Sendable, Hashable {
   // All durations are in seconds.
   var authorityLifetime = 3650 * day
   var serverLifetime = 365 * day
-  /// How long before expiry a certificate is renewed. The effective value is capped at a third of its lifetime.
+  /// The remaining validity at which a certificate is renewed. The effective value is capped at a third of its
+  /// lifetime.
   var renewBefore = 90 * day
-  /// How long a previous CA stays trusted alongside its successor.
+  /// The time for which a previous CA stays trusted alongside its successor.
   var trustOverlap = day
-  /// How far the start of validity is backdated, to tolerate clients whose clocks are behind.
+  /// The amount by which the start of validity is backdated, to tolerate clients whose clocks are behind.
   static let clockSkewAllowance: Int64 = 3600
 }
 

@@ -31,7 +31,7 @@ struct WebhookEndpoint: ServiceLifecycle.Service {
   var usesHTTP2 = false
   /// The handlers, keyed by URL path.
   let handlers: [String: WebhookHandler]
-  /// How long to keep serving after a graceful shutdown begins, because API servers take a moment to notice that this
+  /// The time to keep serving after a graceful shutdown begins, because API servers take a moment to notice that this
   /// Pod has left its Service.
   var shutdownDelay = Duration.zero
   var time = TimeSource.system

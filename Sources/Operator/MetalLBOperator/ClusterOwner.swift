@@ -20,7 +20,8 @@ final class ClusterOwner: Sendable {
 
   var reference: OwnerReference? { current.withLock { $0 } }
 
-  /// Reads the owner again, unless it is the namespace, which outlives the operator.
+  /// Reads the owner from the API server again. Does nothing if the owner is the Namespace, which cannot be recreated
+  /// while the operator runs in it.
   func refresh() async throws {
     guard let previous = reference, previous.kind != Namespace.resource.kind else { return }
     let owner = try await ClusterInfo.readClusterOwner(client, environment)

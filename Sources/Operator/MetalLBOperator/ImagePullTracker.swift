@@ -92,8 +92,8 @@ struct ImagePullTracker: Sendable {
     // Count every other state as pulled, because even a container that started and then failed must have the image.
     let pulled = containerStates.count - failed.count - creating.count
     if pulled >= speakerCount { return .finished }
-    // Report a failure only if at least one Pod has a container state. Otherwise, the cluster does not run the pull
-    // Pods at all, and the rollout proceeds after the timeout.
+    // If no Pod has a container state, the cluster is not running the image pull Pods at all. Do not report this as a
+    // failed pull, so that the rollout proceeds after the timeout.
     if pulled == 0, !containerStates.isEmpty, failed.count >= speakerCount || elapsed >= timeout {
       let error = failed.first.flatMap { $0["message"]?.stringValue ?? $0["reason"]?.stringValue }
       return .failed(error ?? "no pull has finished within five minutes")

@@ -270,7 +270,7 @@ final class InstallationReconciler: SingletonReconciler {
         """)
   }
 
-  /// Returns the reason why the installation does not match the MetalLB resource, if any.
+  /// Returns the first problem that keeps the installation from matching the MetalLB resource, if any.
   private func installationProblem(
     backend: BGPBackend, unknownKinds: [String], imagePull pull: ImagePullTracker.Progress
   ) async throws -> MetalLBConditions.Problem? {

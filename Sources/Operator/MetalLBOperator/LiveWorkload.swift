@@ -17,7 +17,8 @@ struct LiveWorkload: Sendable, Hashable {
   /// Whether the workload's controller has observed the current spec, so that the counts are up to date.
   var isGenerationObserved: Bool
   var isRolledOut: Bool
-  /// Why a Deployment's controller failed to create a Pod. The status of a DaemonSet has no such information.
+  /// The reason why a Deployment's controller failed to create a Pod. The status of a DaemonSet has no such
+  /// information.
   var podCreationFailure: String?
 
   /// Returns the names of the long-running workloads that MetalLB needs with the given backend.

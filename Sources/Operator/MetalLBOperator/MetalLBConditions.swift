@@ -63,7 +63,7 @@ struct MetalLBConditions: Sendable, Hashable {
 }
 
 extension MetalLBConditions.Problem {
-  /// How a problem affects the rollout, as reported to deployment tools that wait for the rollout to finish.
+  /// The effect of a problem on the rollout, as reported to deployment tools that wait for the rollout to finish.
   enum Effect {
     /// The rollout cannot finish until a user intervenes.
     case blocksRollout

@@ -108,8 +108,8 @@ package final class Operator: ServiceLifecycle.Service {
     }
   }
 
-  /// Creates the leader elector. Uninstalling removes the operator's permission to release the Lease, so the operator's
-  /// Deployment is made its owner and the Lease is garbage collected instead.
+  /// Creates the leader elector. Uninstalling removes the operator's permission to release the Lease, so the Lease is
+  /// owned by the operator's Deployment and is garbage collected with it.
   private func makeElector(_ clusterInfo: ClusterInfo) -> LeaderElector {
     LeaderElector(
       client: client,

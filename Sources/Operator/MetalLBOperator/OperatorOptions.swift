@@ -11,10 +11,11 @@ package struct OperatorOptions: Sendable {
   package var restartsWebhookServers = false
   /// The interval between scans for platform problems.
   package var platformScanInterval = Duration.seconds(600)
-  /// How long Pods must be missing before the operator reports why, and how often it checks again.
+  /// The time for which Pods must be missing before the operator reports the cause. This is also the interval between
+  /// later checks.
   package var podDiagnosisInterval = Duration.seconds(10)
-  /// How long a rollout may make no progress before the operator reports it. The default matches that of a Deployment's
-  /// `progressDeadlineSeconds`.
+  /// The time without progress after which the operator reports a rollout as stalled. The default matches that of a
+  /// Deployment's `progressDeadlineSeconds`.
   package var progressDeadline = Duration.seconds(600)
   /// The identity for leader election, made unique by adding a random suffix to the Pod's name.
   package var identity: String

@@ -5,9 +5,9 @@ import OperatorRendering
 enum OwnedKinds {
   /// Returns the kinds that exist on a platform, in the order in which obsolete objects are deleted.
   ///
-  /// The webhook configuration comes first, because it would reject every change once its server is gone. A role
-  /// binding comes before the admission policy that restricts it, and workloads come before the objects that they
-  /// depend on.
+  /// The webhook configuration comes first, because the API server would reject every change that the webhook validates
+  /// once the webhook server is gone. A role binding comes before the admission policy that restricts it, and workloads
+  /// come before the objects that they depend on.
   static func all(on platform: Platform) -> [ResourceKind] {
     var kinds = [FRRK8sWebhook.resource, ClusterRoleBinding.resource] + Monitors.kinds
     kinds += [

@@ -9,9 +9,10 @@ import WebhookServer
 
 /// Caches and modifies the objects that the operator owns.
 ///
-/// There is one informer per kind, restricted to the inventory label. Each rendered object is compared with the live
-/// object, so that only changes are written. Until the informer observes a write, the API server's response is used as
-/// the live object. If another client keeps reverting an object, the repairs back off and the conflict is reported.
+/// There is one informer per kind, restricted to objects with the inventory label (`metallb.io/inventory`). Each
+/// rendered object is compared with the live object, so that only changes are written. Until the informer observes a
+/// write, the API server's response is used as the live object. If another client keeps reverting an object, the
+/// repairs back off and the conflict is reported.
 final class OwnedObjects: Sendable {
   /// The informers, in the order in which obsolete objects are deleted.
   let informers: [Informer<LiveObject>]
@@ -31,7 +32,7 @@ final class OwnedObjects: Sendable {
     var conflict: (message: String, expiry: ContinuousClock.Instant)?
   }
 
-  /// How long a conflict is still reported after the last postponed repair.
+  /// The time for which a conflict is still reported after the last postponed repair.
   private static let conflictRetention = Duration.seconds(60)
 
   init(
@@ -121,7 +122,8 @@ final class OwnedObjects: Sendable {
         // Now that we own all fields, another apply removes those that are not rendered.
         written = try await write(object)
       }
-      // Record the write as pending only if the informer is running, because nothing else would clear it.
+      // Record the write as pending only if the informer is running, because only an informer event clears a pending
+      // write.
       if informer(of: key.resource)?.unavailableError == nil {
         pendingWrites.withLock { _ = $0.finishWrite(of: key, written: written) }
       } else {

@@ -36,7 +36,8 @@ extension PlatformSupport {
   ///     that handle only Services without a class.
   ///   - rejections: The reasons why default priority classes were rejected, keyed by component name.
   ///   - extensions: The extensions in the MetalLB resource.
-  ///   - hostRulesFailures: Why nodes cannot use nftables rules. Ignored unless an extension needs such rules.
+  ///   - hostRulesFailures: The reasons why nodes cannot use nftables rules. Ignored unless an extension needs such
+  ///     rules.
   ///   - contestedServices: The Services whose status another controller keeps overwriting.
   init(
     _ platformInfo: PlatformInfo, loadBalancerClass: String? = nil,

@@ -8,8 +8,8 @@ import MetalLBAPI
 /// Determines why the Pods of a workload are missing or do not start.
 ///
 /// The API server accepts a workload even if it rejects the workload's Pods. A Deployment reports the rejection in its
-/// status. A DaemonSet reports it only in events, which are rate limited and outlive their cause, so this type creates
-/// one of the Pods as a dry run instead.
+/// status. A DaemonSet reports it only in events, which are rate limited and remain after the cause has been fixed.
+/// This type therefore creates one of the Pods as a dry run instead.
 final class PodDiagnoser: Sendable {
   /// The annotation that the operator changes to make a workload's controller retry immediately.
   static let retryAnnotation = "metallb.io/retry"
@@ -112,7 +112,8 @@ final class PodDiagnoser: Sendable {
     return workload.podCreationFailure ?? error.message
   }
 
-  /// Returns a Pod with the stored template, including any fields that policies have added to it.
+  /// Returns a Pod built from the workload's live template, including any fields that admission policies have added to
+  /// it.
   private func samplePod(of workload: LiveWorkload) throws -> JSONValue? {
     guard var pod = objects.object(workload.key)?.value[path: ["spec", "template"]] else {
       return nil

@@ -5,8 +5,8 @@ import OperatorRendering
 /// Determines whether the namespace admits the default priority class and CPU request of each workload.
 ///
 /// The operator cannot inspect the rules of quotas and admission plugins, so this type creates a sample Pod as a dry
-/// run. It does so before the first Pod is created, and again whenever Pods are missing. A rejection is recorded on the
-/// workload.
+/// run. It does so before the first Pod is created, and again whenever Pods are missing. A rejection is recorded in an
+/// annotation on the workload.
 struct PriorityClassResolver: Sendable {
   let objects: OwnedObjects
   let client: APIClient

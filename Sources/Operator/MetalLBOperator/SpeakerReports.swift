@@ -4,7 +4,7 @@ import Logging
 import MetalLBAPI
 import Timekeeping
 
-/// The state that the speakers report about their nodes, and the conflicts that the controller reports.
+/// The state that the speakers report about their nodes, and the Service status conflicts that the controller reports.
 struct SpeakerReports: Sendable {
   let configurationStates: Informer<ConfigurationState>
 

@@ -6,7 +6,7 @@ import KubernetesAPI
 /// if its ServiceAccount exists. A Pod that is older than its ServiceAccount must therefore have started with a
 /// previous UID. Comparing creation times avoids storing that UID, which would be lost in a reinstallation.
 struct StalePods: Sendable, Hashable {
-  /// How long a Pod may take to exit or to become ready before it counts as stuck.
+  /// The time that a Pod may take to exit or to become ready before it counts as stuck.
   static let timeout = Duration.seconds(120)
 
   /// The number of stale Pods that are not terminating yet.

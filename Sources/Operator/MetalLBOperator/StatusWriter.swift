@@ -20,8 +20,8 @@ final class StatusWriter: Sendable {
     self.time = time
   }
 
-  /// Writes the conditions if they have changed. They are compared with the object's conditions, or with the last write
-  /// if that is more recent.
+  /// Writes the conditions if they have changed. The new conditions are compared with those of `object`, or with the
+  /// result of the last write if `object` does not reflect that write yet.
   ///
   /// - Parameters:
   ///   - observedGeneration: The value for `status.observedGeneration`, if the kind has that field.

@@ -57,7 +57,8 @@ final class UpstreamObjectCleaner: Sendable {
 
   private static func upstreamObjectNames(on platform: Platform) -> [(ResourceKind, [String])] {
     var names: [(ResourceKind, [String])] = [
-      // The webhook configuration comes first, because it rejects every change once its server is gone.
+      // The webhook configuration comes first, because the API server would reject every FRRConfiguration once the
+      // webhook server is gone.
       (FRRK8sWebhook.resource, [ObjectName.frrK8sWebhookConfiguration]),
       (Monitors.serviceMonitor, ["controller-monitor", "speaker-monitor", "frr-k8s-monitor"]),
       (Monitors.podMonitor, ["controller", "speaker"]),

@@ -53,7 +53,8 @@ struct WorkloadInstaller: Sendable {
     var lacksPrerequisite = false
     // If one object is rejected, the others are still applied.
     for object in rendered where !defersSpeakers || ObjectKey(object) != speaker {
-      // Do not grant the node failure permission unless the admission policy that restricts it is in place.
+      // The ClusterRoleBinding lets the controller update Pod status. Create the binding only if the admission policy
+      // that restricts those updates is in place.
       if object.resource == ClusterRoleBinding.resource, !hasAdmissionPolicy { continue }
       // If a ConfigMap or SecurityContextConstraints could not be applied, keep the running speakers, because new
       // speakers might not start.

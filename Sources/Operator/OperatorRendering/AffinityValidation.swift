@@ -8,7 +8,7 @@ enum AffinityValidation {
   private static let labelOperators = ["In", "NotIn", "Exists", "DoesNotExist"]
   private static let nodeOperators = labelOperators + ["Gt", "Lt"]
 
-  /// - Parameter fieldPath: The path of the field, such as `spec.speakerConfig.affinity`.
+  /// - Parameter field: The path of the field, such as `spec.speakerConfig.affinity`.
   static func problems(_ affinity: JSONValue?, field: String) -> [MetalLBProblem] {
     let root = FieldValue(value: affinity, fieldPath: field)
     let node = root["nodeAffinity"]

@@ -8,7 +8,7 @@ import KubernetesAPI
 /// ```
 struct FRRContainers {
   let input: RenderingInput
-  /// The HTTPS port on which frr-metrics serves metrics and the health of FRR's daemons.
+  /// The port on which frr-metrics serves metrics and the health of FRR's daemons.
   let metricsPort: Int
   /// The resource requirements of the FRR container. FRR's sessions drop if it is starved of CPU time.
   let resources: JSONValue?
@@ -36,7 +36,8 @@ struct FRRContainers {
     return container
   }
 
-  /// The FRR container. With a shared process namespace, its entry point is not PID 1, so it needs a subreaper.
+  /// The FRR container. With a shared process namespace, its entry point `tini` is not PID 1, so `tini` must run as a
+  /// subreaper to reap orphaned processes.
   var frrContainer: Container {
     var container = Container(name: "frr", image: image)
     container.command = ["/bin/sh", "-c", "/sbin/tini -- /usr/lib/frr/docker-start"]

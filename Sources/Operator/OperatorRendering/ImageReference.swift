@@ -76,7 +76,7 @@ package struct ImageReference: Sendable, Hashable, CustomStringConvertible {
   }
 }
 
-/// Why a string is not a valid image reference.
+/// The reason why a string is not a valid image reference.
 package enum ImageReferenceError: Error, Hashable, CustomStringConvertible {
   case empty
   case malformedRepository(String)

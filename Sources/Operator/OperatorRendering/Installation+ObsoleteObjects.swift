@@ -7,9 +7,9 @@ extension Installation {
   /// Returns references, suitable for `kubectl delete -f`, to the objects in a manifest that this installation does not
   /// use.
   ///
-  /// Webhooks come first, because they reject every change once their server is gone. Workloads come next, followed by
-  /// the remaining objects in their original order. The result never includes user configuration, the CRDs (whose
-  /// deletion would remove that configuration), or namespaces.
+  /// Webhook configurations come first, because the API server rejects the changes that a webhook validates once the
+  /// webhook server is gone. Workloads come next, followed by the remaining objects in their original order. The result
+  /// never includes user configuration, the CRDs (whose deletion would remove that configuration), or namespaces.
   ///
   /// - Parameter manifest: The applied manifest, or the output of `helm get manifest` for a release.
   package func obsoleteObjects(in manifest: [JSONValue]) throws -> [JSONValue] {

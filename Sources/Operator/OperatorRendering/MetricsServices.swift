@@ -2,8 +2,8 @@ import KubernetesAPI
 
 /// The headless Services through which Prometheus discovers metrics endpoints.
 ///
-/// On OpenShift, these Services are always rendered, because their annotation requests the serving certificates that
-/// the Pods mount.
+/// On OpenShift, these Services are always rendered, because an annotation on them makes OpenShift issue the serving
+/// certificates that the Pods mount.
 enum MetricsServices {
   static func render(_ input: RenderingInput) -> [Service] {
     guard input.platform == .openshift || input.environment.monitors == .services else {

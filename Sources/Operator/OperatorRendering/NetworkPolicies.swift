@@ -76,8 +76,8 @@ extension Sequence<L2Advertisement> {
 extension OperatorEnvironment {
   /// Returns the API server ports that the controller's network policy allows.
   ///
-  /// - Parameter discovered: The ports of the API server's endpoints. Some network plugins match on these, and others on the
-  ///   port of the `kubernetes` Service.
+  /// - Parameter discovered: The ports of the API server's endpoints. Some network plugins evaluate policies against
+  ///   these ports, and others against the port of the `kubernetes` Service.
   package func apiServerPorts(discovered: some Sequence<Int>) -> [Int] {
     var ports = Set(discovered)
     ports.formUnion(ports.isEmpty ? RenderingInput.defaultAPIServerPorts : [443])

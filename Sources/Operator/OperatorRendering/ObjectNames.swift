@@ -49,8 +49,8 @@ package enum FieldManager {
   package static let legacyUpstream = "manager"
 }
 
-/// The label that the operator uses to find its objects, so that it can delete those that it no longer renders. It is
-/// never part of a workload's selector, so it can change.
+/// The label that the operator uses to find its objects, so that it can delete those that it no longer renders. The
+/// label is never part of a workload's immutable selector, so a later version can change it.
 package enum Inventory {
   package static let label = "metallb.io/inventory"
 

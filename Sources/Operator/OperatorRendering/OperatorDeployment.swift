@@ -8,7 +8,8 @@ import MetalLBAPI
 /// operators. Everything else therefore selects the Pods by ``podLabels``.
 ///
 /// The Operator Lifecycle Manager (OLM) copies the Deployment's selector into the webhook Service. The bundle therefore
-/// needs a different selector, and with it a different name. OLM deletes the previous Deployment after an upgrade.
+/// needs a more specific selector. Because selectors are immutable, its Deployment also needs a different name. OLM
+/// deletes the previous Deployment after an upgrade.
 package enum OperatorDeployment {
   package static let name = "metallb-operator-controller-manager"
   package static let bundleDeploymentName = "metallb-operator"

@@ -4,7 +4,7 @@ import MetalLBAPI
 
 /// The Pod settings that the controller and the speaker have in common.
 extension RenderingInput {
-  /// Returns the flags that start the command line of both the controller and the speaker.
+  /// Returns the flags that come first on the command line of both the controller and the speaker.
   func commonArguments(_ generation: ImageGeneration) -> [String] {
     var arguments = ["--port=\(environment.ports.metrics)"]
     switch generation {
@@ -18,7 +18,7 @@ extension RenderingInput {
     return arguments
   }
 
-  /// Returns the TLS flags that end the command line of both the controller and the speaker.
+  /// Returns the TLS flags that come last on the command line of both the controller and the speaker.
   func tlsArguments(_ generation: ImageGeneration = .current) -> [String] {
     guard generation >= .secureMetrics else { return [] }
     return tlsFlags

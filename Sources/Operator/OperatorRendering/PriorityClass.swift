@@ -4,9 +4,9 @@ import MetalLBAPI
 /// The built-in Kubernetes priority classes for Pods that are critical to a node or a cluster.
 ///
 /// By default, the speakers and the controller have such a class and a CPU request. Without the request, a busy Pod can
-/// starve a speaker of CPU time, so that the speaker stops answering for its addresses without triggering a failover.
-/// Without the class, the request can leave a speaker pending on a full node. A Pod therefore never has the default
-/// request without the class.
+/// starve a speaker of CPU time, so that the speaker stops replying to ARP and NDP requests without triggering a
+/// failover. Without the class, the request can leave a speaker pending on a full node. A Pod therefore never has the
+/// default request without the class.
 enum CriticalPriority: String {
   case node = "system-node-critical"
   case cluster = "system-cluster-critical"
@@ -14,8 +14,8 @@ enum CriticalPriority: String {
 
 /// Whether a namespace admits a workload's Pods with their default ``CriticalPriority`` and CPU request.
 ///
-/// A rejection is permanent. Otherwise, the result would flip whenever an exiting Pod frees up quota, and every change
-/// would restart the Pods. The associated values are the API server's messages.
+/// The operator does not retry after a rejection. Otherwise, the result would flip whenever an exiting Pod frees up
+/// quota, and every change would restart the Pods. The associated values are the API server's messages.
 package enum PriorityAdmission: Sendable, Hashable {
   case admitted
   /// Pods run with the class but without the default CPU request, typically because of a LimitRange.

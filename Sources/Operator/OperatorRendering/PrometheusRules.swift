@@ -22,7 +22,7 @@ enum PrometheusRules {
     var name: String
     var expression: String
     var severity = "warning"
-    /// How long the condition must hold, as a Prometheus duration. If nil, the alert fires immediately.
+    /// The time for which the condition must hold, as a Prometheus duration. If `nil`, the alert fires immediately.
     var duration: String? = "1m"
     var summary: String
     /// The alert's description, which includes a command to run for more information.

@@ -13,8 +13,8 @@ package enum SecurityContextConstraints {
   /// With FRR in the Pod, they also allow FRR's capabilities and the default container capabilities, which FRR needs to
   /// switch to its own user. The role of the speaker's service account permits the use of these constraints.
   ///
-  /// The constraints also allow ``RenderingInput/capabilitiesInUse``, because OpenShift would otherwise reject the
-  /// replacement of a speaker that still has an earlier template.
+  /// The constraints also allow ``RenderingInput/capabilitiesInUse``, because OpenShift would otherwise reject a
+  /// speaker Pod that is recreated from an earlier template.
   static func speaker(_ input: RenderingInput) -> RenderedObject {
     let needed =
       input.runsFRRInSpeaker ? FRRContainers.capabilities : SpeakerDaemonSet.capabilities(input)

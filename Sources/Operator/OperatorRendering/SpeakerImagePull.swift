@@ -3,8 +3,9 @@ import MetalLBAPI
 
 /// Renders the `speaker-image` DaemonSet, which pulls a new image onto the nodes before the speakers restart with it.
 ///
-/// While a speaker is down, other speakers answer on its behalf for 30 seconds and routers keep its routes for 15
-/// seconds. Pulling an image can take longer than that. These Pods do nothing and exist only during an upgrade.
+/// While a speaker is down, other speakers reply to ARP and NDP requests on its behalf for 30 seconds and routers keep
+/// its routes for 15 seconds. Pulling an image can take longer than that. These Pods do nothing and exist only during
+/// an upgrade.
 enum SpeakerImagePull {
   static func render(_ input: RenderingInput) -> DaemonSet {
     let name = ComponentName.speakerImage

@@ -31,7 +31,7 @@ extension Roles {
         ["get"], "customresourcedefinitions", group: "apiextensions.k8s.io",
         named: WebhookServerNames.controller.convertedCRDs),
     ]
-    // Queries to speakers are sent as annotations on these objects.
+    // The commands send queries to speakers by annotating ConfigurationStates.
     let probe = [PolicyRule.allow(["get", "patch"], "configurationstates", group: metalLBGroup)]
     // `metallb rebalance` annotates these objects to move addresses to other nodes.
     let rebalance = [PolicyRule.allow(["patch"], "servicel2statuses", group: metalLBGroup)]

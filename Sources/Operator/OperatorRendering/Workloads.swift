@@ -4,9 +4,9 @@ import KubernetesAPI
 ///
 /// Rendering is a pure function of the MetalLB resource, the operator's environment and the cluster's properties. The
 /// objects are returned as JSON in the order in which they must be applied: security constraints and network policies,
-/// then mounted objects, then workloads, and finally monitors and the webhook, which would block changes until its
-/// server is running. The MetalLB resource owns all namespaced objects, and an object of the installation owns the
-/// cluster-scoped objects. All of them have the inventory label.
+/// then Secrets, ConfigMaps and Services, then workloads, and finally monitors and the webhook, which would block
+/// changes until its server is running. The MetalLB resource owns all namespaced objects, and an object of the
+/// installation owns the cluster-scoped objects. All of them have the inventory label.
 ///
 /// The following are not included: roles and service accounts, which are part of the installation; the gossip Secret,
 /// which the controller creates; and the ConfigMap `config`, which depends on pools and has its own renderer.

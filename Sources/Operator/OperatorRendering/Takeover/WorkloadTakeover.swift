@@ -13,7 +13,7 @@ package struct WorkloadTakeover: Sendable {
   package static let forceAnnotation = "metallb.io/force-takeover"
 
   package struct LostSetting: Sendable, Hashable, CustomStringConvertible {
-    /// What the user must do to preserve a setting.
+    /// The action that the user must take to preserve a setting.
     package enum Remediation: Sendable, Hashable {
       /// Set this field of the MetalLB resource.
       case field(String)
@@ -56,7 +56,8 @@ package struct WorkloadTakeover: Sendable {
   ) throws {
     self.input = input
     suggestedSpec = input.spec
-    // If the workloads disagree about a shared field, the controller's value is kept, because it assigns the addresses.
+    // Compare the controller last, so that its value wins if the workloads have different values for a shared field.
+    // The controller takes precedence because it assigns the addresses.
     for old in workloads.sorted(by: { $0.isSpeaker && !$1.isSpeaker }) where !old.isManaged {
       let rendered =
         try old.isSpeaker
@@ -316,7 +317,7 @@ package struct WorkloadTakeover: Sendable {
   private mutating func compareExcludedInterfaces(in configMap: ConfigMap) {
     guard configMap.metadata.labels[Inventory.label] == nil else { return }
     let object = "ConfigMap \(configMap.metadata.name)"
-    // A default expression without its anchors still counts as that default.
+    // Ignore the anchors `^` and `$` when comparing a regular expression with the defaults.
     func withoutAnchors(_ pattern: String) -> String { pattern.filter { $0 != "^" && $0 != "$" } }
     let patterns = ExcludedInterfaces.patterns(in: configMap)
     let defaults = ExcludedInterfaces.patterns
