@@ -65,8 +65,6 @@ int32_t cln_set_namespace(int32_t descriptor, int32_t kinds) {
   return setns(descriptor, kinds) < 0 ? -errno : 0;
 }
 
-int32_t cln_unshare(int32_t kinds) { return unshare(kinds) < 0 ? -errno : 0; }
-
 int32_t cln_poller_create(void) {
   int poller = epoll_create1(EPOLL_CLOEXEC);
   return poller < 0 ? -errno : poller;

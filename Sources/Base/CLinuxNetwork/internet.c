@@ -102,10 +102,6 @@ int32_t cln_set_minimum_time_to_live(int32_t socket, uint8_t value) {
   return set_number(socket, IPPROTO_IP, IP_MINTTL, value) < 0 ? -errno : 0;
 }
 
-int32_t cln_set_user_timeout(int32_t socket, uint32_t milliseconds) {
-  return set_number(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, (int)milliseconds) < 0 ? -errno : 0;
-}
-
 int32_t cln_set_tcp_key(
     int32_t socket, const struct cln_address *peers, uint8_t prefix_length, uint32_t vrf, const uint8_t *key,
     uint32_t key_length) {

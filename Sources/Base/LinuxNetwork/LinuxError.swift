@@ -32,6 +32,7 @@ package struct LinuxError: Error, Hashable, Sendable {
   package var isNotFound: Bool { code == ENOENT }
 
   /// Returns the result of a CLinuxNetwork function, or throws if the result is a negative errno.
+  @discardableResult
   static func check(
     _ result: Int32, _ operation: @autoclosure () -> String
   ) throws(LinuxError) -> Int32 {

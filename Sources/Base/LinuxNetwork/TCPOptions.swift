@@ -12,43 +12,30 @@ package struct TCPOptions: Hashable, Sendable {
   /// 255, and the kernel drops packets that have traveled farther. Nil keeps the kernel's defaults and disables the
   /// check.
   package var ttlSecurityHops: UInt8?
-  /// How long sent data may remain unacknowledged before the connection fails. Nil keeps the default of several
-  /// minutes.
-  package var userTimeout: Duration?
 
-  package init(
-    device: String? = nil, ttlSecurityHops: UInt8? = nil, userTimeout: Duration? = nil
-  ) {
+  package init(device: String? = nil, ttlSecurityHops: UInt8? = nil) {
     self.device = device
     self.ttlSecurityHops = ttlSecurityHops
-    self.userTimeout = userTimeout
   }
 
   /// Returns the interface or VRF that a socket is bound to, if any. An accepted connection is bound to its listener's
   /// device, or otherwise to the VRF in which it arrived.
   package static func device(of descriptor: Int32) throws(LinuxError) -> String? {
     var name = [UInt8](repeating: 0, count: Int(CLN_INTERFACE_NAME_SIZE))
-    _ = try LinuxError.check(cln_get_bound_device(descriptor, &name), "read socket interface")
+    try LinuxError.check(cln_get_bound_device(descriptor, &name), "read socket interface")
     let text = String(decoding: name.prefix { $0 != 0 }, as: UTF8.self)
     return text.isEmpty ? nil : text
   }
 
   package func apply(to descriptor: Int32) throws(LinuxError) {
     if let device {
-      _ = try LinuxError.check(
-        cln_bind_to_device(descriptor, device), "bind to interface \(device)")
+      try LinuxError.check(cln_bind_to_device(descriptor, device), "bind to interface \(device)")
     }
     if let ttlSecurityHops {
       // Treat 0 hops as 1, because 0 would reject all peers.
       let minimumTTL = 255 - (max(1, ttlSecurityHops) - 1)
-      _ = try LinuxError.check(cln_set_time_to_live(descriptor, 255), "set TTL")
-      _ = try LinuxError.check(
-        cln_set_minimum_time_to_live(descriptor, minimumTTL), "set minimum TTL")
-    }
-    if let userTimeout {
-      let milliseconds = UInt32(Poller.milliseconds(max(.milliseconds(1), userTimeout)))
-      _ = try LinuxError.check(
-        cln_set_user_timeout(descriptor, milliseconds), "set TCP user timeout")
+      try LinuxError.check(cln_set_time_to_live(descriptor, 255), "set TTL")
+      try LinuxError.check(cln_set_minimum_time_to_live(descriptor, minimumTTL), "set minimum TTL")
     }
   }
 }

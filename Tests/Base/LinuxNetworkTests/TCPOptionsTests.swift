@@ -198,7 +198,7 @@ struct TCPOptionsNamespaceTests {
   @Test(arguments: ["192.0.2.2", "fd00::2"])
   func `GTSM accepts only packets within the hop limit`(address: String) async throws {
     try await TCPLink.with { link in
-      let secured = Self.optionsSetup(TCPOptions(ttlSecurityHops: 1, userTimeout: .seconds(30)))
+      let secured = Self.optionsSetup(TCPOptions(ttlSecurityHops: 1))
       // The listener is a dual-stack socket.
       try await link.withListener(secured) { change in
         try await link.connect(to: address, secured)

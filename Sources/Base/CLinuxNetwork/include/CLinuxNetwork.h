@@ -35,12 +35,6 @@ int32_t cln_request_real_time(void);
 // Namespaces. These functions affect only the calling thread, so call them on a dedicated thread.
 
 enum cln_namespace_kind {
-  CLN_NAMESPACE_MOUNT = 0x00020000,
-  CLN_NAMESPACE_CGROUP = 0x02000000,
-  CLN_NAMESPACE_UTS = 0x04000000,
-  CLN_NAMESPACE_IPC = 0x08000000,
-  CLN_NAMESPACE_USER = 0x10000000,
-  CLN_NAMESPACE_PROCESS = 0x20000000,
   CLN_NAMESPACE_NETWORK = 0x40000000,
 };
 
@@ -49,9 +43,6 @@ int32_t cln_open_namespace(const char *path);
 
 /// Moves the calling thread into the namespace that `descriptor` refers to. `kinds` specifies the expected type.
 int32_t cln_set_namespace(int32_t descriptor, int32_t kinds);
-
-/// Gives the calling thread new namespaces of the given kinds.
-int32_t cln_unshare(int32_t kinds);
 
 // Waiting
 
@@ -162,9 +153,6 @@ int32_t cln_set_network_control(int32_t socket);
 
 /// TCP packets that arrive with a lower TTL or hop limit are dropped.
 int32_t cln_set_minimum_time_to_live(int32_t socket, uint8_t value);
-
-/// TCP_USER_TIMEOUT
-int32_t cln_set_user_timeout(int32_t socket, uint32_t milliseconds);
 
 enum { CLN_TCP_KEY_LIMIT = 80 };
 
