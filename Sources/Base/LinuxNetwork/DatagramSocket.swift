@@ -21,20 +21,19 @@ package struct DatagramSocket: ~Copyable, Sendable {
     let socket = try OwnedDescriptor(
       cln_udp_socket(address.address.family == .ipv6 ? 1 : 0), "open UDP socket")
     let descriptor = socket.rawValue
-    _ = try LinuxError.check(cln_set_ipv6_only(descriptor), "set IPV6_V6ONLY")
-    _ = try LinuxError.check(cln_receive_details(descriptor), "enable TTL and interface reporting")
+    try LinuxError.check(cln_set_ipv6_only(descriptor), "set IPV6_V6ONLY")
+    try LinuxError.check(cln_receive_details(descriptor), "enable TTL and interface reporting")
     if let device {
-      _ = try LinuxError.check(
-        cln_bind_to_device(descriptor, device), "bind to interface \(device)")
+      try LinuxError.check(cln_bind_to_device(descriptor, device), "bind to interface \(device)")
     }
-    _ = try LinuxError.check(cln_set_time_to_live(descriptor, 255), "set TTL")
-    _ = try LinuxError.check(cln_set_network_control(descriptor), "set traffic class")
+    try LinuxError.check(cln_set_time_to_live(descriptor, 255), "set TTL")
+    try LinuxError.check(cln_set_network_control(descriptor), "set traffic class")
     var raw = address.cAddress
     let sharing = others.isEmpty ? [] : others + [descriptor]
     for descriptor in sharing { _ = cln_set_reuse_address(descriptor, 1) }
     let result = cln_bind(descriptor, &raw)
     for descriptor in sharing { _ = cln_set_reuse_address(descriptor, 0) }
-    _ = try LinuxError.check(result, "bind to \(address)")
+    try LinuxError.check(result, "bind to \(address)")
     self.socket = socket
   }
 
@@ -58,7 +57,7 @@ extension DatagramSocket {
     let socket = try OwnedDescriptor(
       cln_udp_socket(address.address.family == .ipv6 ? 1 : 0), "open UDP socket")
     var raw = address.cAddress
-    _ = try LinuxError.check(cln_bind(socket.rawValue, &raw), "bind to \(address)")
+    try LinuxError.check(cln_bind(socket.rawValue, &raw), "bind to \(address)")
     return socket.release()
   }
 
@@ -67,7 +66,7 @@ extension DatagramSocket {
     _ bytes: [UInt8], to peer: TransportAddress, from descriptor: Int32
   ) throws(LinuxError) {
     var raw = peer.cAddress
-    _ = try LinuxError.check(
+    try LinuxError.check(
       cln_send_datagram(descriptor, &raw, bytes, UInt32(bytes.count)), "send to \(peer)")
   }
 }

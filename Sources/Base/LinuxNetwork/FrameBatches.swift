@@ -29,6 +29,7 @@ package struct ReceivedFrames: ~Copyable {
     count = 0
     let received = cln_receive_frames(
       socket, &frameStorage, UInt32(Self.maximumFrameLength), &frameLengths, UInt32(Self.capacity))
+    if received == -EAGAIN { return }
     count = Int(try LinuxError.check(received, "receive frames"))
   }
 }

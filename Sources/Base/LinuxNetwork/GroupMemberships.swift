@@ -40,7 +40,7 @@ package struct GroupMemberships: ~Copyable {
   private mutating func join(_ membership: MulticastMembership, on socket: Socket)
     throws(LinuxError)
   {
-    _ = try LinuxError.check(
+    try LinuxError.check(
       cln_join_group(socket.descriptor.rawValue, membership.interfaceIndex, membership.group.bytes),
       "join group \(membership.group)")
     socketsByMembership[membership] = socket

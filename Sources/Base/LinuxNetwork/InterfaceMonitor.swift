@@ -67,8 +67,7 @@ package struct InterfaceMonitor: ~Copyable {
   ) throws(LinuxError) -> Bool {
     lastRequestSequence &+= 1
     let bytes = request.encode(sequence: lastRequestSequence)
-    _ = try LinuxError.check(
-      cln_route_send(socket.rawValue, bytes, UInt32(bytes.count)), "send route request")
+    try socket.sendNetlink(bytes, operation: "send route request")
     var isConsistent = true
     while true {
       let messages: [RouteMessage]
@@ -101,17 +100,11 @@ package struct InterfaceMonitor: ~Copyable {
   /// Returns the messages in the next datagram, or nil if none is pending.
   private mutating func receive() throws(LinuxError) -> [RouteMessage]? {
     let length = cln_route_receive(socket.rawValue, &receiveBuffer, UInt32(receiveBuffer.count))
-    do throws(LinuxError) {
-      let count = Int(try LinuxError.check(length, "read route socket"))
-      // A truncated datagram counts as lost.
-      guard count <= receiveBuffer.count else {
-        throw LinuxError("read route socket", code: ENOBUFS)
-      }
-      return RouteMessage.decode(receiveBuffer.span.bytes.extracting(0..<count))
-    } catch {
-      guard error.isWouldBlock else { throw error }
-      return nil
-    }
+    if length == -EAGAIN { return nil }
+    let count = Int(try LinuxError.check(length, "read route socket"))
+    // A truncated datagram counts as lost.
+    guard count <= receiveBuffer.count else { throw LinuxError("read route socket", code: ENOBUFS) }
+    return RouteMessage.decode(receiveBuffer.span.bytes.extracting(0..<count))
   }
 }
 

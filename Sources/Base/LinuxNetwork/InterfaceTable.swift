@@ -16,7 +16,7 @@ package struct InterfaceTable: Sendable {
   private var links: [Int32: NetworkInterface] = [:]
   /// The addresses, keyed by interface index. They are stored separately because they may arrive before their link.
   private var addresses: [Int32: [AddressKey: InterfaceAddress]] = [:]
-  private var linksNotYetDumped: Set<Int32>?
+  private var linksNotYetDumped: Set<Int32> = []
   private var addressesNotYetDumped: [Int32: Set<AddressKey>] = [:]
 
   /// Identifies an address entry. The kernel keeps one entry for each pair of address and prefix length.
@@ -46,7 +46,7 @@ package struct InterfaceTable: Sendable {
   package mutating func apply(_ message: RouteMessage.Body) -> Change? {
     switch message {
     case .link(let link):
-      linksNotYetDumped?.remove(link.index)
+      linksNotYetDumped.remove(link.index)
       guard links[link.index] != link else { return nil }
       links[link.index] = link
       return interface(index: link.index).map(Change.updated)
@@ -77,10 +77,7 @@ package struct InterfaceTable: Sendable {
 
   /// Removes everything that the dump did not contain.
   package mutating func endDump() -> [Change] {
-    var changes: [Change] = []
-    for index in (linksNotYetDumped ?? []).sorted() {
-      if let change = apply(.linkRemoved(index: index)) { changes.append(change) }
-    }
+    var changes = linksNotYetDumped.sorted().compactMap { apply(.linkRemoved(index: $0)) }
     for (index, keys) in addressesNotYetDumped.sorted(by: { $0.key < $1.key }) {
       for key in keys.sorted() {
         let removal = RouteMessage.Body.addressRemoved(
@@ -88,7 +85,7 @@ package struct InterfaceTable: Sendable {
         if let change = apply(removal) { changes.append(change) }
       }
     }
-    linksNotYetDumped = nil
+    linksNotYetDumped = []
     addressesNotYetDumped = [:]
     return changes
   }

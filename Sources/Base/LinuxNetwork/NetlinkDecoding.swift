@@ -89,7 +89,28 @@ extension RawSpan {
     _ path: any RawRepresentable<UInt32>..., from offset: Int = 0
   ) -> Range<Int>? { attribute(path, from: offset) }
 
-  func attribute(_ path: [any RawRepresentable<UInt32>], from offset: Int) -> Range<Int>? {
+  /// Returns a copy of the value at a path of nested attributes.
+  func value(_ path: any RawRepresentable<UInt32>..., from offset: Int = 0) -> [UInt8]? {
+    attribute(path, from: offset).map { extracting($0).byteArray }
+  }
+
+  /// Returns the NUL-terminated string at a path of nested attributes.
+  func string(_ path: any RawRepresentable<UInt32>..., from offset: Int = 0) -> String? {
+    attribute(path, from: offset).map { extracting($0).nulTerminatedString }
+  }
+
+  /// Returns the 8-bit value at a path of nested attributes.
+  func uint8(_ path: any RawRepresentable<UInt32>..., from offset: Int = 0) -> UInt8? {
+    attribute(path, from: offset).flatMap { extracting($0).byte(at: 0) }
+  }
+
+  /// Returns the big-endian 32-bit value at a path of nested attributes.
+  func uint32(_ path: any RawRepresentable<UInt32>..., from offset: Int = 0) -> UInt32? {
+    attribute(path, from: offset).flatMap { extracting($0).hostUInt32(at: 0) }
+      .map { UInt32(bigEndian: $0) }
+  }
+
+  private func attribute(_ path: [any RawRepresentable<UInt32>], from offset: Int) -> Range<Int>? {
     guard offset <= byteCount else { return nil }
     var range = offset..<byteCount
     for type in path {

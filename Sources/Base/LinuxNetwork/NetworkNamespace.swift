@@ -21,7 +21,7 @@ package struct NetworkNamespace: Hashable, Sendable {
   /// Moves the calling thread into the namespace permanently.
   func enter() throws(LinuxError) {
     let file = try OwnedDescriptor(cln_open_namespace(path), "open namespace \(path)")
-    _ = try LinuxError.check(
+    try LinuxError.check(
       cln_set_namespace(file.rawValue, Int32(CLN_NAMESPACE_NETWORK.rawValue)),
       "enter namespace \(path)")
   }

@@ -13,9 +13,7 @@ package struct NetworkNeighbor: Hashable, Sendable {
   package static func all() throws(LinuxError) -> [NetworkNeighbor] {
     let socket = try OwnedDescriptor(cln_route_socket(0), "open route socket")
     let request = RouteRequest.neighbors.encode(sequence: 1)
-    _ = try LinuxError.check(
-      cln_route_send(socket.rawValue, request, UInt32(request.count)),
-      "send route request")
+    try socket.sendNetlink(request, operation: "send route request")
     var neighbors: [NetworkNeighbor] = []
     var buffer = [UInt8](repeating: 0, count: 1 << 16)
     while true {

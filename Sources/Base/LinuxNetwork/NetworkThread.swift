@@ -49,7 +49,7 @@ package enum NetworkThread {
   /// Gives the calling thread real-time priority. Use it only for threads that are mostly idle, because a busy thread
   /// would starve all others. Requires SYS_NICE.
   package static func requestRealTimeScheduling() throws(LinuxError) {
-    _ = try LinuxError.check(cln_request_real_time(), "request real-time scheduling")
+    try LinuxError.check(cln_request_real_time(), "request real-time scheduling")
   }
 }
 

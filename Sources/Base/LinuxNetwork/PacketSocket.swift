@@ -25,11 +25,7 @@ package struct PacketSocket: ~Copyable, Sendable {
 
   /// Reads as many pending frames as fit in the batch. The batch is empty if none are pending.
   package func receive(into batch: inout ReceivedFrames) throws(LinuxError) {
-    do {
-      try batch.fill(from: socket.rawValue)
-    } catch {
-      guard error.isWouldBlock else { throw error }
-    }
+    try batch.fill(from: descriptor)
   }
 
   /// Sends frames in order and returns the number that the kernel accepted. It accepts fewer when the interface's queue

@@ -11,8 +11,7 @@ package struct Poller: ~Copyable {
   /// Reports `token` for as long as the descriptor is readable. The caller must remove the descriptor before closing
   /// it.
   package func add(_ descriptor: Int32, token: UInt64) throws(LinuxError) {
-    _ = try LinuxError.check(
-      cln_poller_add(epoll.rawValue, descriptor, token), "add to poller")
+    try LinuxError.check(cln_poller_add(epoll.rawValue, descriptor, token), "add to poller")
   }
 
   package func remove(_ descriptor: Int32) {

@@ -51,10 +51,7 @@ package struct ReceivedDatagrams: ~Copyable {
     let received = cln_receive_datagrams(
       socket, &payloadStorage, UInt32(Self.maximumDatagramLength), &datagramInfos,
       UInt32(Self.capacity))
-    do throws(LinuxError) {
-      count = Int(try LinuxError.check(received, "receive datagrams"))
-    } catch {
-      guard error.isWouldBlock else { throw error }
-    }
+    if received == -EAGAIN { return }
+    count = Int(try LinuxError.check(received, "receive datagrams"))
   }
 }

@@ -20,9 +20,7 @@ package struct RouteLookup: Hashable, Sendable {
   ) throws(LinuxError) {
     let socket = try OwnedDescriptor(cln_route_socket(0), "open route socket")
     let request = Self.encodeRequest(to: destination, from: source, device: device)
-    _ = try LinuxError.check(
-      cln_route_send(socket.rawValue, request, UInt32(request.count)),
-      "send route request")
+    try socket.sendNetlink(request, operation: "send route request")
     var buffer = [UInt8](repeating: 0, count: 1 << 13)
     let length = cln_route_receive(socket.rawValue, &buffer, UInt32(buffer.count))
     let count = min(Int(try LinuxError.check(length, "read route")), buffer.count)
@@ -35,29 +33,19 @@ package struct RouteLookup: Hashable, Sendable {
   {
     var attributes: [UInt8] = []
     func add(_ type: rtattr_type_t, _ value: [UInt8]) {
-      append(UInt16(4 + value.count), to: &attributes)
-      append(UInt16(type.rawValue), to: &attributes)
+      attributes.append(hostOrder: UInt16(4 + value.count))
+      attributes.append(hostOrder: UInt16(type.rawValue))
       // Addresses and indexes are multiples of 4 bytes, so no padding is needed.
       attributes += value
     }
     add(RTA_DST, destination.bytes)
     if let source { add(RTA_SRC, source.bytes) }
     if let device { add(RTA_OIF, withUnsafeBytes(of: device) { Array($0) }) }
-    var bytes: [UInt8] = []
-    append(UInt32(16 + 12 + attributes.count), to: &bytes)
-    append(UInt16(RTM_GETROUTE), to: &bytes)
-    append(UInt16(NLM_F_REQUEST), to: &bytes)
-    append(UInt32(1), to: &bytes)
-    append(UInt32(0), to: &bytes)
     let width = UInt8(destination.family.bitWidth)
     // Set the family (AF_INET or AF_INET6) and the destination and source prefix lengths. The other fields are zero.
-    bytes += [destination.family == .ipv4 ? 2 : 10, width, source == nil ? 0 : width]
-    bytes += Array(repeating: 0, count: 9)
-    return bytes + attributes
-  }
-
-  private static func append(_ value: some FixedWidthInteger, to bytes: inout [UInt8]) {
-    withUnsafeBytes(of: value) { bytes.append(contentsOf: $0) }
+    let fields: [UInt8] = [destination.family == .ipv4 ? 2 : 10, width, source == nil ? 0 : width]
+    let payload = fields + [UInt8](repeating: 0, count: 9) + attributes
+    return NetlinkHeader.encodeRequest(type: RTM_GETROUTE, flags: 0, sequence: 1, payload: payload)
   }
 
   /// Decodes the kernel's response.

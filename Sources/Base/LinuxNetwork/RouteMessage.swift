@@ -32,39 +32,29 @@ package struct RouteMessage: Hashable, Sendable {
     NetlinkHeader.decodeAll(in: datagram).map { header in
       RouteMessage(
         sequence: header.sequence, isDumpInterrupted: header.flags & UInt16(NLM_F_DUMP_INTR) != 0,
-        body: Body(type: header.type, payload: datagram.extracting(header.payloadRange)))
+        body: .decode(type: header.type, payload: datagram.extracting(header.payloadRange))
+          ?? .other(type: header.type))
     }
   }
 }
 
 extension RouteMessage.Body {
-  fileprivate init(type: UInt16, payload: RawSpan) {
+  /// Decodes the payload of a message. Returns nil if the type is unknown or the payload is malformed or irrelevant.
+  fileprivate static func decode(type: UInt16, payload: RawSpan) -> Self? {
     switch Int(type) {
-    case Int(NLMSG_DONE):
-      self = .done
+    case Int(NLMSG_DONE): .done
     case Int(NLMSG_ERROR):
       // struct nlmsgerr: a negative errno or 0, then the header of the request.
-      let code = Int32(truncatingIfNeeded: payload.hostUInt32(at: 0) ?? 0)
-      self = .acknowledgment(code: 0 &- code)
-    case RTM_NEWLINK:
-      self = Self.link(payload).map(Self.link) ?? .other(type: type)
-    case RTM_DELLINK:
-      self =
-        Self.decodeLinkHeader(payload).map { .linkRemoved(index: $0.index) } ?? .other(type: type)
-    case RTM_NEWADDR:
-      self =
-        Self.address(payload).map { .address($0.address, interface: $0.interface) }
-        ?? .other(type: type)
+      .acknowledgment(code: 0 &- Int32(truncatingIfNeeded: payload.hostUInt32(at: 0) ?? 0))
+    case RTM_NEWLINK: decodeLink(payload).map(Self.link)
+    case RTM_DELLINK: decodeLinkHeader(payload).map { .linkRemoved(index: $0.index) }
+    case RTM_NEWADDR: decodeAddress(payload).map { .address($0.address, interface: $0.interface) }
     case RTM_DELADDR:
-      self =
-        Self.address(payload).map {
-          .addressRemoved(
-            $0.address.address, prefixLength: $0.address.prefixLength, interface: $0.interface)
-        } ?? .other(type: type)
-    case RTM_NEWNEIGH:
-      self = Self.neighbor(payload).map(Self.neighbor) ?? .other(type: type)
-    default:
-      self = .other(type: type)
+      decodeAddress(payload).map { entry, interface in
+        .addressRemoved(entry.address, prefixLength: entry.prefixLength, interface: interface)
+      }
+    case RTM_NEWNEIGH: decodeNeighbor(payload).map(Self.neighbor)
+    default: nil
     }
   }
 
@@ -79,7 +69,7 @@ extension RouteMessage.Body {
     return (Int32(truncatingIfNeeded: index), flags)
   }
 
-  private static func link(_ payload: RawSpan) -> NetworkInterface? {
+  private static func decodeLink(_ payload: RawSpan) -> NetworkInterface? {
     let attributes = NetlinkAttributes(payload, from: 16)
     // Wireless events reuse RTM_NEWLINK and leave most attributes out.
     guard let header = decodeLinkHeader(payload), attributes[IFLA_WIRELESS] == nil,
@@ -110,7 +100,7 @@ extension RouteMessage.Body {
   }
 
   /// Decodes a struct ifaddrmsg: family (1 byte), prefix length (1), flags (1), scope (1) and interface index (4).
-  private static func address(
+  private static func decodeAddress(
     _ payload: RawSpan
   ) -> (address: InterfaceAddress, interface: Int32)? {
     guard payload.byteCount >= 8, let family = payload.byte(at: 0),
@@ -135,7 +125,7 @@ extension RouteMessage.Body {
   }
 
   /// Decodes a struct ndmsg: family (1 byte), padding (3), interface index (4), state (2), flags (1) and type (1).
-  private static func neighbor(_ payload: RawSpan) -> NetworkNeighbor? {
+  private static func decodeNeighbor(_ payload: RawSpan) -> NetworkNeighbor? {
     guard payload.byteCount >= 12, let interface = payload.hostUInt32(at: 4) else { return nil }
     let attributes = NetlinkAttributes(payload, from: 12)
     // Bridge FDB entries have no NDA_DST.

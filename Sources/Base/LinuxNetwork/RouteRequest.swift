@@ -17,17 +17,8 @@ package enum RouteRequest: Hashable, Sendable {
       case .addresses: (RTM_GETADDR, 8)
       case .neighbors: (RTM_GETNEIGH, 12)
       }
-    var bytes: [UInt8] = []
-    append(UInt32(16 + bodySize), to: &bytes)
-    append(UInt16(truncatingIfNeeded: type), to: &bytes)
-    append(UInt16(NLM_F_REQUEST | NLM_F_DUMP), to: &bytes)
-    append(sequence, to: &bytes)
-    append(UInt32(0), to: &bytes)
-    bytes.append(contentsOf: repeatElement(0, count: bodySize))
-    return bytes
-  }
-
-  private func append(_ value: some FixedWidthInteger, to bytes: inout [UInt8]) {
-    withUnsafeBytes(of: value) { bytes.append(contentsOf: $0) }
+    return NetlinkHeader.encodeRequest(
+      type: type, flags: NLM_F_DUMP, sequence: sequence,
+      payload: Array(repeating: 0, count: bodySize))
   }
 }

@@ -8,11 +8,10 @@ struct RouterDiscoverySocket: ~Copyable {
 
   init(_ interface: NetworkInterface) throws(LinuxError) {
     let socket = try OwnedDescriptor(cln_icmpv6_socket(), "open ICMPv6 socket")
-    _ = try LinuxError.check(
+    try LinuxError.check(
       cln_bind_to_device(socket.rawValue, interface.name), "bind to interface \(interface.name)")
-    _ = try LinuxError.check(
-      cln_receive_details(socket.rawValue), "enable TTL and interface reporting")
-    _ = try LinuxError.check(
+    try LinuxError.check(cln_receive_details(socket.rawValue), "enable TTL and interface reporting")
+    try LinuxError.check(
       cln_use_router_discovery(socket.rawValue, interface.index),
       "join all-routers group on \(interface.name)")
     self.socket = socket
@@ -28,7 +27,7 @@ struct RouterDiscoverySocket: ~Copyable {
       .v6(IPv6Address(rawValue: 0xff02 << 112 | group)), port: 0, scopeID: interface.index
     ).cAddress
     let bytes = message.encode(macAddress: interface.macAddress)
-    _ = try LinuxError.check(
+    try LinuxError.check(
       cln_send_datagram(descriptor, &destination, bytes, UInt32(bytes.count)),
       "send router \(message) on \(interface.name)")
   }

@@ -49,7 +49,7 @@ package enum TCPMD5Signature {
     _ key: [UInt8], for peers: Peers, on descriptor: Int32, operation: String
   ) throws(LinuxError) {
     var address = TransportAddress(peers.block.address, port: 0).cAddress
-    _ = try LinuxError.check(
+    try LinuxError.check(
       cln_set_tcp_key(
         descriptor, &address, UInt8(truncatingIfNeeded: peers.block.prefixLength),
         UInt32(bitPattern: peers.vrfIndex), key, UInt32(key.count)), operation)

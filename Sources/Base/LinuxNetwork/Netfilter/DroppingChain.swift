@@ -17,18 +17,18 @@ package struct DroppingChain: Hashable, Sendable {
     // enum nfproto
     let families: [UInt8: String] = [1: "inet", 2: "ip", 10: "ip6"]
     guard let family = payload.byte(at: 0).flatMap({ families[$0] }),
-      let table = payload.attribute(table, from: 4),
-      let chain = payload.attribute(chain, from: 4)
+      let table = payload.string(table, from: 4),
+      let chain = payload.string(chain, from: 4)
     else { return nil }
-    self.table = payload.extracting(table).nulTerminatedString
-    name = payload.extracting(chain).nulTerminatedString
-    description = "\(family) \(self.table) \(name)"
+    self.table = table
+    name = chain
+    description = "\(family) \(table) \(name)"
   }
 
   /// Decodes a chain. Returns nil unless it hooks into prerouting or forward and its policy is drop.
   init?(chain payload: RawSpan) {
-    guard let policy = payload.uint32(NFTA_CHAIN_POLICY), policy == 0,
-      let hook = payload.uint32(NFTA_CHAIN_HOOK, NFTA_HOOK_HOOKNUM), hook == 0 || hook == 2
+    guard let policy = payload.uint32(NFTA_CHAIN_POLICY, from: 4), policy == 0,
+      let hook = payload.uint32(NFTA_CHAIN_HOOK, NFTA_HOOK_HOOKNUM, from: 4), hook == 0 || hook == 2
     else { return nil }
     self.init(payload, table: NFTA_CHAIN_TABLE, chain: NFTA_CHAIN_NAME)
   }
@@ -42,39 +42,24 @@ package struct DroppingChain: Hashable, Sendable {
     for range in NetlinkAttributes(list, from: 0).valueRanges(ofType: Int(NFTA_LIST_ELEM.rawValue))
     {
       let expression = list.extracting(range)
-      guard let name = expression.attribute(NFTA_EXPR_NAME) else { continue }
-      switch expression.extracting(name).nulTerminatedString {
+      switch expression.string(NFTA_EXPR_NAME) {
       case "cmp":
-        guard let value = expression.attribute(NFTA_EXPR_DATA, NFTA_CMP_DATA, NFTA_DATA_VALUE)
-        else {
-          continue
+        if let value = expression.value(NFTA_EXPR_DATA, NFTA_CMP_DATA, NFTA_DATA_VALUE) {
+          matchedValues.append(value)
         }
-        matchedValues.append(expression.extracting(value).byteArray)
       case "immediate":
         let verdict = expression.uint32(
-          NFTA_EXPR_DATA, NFTA_IMMEDIATE_DATA, NFTA_DATA_VERDICT, NFTA_VERDICT_CODE, from: 0)
+          NFTA_EXPR_DATA, NFTA_IMMEDIATE_DATA, NFTA_DATA_VERDICT, NFTA_VERDICT_CODE)
         if verdict == 0 { drops = true }
       case "reject": drops = true
       case "target":
         // An iptables target.
-        let target = expression.attribute(NFTA_EXPR_DATA, NFTA_TARGET_NAME)
-        if let target, expression.extracting(target).nulTerminatedString == "REJECT" {
-          drops = true
-        }
+        if expression.string(NFTA_EXPR_DATA, NFTA_TARGET_NAME) == "REJECT" { drops = true }
       default: continue
       }
     }
     guard drops else { return nil }
     self.init(payload, table: NFTA_RULE_TABLE, chain: NFTA_RULE_CHAIN)
     self.matchedValues = matchedValues
-  }
-}
-
-extension RawSpan {
-  /// Returns the big-endian 32-bit value at a path of nested attributes.
-  fileprivate func uint32(_ path: any RawRepresentable<UInt32>..., from offset: Int = 4) -> UInt32?
-  {
-    attribute(path, from: offset).flatMap { extracting($0).hostUInt32(at: 0) }
-      .map { UInt32(bigEndian: $0) }
   }
 }

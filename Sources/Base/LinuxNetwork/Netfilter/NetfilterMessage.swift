@@ -48,9 +48,7 @@ extension NetfilterMessage.Body {
       self = .acknowledgment(code: 0 &- code)
     case Self.messageType(NFT_MSG_NEWGEN):
       // A 4-byte struct nfgenmsg precedes the attributes.
-      let number = payload.attribute(NFTA_GEN_ID, from: 4)
-        .flatMap { payload.extracting($0).hostUInt32(at: 0) }
-      self = number.map { .generation(UInt32(bigEndian: $0)) } ?? .other(type: type)
+      self = payload.uint32(NFTA_GEN_ID, from: 4).map(Self.generation) ?? .other(type: type)
     case Self.messageType(NFT_MSG_NEWRULE): self = .rule(DroppingChain(rule: payload))
     case Self.messageType(NFT_MSG_NEWCHAIN): self = .chain(DroppingChain(chain: payload))
     case Self.messageType(NFT_MSG_NEWSETELEM): self = .elements(Self.keys(in: payload))
@@ -71,10 +69,6 @@ extension NetfilterMessage.Body {
     guard let range = payload.attribute(NFTA_SET_ELEM_LIST_ELEMENTS, from: 4) else { return [] }
     let list = payload.extracting(range)
     return NetlinkAttributes(list, from: 0).valueRanges(ofType: Int(NFTA_LIST_ELEM.rawValue))
-      .compactMap { range in
-        let element = list.extracting(range)
-        return element.attribute(NFTA_SET_ELEM_KEY, NFTA_DATA_VALUE)
-          .map { element.extracting($0).byteArray }
-      }
+      .compactMap { list.extracting($0).value(NFTA_SET_ELEM_KEY, NFTA_DATA_VALUE) }
   }
 }

@@ -176,14 +176,10 @@ package struct NetfilterSocket: ~Copyable, Sendable {
   private func exchange(
     _ request: [UInt8], operation: String, isDump: Bool, handle: (NetfilterMessage) -> Void
   ) throws(LinuxError) {
-    _ = try LinuxError.check(
-      request.withUnsafeBytes { cln_route_send(socket.rawValue, $0.baseAddress, UInt32($0.count)) },
-      operation)
+    try socket.sendNetlink(request, operation: operation)
     var buffer = [UInt8](repeating: 0, count: 1 << 16)
     while true {
-      let length = buffer.withUnsafeMutableBytes {
-        cln_route_receive(socket.rawValue, $0.baseAddress, UInt32($0.count))
-      }
+      let length = cln_route_receive(socket.rawValue, &buffer, UInt32(buffer.count))
       if length == -EAGAIN { return }
       let count = min(Int(try LinuxError.check(length, operation)), buffer.count)
       for message in NetfilterMessage.decode(buffer.span.bytes.extracting(0..<count)) {

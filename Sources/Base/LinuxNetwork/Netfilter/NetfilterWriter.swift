@@ -16,13 +16,9 @@ struct NetfilterWriter: Sendable {
     _ attributes: (inout Self) -> Void = { _ in }
   ) {
     lastMessageOffset = bytes.count
-    appendHostOrder(UInt32(0))
-    appendHostOrder(type)
-    appendHostOrder(UInt16(truncatingIfNeeded: flags | NLM_F_REQUEST))
-    appendHostOrder(sequence)
-    appendHostOrder(UInt32(0))
-    bytes += [family, 0]
-    appendNetworkOrder(resource)
+    bytes += NetlinkHeader.encodeRequest(
+      type: Int(type), flags: flags, sequence: sequence, payload: [family, 0])
+    bytes.append(hostOrder: resource.bigEndian)
     attributes(&self)
     overwrite(UInt32(truncatingIfNeeded: bytes.count - lastMessageOffset), at: lastMessageOffset)
   }
@@ -57,8 +53,8 @@ struct NetfilterWriter: Sendable {
   mutating func writeAttribute(
     _ type: some RawRepresentable<UInt32>, _ value: some Collection<UInt8>
   ) {
-    appendHostOrder(UInt16(truncatingIfNeeded: 4 + value.count))
-    appendHostOrder(UInt16(truncatingIfNeeded: type.rawValue))
+    bytes.append(hostOrder: UInt16(truncatingIfNeeded: 4 + value.count))
+    bytes.append(hostOrder: UInt16(truncatingIfNeeded: type.rawValue))
     bytes += value
     bytes += repeatElement(0, count: -value.count & 3)
   }
@@ -77,8 +73,8 @@ struct NetfilterWriter: Sendable {
   /// Writes an attribute that contains other attributes.
   mutating func writeNested(_ type: some RawRepresentable<UInt32>, _ body: (inout Self) -> Void) {
     let start = bytes.count
-    appendHostOrder(UInt16(0))
-    appendHostOrder(UInt16(truncatingIfNeeded: type.rawValue) | UInt16(NLA_F_NESTED))
+    bytes.append(hostOrder: UInt16(0))
+    bytes.append(hostOrder: UInt16(truncatingIfNeeded: type.rawValue) | UInt16(NLA_F_NESTED))
     body(&self)
     overwrite(UInt16(truncatingIfNeeded: bytes.count - start), at: start)
   }
@@ -88,17 +84,7 @@ struct NetfilterWriter: Sendable {
     writeNested(type) { $0.writeAttribute(NFTA_DATA_VALUE, value) }
   }
 
-  private mutating func appendHostOrder(_ value: some FixedWidthInteger) {
-    withUnsafeBytes(of: value) { bytes.append(contentsOf: $0) }
-  }
-
-  private mutating func appendNetworkOrder(_ value: some FixedWidthInteger) {
-    appendHostOrder(value.bigEndian)
-  }
-
   private mutating func overwrite(_ value: some FixedWidthInteger, at offset: Int) {
-    withUnsafeBytes(of: value) { source in
-      for (index, byte) in source.enumerated() { bytes[offset + index] = byte }
-    }
+    withUnsafeBytes(of: value) { bytes.replaceSubrange(offset..<offset + $0.count, with: $0) }
   }
 }

@@ -15,19 +15,17 @@ package struct TranslatedConnection: Hashable, Sendable {
 
   /// Decodes the payload of a message. Returns nil for any other kind of entry.
   init?(_ payload: RawSpan) {
-    guard let status = payload.attribute(CTA_STATUS, from: 4),
-      let bits = payload.extracting(status).hostUInt32(at: 0),
-      UInt32(bigEndian: bits) & Self.requiredStatus == Self.requiredStatus,
-      let stateRange = payload.attribute(
-        CTA_PROTOINFO, CTA_PROTOINFO_TCP, CTA_PROTOINFO_TCP_STATE, from: 4),
-      let state = payload.extracting(stateRange).byte(at: 0), Self.openStates.contains(state),
+    guard let status = payload.uint32(CTA_STATUS, from: 4),
+      status & Self.requiredStatus == Self.requiredStatus,
+      let state = payload.uint8(CTA_PROTOINFO, CTA_PROTOINFO_TCP, CTA_PROTOINFO_TCP_STATE, from: 4),
+      Self.openStates.contains(state),
       let range = payload.attribute(CTA_TUPLE_ORIG, CTA_TUPLE_IP, from: 4)
     else { return nil }
     let tuple = payload.extracting(range)
-    guard let from = tuple.attribute(CTA_IP_V4_SRC) ?? tuple.attribute(CTA_IP_V6_SRC),
-      let to = tuple.attribute(CTA_IP_V4_DST) ?? tuple.attribute(CTA_IP_V6_DST),
-      let source = IPAddress(bytes: tuple.extracting(from).byteArray),
-      let destination = IPAddress(bytes: tuple.extracting(to).byteArray)
+    guard let from = tuple.value(CTA_IP_V4_SRC) ?? tuple.value(CTA_IP_V6_SRC),
+      let to = tuple.value(CTA_IP_V4_DST) ?? tuple.value(CTA_IP_V6_DST),
+      let source = IPAddress(bytes: from),
+      let destination = IPAddress(bytes: to)
     else { return nil }
     self.source = source
     self.destination = destination

@@ -30,34 +30,25 @@ package struct UnrepliedConnection: Hashable, Sendable {
   /// Decodes the payload of a message. Returns nil for any other kind of entry, including a TCP connection that
   /// conntrack picked up midstream.
   init?(_ payload: RawSpan) {
-    guard let status = payload.attribute(CTA_STATUS, from: 4),
-      let bits = payload.extracting(status).hostUInt32(at: 0),
-      UInt32(bigEndian: bits) & Self.excludedStatus == 0,
+    guard let status = payload.uint32(CTA_STATUS, from: 4), status & Self.excludedStatus == 0,
       let family = payload.byte(at: 0),
-      let tuple = payload.attribute(CTA_TUPLE_ORIG, from: 4),
-      let identifier = payload.attribute(CTA_ID, from: 4),
-      let destination = payload.attribute(CTA_TUPLE_ORIG, CTA_TUPLE_IP, CTA_IP_V4_DST, from: 4)
-        ?? payload.attribute(CTA_TUPLE_ORIG, CTA_TUPLE_IP, CTA_IP_V6_DST, from: 4),
+      let tuple = payload.value(CTA_TUPLE_ORIG, from: 4),
+      let identifier = payload.value(CTA_ID, from: 4),
+      let destination = payload.value(CTA_TUPLE_ORIG, CTA_TUPLE_IP, CTA_IP_V4_DST, from: 4)
+        ?? payload.value(CTA_TUPLE_ORIG, CTA_TUPLE_IP, CTA_IP_V6_DST, from: 4),
       let transport = payload.attribute(CTA_TUPLE_ORIG, CTA_TUPLE_PROTO, from: 4)
     else { return nil }
     let details = payload.extracting(transport)
-    guard
-      let number = details.attribute(CTA_PROTO_NUM)
-        .flatMap({ details.extracting($0).byte(at: 0) })
-    else { return nil }
+    guard let number = details.uint8(CTA_PROTO_NUM) else { return nil }
     if number == 6 {
-      let state = payload.attribute(
-        CTA_PROTOINFO, CTA_PROTOINFO_TCP, CTA_PROTOINFO_TCP_STATE, from: 4)
-      guard let state, payload.extracting(state).byte(at: 0) == Self.synSentState else {
-        return nil
-      }
+      let state = payload.uint8(CTA_PROTOINFO, CTA_PROTOINFO_TCP, CTA_PROTOINFO_TCP_STATE, from: 4)
+      guard state == Self.synSentState else { return nil }
     }
-
     self.family = family
-    self.tuple = payload.extracting(tuple).byteArray
-    self.identifier = payload.extracting(identifier).byteArray
-    zone = payload.attribute(CTA_ZONE, from: 4).map { payload.extracting($0).byteArray }
-    self.destination = payload.extracting(destination).byteArray
+    self.tuple = tuple
+    self.identifier = identifier
+    zone = payload.value(CTA_ZONE, from: 4)
+    self.destination = destination
     transportProtocol = number
     destinationPort = details.attribute(CTA_PROTO_DST_PORT)
       .flatMap { details.extracting($0).hostUInt16(at: 0) }
