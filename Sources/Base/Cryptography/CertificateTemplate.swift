@@ -31,18 +31,12 @@ package struct CertificateTemplate: Sendable {
 
   /// Signs the certificate with its own key.
   package func selfSigned(with key: PrivateKey) throws(CryptographyError) -> Certificate {
-    try makeCertificate(for: key, issuer: nil, signer: key)
+    try issue(for: key, issuer: nil, issuerKey: key)
   }
 
-  /// Issues a certificate for a key, signed by the CA `issuer`.
+  /// Issues a certificate for a key, signed by the CA `issuer`. If `issuer` is nil, the certificate is its own issuer.
   package func issue(
-    for subjectKey: PrivateKey, issuer: Certificate, issuerKey signer: PrivateKey
-  ) throws(CryptographyError) -> Certificate {
-    try makeCertificate(for: subjectKey, issuer: issuer, signer: signer)
-  }
-
-  private func makeCertificate(
-    for key: PrivateKey, issuer: Certificate?, signer: PrivateKey
+    for key: PrivateKey, issuer: Certificate?, issuerKey signer: PrivateKey
   ) throws(CryptographyError) -> Certificate {
     let certificate = X509_new()
     defer { X509_free(certificate) }

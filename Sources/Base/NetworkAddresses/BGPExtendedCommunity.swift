@@ -8,17 +8,12 @@ package struct BGPExtendedCommunity: Sendable, Hashable, RawRepresentable {
   }
 
   /// The sub-type of the community (RFC 4360 §4 and §5).
-  private enum Kind: UInt8, CaseIterable {
+  private enum Kind: UInt8 {
     case routeTarget = 0x02
     case siteOfOrigin = 0x03
-
-    var name: String {
-      switch self {
-      case .routeTarget: "rt"
-      case .siteOfOrigin: "soo"
-      }
-    }
   }
+
+  private static let kindsByName: [Substring: Kind] = ["rt": .routeTarget, "soo": .siteOfOrigin]
 
   /// The type of the global administrator field, which determines the sizes of both fields.
   private enum AdministratorType: UInt8 {
@@ -41,8 +36,9 @@ extension BGPExtendedCommunity {
   /// bits after an AS number up to 65535, and 16 bits otherwise.
   package init(_ text: String) throws(ParsingError) {
     let sections = text.split(separator: ":", omittingEmptySubsequences: false)
-    guard sections.count == 3, let kind = Kind.allCases.first(where: { $0.name == sections[0] })
-    else { throw ParsingError() }
+    guard sections.count == 3, let kind = Self.kindsByName[sections[0]] else {
+      throw ParsingError()
+    }
     let number: UInt32 = try Self.parseNumber(sections[2])
     if let address = IPv4Address(sections[1]) {
       try self.init(kind, .ipv4Address, address.rawValue, localAdministrator: number)

@@ -38,26 +38,22 @@ final class ScalarSeries: RenderableSeries {
       current = original
     }
   }
-
-  private func store(_ value: Double) {
-    valueBitPattern.store(value.bitPattern, ordering: .relaxed)
-  }
 }
 
 extension ScalarSeries: CounterHandler, FloatingPointCounterHandler {
   // Counters never decrease, so negative amounts and NaN are ignored.
   func increment(by amount: Int64) { if amount > 0 { add(Double(amount)) } }
-  func reset() { store(0) }
+  func reset() { set(0.0) }
 }
 
 extension ScalarSeries: MeterHandler, RecorderHandler {
   /// Adds a positive amount and ignores any other. Used by both floating-point counters and meters.
   func increment(by amount: Double) { if amount > 0 { add(amount) } }
   func decrement(by amount: Double) { if amount > 0 { add(-amount) } }
-  func set(_ value: Int64) { store(Double(value)) }
-  func set(_ value: Double) { store(value) }
-  func record(_ value: Int64) { store(Double(value)) }
-  func record(_ value: Double) { store(value) }
+  func set(_ value: Int64) { set(Double(value)) }
+  func set(_ value: Double) { valueBitPattern.store(value.bitPattern, ordering: .relaxed) }
+  func record(_ value: Int64) { set(Double(value)) }
+  func record(_ value: Double) { set(value) }
 }
 
 /// A histogram with fixed upper bounds.
