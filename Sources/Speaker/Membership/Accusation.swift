@@ -23,11 +23,8 @@ extension Accusation {
 
   func encode(into bytes: inout [UInt8]) {
     bytes.append(mapOf: 3)
-    bytes.append(text: "From")
-    bytes.append(text: accuser)
-    bytes.append(text: "Incarnation")
-    bytes.append(unsigned: incarnation)
-    bytes.append(text: "Node")
-    bytes.append(text: node)
+    bytes.append(key: "From", text: accuser)
+    bytes.append(key: "Incarnation", unsigned: incarnation)
+    bytes.append(key: "Node", text: node)
   }
 }

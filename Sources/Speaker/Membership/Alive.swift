@@ -43,21 +43,14 @@ extension Alive {
   /// - Parameter state: If not nil, encodes a row of a ``PushPull``, which adds `State` and renames `Node` to `Name`.
   func encode(into bytes: inout [UInt8], asRowWith state: MemberState? = nil) {
     bytes.append(mapOf: state == nil ? 6 : 7)
-    bytes.append(text: "Addr")
-    bytes.append(raw: address.bytes)
-    bytes.append(text: "Incarnation")
-    bytes.append(unsigned: incarnation)
-    bytes.append(text: "Meta")
-    bytes.append(raw: metadata)
-    bytes.append(text: state == nil ? "Node" : "Name")
-    bytes.append(text: node)
-    bytes.append(text: "Port")
-    bytes.append(unsigned: UInt32(address.port))
+    bytes.append(key: "Addr", raw: address.bytes)
+    bytes.append(key: "Incarnation", unsigned: incarnation)
+    bytes.append(key: "Meta", raw: metadata)
+    bytes.append(key: state == nil ? "Node" : "Name", text: node)
+    bytes.append(key: "Port", unsigned: UInt32(address.port))
     if let state {
-      bytes.append(text: "State")
-      bytes.append(signed: state.rawValue)
+      bytes.append(key: "State", signed: state.rawValue)
     }
-    bytes.append(text: "Vsn")
-    bytes.append(raw: versions?.bytes)
+    bytes.append(key: "Vsn", raw: versions?.bytes)
   }
 }

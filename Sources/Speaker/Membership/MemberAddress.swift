@@ -25,13 +25,7 @@ package struct MemberAddress: Sendable {
 
   /// The wire form of the IP address: 4 or 16 bytes.
   package var bytes: [UInt8] {
-    var bytes: [UInt8] = []
-    if isFourByteForm {
-      bytes.append(network: UInt32(truncatingIfNeeded: ipValue))
-    } else {
-      bytes.append(network: ipValue)
-    }
-    return bytes
+    withUnsafeBytes(of: ipValue.bigEndian) { Array($0.suffix(isFourByteForm ? 4 : 16)) }
   }
 
   /// The IP address bytes to use with sockets. An IPv4 address has 4 bytes, even if it was received in IPv4-mapped

@@ -52,11 +52,7 @@ extension MembershipStateMachine {
       for command in commands {
         switch command {
         case .sendHeartbeat(let address): sendHeartbeat(to: address, &context)
-        case .probeKernel(let number, let address):
-          context.append(.probeKernel(KernelProbeID(number: number), at: address))
-        case .probeLink(let number, let address):
-          context.append(
-            .probeKernel(KernelProbeID(number: number, linkAddress: address), at: address))
+        case .probeKernel(let id, let address): context.append(.probeKernel(id, at: address))
         case .resendSuspicion(let member): resendSuspicion(to: member, &context)
         case .ping(let member):
           let ping = Ping(

@@ -45,11 +45,10 @@ extension MembershipStateMachine {
     _ context: inout EventContext<some RandomNumberGenerator>
   ) {
     guard phase == .running, let peer else { return }
-    var higher = localMember.aliveMessage
-    higher.incarnation = incarnation
     var replies = [Message.alive(localMember.aliveMessage).encoded]
     if incarnation < .max {
-      higher.incarnation += 1
+      var higher = localMember.aliveMessage
+      higher.incarnation = incarnation + 1
       replies.insert(Message.alive(higher).encoded, at: 0)
     }
     send(replies, to: peer, knownAs: nil, &context)

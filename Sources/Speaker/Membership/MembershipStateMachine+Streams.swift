@@ -284,11 +284,8 @@ extension MembershipStateMachine {
     _ failure: StreamFailure, role: Stream.Role,
     _ context: inout EventContext<some RandomNumberGenerator>
   ) {
-    switch role {
-    case .pushPull(let address, isJoin: true):
-      context.report(.peerFailed(address, failure))
-      joinNextPeers(&context)
-    case .pushPull, .ping, .inbound, .finishing: break
-    }
+    guard case .pushPull(let address, isJoin: true) = role else { return }
+    context.report(.peerFailed(address, failure))
+    joinNextPeers(&context)
   }
 }

@@ -71,14 +71,11 @@ package enum Message: Hashable, Sendable {
     case .indirectPing(let ping): ping.encode(into: &bytes)
     case .ack(let sequenceNumber, let payload):
       bytes.append(mapOf: 2)
-      bytes.append(text: "Payload")
-      bytes.append(raw: payload)
-      bytes.append(text: "SeqNo")
-      bytes.append(unsigned: sequenceNumber)
+      bytes.append(key: "Payload", raw: payload)
+      bytes.append(key: "SeqNo", unsigned: sequenceNumber)
     case .nack(let sequenceNumber):
       bytes.append(mapOf: 1)
-      bytes.append(text: "SeqNo")
-      bytes.append(unsigned: sequenceNumber)
+      bytes.append(key: "SeqNo", unsigned: sequenceNumber)
     case .suspect(let accusation), .dead(let accusation): accusation.encode(into: &bytes)
     case .alive(let alive): alive.encode(into: &bytes)
     case .user(let payload): bytes.append(contentsOf: payload)
@@ -93,10 +90,8 @@ enum CompressedMessage {
     let buffer = LZW.compress(message)
     var bytes = [MessageType.compressed.rawValue]
     bytes.append(mapOf: 2)
-    bytes.append(text: "Algo")
-    bytes.append(unsigned: 0)
-    bytes.append(text: "Buf")
-    bytes.append(raw: buffer)
+    bytes.append(key: "Algo", unsigned: 0)
+    bytes.append(key: "Buf", raw: buffer)
     return bytes
   }
 

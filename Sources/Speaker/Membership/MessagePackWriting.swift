@@ -5,16 +5,21 @@ extension [UInt8] {
     Swift.withUnsafeBytes(of: value.bigEndian) { append(contentsOf: $0) }
   }
 
-  /// Appends the header of a map with at most 15 pairs.
+  /// Appends the header of a map with at most 15 pairs. The methods that take a key each append one pair.
   mutating func append(mapOf count: UInt8) {
     append(0x80 | count)
   }
 
-  mutating func append(text: String) {
-    append(raw: Array(text.utf8))
+  mutating func append(key: String, text: String) {
+    append(key: key, raw: Array(text.utf8))
   }
 
-  mutating func append(raw bytes: [UInt8]?) {
+  mutating func append(key: String, raw bytes: [UInt8]?) {
+    append(raw: Array(key.utf8))
+    append(raw: bytes)
+  }
+
+  private mutating func append(raw bytes: [UInt8]?) {
     guard let bytes else { return append(0xc0) }
     switch bytes.count {
     case ..<32: append(0xa0 | UInt8(bytes.count))
@@ -28,11 +33,13 @@ extension [UInt8] {
     append(contentsOf: bytes)
   }
 
-  mutating func append(boolean: Bool) {
+  mutating func append(key: String, boolean: Bool) {
+    append(raw: Array(key.utf8))
     append(boolean ? 0xc3 : 0xc2)
   }
 
-  mutating func append(unsigned value: UInt32) {
+  mutating func append(key: String, unsigned value: UInt32) {
+    append(raw: Array(key.utf8))
     switch value {
     case ...0x7f: append(UInt8(value))
     case ...0xff:
@@ -47,7 +54,8 @@ extension [UInt8] {
     }
   }
 
-  mutating func append(signed value: Int) {
+  mutating func append(key: String, signed value: Int) {
+    append(raw: Array(key.utf8))
     switch value {
     case -32...0x7f: append(UInt8(bitPattern: Int8(value)))
     case -0x80..<0:

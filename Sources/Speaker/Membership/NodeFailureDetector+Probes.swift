@@ -19,7 +19,8 @@ extension NodeFailureDetector {
     nodes[name]?.probe = KernelProbeState(
       number: lastProbeNumber, startTime: now, deadline: now + Self.attemptInterval,
       isRoutine: isRoutine)
-    pendingCommands.append(.probeKernel(lastProbeNumber, node.member.address))
+    pendingCommands.append(
+      .probeKernel(KernelProbeID(number: lastProbeNumber), node.member.address))
   }
 
   /// Records the sequence number of the indirect ping that accompanies an accusation.
@@ -111,11 +112,12 @@ extension NodeFailureDetector {
     probe.attemptCount += 1
     probe.deadline = now + Self.attemptInterval
     nodes[name]?.probe = probe
-    pendingCommands.append(.probeKernel(probe.number, node.member.address))
+    pendingCommands.append(.probeKernel(KernelProbeID(number: probe.number), node.member.address))
     guard probe.attemptCount > 1, !probe.isRoutine else { return }
     let links = linkAddresses[name, default: []].subtracting(probe.respondingLinks)
     // Sort to keep simulations deterministic.
-    pendingCommands += links.sorted { "\($0)" < "\($1)" }.map { .probeLink(probe.number, $0) }
+    pendingCommands += links.sorted { "\($0)" < "\($1)" }
+      .map { .probeKernel(KernelProbeID(number: probe.number, linkAddress: $0), $0) }
     escalateProbe(of: name, now: now)
   }
 

@@ -57,11 +57,10 @@ struct NodeFailureDetector: Sendable {
 
   enum Command: Hashable, Sendable {
     case sendHeartbeat(to: MemberAddress)
-    case probeKernel(UInt32, MemberAddress)
+    /// Probe a node's kernel at its gossip address or at one of its link addresses.
+    case probeKernel(KernelProbeID, MemberAddress)
     /// Ping a member, whose ack then counts as a heartbeat.
     case ping(Member)
-    /// Probe a node's kernel at one of its link addresses.
-    case probeLink(UInt32, MemberAddress)
     /// Resend the suspicion to the suspected member, so that the member can refute it.
     case resendSuspicion(Member)
     /// Notify all members that a node is unresponsive, and ask some of them to ping it.

@@ -30,10 +30,8 @@ extension Ping {
 
   func encode(into bytes: inout [UInt8]) {
     bytes.append(mapOf: origin == nil ? 2 : 5)
-    bytes.append(text: "Node")
-    bytes.append(text: node)
-    bytes.append(text: "SeqNo")
-    bytes.append(unsigned: sequenceNumber)
+    bytes.append(key: "Node", text: node)
+    bytes.append(key: "SeqNo", unsigned: sequenceNumber)
     origin?.encode(into: &bytes)
   }
 }
@@ -76,28 +74,20 @@ extension IndirectPing {
 
   func encode(into bytes: inout [UInt8]) {
     bytes.append(mapOf: origin == nil ? 5 : 8)
-    bytes.append(text: "Nack")
-    bytes.append(boolean: wantsNack)
-    bytes.append(text: "Node")
-    bytes.append(text: node)
-    bytes.append(text: "Port")
-    bytes.append(unsigned: UInt32(target.port))
-    bytes.append(text: "SeqNo")
-    bytes.append(unsigned: sequenceNumber)
+    bytes.append(key: "Nack", boolean: wantsNack)
+    bytes.append(key: "Node", text: node)
+    bytes.append(key: "Port", unsigned: UInt32(target.port))
+    bytes.append(key: "SeqNo", unsigned: sequenceNumber)
     origin?.encode(into: &bytes)
-    bytes.append(text: "Target")
-    bytes.append(raw: target.bytes)
+    bytes.append(key: "Target", raw: target.bytes)
   }
 }
 
 extension PingOrigin {
   fileprivate func encode(into bytes: inout [UInt8]) {
-    bytes.append(text: "SourceAddr")
-    bytes.append(raw: address.bytes)
-    bytes.append(text: "SourceNode")
-    bytes.append(text: node)
-    bytes.append(text: "SourcePort")
-    bytes.append(unsigned: UInt32(address.port))
+    bytes.append(key: "SourceAddr", raw: address.bytes)
+    bytes.append(key: "SourceNode", text: node)
+    bytes.append(key: "SourcePort", unsigned: UInt32(address.port))
   }
 }
 

@@ -16,12 +16,9 @@ package struct PushPull: Hashable, Sendable {
 
   func encode(into bytes: inout [UInt8]) {
     bytes.append(mapOf: 3)
-    bytes.append(text: "Join")
-    bytes.append(boolean: isJoin)
-    bytes.append(text: "Nodes")
-    bytes.append(signed: rows.count)
-    bytes.append(text: "UserStateLen")
-    bytes.append(signed: userState.count)
+    bytes.append(key: "Join", boolean: isJoin)
+    bytes.append(key: "Nodes", signed: rows.count)
+    bytes.append(key: "UserStateLen", signed: userState.count)
     for row in rows { row.alive.encode(into: &bytes, asRowWith: row.state) }
     bytes.append(contentsOf: userState)
   }

@@ -22,8 +22,7 @@ enum StreamMessage: Hashable, Sendable {
     case .error(let text):
       var bytes = [MessageType.error.rawValue]
       bytes.append(mapOf: 1)
-      bytes.append(text: "Error")
-      bytes.append(text: text)
+      bytes.append(key: "Error", text: text)
       return bytes
     }
   }

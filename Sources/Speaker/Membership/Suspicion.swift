@@ -14,7 +14,7 @@ struct Suspicion: Hashable, Sendable {
   ) {
     requiredConfirmations = expectedConfirmations
     self.minimumTimeout = minimumTimeout
-    self.maximumTimeout = expectedConfirmations > 0 ? maximumTimeout : minimumTimeout
+    self.maximumTimeout = maximumTimeout
     startTime = now
     accusers = [accuser]
   }

@@ -77,26 +77,22 @@ package final class MembershipDaemon: ServiceLifecycle.Service {
   /// Enables or disables kernel probes, which determine whether an unresponsive member's node is up. Enable them only
   /// if every member does.
   package func setKernelProbesEnabled(_ isEnabled: Bool) {
-    guard desiredState.withLock({ $0.areKernelProbesEnabled }) != isEnabled else { return }
-    updateDesiredState { $0.areKernelProbesEnabled = isEnabled }
+    updateDesiredState(\.areKernelProbesEnabled, to: isEnabled)
   }
 
   /// Sets whether a silent node is declared dead without waiting for `MemberlistParameters.unreachableTimeout`.
   package func setFastFailover(_ isEnabled: Bool) {
-    guard desiredState.withLock({ $0.isFastFailoverEnabled }) != isEnabled else { return }
-    updateDesiredState { $0.isFastFailoverEnabled = isEnabled }
+    updateDesiredState(\.isFastFailoverEnabled, to: isEnabled)
   }
 
   /// Sets whether recently dead members are contacted continuously, so that they rejoin as soon as an outage ends.
   package func setFastRejoin(_ isEnabled: Bool) {
-    guard desiredState.withLock({ $0.isFastRejoinEnabled }) != isEnabled else { return }
-    updateDesiredState { $0.isFastRejoinEnabled = isEnabled }
+    updateDesiredState(\.isFastRejoinEnabled, to: isEnabled)
   }
 
   /// Sets each member's addresses on the links where it announces. Kernel probes are also sent to these addresses.
   package func setLinkAddresses(_ addresses: [String: Set<MemberAddress>]) {
-    guard desiredState.withLock({ $0.linkAddresses }) != addresses else { return }
-    updateDesiredState { $0.linkAddresses = addresses }
+    updateDesiredState(\.linkAddresses, to: addresses)
   }
 
   /// Leaves the cluster, and returns once the leave message has spread or after one second.
@@ -141,6 +137,14 @@ package final class MembershipDaemon: ServiceLifecycle.Service {
     } onCancel: {
       loop.eventLoop.execute { loop.assumeIsolated { $0.close() } }
     }
+  }
+
+  /// Sets one property of the desired state. The event loop is not woken if the value is unchanged.
+  private func updateDesiredState<Value: Equatable & Sendable>(
+    _ property: WritableKeyPath<DesiredState, Value>, to value: Value
+  ) {
+    guard desiredState.withLock({ $0[keyPath: property] }) != value else { return }
+    updateDesiredState { $0[keyPath: property] = value }
   }
 
   /// Records a change to the desired state. The event loop applies all recorded changes together.

@@ -27,26 +27,22 @@ struct MembershipEventLogger {
     logger.info("memberlist started", metadata: ["address": "\(address)"])
   }
 
-  mutating func logSocketsClosed(now: ContinuousClock.Instant) {
+  mutating func logSocketsClosed() {
     logRateLimited(
       .warning, "the memberlist sockets were closed unexpectedly; reopening them", [:],
-      key: "sockets",
-      now: now)
+      key: "sockets")
   }
 
-  mutating func logListenFailure(_ error: MembershipError, now: ContinuousClock.Instant) {
+  mutating func logListenFailure(_ error: MembershipError) {
     logRateLimited(
       .warning, "cannot open the memberlist sockets; retrying",
-      ["reason": "\(error)"], key: "listen", now: now)
+      ["reason": "\(error)"], key: "listen")
   }
 
-  mutating func logSendFailure(
-    to address: MemberAddress, _ error: LinuxError, now: ContinuousClock.Instant
-  ) {
+  mutating func logSendFailure(to address: MemberAddress, _ error: LinuxError) {
     logRateLimited(
       .warning, "cannot send a memberlist packet",
-      ["address": "\(address)", "reason": "\(error)"], key: "send \(error.code)",
-      now: now)
+      ["address": "\(address)", "reason": "\(error)"], key: "send \(error.code)")
   }
 
   func logUnreachablePeers(_ peers: Set<MemberAddress>) {
@@ -55,7 +51,7 @@ struct MembershipEventLogger {
       metadata: ["address": "\(peers.map(\.description).sorted())"])
   }
 
-  mutating func record(_ event: MembershipStateMachine.Event, now: ContinuousClock.Instant) {
+  mutating func record(_ event: MembershipStateMachine.Event) {
     switch event {
     case .joined(let member):
       logger.info("member joined", metadata: Self.logMetadata(for: member))
@@ -74,32 +70,29 @@ struct MembershipEventLogger {
       var metadata = Self.logMetadata(for: member)
       metadata["claimed"] = "\(claimed)"
       logRateLimited(
-        .warning, "two members have the same name", metadata, key: "conflict \(member.name)",
-        now: now)
+        .warning, "two members have the same name", metadata, key: "conflict \(member.name)")
     case .refuted(let incarnation):
       logRateLimited(
         .info, "refuted a report that this member is suspect or dead",
-        ["incarnation": "\(incarnation)"], key: "refuted", now: now)
+        ["incarnation": "\(incarnation)"], key: "refuted")
     case .reachableOnlyOverTCP(let member):
       logRateLimited(
         .warning,
         "a member responds over TCP but not UDP; check that the firewall allows UDP on the memberlist port",
-        Self.logMetadata(for: member), key: "streams \(member.name)", now: now)
+        Self.logMetadata(for: member), key: "streams \(member.name)")
     case .stalled(let duration):
-      logRateLimited(
-        .warning, "this process stalled", ["duration": "\(duration)"], key: "paused",
-        now: now)
+      logRateLimited(.warning, "this process stalled", ["duration": "\(duration)"], key: "paused")
     case .peerJoined(let address):
       logger.debug(
         "synchronized the member list with a peer", metadata: ["address": "\(address)"])
     case .peerFailed(let address, let failure):
-      logJoinFailure(address, failure, now: now)
+      logJoinFailure(address, failure)
     case .ignored(let reason, let sender):
       var metadata: Logger.Metadata = ["reason": "\(reason.logDescription)"]
       metadata["address"] = sender.map { "\($0)" }
       logRateLimited(
         reason.isExpected ? .debug : .warning, "ignored a message from a peer", metadata,
-        key: "ignored \(reason.metricLabel)", now: now)
+        key: "ignored \(reason.metricLabel)")
     case .hasLeft: logger.info("left the memberlist cluster")
     }
   }
@@ -125,8 +118,7 @@ struct MembershipEventLogger {
   }
 
   private mutating func logJoinFailure(
-    _ address: MemberAddress, _ failure: MembershipStateMachine.StreamFailure,
-    now: ContinuousClock.Instant
+    _ address: MemberAddress, _ failure: MembershipStateMachine.StreamFailure
   ) {
     let metadata: Logger.Metadata = ["address": "\(address)", "reason": "\(failure)"]
     switch failure {
@@ -139,19 +131,17 @@ struct MembershipEventLogger {
     case .rejected, .undecodable, .unexpectedMessage, .incompatible:
       logRateLimited(
         .warning, "cannot join the memberlist cluster; check that all speakers use the same key",
-        metadata,
-        key: "join \(address)", now: now)
+        metadata, key: "join \(address)")
     }
   }
 
   private mutating func logRateLimited(
-    _ level: Logger.Level, _ message: Logger.Message, _ metadata: Logger.Metadata, key: String,
-    now: ContinuousClock.Instant
+    _ level: Logger.Level, _ message: Logger.Message, _ metadata: Logger.Metadata, key: String
   ) {
     guard rateLimits[key] != nil || rateLimits.count < Self.maximumRateLimitKeys else { return }
     var state = rateLimits[key] ?? RateLimitState()
     defer { rateLimits[key] = state }
-    guard state.limiter.tryAcquire(at: now) else {
+    guard state.limiter.tryAcquire(at: .now) else {
       state.suppressedCount += 1
       return
     }

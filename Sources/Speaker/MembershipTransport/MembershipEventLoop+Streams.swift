@@ -92,21 +92,18 @@ final class StreamHandler: ChannelInboundHandler {
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     let bytes = Array(unwrapInboundIn(data).readableBytesView)
-    let stream = stream
-    loop.assumeIsolated { $0.handleStreamData(bytes, on: stream) }
+    loop.assumeIsolated { [stream] in $0.handleStreamData(bytes, on: stream) }
   }
 
   func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
     guard case .inputClosed? = event as? ChannelEvent else {
       return context.fireUserInboundEventTriggered(event)
     }
-    let stream = stream
-    loop.assumeIsolated { $0.inputClosed(stream) }
+    loop.assumeIsolated { [stream] in $0.inputClosed(stream) }
   }
 
   func channelInactive(context: ChannelHandlerContext) {
-    let stream = stream
-    loop.assumeIsolated { $0.streamEnded(stream) }
+    loop.assumeIsolated { [stream] in $0.streamEnded(stream) }
   }
 
   func errorCaught(context: ChannelHandlerContext, error: any Error) {
@@ -133,7 +130,6 @@ final class DatagramReceiver: ChannelInboundHandler {
 
   /// Counts the error without closing the socket, because it affects only one datagram.
   func errorCaught(context: ChannelHandlerContext, error: any Error) {
-    let loop = loop
     loop.assumeIsolated { $0.metrics.recordSendFailure() }
   }
 }

@@ -113,7 +113,7 @@ actor MembershipEventLoop {
         self.sockets = nil
         failures = 1
         metrics.recordSocketLoss()
-        eventLogger.logSocketsClosed(now: .now)
+        eventLogger.logSocketsClosed()
       }
       let delay = backoff.delay(afterFailures: failures, using: &generator)
       reopenTimer = eventLoop.scheduleTask(in: TimeAmount(delay)) {}
@@ -126,7 +126,7 @@ actor MembershipEventLoop {
         eventLogger.logStarted(at: sockets.advertisedMemberAddress)
       } catch {
         failures += 1
-        eventLogger.logListenFailure(error, now: .now)
+        eventLogger.logListenFailure(error)
       }
     }
   }
@@ -295,12 +295,12 @@ actor MembershipEventLoop {
     } catch {
       // The protocol tolerates lost datagrams.
       metrics.recordSendFailure()
-      eventLogger.logSendFailure(to: address, error, now: .now)
+      eventLogger.logSendFailure(to: address, error)
     }
   }
 
   private func handle(_ event: MembershipStateMachine.Event) {
-    eventLogger.record(event, now: .now)
+    eventLogger.record(event)
     lastSeenTracker.record(event, now: .now)
     switch event {
     case .joined, .updated, .left, .suspected, .refuted, .stalled, .nodeHealthChanged:
@@ -339,11 +339,8 @@ actor MembershipEventLoop {
     view.members = stateMachine.members.sorted { $0.name < $1.name }
     view.nodeHealth = stateMachine.nodeHealth
     view.metadataOfDepartedMembers = stateMachine.metadataOfDepartedMembers
-    view.lastSeen = lastSeenTracker.pruneAndEstimateLastSeen(of: view.members).merging(
-      view.deadNodes
-    ) {
-      max($0, $1)
-    }
+    view.lastSeen = lastSeenTracker.pruneAndEstimateLastSeen(of: view.members)
+      .merging(view.deadNodes, uniquingKeysWith: max)
     view.unreachablePeers = unreachablePeers
     view.isInitialJoinComplete = initialJoin.isComplete
     view.healthScore = stateMachine.healthScore

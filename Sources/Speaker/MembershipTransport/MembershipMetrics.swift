@@ -36,10 +36,7 @@ package struct MembershipMetrics: Sendable {
     streamsRejected = counter("streams_refused")
     joinFailures = counter("join_failures")
     socketLosses = counter("socket_losses")
-    members.record(0)
-    healthScore.record(0)
-    openStreams.record(0)
-    unreachablePeers.record(0)
+    for gauge in [members, healthScore, openStreams, unreachablePeers] { gauge.record(0) }
   }
 
   func record(_ view: MembershipView) {
