@@ -189,18 +189,11 @@ package struct BFDStateMachine: Sendable {
   private func slot(
     of packet: ControlPacket, _ metadata: PacketMetadata
   ) throws(DropReason) -> Int {
-    if packet.yourDiscr != 0 {
-      guard let slot = slotsByDiscriminator[packet.yourDiscr],
-        session(inSlot: slot, matches: metadata)
-      else {
-        throw .noSession
-      }
-      return slot
-    }
-    let candidates = slotsByPeer[metadata.source] ?? []
-    guard let slot = candidates.first(where: { session(inSlot: $0, matches: metadata) }) else {
-      throw .noSession
-    }
+    let slot =
+      packet.yourDiscr != 0
+      ? slotsByDiscriminator[packet.yourDiscr]
+      : slotsByPeer[metadata.source]?.first { session(inSlot: $0, matches: metadata) }
+    guard let slot, session(inSlot: slot, matches: metadata) else { throw .noSession }
     return slot
   }
 

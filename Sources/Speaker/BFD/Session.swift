@@ -199,7 +199,7 @@ struct Session: Sendable {
     let oldState = sessionState
     if reason == .detectionTimeExpired {
       remote = Remote()
-      timing.cancelPoll()
+      timing.endPoll()
       detectionDeadline = nil
     }
     if oldState != .down { enter(.down, diagnostic: diagnostic, now: now) }
@@ -303,7 +303,7 @@ struct Session: Sendable {
     sessionState = .adminDown
     localDiag = .administrativelyDown
     stateChangedAt = now
-    timing.cancelPoll()
+    timing.endPoll()
     timing.nextTransmission = remainingAdminDownPackets > 0 ? now : nil
     detectionDeadline = nil
     echoTiming.reschedule(interval: nil, now: now)

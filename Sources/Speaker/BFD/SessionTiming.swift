@@ -55,19 +55,14 @@ struct SessionTiming: Hashable, Sendable {
   /// Handles a packet with the Final bit. If no poll is in progress, it is a late response and is ignored.
   mutating func completePoll() {
     switch pollState {
-    case .idle:
-      break
-    case .active:
-      pollState = .idle
-      transmitInterval = desiredMinTxInterval
-      receiveInterval = requiredMinRxInterval
-    case .outdated:
-      pollState = .active
+    case .idle: break
+    case .active: endPoll()
+    case .outdated: pollState = .active
     }
   }
 
-  /// Abandons the poll sequence when the peer times out or the session shuts down.
-  mutating func cancelPoll() {
+  /// Ends the poll sequence and puts the advertised intervals into effect.
+  mutating func endPoll() {
     pollState = .idle
     transmitInterval = desiredMinTxInterval
     receiveInterval = requiredMinRxInterval

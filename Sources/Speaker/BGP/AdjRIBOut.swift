@@ -51,10 +51,7 @@ struct AdjRIBOut: Sendable {
   }
 
   var usedAttributes: Set<RouteTable.AttributesID> {
-    Set(
-      prefixStates.lazy.map(\.advertisedID).filter { $0 != 0 && $0 != Self.resendMarker }.map {
-        $0 - 1
-      })
+    Set(prefixStates.indices.lazy.compactMap { attributes(of: Slot($0)) })
   }
 
   // MARK: Dirty prefixes

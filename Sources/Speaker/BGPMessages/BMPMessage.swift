@@ -83,7 +83,8 @@ extension BMPMessage {
       body.append(type: 2, text: systemName)
     case .peerUp(let peer, let info):
       peer.encode(isAdjRIBOut: false, into: &body)
-      body.append(paddedAddress: info.localAddress)
+      // The address field has 16 bytes. An IPv4 address is padded with leading zeros.
+      body.append(bigEndian: info.localAddress.number)
       body.append(bigEndian: info.localPort)
       body.append(bigEndian: info.remotePort)
       body += info.sentOpen + info.receivedOpen
@@ -144,7 +145,8 @@ extension BMPMessage.PerPeerHeader {
     // Peer type 0 is a global instance peer, which has no distinguisher.
     bytes += [0, flags]
     bytes.append(bigEndian: UInt64(0))
-    bytes.append(paddedAddress: address)
+    // The address field has 16 bytes. An IPv4 address is padded with leading zeros.
+    bytes.append(bigEndian: address.number)
     bytes.append(bigEndian: asNumber.rawValue)
     bytes.append(bigEndian: identifier.rawValue)
     bytes.append(bigEndian: UInt32(truncatingIfNeeded: time.components.seconds))
@@ -154,16 +156,6 @@ extension BMPMessage.PerPeerHeader {
 }
 
 extension [UInt8] {
-  /// Appends an address as 16 bytes. An IPv4 address is padded with leading zeros.
-  fileprivate mutating func append(paddedAddress address: IPAddress) {
-    switch address {
-    case .v4(let address):
-      append(contentsOf: repeatElement(0, count: 12))
-      append(bigEndian: address.rawValue)
-    case .v6(let address): append(bigEndian: address.rawValue)
-    }
-  }
-
   fileprivate mutating func append(type: UInt16, text: String) {
     append(bigEndian: type)
     append(bigEndian: UInt16(truncatingIfNeeded: text.utf8.count))

@@ -24,15 +24,11 @@ struct ByteReader {
   }
 
   mutating func readUInt32() -> UInt32? {
-    guard remainingCount >= 4 else { return nil }
-    defer { position += 4 }
-    return bytes[position..<position + 4].reduce(0) { $0 << 8 | UInt32($1) }
+    readBytes(count: 4)?.reduce(0) { $0 << 8 | UInt32($1) }
   }
 
   mutating func readUInt64() -> UInt64? {
-    guard remainingCount >= 8 else { return nil }
-    defer { position += 8 }
-    return bytes[position..<position + 8].reduce(0) { $0 << 8 | UInt64($1) }
+    readBytes(count: 8)?.reduce(0) { $0 << 8 | UInt64($1) }
   }
 
   mutating func readBytes(count: Int) -> ArraySlice<UInt8>? {

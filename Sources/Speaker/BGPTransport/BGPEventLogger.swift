@@ -3,11 +3,7 @@ import Logging
 
 /// Logs session events, using the messages and event names that appear in the MetalLB documentation.
 struct BGPEventLogger {
-  private let logger: Logger
-
-  init(logger: Logger) {
-    self.logger = logger
-  }
+  let logger: Logger
 
   func record(_ report: PeerReport) {
     var metadata: Logger.Metadata = [Key.peer: "\(report.peer)"]

@@ -107,18 +107,12 @@ extension BGPEventLoop {
   }
 
   private func scheduleStationRetry(_ error: (any Error)?) {
-    guard var bmpConnection, !isClosed else { return }
-    if bmpConnection.failureCount == 0 {
-      log.warn("cannot reach the BMP collector; retrying", error: error)
-    }
-    bmpConnection.failureCount += 1
-    bmpConnection.channel = nil
-    bmpConnection.sessions = [:]
-    bmpConnection.unsentByteCount = 0
-    self.bmpConnection = bmpConnection
+    guard let old = bmpConnection, !isClosed else { return }
+    if old.failureCount == 0 { log.warn("cannot reach the BMP collector; retrying", error: error) }
+    let failureCount = old.failureCount + 1
+    bmpConnection = BMPConnection(station: old.station, failureCount: failureCount)
     var generator = SystemRandomNumberGenerator()
-    let delay = Self.stationBackoff.delay(
-      afterFailures: bmpConnection.failureCount, using: &generator)
+    let delay = Self.stationBackoff.delay(afterFailures: failureCount, using: &generator)
     eventLoop.scheduleTask(in: TimeAmount(delay)) {
       self.assumeIsolated { $0.connectToStation() }
     }

@@ -28,7 +28,9 @@ struct BGPMetrics {
     }
     // Delete before creating, because the new series of a renamed peer has the same label as its old series.
     for (name, series) in seriesByPeer where labels[name] != series.peerLabel {
-      removeSeries(ofPeer: name)
+      seriesByPeer[name] = nil
+      for gauge in series.gauges { gauge.destroy() }
+      for counter in series.counters { counter.destroy() }
     }
     for status in statuses {
       guard let label = labels[status.name] else { continue }
@@ -81,11 +83,5 @@ struct BGPMetrics {
       series.counters[index].increment(by: value - series.lastValues[index])
       seriesByPeer[status.name]?.lastValues[index] = value
     }
-  }
-
-  private mutating func removeSeries(ofPeer name: String) {
-    guard let series = seriesByPeer.removeValue(forKey: name) else { return }
-    for gauge in series.gauges { gauge.destroy() }
-    for counter in series.counters { counter.destroy() }
   }
 }

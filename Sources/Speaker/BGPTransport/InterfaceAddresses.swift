@@ -39,8 +39,10 @@ extension PeerLink {
     from local: IPAddress, to remote: IPAddress, device: String?, _ interfaces: [NetworkInterface]
   ) {
     let own = interfaces.first { $0.addresses.contains { $0.address == local } }
+    let deviceIndex = interfaces.first { $0.name == device }?.index
     // A link-local peer is always on the same link as the session's local address.
-    if !remote.isLinkLocal, let route = Self.route(from: local, to: remote, device, interfaces),
+    if !remote.isLinkLocal,
+      let route = try? RouteLookup(to: remote, from: local, device: deviceIndex),
       let interface = interfaces.first(where: { $0.index == route.interfaceIndex })
     {
       self.init(
@@ -49,14 +51,6 @@ extension PeerLink {
     } else {
       self.init(interface: own?.name ?? "", distance: remote.isLinkLocal ? .onLink : .remote)
     }
-  }
-
-  private static func route(
-    from local: IPAddress, to remote: IPAddress, _ device: String?,
-    _ interfaces: [NetworkInterface]
-  ) -> RouteLookup? {
-    let device = device.flatMap { name in interfaces.first { $0.name == name }?.index }
-    return try? RouteLookup(to: remote, from: local, device: device)
   }
 }
 

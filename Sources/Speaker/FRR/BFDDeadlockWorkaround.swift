@@ -47,27 +47,20 @@ package struct BFDDeadlockWorkaround: Sendable {
       let key = [neighbor.vrf, neighbor.name]
       guard let session = sessionsByKey[key] else { continue }
       let isUp = session.state == .established
-      switch phases[key] ?? .waiting(since: now) {
-      case .bfdDisabled(let since):
-        guard isUp || now - since >= Self.connectTimeoutSeconds else {
-          next[key] = .bfdDisabled(since: since)
-          continue
-        }
+      let phase = phases[key] ?? .waiting(since: now)
+      switch phase {
+      case .bfdDisabled(let since) where isUp || now - since >= Self.connectTimeoutSeconds:
         commands.append([neighbor.routerLine] + neighbor.bfdLines + ["end"])
         next[key] = .waiting(since: now)
-      case .waiting(let since):
-        if isUp || session.isPathUp == true {
-          next[key] = .waiting(since: now)
-        } else if now - since < Self.disableDelaySeconds {
-          next[key] = .waiting(since: since)
-        } else {
-          let vrf = neighbor.vrf.isEmpty ? "" : "vrf \(neighbor.vrf) "
-          commands.append([
-            neighbor.routerLine, "no neighbor \(neighbor.name) bfd", "end",
-            "clear bgp \(vrf)\(neighbor.name)",
-          ])
-          next[key] = .bfdDisabled(since: now)
-        }
+      case .waiting where isUp || session.isPathUp == true: next[key] = .waiting(since: now)
+      case .waiting(let since) where now - since >= Self.disableDelaySeconds:
+        let vrf = neighbor.vrf.isEmpty ? "" : "vrf \(neighbor.vrf) "
+        commands.append([
+          neighbor.routerLine, "no neighbor \(neighbor.name) bfd", "end",
+          "clear bgp \(vrf)\(neighbor.name)",
+        ])
+        next[key] = .bfdDisabled(since: now)
+      case .bfdDisabled, .waiting: next[key] = phase
       }
     }
     phases = next

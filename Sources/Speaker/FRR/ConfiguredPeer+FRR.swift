@@ -54,31 +54,25 @@ extension ConfiguredPeer {
   func frrConflict(with others: [ConfiguredPeer]) -> FieldError? {
     for other in others where other.vrf == vrf {
       if other.endpoint == endpoint {
-        return conflictError(
-          field: "spec.peerAddress",
-          message: "\(other.source) already connects to \(frrName): remove one of the peers"
+        return FieldError(
+          .conflictingPeers, field: "spec.peerAddress",
+          "\(other.source) already connects to \(frrName): remove one of the peers"
         )
       }
       if other.myASN != myASN {
-        return conflictError(
-          field: "spec.myASN",
-          message:
-            "\(myASN) differs from \(other.myASN) in \(other.source), but FRR supports only one ASN per node and VRF: use the same value"
+        return FieldError(
+          .conflictingPeers, field: "spec.myASN",
+          "\(myASN) differs from \(other.myASN) in \(other.source), but FRR supports only one ASN per node and VRF: use the same value"
         )
       }
       if let id = routerID, let otherID = other.routerID, id != otherID {
-        return conflictError(
-          field: "spec.routerID",
-          message:
-            "\(id) differs from \(otherID) in \(other.source), but FRR supports only one router ID per node and VRF: use the same value"
+        return FieldError(
+          .conflictingPeers, field: "spec.routerID",
+          "\(id) differs from \(otherID) in \(other.source), but FRR supports only one router ID per node and VRF: use the same value"
         )
       }
     }
     return nil
-  }
-
-  private func conflictError(field: String, message text: String) -> FieldError {
-    FieldError(.conflictingPeers, field: field, text)
   }
 }
 
