@@ -89,7 +89,7 @@ extension BGPEventLoop {
     }
     bmpConnection?.channel = channel
     bmpConnection?.failureCount = 0
-    log.warn("connected to the BMP collector")
+    log.logger.info("connected to the BMP collector")
     var bytes: [UInt8] = []
     let version = station.version.isEmpty ? "" : " \(station.version)"
     BMPMessage.initiation(
