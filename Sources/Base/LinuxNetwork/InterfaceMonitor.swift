@@ -102,7 +102,7 @@ package struct InterfaceMonitor: ~Copyable {
     let length = cln_route_receive(socket.rawValue, &receiveBuffer, UInt32(receiveBuffer.count))
     if length == -EAGAIN { return nil }
     let count = Int(try LinuxError.check(length, "read route socket"))
-    // A truncated datagram counts as lost.
+    // Treat a truncated datagram as if the kernel had dropped it.
     guard count <= receiveBuffer.count else { throw LinuxError("read route socket", code: ENOBUFS) }
     return RouteMessage.decode(receiveBuffer.span.bytes.extracting(0..<count))
   }

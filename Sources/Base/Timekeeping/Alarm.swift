@@ -15,7 +15,7 @@ package final class Alarm: Sendable {
 
   package var hasFired: Bool { state.withLock(\.hasFired) }
 
-  /// Runs one step in the calling task. `interruptCurrentStep` is called when the deadline passes or the task is canceled, and
+  /// Runs one step in the calling task. `interrupt` is called when the deadline passes or the task is canceled, and
   /// must abort the step.
   package func wait<Value>(
     for step: () async throws -> Value, interrupt: @escaping @Sendable () -> Void

@@ -9,7 +9,7 @@ package struct RateLimiter: Sendable {
   private var refillTime: ContinuousClock.Instant?
 
   /// - Parameters:
-  ///   - burstSize: The number of events that may happen back to back. Values below 1 count as 1.
+  ///   - burst: The number of events that may happen back to back. Values below 1 count as 1.
   ///   - interval: The time between events after the burst.
   package init(burst: Int, interval: Duration) {
     self.interval = interval
@@ -39,7 +39,8 @@ package struct RateLimiter: Sendable {
 
 /// Allows a burst of events, and then doubles the interval with each event until the events stop for a while.
 package struct BackoffLimiter: Sendable {
-  /// Limits how fast two writers can overwrite each other's changes to an API object.
+  /// A limiter for reverting another writer's changes to an API object. It keeps the two writers from overwriting each
+  /// other in a tight loop.
   package static let repairs = BackoffLimiter(
     burstSize: 5, burstInterval: .zero, backoffRange: .seconds(1) ... .seconds(60),
     resetAfter: .seconds(300))

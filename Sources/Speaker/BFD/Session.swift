@@ -6,7 +6,7 @@
 ///     Init ── AdminDown received, or silence ─────────────────► Down
 ///
 /// The caller passes in packets and the current time, performs the resulting ``Action``s, and calls again at
-/// ``detectionDeadline``.
+/// ``deadline``.
 struct Session: Sendable {
   typealias Instant = ContinuousClock.Instant
 
@@ -16,7 +16,7 @@ struct Session: Sendable {
   private(set) var kind: SessionKind
   private(set) var sessionState = BFDSessionState.down
   private(set) var localDiag = Diagnostic.none
-  /// When `sessionState` last changed.
+  /// The time when `sessionState` last changed.
   private(set) var stateChangedAt: Instant
   private(set) var remote = Remote()
   var timing: SessionTiming
@@ -92,8 +92,9 @@ struct Session: Sendable {
 
   /// Returns whether a packet of the given kind is accepted.
   ///
-  /// A session that is down adopts the kind of its peer, because for iBGP on a shared link FRR uses single-hop and BIRD
-  /// uses multihop. The multihop end waits longer before it switches, so that two ends do not keep swapping kinds.
+  /// A session that is down switches between single-hop and multihop to match its peer, because for iBGP on a shared
+  /// link FRR uses single-hop and BIRD uses multihop. The multihop end waits longer before it switches, so that two
+  /// ends do not keep swapping kinds.
   mutating func accepts(_ arriving: SessionKind) -> Bool {
     guard arriving != kind else {
       otherKindPacketCount = 0

@@ -21,7 +21,7 @@ struct SessionTiming: Hashable, Sendable {
     case idle
     /// Packets have the Poll bit set until a packet with the Final bit arrives.
     case active
-    /// The intervals changed during the poll, so another poll must follow.
+    /// The intervals changed during the poll sequence, so another poll must follow.
     case outdated
   }
 

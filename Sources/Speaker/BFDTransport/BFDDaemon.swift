@@ -23,7 +23,7 @@ package final class BFDDaemon: Service {
     package init() {}
   }
 
-  /// How the sessions are shut down.
+  /// The way in which the daemon shuts down its sessions.
   package enum ShutdownMode: Hashable, Sendable {
     /// Each peer is sent AdminDown three times within 100 ms.
     case adminDown

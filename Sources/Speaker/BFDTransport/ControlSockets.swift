@@ -37,10 +37,10 @@ struct ControlSockets {
     var conflictingPort: UInt16?
   }
 
-  /// Why a listener could not be opened.
+  /// A failed attempt to open a listener.
   private struct ListenFailure {
     var error: LinuxError
-    /// When the port was first seen to be free after a conflict with another process.
+    /// The time when the port was first seen to be free after a conflict with another process.
     var freeSince: ContinuousClock.Instant?
   }
 

@@ -134,7 +134,7 @@ struct AdjRIBOut: Sendable {
     }
   }
 
-  /// Dequeues dirty prefixes until their messages need about `estimatedSize` bytes. Prefixes that are up to date do not count.
+  /// Dequeues dirty prefixes until their messages need about `size` bytes. Prefixes that are up to date do not count.
   ///
   /// - Parameters:
   ///   - name: The name of the peer.

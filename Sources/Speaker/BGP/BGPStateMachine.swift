@@ -209,7 +209,8 @@ package struct BGPStateMachine: Sendable {
       // Some routers do not accept a BGP session until BFD is up.
       case (.up, _): peer.connectImmediately(&context)
       case (.down, let index?): peer.closeConnection(at: index, reason: .bfdDown, &context)
-      // Send a KEEPALIVE. If the peer has lost the BGP session, it responds with a RST, which closes it immediately.
+      // Send a KEEPALIVE. If the peer has lost the BGP session, it responds with a RST, which closes the session
+      // immediately.
       case (.restarted, let index?): peer.sendKeepalive(on: index, &context)
       case (.down, nil), (.restarted, nil): break
       }

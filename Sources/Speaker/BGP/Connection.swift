@@ -28,9 +28,9 @@ struct Connection: Sendable {
   let id: ConnectionID
   let isOutgoing: Bool
   var state: State
-  /// When the connection was initiated or accepted.
+  /// The time when the connection was initiated or accepted.
   let createdAt: ContinuousClock.Instant
-  /// When the connection reached the Established state.
+  /// The time when the connection reached the Established state.
   var establishedAt: ContinuousClock.Instant?
   var addresses: ConnectionAddresses?
   var stream = MessageStream()
@@ -40,7 +40,7 @@ struct Connection: Sendable {
   var lastReceiveTime: ContinuousClock.Instant
   /// The number of bytes that the kernel has not accepted yet.
   var unsentByteCount = 0
-  /// When the kernel last accepted bytes, or when the send queue was last empty.
+  /// The time when the kernel last accepted bytes, or when the send queue was last empty.
   var lastSendTime: ContinuousClock.Instant
 
   init(

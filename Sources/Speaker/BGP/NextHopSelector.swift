@@ -34,7 +34,7 @@ package struct LocalAddress: Sendable, Hashable {
 package struct NodeAndPoolAddresses: Sendable, Hashable {
   /// The addresses in the Node object, which never move to another node.
   package var nodeAddresses: Set<IPAddress>
-  /// The ranges of Service addresses, which can be on any node.
+  /// The ranges of the address pools. An address in these ranges can move to any node.
   package var poolRanges: [AddressRange]
 
   package init(nodeAddresses: Set<IPAddress> = [], poolRanges: [AddressRange] = []) {

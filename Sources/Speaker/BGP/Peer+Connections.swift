@@ -33,7 +33,7 @@ extension Peer {
     connect(&context)
   }
 
-  /// Handles an outgoing connection that was established.
+  /// Handles the completion of the TCP handshake on an outgoing connection.
   mutating func handleConnected(
     _ connection: ConnectionID, _ addresses: ConnectionAddresses, _ context: inout BGPEventContext
   ) {

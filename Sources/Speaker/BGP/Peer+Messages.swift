@@ -189,7 +189,8 @@ extension Peer {
         connections[index].lastReceiveTime != connections[index].establishedAt
       (limit, failure) = (negotiated.holdTime, hasReceivedMessage ? .holdTimerExpired : .noResponse)
     }
-    // Received messages update `lastReceiveTime` without restarting the timer, so the hold time may not have expired yet.
+    // Received messages update `lastReceiveTime` without restarting the timer, so the hold time may not have expired
+    // yet.
     let left = limit - (context.now - connections[index].lastReceiveTime)
     guard left <= .zero else { return context.setTimer(.hold(connection), after: left) }
     closeConnection(at: index, reason: failure, &context)

@@ -10,10 +10,10 @@ struct Peer: Sendable {
   enum Timeouts {
     /// The connect timeout. The kernel retransmits a SYN after 1 s and 3 s, so a recovered peer is detected quickly.
     static let connect = Duration.seconds(5)
-    /// How long after a session is established an incoming connection still counts as a collision. The peer's SYN may
-    /// have been in flight, and the kernel retransmits a SYN after 1 s and 3 s.
+    /// The period after session establishment in which an incoming connection still counts as a collision. The peer's
+    /// SYN may have been in flight, and the kernel retransmits a SYN after 1 s and 3 s.
     static let collisionWindow = Duration.seconds(5)
-    /// How long to wait for the peer to send its OPEN first.
+    /// The time to wait for the peer to send its OPEN first.
     static let openDelay = Duration.seconds(2)
     /// The timeout for the peer's OPEN. RFC 4271 §8.2.2 suggests 4 minutes, which is too long if the peer has just
     /// failed.
@@ -36,7 +36,7 @@ struct Peer: Sendable {
   var connections: [Connection] = []
   var lastConnectionNumber: UInt32 = 0
   var rib = AdjRIBOut()
-  /// How routes are encoded for the peer. Set only while the session is Established.
+  /// The next hops and path attribute settings for the peer's routes. Set only while the session is Established.
   var export: RouteExport?
   var hasSentEndOfRIB = false
   /// Whether UPDATEs were written since the last ``PeerReport/Event/synchronized``.

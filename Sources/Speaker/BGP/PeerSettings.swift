@@ -39,7 +39,8 @@ package struct PeerSettings: Sendable, Hashable {
   package var keepaliveInterval: Duration?
   /// The delay between connection attempts. The default is 0.5 s to 1 s.
   package var connectRetryTime: Duration?
-  /// How long the peer should retain our routes while we restart (RFC 4724). Nil disables graceful restart.
+  /// The time for which the peer should retain the routes while this speaker restarts (RFC 4724). Nil disables graceful
+  /// restart.
   package var restartTime: Duration? = .seconds(45)
   /// Whether the peer may also initiate the connection. If false, only this speaker does.
   package var acceptsConnections = false

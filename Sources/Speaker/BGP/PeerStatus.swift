@@ -8,7 +8,7 @@ package struct PeerStatus: Sendable, Hashable {
   package var address: IPAddress?
   package var port: UInt16
   package var state: SessionState
-  /// When the peer entered the current state.
+  /// The time when the peer entered the current state.
   package var stateChangedAt: ContinuousClock.Instant
   /// The negotiated parameters, while the session is Established.
   package var negotiated: NegotiatedParameters?
@@ -29,12 +29,12 @@ package struct PeerStatus: Sendable, Hashable {
   /// Whether the last session or attempt failed with ``SessionFailure/noResponse``. Some peers reject connections for a
   /// while afterward.
   package var wasUnresponsive = false
-  /// When the current run of failures began, or nil while the session is up.
+  /// The time when the current run of failures began, or nil while the session is up.
   package var failingSince: ContinuousClock.Instant?
   /// Whether BFD reports the path to the peer as up. Nil unless FRR runs the session and reports a BFD state.
   package var isPathUp: Bool?
-  /// Why the peer cannot connect even though ``PeerSettings/acceptsConnections`` allows it. Nil if the peer can connect
-  /// or does not need to.
+  /// The reason why the peer cannot connect even though ``PeerSettings/acceptsConnections`` allows it. Nil if the peer
+  /// can connect, or if incoming connections are disabled.
   package var listenError: String?
   /// The number of sessions established since the peer was added.
   package var sessionCount = 0
@@ -126,7 +126,7 @@ package enum PathChange: Sendable, Hashable {
   case restarted
 }
 
-/// How the speaker closes its sessions when it shuts down.
+/// The way in which the speaker closes its sessions when it shuts down.
 package enum BGPShutdownMode: Sendable, Hashable {
   /// The process is about to restart. Peers that support graceful restart retain the routes in the meantime.
   case restart

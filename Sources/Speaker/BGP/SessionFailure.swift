@@ -39,7 +39,7 @@ package enum SessionFailure: Error, Sendable, Hashable {
   /// FRR runs the session and reported this reason.
   case reportedByFRR(String)
 
-  /// Why a connection could not be opened.
+  /// The reason why a connection could not be opened.
   package enum ConnectionError: Error, Sendable, Hashable {
     case refused
     /// The attempt timed out. If either side uses a password, a missing or mismatched password is a common cause.

@@ -20,8 +20,8 @@ package enum AttributeType: UInt8, Sendable, Hashable, CaseIterable {
   case largeCommunities = 32
 }
 
-/// How an error in an UPDATE is handled, from least to most severe (RFC 7606 §2). If there are several errors, the most
-/// severe handling applies.
+/// The ways to handle an error in an UPDATE, from least to most severe (RFC 7606 §2). If there are several errors, the
+/// most severe handling applies.
 ///
 /// "AFI/SAFI disable" is not implemented, because it cannot be signaled to the router and our sessions carry few
 /// families.
@@ -57,7 +57,7 @@ struct AttributeRule: Sendable, Hashable {
   /// The expected Optional (0x80) and Transitive (0x40) bits. A mismatch makes the route unusable (RFC 7606 §3 c).
   var flags: UInt8
   var length: Length
-  /// How an invalid length or value is handled.
+  /// The handling of an invalid length or value.
   var errorHandling: ErrorHandling
   /// Whether the attribute is valid only within an AS, and is therefore discarded on eBGP sessions.
   var isInternalOnly = false

@@ -46,7 +46,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
     var isStarting = true
   }
 
-  /// How long routes are batched during startup, when thousands arrive one by one and would each need a separate
+  /// The batching delay during startup, when thousands of routes arrive one by one and would each need a separate
   /// UPDATE.
   private static let startupBatchDelay = TimeAmount.milliseconds(20)
 
@@ -203,6 +203,6 @@ package final class BGPDaemon: ServiceLifecycle.Service {
     try await group.shutdownGracefully()
   }
 
-  /// How long to wait for the remaining bytes to be sent at shutdown.
+  /// The time to wait for the remaining bytes to be sent at shutdown.
   private static let shutdownTimeout = Duration.seconds(1)
 }

@@ -5,7 +5,7 @@ import NIOPosix
 import NetworkAddresses
 
 extension BGPEventLoop {
-  /// How long a closing connection has to deliver its remaining bytes.
+  /// The time limit for a closing connection to deliver its remaining bytes.
   private static let closeTimeout = TimeAmount.seconds(1)
 
   // MARK: Opening

@@ -14,9 +14,9 @@ package import MetalLBAPI
 package struct FRRK8sRollbackPolicy: Sendable {
   package typealias Spec = FRRConfiguration.Spec
 
-  /// How long to wait for frr-k8s to report an error about a new spec.
+  /// The time to wait for frr-k8s to report an error about a new spec.
   static let trialPeriod = Duration.seconds(5)
-  /// How long to wait for frr-k8s to clear an error after a rollback.
+  /// The time to wait for frr-k8s to clear an error after a rollback.
   static let rollbackTimeout = Duration.seconds(10)
   /// The delay before a rejected spec is retried, for example because a missing Secret may have been created.
   static let retryDelay = Duration.seconds(300)

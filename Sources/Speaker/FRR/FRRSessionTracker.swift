@@ -5,7 +5,7 @@ import NetworkAddresses
 
 /// Tracks the sessions that FRR runs for a speaker, and derives events from successive reports.
 package struct FRRSessionTracker: Sendable {
-  /// How long a session may fail to come up before an event is reported.
+  /// The delay before an event is reported for a session that does not come up.
   package static let failureReportDelay = Duration.seconds(10)
 
   fileprivate struct Entry {

@@ -13,9 +13,9 @@ package struct FRRSessions: Sendable, Hashable {
     /// The neighbor's address, once it is known.
     package var address: String?
     package var state: BGPSessionState.BGPStatus
-    /// When the session was established, in seconds since the Unix epoch.
+    /// The time when the session was established, in seconds since the Unix epoch.
     package var establishedAt: Int64?
-    /// Why there is no session, or why the last one ended.
+    /// The reason why there is no session, or why the last one ended.
     package var lastResetReason: String?
     package var isUp: Bool { state == .established }
     /// The number of prefixes advertised to the peer, across all families.

@@ -4,7 +4,7 @@ import KubernetesAPI
 package import MetalLBAPI
 import NetworkAddresses
 
-/// Where frr-k8s reads session passwords from.
+/// The location from which frr-k8s reads session passwords.
 package enum FRRK8sPasswordSource: Sendable, Hashable {
   /// Passwords are stored in Secrets in the given namespace, where frr-k8s runs.
   case secrets(namespace: String)

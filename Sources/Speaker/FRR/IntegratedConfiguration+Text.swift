@@ -56,8 +56,8 @@ extension BGPInstance {
     lines += [
       " no bgp ebgp-requires-policy", " no bgp default ipv4-unicast",
       " no bgp network import-check",
-      // How long routers retain the routes of a node that does not come back. Some routers reject the node's next
-      // session until then. FRR's default is 120 s.
+      // The restart time limits how long routers retain the routes of a node that does not come back. Some routers
+      // reject the node's next session until then. FRR's default is 120 s.
       " bgp graceful-restart restart-time \(ConfiguredPeer.gracefulRestartTime.components.seconds)",
       " bgp graceful-restart preserve-fw-state",
     ]

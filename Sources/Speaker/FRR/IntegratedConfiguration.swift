@@ -11,9 +11,9 @@ package import NetworkAddresses
 /// ```
 ///
 /// Each route is tagged with the number of its ``RouteClass``, and each neighbor's outbound route map sets the
-/// attributes for each class. Changing an address is therefore a one-line change that takes effect immediately. Prefix
-/// lists would be slower: with a thousand Services, FRR needs a second per line and applies changes only after a timer
-/// expires.
+/// attributes for each class. Adding or removing a route is therefore a one-line change that takes effect immediately.
+/// Prefix lists would be slower: with a thousand Services, FRR needs a second per line and applies changes only after a
+/// timer expires.
 package struct IntegratedConfiguration: Sendable, Hashable {
   package enum LogLevel: String, Sendable, Hashable, CaseIterable {
     case debugging, informational, warnings, errors, emergencies

@@ -5,7 +5,7 @@ import NetworkAddresses
 /// The attributes shared by prefixes that are announced in the same way.
 ///
 /// In FRR, the routes of a class are tagged with a number derived from a hash of the class. A tag therefore keeps its
-/// meaning across configurations, and a changed Service moves to another class in a single step.
+/// meaning across configurations, so changing a route's attributes requires only giving the route another tag.
 struct RouteClass: Hashable {
   /// The attributes that one source announces, and the peers that receive them.
   struct Term: Hashable {

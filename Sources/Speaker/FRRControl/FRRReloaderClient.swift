@@ -17,7 +17,7 @@ package struct FRRReloaderClient: Sendable {
   /// The directory that contains the configuration file and the reloader's result files.
   package let directory: String
   private let pidFile: String
-  /// How long to wait for the result. FRR's reload tool takes a second for a small change, and longer for a large
+  /// The time to wait for the result. FRR's reload tool takes a second for a small change, and longer for a large
   /// change.
   private let timeout: Duration
 

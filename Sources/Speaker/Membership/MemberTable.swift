@@ -5,7 +5,7 @@ struct MemberTable: Sendable {
     /// The metadata as received, which is passed on unchanged.
     var wireMetadata: [UInt8]?
     var wireVersions: ProtocolVersions?
-    /// When the state last changed.
+    /// The time when the state last changed.
     var stateChangeTime: ContinuousClock.Instant
     /// The active suspicion while the state is `suspect`.
     var suspicion: Suspicion?

@@ -8,7 +8,8 @@ package struct MemberlistParameters: Hashable, Sendable {
   package var streamTimeout: Duration
   /// The number of members that are asked to ping an unresponsive member.
   package var indirectChecks: Int
-  /// How many times a broadcast is transmitted per decimal digit of the member count.
+  /// The factor that determines how often a broadcast is sent. It is multiplied by the number of decimal digits in the
+  /// member count.
   package var retransmitMultiplier: Int
   /// The minimum suspicion timeout, in probe intervals. It is scaled up in clusters with more than 10 members.
   package var suspicionMultiplier: Int
@@ -18,7 +19,7 @@ package struct MemberlistParameters: Hashable, Sendable {
   package var pushPullInterval: Duration
   /// The interval between probes. Zero disables them.
   package var probeInterval: Duration
-  /// How long to wait for an ack before requesting indirect pings.
+  /// The time to wait for an ack before requesting indirect pings.
   package var probeTimeout: Duration
   /// Whether a member that does not respond to a direct ping is also pinged over TCP.
   package var usesTCPPings: Bool
@@ -27,8 +28,8 @@ package struct MemberlistParameters: Hashable, Sendable {
   /// The number of recipients per gossip round, and the interval between rounds. Zero disables gossip.
   package var gossipNodes: Int
   package var gossipInterval: Duration
-  /// How long dead members still receive gossip, so that a wrongly accused member can refute its death. They are
-  /// removed afterward.
+  /// The time for which dead members still receive gossip, so that a wrongly accused member can refute its death. Dead
+  /// members are removed afterward.
   package var gossipToTheDeadTime: Duration
   /// Whether unencrypted messages are rejected, and whether this member encrypts. Both apply only if there is a key.
   package var verifiesIncoming: Bool
@@ -43,7 +44,7 @@ package struct MemberlistParameters: Hashable, Sendable {
   package var deadNodeReclaimTime: Duration
   /// The interval between attempts to join peers that are not members. This is not part of the protocol.
   package var rejoinInterval: Duration
-  /// How long a node may be silent before kernel probes declare it dead. This is not part of the protocol.
+  /// The time for which a node may be silent before kernel probes declare it dead. This is not part of the protocol.
   ///
   /// Moving an address resets its connections, and short outages are more common than crashes. The value must be at
   /// least a second below the minimum suspicion timeout, or gossip declares the node dead first.

@@ -87,7 +87,7 @@ extension MembershipStateMachine {
     case incompatible(member: String, ProtocolVersions)
   }
 
-  /// Why a message had no effect.
+  /// The reason why a message had no effect.
   package enum MessageIgnoreReason: Hashable, Sendable {
     case undecodable(WireError)
     /// The ping was addressed to another member, because its sender has an outdated name for this address.

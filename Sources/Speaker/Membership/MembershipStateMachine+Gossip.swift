@@ -124,7 +124,8 @@ extension MembershipStateMachine {
       case .left: return false
       }
     }
-    // Because the receivers are random, a dead member gets only a few of these per interval, whatever the cluster size.
+    // Prompt dead members to refute their death. Because the receivers are chosen at random, a dead member gets only a
+    // few of these messages per interval, regardless of the cluster size.
     for receiver in receivers where isFastRejoinEnabled && receiver.member.state == .dead {
       resendSuspicion(to: receiver.member, &context)
     }

@@ -92,7 +92,7 @@ extension MembershipStateMachine {
 
   /// Marks a member as suspect and notifies the other members, which then also probe its kernel.
   ///
-  /// Some members are asked to ping it, because the failure may affect only the path from this node.
+  /// Some members are asked to ping the suspected member, because the failure may affect only the path from this node.
   private mutating func raiseSuspicion(
     _ name: String, _ context: inout EventContext<some RandomNumberGenerator>
   ) {

@@ -6,7 +6,8 @@ extension MembershipStateMachine {
     var sequenceNumber: UInt32
     /// The deadline after which the probe fails.
     var deadline: ContinuousClock.Instant
-    /// The number of helpers that send a nack on failure, or nil before indirect pings have been requested.
+    /// The number of members that were asked to ping the target and will send a nack if it does not respond, or nil
+    /// before indirect pings have been requested.
     var expectedNacks: Int?
     var receivedNacks = 0
     var stream: StreamID?

@@ -29,7 +29,7 @@ extension MembershipStateMachine {
     accusedIncarnation: UInt32, _ context: inout EventContext<some RandomNumberGenerator>
   ) {
     localMember.incrementIncarnation(above: accusedIncarnation)
-    // A member that has to refute a message may have been too slow to respond.
+    // Worsen the local health score, because the accusation suggests that this member was too slow to respond.
     awareness.adjustScore(by: 1)
     broadcastSelf()
     context.report(.refuted(incarnation: localMember.incarnation))
@@ -95,7 +95,7 @@ extension MembershipStateMachine {
     accept(alive, &context)
   }
 
-  /// How the incarnation in a message compares with the member's known incarnation.
+  /// The result of comparing the incarnation in a message with the member's known incarnation.
   private enum IncarnationOrder {
     case newer
     case same
@@ -342,8 +342,8 @@ extension MembershipStateMachine {
           Accusation(incarnation: incarnation, node: node, accuser: name), from: source, &context)
       }
     }
-    // After a restart, the other members ignore this member until they receive its refutation. Send it now that they
-    // are all known, because gossip can miss one of them for seconds.
+    // After a restart, the other members ignore this member until they receive its refutation. Now that all members are
+    // known, send the refutation directly, because gossip can take seconds to reach some of them.
     let isMisreported = rows.contains { $0.alive.node == name && $0.state != .alive }
     if isMisreported, phase == .running {
       sendToMembers(.alive(localMember.aliveMessage), &context)

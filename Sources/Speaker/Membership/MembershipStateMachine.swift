@@ -85,8 +85,8 @@ package struct MembershipStateMachine: Sendable {
   var streams = OpenStreams()
   var seedPeers = SeedPeers()
   var failureDetector: NodeFailureDetector
-  /// Whether recently dead members are contacted continuously, so that they rejoin as soon as an outage ends. Otherwise,
-  /// rejoining can take a whole ``MemberlistParameters/rejoinInterval``.
+  /// Whether recently dead members are contacted continuously, so that they rejoin as soon as an outage ends.
+  /// Otherwise, rejoining can take a whole ``MemberlistParameters/rejoinInterval``.
   package var isFastRejoinEnabled = false
   /// The final metadata of members that left before this member joined, keyed by member name. It is learned from
   /// push/pull exchanges.

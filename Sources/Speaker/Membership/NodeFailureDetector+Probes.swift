@@ -84,9 +84,9 @@ extension NodeFailureDetector {
 
   /// Handles a missed heartbeat from a member whose kernel accepts connections.
   ///
-  /// The node may be hung, but other members do not check whether it still serves traffic until it is suspected. With
-  /// gossip alone, that can take several seconds. A member that merely sends its heartbeats elsewhere responds to the
-  /// ping.
+  /// The node may be hung, but other members check whether it still serves traffic only once it is suspected, which
+  /// takes several seconds with gossip alone. The member is therefore pinged after the second missed heartbeat and
+  /// suspected after the third. A healthy member that sends its heartbeats to another node responds to the ping.
   private mutating func recordMissedHeartbeat(of node: Node) {
     let count = node.missedHeartbeats + 1
     nodes[node.member.name]?.missedHeartbeats = count
@@ -167,7 +167,8 @@ extension NodeFailureDetector {
       nodes[name]?.unreachableSince = nil
       return transition(name, to: .partitioned, now: now)
     }
-    // During a partition, the local gossip interface may be the one that is down.
+    // A send failure normally makes a timeout inconclusive. During a partition, send failures are expected, because the
+    // local gossip interface may be down.
     let isConclusive = !probe.hasSendFailure || node.state == .partitioned
     let start = node.unreachableSince ?? probe.startTime
     // A node that falls silent after its speaker has stopped is probably shutting down, so it gets no extra time.

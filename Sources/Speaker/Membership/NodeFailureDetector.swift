@@ -30,15 +30,15 @@
 /// If a node announces addresses on links other than the one that carries gossip, it is also probed on those links. A
 /// node that responds on all of them is considered partitioned rather than dead.
 ///
-/// Members do not have to enable kernel probes at the same moment. A member that receives no heartbeats probes the kernel
-/// instead.
+/// Members do not have to enable kernel probes at the same moment. A member that receives no heartbeats from its
+/// predecessor probes the predecessor's kernel instead.
 struct NodeFailureDetector: Sendable {
   /// One kernel probe, which may consist of several connection attempts.
   struct KernelProbeState: Sendable {
     var number: UInt32
     var startTime: ContinuousClock.Instant
     var attemptCount = 1
-    /// When the latest attempt times out.
+    /// The time when the latest attempt times out.
     var deadline: ContinuousClock.Instant
     /// Whether this is a background probe that tests if the kernel responds, rather than a reaction to a suspected
     /// failure.
@@ -51,7 +51,7 @@ struct NodeFailureDetector: Sendable {
     /// The node's link addresses that have responded.
     var respondingLinks: Set<MemberAddress> = []
 
-    /// When the latest attempt was made.
+    /// The time when the latest attempt was made.
     var lastAttemptTime: ContinuousClock.Instant { deadline - NodeFailureDetector.attemptInterval }
   }
 
@@ -97,7 +97,7 @@ struct NodeFailureDetector: Sendable {
     var lastHeartbeatTime: ContinuousClock.Instant
     var lastProbeResponseTime: ContinuousClock.Instant?
     var probe: KernelProbeState?
-    /// When to probe the node's kernel again.
+    /// The time of the next probe of the node's kernel.
     var nextProbeTime: ContinuousClock.Instant?
     var lastRoutineProbeTime: ContinuousClock.Instant?
     /// Whether a probe timeout can be trusted, because the node's kernel accepted a probe while the member was healthy.
@@ -105,8 +105,8 @@ struct NodeFailureDetector: Sendable {
     var didLastProbeTimeOut = false
     /// The number of consecutive heartbeats that the member missed while its kernel accepted connections.
     var missedHeartbeats = 0
-    /// When the current series of timed-out probes began. Set while the detector waits for `unreachableTimeout` to
-    /// expire.
+    /// The time when the current series of timed-out probes began. Set while the detector waits for
+    /// `unreachableTimeout` to expire.
     var unreachableSince: ContinuousClock.Instant?
     /// The number of false alarms since the kernel last accepted a connection. In a false alarm, a probe timed out or
     /// was refused although the speaker was running.
@@ -120,13 +120,13 @@ struct NodeFailureDetector: Sendable {
   }
 
   static let heartbeatInterval = Duration.milliseconds(300)
-  /// How late a heartbeat may be.
+  /// The delay after which a late heartbeat counts as missed.
   static let heartbeatTolerance = Duration.milliseconds(80)
   static let attemptsPerProbe = 3
   static let attemptInterval = Duration.milliseconds(100)
   /// The timer delay above which this process is considered to have stalled, so that responses may still be unread.
   static let stallThreshold = Duration.milliseconds(50)
-  /// How long a node keeps its addresses while its speaker is down.
+  /// The maximum time for which a node keeps its addresses while its speaker is down.
   static let maximumSpeakerDowntime = Duration.seconds(30)
   /// The number of crashes within ``crashLoopWindow`` after which a speaker is considered gone.
   static let crashLoopThreshold = 3
@@ -138,11 +138,11 @@ struct NodeFailureDetector: Sendable {
   static let routineProbeInterval = Duration.seconds(30)
   /// The interval between routine probes while some kernels have never been probed.
   static let initialRoutineProbeInterval = Duration.milliseconds(100)
-  /// How long to wait after a false alarm before the next routine probe, so that a short outage has time to end.
+  /// The time to wait after a false alarm before the next routine probe, so that a short outage has time to end.
   private static let falseAlarmRecheckDelay = Duration.seconds(5)
   /// The time without contact with any other member after which the local node is considered isolated.
   static let isolationTimeout = Duration.seconds(1)
-  /// How long the entry for a dead node or a permanently stopped speaker is kept.
+  /// The retention time of the entry for a dead node or a permanently stopped speaker.
   static let retentionPeriod = Duration.seconds(600)
 
   let localName: String
@@ -264,8 +264,8 @@ struct NodeFailureDetector: Sendable {
     recordFalseAlarm(for: name, now: now)
   }
 
-  /// Records a false alarm. A single one may be a coincidence, so the node's probes are marked as unreliable only after
-  /// the second.
+  /// Records a false alarm. A single false alarm may be a coincidence, so the node's probes are marked as unreliable
+  /// only after the second.
   private mutating func recordFalseAlarm(for name: String, now: ContinuousClock.Instant) {
     nodes[name]?.falseAlarmCount += 1
     guard let count = nodes[name]?.falseAlarmCount else { return }
@@ -296,8 +296,8 @@ struct NodeFailureDetector: Sendable {
     nodes[member.name]?.isGossipMember = false
     guard isEnabled, let node = nodes[member.name], node.state == .present else { return }
     let isGraceful = member.state == .left
-    // A leave message proves that the node is up, and the next probe shows whether its kernel responds. The age of the
-    // last response is irrelevant, because this process may have stalled.
+    // A leave message proves that the node is up, and the next probe shows whether its kernel responds. Without a leave
+    // message, the result of the last probe decides. Its age is ignored, because this process may have stalled.
     guard isGraceful || (node.isProbeReliable && !node.didLastProbeTimeOut) else {
       return removeNode(member.name)
     }

@@ -4,7 +4,7 @@ import Membership
 ///
 /// A member that has just started has no information about other members, and must not assume that it is alone. It
 /// therefore waits until every peer has responded or failed. After the first response it waits only briefly, because
-/// that peer's table contains the others. An overall timeout limits the wait.
+/// the response lists all other members. An overall timeout limits the wait.
 struct InitialJoin {
   /// The timeout after the first response. A running peer responds within a few round trips.
   private static let timeoutAfterFirstResponse = Duration.milliseconds(500)

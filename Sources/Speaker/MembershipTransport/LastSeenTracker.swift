@@ -3,9 +3,9 @@ import Membership
 /// Estimates when departed members were last alive, which gives an upper bound on how long their Service addresses were
 /// unreachable.
 ///
-/// In a small cluster, this member receives datagrams from every other member each second. In a large cluster they are
-/// rare, but each member is probed by some other member about once per interval. A member that becomes suspect was
-/// therefore alive a few intervals earlier.
+/// In a small cluster, this member receives datagrams from every other member each second. In a large cluster,
+/// datagrams from any given member are rare, but each member is probed by some other member about once per interval. A
+/// member that becomes suspect was therefore alive a few intervals earlier.
 struct LastSeenTracker {
   /// The maximum number of probe intervals that a member is assumed to go without being probed.
   private static let maximumUnprobedIntervals = 5

@@ -58,7 +58,8 @@ struct StreamTable {
 
   /// Records that the final response is being sent, and returns the channel and how to close it afterward.
   ///
-  /// While the peer is still sending, closing both directions could discard bytes that it has not read yet.
+  /// While the peer is still sending, only the output is closed. A full close could reset the connection before the
+  /// peer has read the response.
   mutating func finish(_ id: StreamID) -> (channel: any Channel, closing: CloseMode)? {
     entries[id]?.isFinishing = true
     return entries[id].map { ($0.channel, $0.isInputClosed ? .all : .output) }

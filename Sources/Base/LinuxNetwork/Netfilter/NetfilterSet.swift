@@ -31,7 +31,7 @@ package struct NetfilterSet: Hashable, Sendable {
 
   package var name: String
   package var keyFields: [KeyField]
-  /// How long an element remains in the set.
+  /// The lifetime of each element in the set.
   package var timeout: Duration
   /// Whether each element specifies a range for every field of a concatenated key. Requires Linux 5.6.
   package var hasIntervals: Bool

@@ -31,8 +31,8 @@ package struct NetfilterSocket: ~Copyable, Sendable {
     guard isAcknowledged else { throw LinuxError("update nftables", code: EBADMSG) }
   }
 
-  /// Returns the ruleset generation, which counts the transactions of all processes. If it is unchanged, so are the
-  /// rules.
+  /// Returns the ruleset generation, which counts the transactions of all processes. An unchanged generation means that
+  /// no rule has changed.
   package func generation() throws(LinuxError) -> UInt32 {
     var writer = NetfilterWriter()
     writer.writeMessage(NFT_MSG_GETGEN, sequence: 1) { _ in }
