@@ -50,9 +50,9 @@ struct BFDEventRecorder {
     statuses: [SessionStatus], dropCounts dropped: [DropReason: Int]
   ) {
     for status in statuses {
-      var known = seriesBySession[status.key] ?? SessionSeries(status.key, metricsFactory)
-      known.record(status)
-      seriesBySession[status.key] = known
+      var series = seriesBySession[status.key] ?? SessionSeries(status.key, metricsFactory)
+      series.record(status)
+      seriesBySession[status.key] = series
       guard socketErrorMessages[status.key] != status.socketError else { continue }
       socketErrorMessages[status.key] = status.socketError
       if let error = status.socketError {

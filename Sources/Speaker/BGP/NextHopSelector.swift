@@ -109,11 +109,11 @@ package struct NextHopSelector: Sendable {
         let interfaceOrder = interfaceRank(of: candidate)
       else { return nil }
       let subnetOrder = candidate.subnetContains(remote) ? 0 : 1
-      let isNew = candidate.address == current ? 0 : 1
+      let changeOrder = candidate.address == current ? 0 : 1
       // On-link routers accept only a next hop on that link. Remote routers have a route to the session's address.
       return link.distance == .onLink
-        ? (interfaceOrder, subnetOrder, addressOrder, isNew, candidate.address)
-        : (addressOrder, interfaceOrder, 0, isNew, candidate.address)
+        ? (interfaceOrder, subnetOrder, addressOrder, changeOrder, candidate.address)
+        : (addressOrder, interfaceOrder, 0, changeOrder, candidate.address)
     }
     // Fall back to the session's local address, which the peer can always reach.
     return ranked.min { $0 < $1 }?.4

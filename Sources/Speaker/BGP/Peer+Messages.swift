@@ -191,8 +191,8 @@ extension Peer {
     }
     // Received messages update `lastReceiveTime` without restarting the timer, so the hold time may not have expired
     // yet.
-    let left = limit - (context.now - connections[index].lastReceiveTime)
-    guard left <= .zero else { return context.setTimer(.hold(connection), after: left) }
+    let remaining = limit - (context.now - connections[index].lastReceiveTime)
+    guard remaining <= .zero else { return context.setTimer(.hold(connection), after: remaining) }
     closeConnection(at: index, reason: failure, &context)
   }
 
@@ -235,8 +235,10 @@ extension Peer {
     guard connections[index].unsentByteCount > 0 else {
       return context.setTimer(.sendHold(connection), after: limit)
     }
-    let left = limit - (context.now - connections[index].lastSendTime)
-    guard left <= .zero else { return context.setTimer(.sendHold(connection), after: left) }
+    let remaining = limit - (context.now - connections[index].lastSendTime)
+    guard remaining <= .zero else {
+      return context.setTimer(.sendHold(connection), after: remaining)
+    }
     closeConnection(at: index, reason: .sendHoldTimerExpired, &context)
   }
 }

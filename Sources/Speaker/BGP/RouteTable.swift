@@ -179,8 +179,8 @@ struct RouteTable: Sendable {
   private var attributeCountAfterLastCollection = 0
 
   /// Removes the prefixes and attributes that neither a source nor a peer uses any more.
-  mutating func collectGarbage(ribs peers: [AdjRIBOut]) {
-    var used = Set(peers.flatMap(\.usedAttributes))
+  mutating func collectGarbage(ribs: [AdjRIBOut]) {
+    var used = Set(ribs.flatMap(\.usedAttributes))
     var live = 0
     for slot in entries.indices {
       guard let entry = entries[slot] else { continue }
@@ -188,7 +188,7 @@ struct RouteTable: Sendable {
         used.insert(first.attributes)
         for claim in entry.otherClaims { used.insert(claim.attributes) }
         live += 1
-      } else if !peers.contains(where: { $0.references(Slot(slot)) }) {
+      } else if !ribs.contains(where: { $0.references(Slot(slot)) }) {
         entries[slot] = nil
       }
     }

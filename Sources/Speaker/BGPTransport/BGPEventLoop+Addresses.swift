@@ -14,16 +14,16 @@ extension BGPEventLoop {
   }
 
   /// Watches the interfaces until the calling task is canceled.
-  func watchAddresses(_ watch: InterfaceWatcher) async {
+  func watchAddresses(_ watcher: InterfaceWatcher) async {
     await withTaskGroup { [log] tasks in
       tasks.addTask {
         do {
-          try await watch.run()
+          try await watcher.run()
         } catch {
           log.warn("cannot watch the node's addresses", error: error)
         }
       }
-      for await interfaces in watch.changes { updateNextHops(interfaces) }
+      for await interfaces in watcher.changes { updateNextHops(interfaces) }
     }
   }
 

@@ -36,9 +36,9 @@ package struct FRRSessionStateFile: Sendable {
   /// - Parameter now: The current time in seconds since the Unix epoch.
   package mutating func refresh(now: Int64) async throws {
     // FRR may run without bfdd.
-    let paths = (try? await bfdd.run(["enable", FRRSessions.bfdCommand])) ?? ""
+    let bfdOutput = (try? await bfdd.run(["enable", FRRSessions.bfdCommand])) ?? ""
     let sessions = try await FRRSessions(
-      bgp: bgpd.run(["enable", FRRSessions.bgpCommand]), bfd: paths, bfdCounters: "")
+      bgp: bgpd.run(["enable", FRRSessions.bgpCommand]), bfd: bfdOutput, bfdCounters: "")
     let states = sessions.states
     try await resolveBFDDeadlocks(states, now: now)
     let text = try JSONValue(encoding: states).jsonText

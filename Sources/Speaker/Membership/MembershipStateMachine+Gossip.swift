@@ -50,10 +50,10 @@ extension MembershipStateMachine {
     perform(now: now, using: &generator) { machine, context in
       guard machine.phase != .notStarted else { return }
       do throws(WireError) {
-        let read = try machine.format.messages(of: datagram)
+        let decoded = try machine.format.messages(of: datagram)
         machine.failureDetector.recordDatagram(from: sender, now: context.now)
-        for message in read.messages { machine.handle(message, from: sender, &context) }
-        if let error = read.errors.first { throw error }
+        for message in decoded.messages { machine.handle(message, from: sender, &context) }
+        if let error = decoded.errors.first { throw error }
       } catch {
         context.report(.ignored(.undecodable(error), from: sender))
       }

@@ -175,10 +175,11 @@ extension NodeFailureDetector {
     if unreachableTimeout > .zero, node.state == .present || node.state == .partitioned {
       // Time during which the local node is isolated does not count toward the timeout, because after an outage some
       // peers become reachable later than others.
-      let counts =
+      let countsTowardTimeout =
         isConclusive && hasContactWithPeers(except: name, since: now - Self.isolationTimeout)
-      nodes[name]?.unreachableSince = counts ? start : nil
-      guard counts, probe.lastAttemptTime >= conclusiveAttemptTime(unreachableSince: start),
+      nodes[name]?.unreachableSince = countsTowardTimeout ? start : nil
+      guard countsTowardTimeout,
+        probe.lastAttemptTime >= conclusiveAttemptTime(unreachableSince: start),
         hasContactWithPeers(except: name, since: probe.startTime)
       else {
         nodes[name]?.nextProbeTime = now

@@ -73,14 +73,14 @@ extension NodeFailureDetector {
     let regular = (nextHeartbeatTime ?? now) + Self.heartbeatInterval
     nextHeartbeatTime = regular > now ? regular : now + Self.heartbeatInterval
     let ring = nodes.filter { $0.value.state == .present }.keys
-    let after = ring.filter { $0 > localName }.min() ?? ring.min()
-    if let address = after.flatMap({ nodes[$0]?.member.address }) {
+    let successor = ring.filter { $0 > localName }.min() ?? ring.min()
+    if let address = successor.flatMap({ nodes[$0]?.member.address }) {
       pendingCommands.append(.sendHeartbeat(to: address))
     }
     // Skip silent members. They are already being probed, and they no longer watch their predecessor in the ring.
     let responsive = ring.filter { nodes[$0]?.unreachableSince == nil }
-    let before = responsive.filter { $0 < localName }.max() ?? responsive.max()
-    if before != watchedMember?.name { watchedMember = before.map { ($0, now) } }
+    let predecessor = responsive.filter { $0 < localName }.max() ?? responsive.max()
+    if predecessor != watchedMember?.name { watchedMember = predecessor.map { ($0, now) } }
   }
 
   private mutating func resendSuspicions() {
