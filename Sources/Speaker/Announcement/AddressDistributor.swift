@@ -27,15 +27,15 @@ struct AddressDistributor: Sendable {
   ///   - nodes: The nodes that may receive an address.
   ///   - loads: The number of addresses that each node already has. A node without an entry has no addresses.
   init(_ count: Int, to nodes: Set<String>, loads: [String: Int]) {
-    let present = nodes.map { loads[$0, default: 0] }.sorted()
-    var level = present.first ?? 0
+    let sortedLoads = nodes.map { loads[$0, default: 0] }.sorted()
+    var level = sortedLoads.first ?? 0
     var left = count
-    for index in present.indices {
+    for index in sortedLoads.indices {
       let width = index + 1
       // Fill the least loaded nodes up to the load of the next node, as long as enough addresses remain.
-      if width < present.count, (present[width] - level) * width <= left {
-        left -= (present[width] - level) * width
-        level = present[width]
+      if width < sortedLoads.count, (sortedLoads[width] - level) * width <= left {
+        left -= (sortedLoads[width] - level) * width
+        level = sortedLoads[width]
       } else {
         level += left / width
         remainder = left % width

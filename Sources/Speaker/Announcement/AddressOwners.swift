@@ -313,18 +313,11 @@ package struct AddressOwners: Sendable {
       }
     }
     // Assign the addresses with the fewest eligible nodes first.
-    let order = unowned.map { (constraints: $0.key, addresses: $0.value.sorted()) }.sorted {
-      let counts = (
-        eligibleNodes[$0.constraints]?.preferredNodes.count ?? 0,
-        eligibleNodes[$1.constraints]?.preferredNodes.count ?? 0
-      )
-      return counts.0 == counts.1
-        ? ($0.addresses.first ?? .v4(.unspecified)) < ($1.addresses.first ?? .v4(.unspecified))
-        : counts.0 < counts.1
-    }
-    for (constraints, addresses) in order {
-      var distributor = AddressDistributor(
-        addresses.count, to: eligibleNodes[constraints]?.preferredNodes ?? [], loads: loads)
+    let groups = unowned.map { constraints, addresses in
+      (nodes: eligibleNodes[constraints]?.preferredNodes ?? [], addresses: addresses.sorted())
+    }.sorted { ($0.nodes.count, $0.addresses[0]) < ($1.nodes.count, $1.addresses[0]) }
+    for (nodes, addresses) in groups {
+      var distributor = AddressDistributor(addresses.count, to: nodes, loads: loads)
       for address in addresses {
         let name = servicesByAddress[address]?.first
         let avoided = name.flatMap { siblingOwners[$0] } ?? []
@@ -373,13 +366,11 @@ package struct AddressOwners: Sendable {
     var preferredNodes: Set<String>
 
     init(_ constraints: PlacementConstraints, _ cluster: ClusterView, _ policy: Layer2Policy) {
-      var rejections: [String: NodeRejection]?
-      let candidates = policy.candidates(
-        constraints, cluster: cluster, observedOwners: [], rejections: &rejections)
+      let candidates = policy.candidates(constraints, cluster: cluster)
       all = Set(candidates.map(\.node))
       let preferred = Set(Layer2Election.highestScoringNodes(among: candidates))
-      let steady = preferred.filter { cluster.tenures[$0, default: .settled] == .settled }
-      preferredNodes = steady.isEmpty ? preferred : steady
+      let settled = preferred.filter { cluster.tenures[$0, default: .settled] == .settled }
+      preferredNodes = settled.isEmpty ? preferred : settled
     }
   }
 }

@@ -34,14 +34,14 @@ package struct AdvertisedPeerTracker: Sendable {
   ///
   /// - Parameter services: Limits the update to these Services, whether announced or not. Nil updates all Services.
   package mutating func update(
-    _ present: [NamespacedName: Set<String>], of services: Set<NamespacedName>? = nil,
+    _ currentPeers: [NamespacedName: Set<String>], of services: Set<NamespacedName>? = nil,
     now: ContinuousClock.Instant
   ) -> [NamespacedName] {
     let recentlyDown = Set(downSince.filter { now - $0.value < Self.sessionDownGracePeriod }.keys)
     var changed: [NamespacedName] = []
-    for service in services ?? Set(peersByService.keys).union(present.keys) {
+    for service in services ?? Set(peersByService.keys).union(currentPeers.keys) {
       let before = peersByService[service]
-      let after = present[service].flatMap { names -> Set<String>? in
+      let after = currentPeers[service].flatMap { names -> Set<String>? in
         let all = names.union((before ?? []).intersection(recentlyDown))
         return !all.isEmpty || before != nil || now - start >= Self.sessionDownGracePeriod
           ? all : nil

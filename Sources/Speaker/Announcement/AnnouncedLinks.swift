@@ -8,24 +8,9 @@ package import NetworkAddresses
 /// every probe gets a response. A response on an unrelated link, such as a storage network, must not prevent a
 /// failover. The list is therefore empty unless every link that clients use is known and can be probed.
 package struct AnnouncedLinks: Sendable, Hashable {
-  /// An address of a local interface, with its subnet.
-  package struct Address: Sendable, Hashable {
-    var address: IPAddress
-    var subnet: CIDRBlock
-
-    /// Returns nil for an address that cannot be probed: a link-local address, or a host route, which may move between
-    /// hosts.
-    package init?(_ address: IPAddress, prefixLength: Int) {
-      guard !address.isLinkLocal, prefixLength < address.family.bitWidth,
-        let subnet = CIDRBlock(address, prefixLength: prefixLength)
-      else { return nil }
-      self.address = address
-      self.subnet = subnet
-    }
-  }
 
   /// This node's address on each announced link.
-  private var linkAddresses: [Address] = []
+  private var linkAddresses: [LinkAddress] = []
 
   package init() {}
 
@@ -36,7 +21,7 @@ package struct AnnouncedLinks: Sendable, Hashable {
   ///   - interfaces: The primary addresses of each interface that can announce, by interface name.
   ///   - labels: The labels of the local Node.
   package init(
-    interfaces: [String: [Address]], pools: [ConfiguredPool], labels: [String: String],
+    interfaces: [String: [LinkAddress]], pools: [ConfiguredPool], labels: [String: String],
     gossipAddress: IPAddress
   ) {
     var names: Set<String> = []

@@ -39,11 +39,12 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
       guard endpoints.hasAny else { throw .noEndpoints }
       service.addresses.removeAll { snapshot.pendingAddresses.contains($0) }
       guard !service.addresses.isEmpty else { throw .kubeProxyPending }
-      let present = advertisements.filter { drainReason($0, service, endpoints, cluster) == nil }
+      let drainReasons = advertisements.map { drainReason($0, service, endpoints, cluster) }
+      let active = zip(advertisements, drainReasons).filter { $1 == nil }.map(\.0)
       var announcement = BGPAnnouncement(
         pool: service.pool.name, addresses: service.addresses, routes: [],
         ignoredEntries: service.ignoredEntries)
-      let used = present.isEmpty ? advertisements : present
+      let used = active.isEmpty ? advertisements : active
       for advertisement in used {
         let attributes = attributes(of: service, advertisement, endpoints)
         let peers: NameSelection =
@@ -57,11 +58,9 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
             RouteAnnouncement(prefix: prefix, attributes: attributes, peers: peers))
         }
       }
-      guard present.isEmpty,
-        let reason = advertisements.lazy.compactMap({ drainReason($0, service, endpoints, cluster) }
-        )
-        .first
-      else { return .announce(announcement) }
+      guard active.isEmpty, case let reason?? = drainReasons.first else {
+        return .announce(announcement)
+      }
       return .drain(announcement, reason)
     } catch {
       return .withhold(error)

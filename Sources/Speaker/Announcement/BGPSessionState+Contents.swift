@@ -16,7 +16,6 @@ package struct BGPSessionKey: Hashable, Sendable, CustomStringConvertible {
 
   /// Creates the key for a peer address. An IPv6 address is fully expanded, with dashes in place of colons.
   package init(_ address: IPAddress, vrf: String) {
-    let peer: String
     switch address {
     case .v4(let address): peer = "\(address)"
     case .v6(let address):
@@ -27,7 +26,7 @@ package struct BGPSessionKey: Hashable, Sendable, CustomStringConvertible {
           return String(repeating: "0", count: 4 - group.count) + group
         }.joined(separator: "-")
     }
-    self.init(peer: peer, vrf: vrf)
+    self.vrf = vrf
   }
 
   package var description: String { vrf.isEmpty ? peer : "\(peer) \(vrf)" }

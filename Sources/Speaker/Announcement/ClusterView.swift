@@ -81,7 +81,7 @@ package struct ClusterView: Sendable, Hashable {
   /// omitted.
   package var tenures: [String: SpeakerMetadata.Tenure] = [:]
   /// The handover links of each member that has connection handover active, keyed by node name.
-  package var handoverLinks: [String: [HandoverLink]] = [:]
+  package var handoverLinks: [String: [LinkAddress]] = [:]
 
   /// Applies `drainOn` for any protocol: removes the nodes that are being drained, unless all candidates are.
   ///

@@ -23,10 +23,10 @@ package struct ElectionCache: Sendable {
     /// A counter that increases whenever a view changes ``preferredNodes``.
     var revision = 0
     /// The generation of the last cluster view in which the group was used.
-    var viewGeneration: Int
-    var candidates: [Layer2Election.Candidate]
+    var viewGeneration = 0
+    var candidates: [Layer2Election.Candidate] = []
     /// The names of ``candidates``.
-    var nodes: Set<String>
+    var nodes: Set<String> = []
     /// The candidates with the highest score.
     var preferredNodes: Set<String>
     /// The changes to ``preferredNodes`` in recent revisions, oldest first.
@@ -123,28 +123,17 @@ package struct ElectionCache: Sendable {
     let constraints = AddressOwners.PlacementConstraints(service, endpoints)
     let old = groups[constraints]
     if let old, old.viewGeneration == viewGeneration { return old }
-    var rejections: [String: NodeRejection]?
-    let candidates = policy.candidates(
-      constraints, cluster: cluster, observedOwners: [], rejections: &rejections)
-    let nodes = Set(candidates.map(\.node))
+    let candidates = policy.candidates(constraints, cluster: cluster)
     let best = Set(Layer2Election.highestScoringNodes(among: candidates))
-    var group: CandidateGroup
-    if let old {
-      group = old
-      group.candidates = candidates
-      group.nodes = nodes
-      if best != old.preferredNodes {
-        group.revision += 1
-        group.changes.append(
-          (old.preferredNodes.subtracting(best), best.subtracting(old.preferredNodes)))
-        group.changes = Array(group.changes.suffix(Self.maximumChanges))
-        group.preferredNodes = best
-      }
-    } else {
-      lastGroupID += 1
-      group = CandidateGroup(
-        id: lastGroupID, viewGeneration: viewGeneration, candidates: candidates, nodes: nodes,
-        preferredNodes: best)
+    if old == nil { lastGroupID += 1 }
+    var group = old ?? CandidateGroup(id: lastGroupID, preferredNodes: best)
+    group.candidates = candidates
+    group.nodes = Set(candidates.map(\.node))
+    if let previous = old?.preferredNodes, previous != best {
+      group.revision += 1
+      group.changes.append((previous.subtracting(best), best.subtracting(previous)))
+      group.changes = Array(group.changes.suffix(Self.maximumChanges))
+      group.preferredNodes = best
     }
     group.viewGeneration = viewGeneration
     groups[constraints] = group

@@ -66,6 +66,11 @@ package struct EligibleService: Sendable, Hashable {
     self.primaryAddress = first
     ignoredEntries += service.entriesWithoutAddress
   }
+
+  /// The pool's BGPAdvertisements that select the Service, regardless of which nodes they select.
+  var bgpAdvertisements: [ConfiguredBGPAdvertisement] {
+    pool.bgpAdvertisements.filter { $0.selectsService(labels: info.labels) }
+  }
 }
 
 extension ServiceInfo {

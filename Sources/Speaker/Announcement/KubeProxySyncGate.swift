@@ -50,14 +50,12 @@ package struct KubeProxySyncGate: Sendable {
     of snapshot: ServiceSnapshot, isPreexisting: Bool, now: ContinuousClock.Instant, time: Duration
   ) -> Set<IPAddress> {
     let key = snapshot.key
-    guard let service = try? snapshot.eligibility.get(), let info = snapshot.info else {
+    guard let service = try? snapshot.eligibility.get() else {
       servedAddresses[key] = nil
       pendingSyncs[key] = nil
       return []
     }
-    let endpoints = snapshot.endpoints
-    let isServed = info.hasLocalTrafficPolicy ? endpoints.count(on: node) > 0 : endpoints.hasAny
-    let addresses = isServed ? service.addresses : []
+    let addresses = snapshot.hasEndpoint(reachableFrom: node) ? service.addresses : []
     let before = servedAddresses.updateValue(addresses, forKey: key) ?? []
     if !isPreexisting, before != addresses {
       let new = addresses.filter { !before.contains($0) }

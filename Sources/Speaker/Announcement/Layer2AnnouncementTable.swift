@@ -1,11 +1,11 @@
-package import KubernetesAPI
-package import NetworkAddresses
+import KubernetesAPI
+import NetworkAddresses
 
 /// The current layer 2 announcements of this node. An address that several Services share is announced once, with their
 /// merged settings.
-package struct Layer2AnnouncementTable: Sendable {
+struct Layer2AnnouncementTable: Sendable {
   /// A change that the caller must apply to the links.
-  package enum Change: Sendable, Hashable {
+  enum Change: Sendable, Hashable {
     /// Announce the address, or change where or how it is announced.
     case announce(IPAddress, AnnouncementSettings)
     case withdraw(IPAddress)
@@ -15,24 +15,22 @@ package struct Layer2AnnouncementTable: Sendable {
   /// The Services that use each announced address, with their settings.
   private var settingsByAddress: [IPAddress: [NamespacedName: AnnouncementSettings]] = [:]
 
-  package init() {}
-
   /// The announced addresses, in no particular order.
-  package var addresses: some Collection<IPAddress> { settingsByAddress.keys }
+  var addresses: some Collection<IPAddress> { settingsByAddress.keys }
 
   /// Returns the Services for which an address is announced, in no particular order.
-  package func services(of address: IPAddress) -> [NamespacedName] {
+  func services(of address: IPAddress) -> [NamespacedName] {
     settingsByAddress[address].map { Array($0.keys) } ?? []
   }
 
   /// The settings of an announced address.
-  package func settings(of address: IPAddress) -> AnnouncementSettings? {
+  func settings(of address: IPAddress) -> AnnouncementSettings? {
     AnnouncementSettings.merged((settingsByAddress[address] ?? [:]).values)
   }
 
   /// Replaces the announcement of a Service, or withdraws it if `announcement` is nil. Returns the changes to apply to
   /// the links, withdrawals first.
-  package mutating func set(
+  mutating func set(
     _ announcement: Layer2Announcement?, for service: NamespacedName
   ) -> [Change] {
     let old = announcements[service]
@@ -51,7 +49,7 @@ package struct Layer2AnnouncementTable: Sendable {
   }
 
   /// Removes all announcements, and returns the addresses to withdraw in ascending order.
-  package mutating func removeAll() -> [IPAddress] {
+  mutating func removeAll() -> [IPAddress] {
     exchange(&self, with: Self()).addresses.sorted()
   }
 

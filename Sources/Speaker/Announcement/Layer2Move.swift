@@ -29,10 +29,6 @@ package struct Layer2Move: Sendable, Hashable {
 }
 
 extension Layer2Ownership.Change {
-  /// Whether this node starts to announce the Service.
-  fileprivate var startsAnnouncing: Bool {
-    outcome.announcement != nil && previousOutcome?.announcement == nil && !addresses.isEmpty
-  }
 
   /// The last known owner.
   fileprivate var lastOwner: String? {
@@ -78,7 +74,7 @@ package struct Layer2MoveHistory: Sendable {
       initialAnnouncementTimes[service] = nil
       return nil
     }
-    guard change.startsAnnouncing else { return nil }
+    guard change.previousOutcome?.announcement == nil, !change.addresses.isEmpty else { return nil }
     guard let previous = change.lastOwner else {
       if change.previousOutcome == nil { initialAnnouncementTimes[service] = now.time }
       return nil

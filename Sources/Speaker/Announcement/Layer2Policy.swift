@@ -45,14 +45,11 @@ package struct Layer2Policy: Sendable, Hashable {
       let endpoints = snapshot.endpoints
       guard endpoints.hasAny else { throw .noUsableEndpoint }
       let advertisements = service.l2Advertisements
-      // Left nil because this decision does not need the reasons why other nodes are ineligible.
-      var rejections: [String: NodeRejection]?
       var candidates =
         cachedElection?.candidates
         ?? self.candidates(
           AddressOwners.PlacementConstraints(service, endpoints), cluster: cluster,
-          observedOwners: observedOwners,
-          rejections: &rejections)
+          observedOwners: observedOwners)
       var (cachedElection, owners) = (
         cachedElection, owners.flatMap { $0.recordsOwners(snapshot.key) ? $0 : nil }
       )
@@ -99,6 +96,16 @@ package struct Layer2Policy: Sendable, Hashable {
       usesGracefulRestart: advertisements.usesGracefulRestart)
   }
 
+  /// Returns the nodes that may announce the Service, without recording why other nodes may not.
+  func candidates(
+    _ constraints: AddressOwners.PlacementConstraints, cluster: ClusterView,
+    observedOwners: Set<String> = []
+  ) -> [Layer2Election.Candidate] {
+    var rejections: [String: NodeRejection]?
+    return candidates(
+      constraints, cluster: cluster, observedOwners: observedOwners, rejections: &rejections)
+  }
+
   /// Returns the nodes that may announce the Service, with their scores.
   ///
   /// - Parameter rejections: If not nil, receives the reason for each member that is not a candidate.
@@ -113,19 +120,19 @@ package struct Layer2Policy: Sendable, Hashable {
       guard let node = cluster.nodes[name] else { continue }
       if cluster.restartingMembers[name] != nil, !advertisements.usesGracefulRestart {
         rejections?[name] = .noSpeaker
-        continue
-      }
-      if let rejection = rejection(of: name, node, constraints, cluster) {
+      } else if let rejection = rejection(of: name, node, constraints, cluster) {
         rejections?[name] = rejection
       } else {
         names.insert(name)
       }
     }
+    let checksInterfaces =
+      cluster.extensions.contains(.interfaceAvailability)
+      && advertisements.respondsToAddressResolution
     if !cluster.kubeProxyFailedMembers.isEmpty {
       // A node without a usable interface cannot take over.
       let replacements = names.subtracting(cluster.kubeProxyFailedMembers).filter { name in
-        !cluster.extensions.contains(.interfaceAvailability)
-          || !advertisements.respondsToAddressResolution
+        !checksInterfaces
           || !constraints.families.isDisjoint(
             with: announceableFamilies(of: name, advertisements, cluster))
       }
@@ -135,9 +142,7 @@ package struct Layer2Policy: Sendable, Hashable {
         }
       }
     }
-    if cluster.extensions.contains(.interfaceAvailability),
-      advertisements.respondsToAddressResolution
-    {
+    if checksInterfaces {
       let supportedFamilies = names.reduce(into: [String: Set<AddressFamily>]()) {
         supportedFamilies, name in
         // If a node answers on the link but has no known metadata, assume that it supports both address families.
@@ -158,9 +163,7 @@ package struct Layer2Policy: Sendable, Hashable {
       }
     }
     if cluster.extensions.contains(.draining) {
-      var triggers = advertisements.reduce(into: Set<DrainTrigger>()) {
-        $0.formUnion($1.drainTriggers)
-      }
+      var triggers = Set(advertisements.flatMap(\.drainTriggers))
       if !cluster.extensions.contains(.drainConditions) {
         triggers.subtract(DrainTrigger.conditions)
       }

@@ -68,11 +68,8 @@ package enum NodeRejection: Sendable, Hashable, CaseIterable {
   static let nodeMarkers = allCases.compactMap { rejection in
     rejection.descriptor.nodeMarker.map { (rejection, $0) }
   }
-  package static let nodeMarkerCapabilities = nodeMarkers.reduce(
-    into: SpeakerMetadata.Capabilities()
-  ) {
-    $0.formUnion($1.1.requiredCapabilities)
-  }
+  package static let nodeMarkerCapabilities = SpeakerMetadata.Capabilities(
+    nodeMarkers.map(\.1.requiredCapabilities))
 }
 
 extension ClusterView {
@@ -114,12 +111,10 @@ extension Layer2Policy {
       observedOwners: [],
       rejections: &rejections)
     let holders = cluster.nodesWithAddresses(of: service)
-    if !holders.isEmpty {
-      for other in candidates where !holders.allContain(other.node) {
-        rejections?[other.node] = .addressOfOtherNode
-      }
-      candidates.removeAll { !holders.allContain($0.node) }
+    for other in candidates where !holders.allContain(other.node) {
+      rejections?[other.node] = .addressOfOtherNode
     }
+    candidates.removeAll { !holders.allContain($0.node) }
     return Layer2Eligibility(
       order: Layer2Election.order(of: service.primaryAddress, among: candidates),
       rejections: rejections ?? [:])

@@ -54,9 +54,7 @@ extension AddressOwners.Record {
       node: node,
       terms: status.extensions?.addresses.map { addresses in
         Dictionary(
-          addresses.compactMap { ownedAddresses in
-            IPAddress(ownedAddresses.address).map { ($0, ownedAddresses.term) }
-          },
+          addresses.compactMap { owned in IPAddress(owned.address).map { ($0, owned.term) } },
           uniquingKeysWith: max)
       },
       successors: Self.successors(object.metadata.annotations[Self.successorAnnotation] ?? ""))

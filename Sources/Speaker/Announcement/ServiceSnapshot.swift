@@ -32,9 +32,13 @@ package struct ServiceSnapshot: Sendable {
         servicesWithAddress: servicesWithAddress)
     }
   }
-}
 
-extension ServiceSnapshot {
+  /// Returns whether traffic that arrives at a node can reach an endpoint. With `externalTrafficPolicy: Local`, the
+  /// endpoint must be on that node.
+  package func hasEndpoint(reachableFrom node: String) -> Bool {
+    info?.hasLocalTrafficPolicy == true ? endpoints.count(on: node) > 0 : endpoints.hasAny
+  }
+
   /// Whether the Service is configured for recorded ownership, which takes effect once all speakers support it.
   package var recordsOwners: Bool {
     (try? eligibility.get())?.recordsOwners(with: .supported) ?? false

@@ -33,7 +33,7 @@ package struct ServingProbePolicy: Sendable {
     /// Returns nil if the owner is not expected to serve the Service, or if the Service has no port to probe.
     package init?(_ snapshot: ServiceSnapshot, owner: String) {
       guard let eligible = try? snapshot.eligibility.get(), snapshot.endpoints.hasAny,
-        !eligible.info.hasLocalTrafficPolicy || snapshot.endpoints.count(on: owner) > 0,
+        snapshot.hasEndpoint(reachableFrom: owner),
         eligible.info.ports.tcp != nil || eligible.info.ports.healthCheck != nil
       else { return nil }
       service = snapshot.key

@@ -112,10 +112,10 @@ package struct SpeakerMetadata: Sendable, Hashable {
   package var encoded: [UInt8] {
     var capabilities = capabilities
     // Truncation may split a character, which is acceptable because the version is only displayed.
-    let version = Self.lengthPrefixed(Array(version.utf8.prefix(Self.maximumVersionLength)))
+    let version = Array(version.utf8.prefix(Self.maximumVersionLength)).lengthPrefixed
     let names = interfaces.keys.sorted()
     var listed = [UInt8(truncatingIfNeeded: names.count)]
-    for name in names { listed += Self.lengthPrefixed(Array(name.utf8)) }
+    for name in names { listed += Array(name.utf8).lengthPrefixed }
     var families = names.map { Self.encodeFamilies(interfaces[$0, default: []]) }
     if !capabilities.contains(.familyAvailability) { families = [] }
     let tenure = capabilities.contains(.balancedOwnership) ? [tenure.rawValue] : []
@@ -154,7 +154,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
       capabilities.remove(.macAddresses)
     }
     var fields = version + listed + families + addresses + tenure + links + serving
-    let probed = linkAddresses.flatMap { Self.lengthPrefixed($0.bytes) }
+    let probed = linkAddresses.flatMap { $0.bytes.lengthPrefixed }
     if !probed.isEmpty,
       Self.magic.count + 4 + fields.count + probed.count + handover.count < Self.maximumSize
     {
@@ -163,10 +163,6 @@ package struct SpeakerMetadata: Sendable, Hashable {
     }
     let flags = (0..<4).map { UInt8(truncatingIfNeeded: capabilities.rawValue >> (24 - 8 * $0)) }
     return Self.magic + flags + fields + handover
-  }
-
-  private static func lengthPrefixed(_ bytes: [UInt8]) -> [UInt8] {
-    [UInt8(truncatingIfNeeded: bytes.count)] + bytes.prefix(255)
   }
 
   private static func encodeFamilies(_ families: Set<AddressFamily>) -> UInt8 {
@@ -180,22 +176,19 @@ package struct SpeakerMetadata: Sendable, Hashable {
     var rest = bytes[...]
     guard rest.starts(with: Self.magic) else { return nil }
     rest = rest.dropFirst(Self.magic.count)
-    func take(_ count: Int) -> ArraySlice<UInt8>? {
-      guard rest.count >= count else { return nil }
-      defer { rest = rest.dropFirst(count) }
-      return rest.prefix(count)
+    func readString() -> String? {
+      rest.popLengthPrefixed().map { String(decoding: $0, as: UTF8.self) }
     }
-    func readBytes() -> ArraySlice<UInt8>? { rest.popFirst().flatMap { take(Int($0)) } }
-    func readString() -> String? { readBytes().map { String(decoding: $0, as: UTF8.self) } }
     /// Reads a count, followed by that many elements.
     func readList<Element>(_ readElement: () -> Element?) -> [Element]? {
       guard let count = rest.popFirst() else { return nil }
       let elements = (0..<count).compactMap { _ in readElement() }
       return elements.count == count ? elements : nil
     }
-    func readMACAddress() -> MACAddress? { take(6).flatMap { MACAddress(bytes: $0) } }
+    func readMACAddress() -> MACAddress? { rest.popFirst(6).flatMap { MACAddress(bytes: $0) } }
 
-    guard let flags = take(4), let version = readString(), let names = readList(readString) else {
+    guard let flags = rest.popFirst(4), let version = readString(), let names = readList(readString)
+    else {
       return nil
     }
     let features = Capabilities(rawValue: flags.reduce(0) { $0 << 8 | UInt32($1) })
@@ -203,7 +196,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
       version: version, capabilities: features.subtracting([.linkAddresses, .connectionHandover]))
     var families = Array(repeating: UInt8(3), count: names.count)
     if features.contains(.familyAvailability) {
-      guard let values = take(names.count) else { return nil }
+      guard let values = rest.popFirst(names.count) else { return nil }
       families = Array(values)
     }
     interfaces = Dictionary(zip(names, families.map(Self.decodeFamilies))) { first, _ in first }
@@ -227,7 +220,8 @@ package struct SpeakerMetadata: Sendable, Hashable {
       servingStatus = status
     }
     if features.contains(.linkAddresses) {
-      guard let addresses = readList({ readBytes().flatMap { IPAddress(bytes: $0) } }) else {
+      guard let addresses = readList({ rest.popLengthPrefixed().flatMap { IPAddress(bytes: $0) } })
+      else {
         return nil
       }
       linkAddresses = addresses
@@ -244,4 +238,21 @@ package struct SpeakerMetadata: Sendable, Hashable {
     if bits & 2 != 0 { families.insert(.ipv6) }
     return families
   }
+}
+
+extension [UInt8] {
+  /// The bytes, preceded by their count in one byte.
+  var lengthPrefixed: [UInt8] { [UInt8(truncatingIfNeeded: count)] + prefix(255) }
+}
+
+extension ArraySlice<UInt8> {
+  /// Removes and returns the first `length` bytes. Returns nil if there are fewer.
+  fileprivate mutating func popFirst(_ length: Int) -> Self? {
+    guard count >= length else { return nil }
+    defer { self = dropFirst(length) }
+    return prefix(length)
+  }
+
+  /// Removes a length byte and the field that follows it, and returns the field. Returns nil if it is truncated.
+  mutating func popLengthPrefixed() -> Self? { popFirst().flatMap { popFirst(Int($0)) } }
 }

@@ -25,9 +25,7 @@ package struct UnannouncedReason: Sendable, Hashable, CustomStringConvertible {
       return
     }
     let layer2 = service.l2Advertisements
-    let bgp = service.pool.bgpAdvertisements.filter {
-      $0.selectsService(labels: service.info.labels)
-    }
+    let bgp = service.bgpAdvertisements
     guard !layer2.isEmpty || !bgp.isEmpty else {
       description =
         Self.missingAdvertisementMessage(for: service.pool)

@@ -13,7 +13,7 @@ package enum HostRuleElement: Hashable, Sendable {
   case restricted(IPAddress)
   case source(IPAddress, CIDRBlock)
 
-  var address: IPAddress {
+  package var address: IPAddress {
     switch self {
     case .address(let address), .echo(let address), .port(let address, _),
       .restricted(let address), .source(let address, _):
@@ -37,15 +37,6 @@ package struct HostRuleChange: Hashable, Sendable {
   package var removed: Set<HostRuleElement> = []
   /// The elements to add. An element that is also in ``removed`` has its timeout renewed.
   package var added: Set<HostRuleElement> = []
-
-  package init(
-    replacesTable: Bool = false, removed: Set<HostRuleElement> = [],
-    added: Set<HostRuleElement> = []
-  ) {
-    self.replacesTable = replacesTable
-    self.removed = removed
-    self.added = added
-  }
 
   package var isEmpty: Bool { !replacesTable && removed.isEmpty && added.isEmpty }
 }

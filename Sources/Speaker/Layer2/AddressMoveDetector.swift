@@ -40,11 +40,11 @@ package struct AddressMoveDetector: Sendable {
   package init() {}
 
   package mutating func receive(_ packet: ARPPacket, now: ContinuousClock.Instant) -> Move? {
-    let (client, address) = (packet.senderHardwareAddress, packet.targetProtocolAddress)
+    let (sender, address) = (packet.senderHardwareAddress, packet.targetProtocolAddress)
     guard packet.senderProtocolAddress == address else {
       // Skip probes, which have the sender 0.0.0.0 (RFC 5227 §2.1.1) and are repeated when the address is free.
       if packet.operation == .request, packet.senderProtocolAddress != .unspecified {
-        recordRequest(from: client, for: address, now: now)
+        recordRequest(from: sender, for: address, now: now)
       }
       return nil
     }
@@ -52,9 +52,9 @@ package struct AddressMoveDetector: Sendable {
       .filter { $0.firstSeen != $0.lastSeen && now - $0.lastSeen <= Self.retryWindow }
       .map { now - $0.firstSeen }.max()
     if owners.count >= Self.maximumEntries { owners = [:] }
-    let before = owners.updateValue(client, forKey: address)
-    guard before != client || outage != nil else { return nil }
-    return Move(address: address, previousOwner: before, newOwner: client, outage: outage)
+    let before = owners.updateValue(sender, forKey: address)
+    guard before != sender || outage != nil else { return nil }
+    return Move(address: address, previousOwner: before, newOwner: sender, outage: outage)
   }
 
   private mutating func recordRequest(

@@ -117,19 +117,13 @@ private struct FrameAddresses {
 
   init(of frame: [UInt8]) {
     guard frame.count >= 42 else { return }
-    switch (frame[12], frame[13]) {
-    case (0x08, 0x06):
-      first = .v4(IPv4Address(rawValue: Self.bigEndianInteger(frame[28..<32])))
-      second = .v4(IPv4Address(rawValue: Self.bigEndianInteger(frame[38..<42])))
-    case (0x86, 0xdd) where frame.count >= 78:
-      first = .v6(IPv6Address(rawValue: Self.bigEndianInteger(frame[62..<78])))
+    let bytes = frame.span.bytes
+    switch bytes.networkUInt16(at: 12) {
+    case EthernetHeader.arp:
+      first = bytes.ipv4Address(at: 28).map(IPAddress.v4)
+      second = bytes.ipv4Address(at: 38).map(IPAddress.v4)
+    case EthernetHeader.ipv6: first = bytes.ipv6Address(at: 62).map(IPAddress.v6)
     default: break
     }
-  }
-
-  private static func bigEndianInteger<Number: FixedWidthInteger>(_ bytes: ArraySlice<UInt8>)
-    -> Number
-  {
-    bytes.reduce(0) { $0 << 8 | Number($1) }
   }
 }

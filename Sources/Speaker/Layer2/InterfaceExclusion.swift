@@ -22,15 +22,13 @@ package struct InterfaceExclusion {
   private let expressions: [Regex<AnyRegexOutput>]
 
   package init(_ patterns: [String] = defaultPatterns) throws(InvalidPattern) {
-    var expressions: [Regex<AnyRegexOutput>] = []
-    for pattern in patterns {
+    expressions = try patterns.map { pattern throws(InvalidPattern) in
       do {
-        expressions.append(try Regex(pattern))
+        return try Regex(pattern)
       } catch {
         throw InvalidPattern(pattern: pattern, reason: "\(error)")
       }
     }
-    self.expressions = expressions
   }
 
   package func excludes(_ name: String) -> Bool {

@@ -57,7 +57,7 @@ extension Layer2Responder {
       !isBursting(address)
     {
       // The next owner has already announced the address.
-      replaceEntry(for: address, with: nil, now: nil)
+      withdraw(address)
       pendingEvents.append(.handedOver(address, to: claim.by))
       return
     }
@@ -118,7 +118,7 @@ extension Layer2Responder {
         by: sender, peer: peer, stage: .watching, address: address, on: interface, now: now)
     case .handingOver:
       guard peer == nil else {
-        replaceEntry(for: address, with: nil, now: nil)
+        withdraw(address)
         return pendingEvents.append(.handedOver(address, to: sender))
       }
       // An unknown host may be the next owner. If it is not, the real next owner announces the address soon.
@@ -129,7 +129,7 @@ extension Layer2Responder {
     case .respondingForOwner:
       // Stop replying for the owner only after gossip has reported its return, because its frames can be forged. Any
       // sender counts, because the owner's MAC address may have changed.
-      guard entry.handover == nil else { return replaceEntry(for: address, with: nil, now: nil) }
+      guard entry.handover == nil else { return withdraw(address) }
       entries[address]?.lastClaim = (now, sender)
     case .probing, .confirmingConflict, .inUse:
       // A peer's reply is not a conflict, because the peer is about to release the address.
@@ -215,11 +215,9 @@ extension Layer2Responder {
     by sender: MACAddress, peer: String?, stage: AddressClaim.Stage, address: IPAddress,
     on interface: ResponderInterface, now: ContinuousClock.Instant
   ) {
-    let last =
-      peer == nil
-      ? entries[address]?.lastClaimReportTimes.other : entries[address]?.lastClaimReportTimes.peer
+    let times = entries[address]?.lastClaimReportTimes
     let interval = stage == .probing ? Self.inUseReportInterval : Self.claimReportInterval
-    if let last, now - last < interval { return }
+    if let last = peer == nil ? times?.other : times?.peer, now - last < interval { return }
     if peer == nil {
       entries[address]?.lastClaimReportTimes.other = now
     } else {
@@ -281,11 +279,11 @@ extension Layer2Responder {
       }
       return targets(of: address, entry)
     case .handingOver:
-      replaceEntry(for: address, with: nil, now: nil)
+      withdraw(address)
       pendingEvents.append(.handedOver(address, to: entry.handover?.claimant))
       return []
     case .respondingForOwner:
-      replaceEntry(for: address, with: nil, now: nil)
+      withdraw(address)
       return []
     case .watched:
       setTimer(address, due: now + Self.watchInterval)
@@ -355,16 +353,9 @@ extension Layer2Responder {
       target.address, from: interface, solicitationSource: source, sender: sender, to: target.host
     ).frame
   }
-}
 
-extension Layer2Responder.Entry {
-  /// The number of consecutive probes that must go unanswered before the address is announced.
-  fileprivate var requiredProbeCount: Int {
-    wasInUse ? Layer2Responder.releaseProbeCount : Layer2Responder.probeCount
-  }
-}
+  // MARK: Peer queries
 
-extension Layer2Responder {
   private static let peerQueryInterval = Duration.milliseconds(500)
 
   /// Returns the time of the next peer query on an interface, and whether this call scheduled it.

@@ -29,7 +29,7 @@ extension Layer2Responder {
     of address: IPAddress, deadline: ContinuousClock.Instant
   ) {
     guard let entry = entries[address], entry.stage == .respondingForOwner else { return }
-    guard entry.lastClaim == nil else { return replaceEntry(for: address, with: nil, now: nil) }
+    guard entry.lastClaim == nil else { return withdraw(address) }
     entries[address]?.handover = (deadline, nil)
     setTimer(address, due: deadline)
   }

@@ -67,8 +67,14 @@ package struct Layer2Responder: Sendable {
     /// The MAC addresses of the node on whose behalf this node replies.
     var ownerMACAddresses = NodeMACAddresses()
 
+    /// The number of consecutive probes that must go unanswered before the address is announced.
+    var requiredProbeCount: Int { wasInUse ? releaseProbeCount : probeCount }
     var isOwned: Bool { stage == .announced || stage == .handingOver }
     var sendsReplies: Bool { isOwned || stage == .respondingForOwner }
+
+    func sendsReplies(on interface: ResponderInterface) -> Bool {
+      sendsReplies && interface.isSelected(by: interfaceSelection)
+    }
   }
 
   enum Stage: Hashable {
@@ -138,15 +144,10 @@ package struct Layer2Responder: Sendable {
     now: ContinuousClock.Instant
   ) {
     guard let old = entries[address] else {
-      if options.probesFirst {
-        let entry = Entry(interfaceSelection: selection, options: options, stage: .probing(sent: 0))
-        replaceEntry(for: address, with: entry, now: nil)
-        setTimer(address, due: now)
-      } else {
-        replaceEntry(
-          for: address,
-          with: Entry(interfaceSelection: selection, options: options, stage: .announced), now: now)
-      }
+      let stage: Stage = options.probesFirst ? .probing(sent: 0) : .announced
+      let entry = Entry(interfaceSelection: selection, options: options, stage: stage)
+      replaceEntry(for: address, with: entry, now: now)
+      if options.probesFirst { setTimer(address, due: now) }
       return
     }
     var new = old
@@ -182,15 +183,10 @@ package struct Layer2Responder: Sendable {
     entries[address] = entry
     if address.family == .ipv6 { ipv6EntryCount += (entry == nil ? 0 : 1) - (old == nil ? 0 : 1) }
     for interface in interfaces.values where interface.supports(address.family) {
-      let before =
-        old.map { $0.sendsReplies && interface.isSelected(by: $0.interfaceSelection) } ?? false
-      let after =
-        entry.map { $0.sendsReplies && interface.isSelected(by: $0.interfaceSelection) } ?? false
-      switch (before, after) {
-      case (true, false): stopResponding(for: address, on: interface)
-      case (false, true): startResponding(for: address, on: interface)
-      case (true, true), (false, false): break
-      }
+      let before = old?.sendsReplies(on: interface) ?? false
+      let after = entry?.sendsReplies(on: interface) ?? false
+      if before && !after { stopResponding(for: address, on: interface) }
+      if after && !before { startResponding(for: address, on: interface) }
       guard let entry, entry.stage == .announced, after else {
         gratuitousSchedules[interface.index]?.stop(address)
         continue
@@ -226,9 +222,7 @@ package struct Layer2Responder: Sendable {
     // Linux flushes its neighbor cache when the carrier drops, and retries only once per second. Until then, this node
     // cannot respond to the probes of its peers. Their replies to a query refill the cache immediately.
     if old?.hasCarrier == false, interface.hasCarrier,
-      entries.values.contains(where: {
-        $0.sendsReplies && interface.isSelected(by: $0.interfaceSelection)
-      })
+      entries.values.contains(where: { $0.sendsReplies(on: interface) })
     {
       _ = schedulePeerQuery(on: interface.index, now: now)
     }

@@ -21,8 +21,8 @@ final class Layer2EventLoop {
   /// The link probe in progress. Only one runs at a time.
   var activeLinkProbe: ActiveLinkProbe?
   private var metrics: Layer2Metrics
-  private var nextResynchronization: ContinuousClock.Instant
-  private var nextNeighborTableRead: ContinuousClock.Instant
+  private var nextResynchronization = ContinuousClock.now
+  private var nextNeighborTableRead = ContinuousClock.now
   private var hasFinishedStartup = false
   private var isMonitoringInterfaces = true
   private var retryTracker = RetryTracker()
@@ -44,8 +44,6 @@ final class Layer2EventLoop {
     metrics = Layer2Metrics(factory: daemon.metricsFactory, sentFrameCounters: daemon.frameCounters)
     poller = try Poller()
     interfaceMonitor = try InterfaceMonitor()
-    nextResynchronization = ContinuousClock.now
-    nextNeighborTableRead = ContinuousClock.now
     try poller.add(daemon.signal.descriptor, token: Self.signalToken)
     try poller.add(interfaceMonitor.descriptor, token: Self.monitorToken)
   }
@@ -416,14 +414,13 @@ final class Layer2EventLoop {
   /// identify the host from the kernel's neighbor table, which contains most peers.
   private func deliverEvents() {
     let events = daemon.state.withLock { $0.responder.takeEvents() }
-    for event in events {
-      guard case .claimed(var claim) = event, claim.peer == nil else {
-        daemon.eventContinuation.yield(event)
-        continue
+    for var event in events {
+      if case .claimed(var claim) = event, claim.peer == nil {
+        readNeighborTableIfDue()
+        claim.peer = daemon.state.withLock { $0.responder.peerName(for: claim.macAddress) }
+        event = .claimed(claim)
       }
-      readNeighborTableIfDue()
-      claim.peer = daemon.state.withLock { $0.responder.peerName(for: claim.macAddress) }
-      daemon.eventContinuation.yield(.claimed(claim))
+      daemon.eventContinuation.yield(event)
     }
   }
 

@@ -40,10 +40,10 @@ final class LinkProbeQueue: Sendable {
 /// The link probe in progress, with its own sockets for responses to SYNs. It is confined to the daemon's thread.
 final class ActiveLinkProbe {
   var probe: LinkProbe
-  private let continuation: LinkProbeQueue.Continuation
+  /// The waiting caller, or nil once it has been resumed.
+  private var continuation: LinkProbeQueue.Continuation?
   /// The sockets by poller token, one per interface and family. They are closed when the link probe ends.
   private(set) var sockets: [UInt64: SocketBox] = [:]
-  private var isCompleted = false
 
   init(_ probe: LinkProbe, _ continuation: LinkProbeQueue.Continuation) {
     self.probe = probe
@@ -52,7 +52,7 @@ final class ActiveLinkProbe {
 
   deinit {
     // If the thread exited during the link probe, resume the caller with an empty result.
-    if !isCompleted { continuation.resume(returning: LinkProbeResult()) }
+    finish(LinkProbeResult())
   }
 
   /// Opens a socket for the responses to SYNs. If that fails, the ports are reported as timed out.
@@ -70,7 +70,6 @@ final class ActiveLinkProbe {
   }
 
   func finish(_ result: LinkProbeResult) {
-    isCompleted = true
-    continuation.resume(returning: result)
+    continuation.take()?.resume(returning: result)
   }
 }

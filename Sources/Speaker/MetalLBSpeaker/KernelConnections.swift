@@ -45,9 +45,7 @@ struct KernelConnections: Sendable, Hashable {
     default: return nil
     }
   }
-}
 
-extension KernelConnections {
   /// The current connections.
   static var current: Self {
     let tables = ["tcp", "tcp6"].map { name in

@@ -42,9 +42,7 @@ struct ShutdownInspector: Sendable {
 
   func determineCause(_ view: SpeakerView?) async -> ShutdownCause {
     let node = view.flatMap { $0.cluster.nodes[$0.node] }
-    guard SpeakerShutdownReason(node: node, isReplaced: true) == .restart else {
-      return .departure(.nodeShutdown)
-    }
+    if node?.isShuttingDown == true { return .departure(.nodeShutdown) }
     let mayLeave = SpeakerShutdownReason(node: node, isReplaced: false) == .nodeDrain
     let owner = await fetchOwner(within: mayLeave ? Self.drainRequestTimeout : Self.requestTimeout)
     if case .deleted = owner { return .uninstalled }

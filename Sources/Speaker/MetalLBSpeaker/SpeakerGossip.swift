@@ -92,6 +92,9 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     if gossip == nil { membershipKnown.open() }
   }
 
+  /// The gossip daemon, or nil while it is not running.
+  private var daemon: MembershipDaemon? { state.withLock { $0.daemon } }
+
   /// Calls the handler when members join, leave or change their metadata.
   func onChange(_ handler: @escaping @Sendable () -> Void) { changes.subscribe { handler() } }
 
@@ -136,19 +139,13 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   }
 
   /// Turns kernel probes of silent nodes on or off. Turn them on only if all members support them.
-  func setKernelProbesEnabled(_ isEnabled: Bool) {
-    state.withLock { $0.daemon }?.setKernelProbesEnabled(isEnabled)
-  }
+  func setKernelProbesEnabled(_ isEnabled: Bool) { daemon?.setKernelProbesEnabled(isEnabled) }
 
   /// Sets whether a silent node is declared dead within a second.
-  func setFastFailover(_ isEnabled: Bool) {
-    state.withLock { $0.daemon }?.setFastFailover(isEnabled)
-  }
+  func setFastFailover(_ isEnabled: Bool) { daemon?.setFastFailover(isEnabled) }
 
   /// Sets whether a node that was declared dead rejoins within about a second after its outage ends.
-  func setFastRejoin(_ isEnabled: Bool) {
-    state.withLock { $0.daemon }?.setFastRejoin(isEnabled)
-  }
+  func setFastRejoin(_ isEnabled: Bool) { daemon?.setFastRejoin(isEnabled) }
 
   /// Publishes this node's addresses on the links where it announces, and probes silent nodes on those links.
   func setAnnouncedLinks(_ links: AnnouncedLinks) {
@@ -194,9 +191,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   }
 
   /// Leaves the gossip cluster. Returns when enough members have been notified, or after one second.
-  func leave() async {
-    await state.withLock { $0.daemon }?.leave()
-  }
+  func leave() async { await daemon?.leave() }
 
   // MARK: Running
 
@@ -278,7 +273,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
       let keys = keyring.keys
       guard keys != last else { continue }
       logger.info("memberlist keys changed", metadata: [LogKey.count: "\(keys.count)"])
-      state.withLock { $0.daemon }?.setKeys(keys)
+      daemon?.setKeys(keys)
     }
   }
 

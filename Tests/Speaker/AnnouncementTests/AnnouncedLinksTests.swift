@@ -10,7 +10,7 @@ import Testing
   private func links(_ pools: [(range: String, interfaces: [String])]) throws -> AnnouncedLinks {
     let localAddresses = ["management": "10.0.0.1", "public": "192.0.2.1", "storage": "10.9.0.1"]
     var interfaces = localAddresses.mapValues { text in
-      addresses(text).compactMap { AnnouncedLinks.Address($0, prefixLength: 24) }
+      addresses(text).compactMap { LinkAddress($0, prefixLength: 24) }
     }
     interfaces["vlan"] = []
     let configured = pools.map { pool in

@@ -11,9 +11,9 @@ import Testing
 
   init() throws { address = try #require(ServiceInfo.web.addresses.first) }
 
-  private func links(_ texts: String...) -> [HandoverLink] {
+  private func links(_ texts: String...) -> [LinkAddress] {
     texts.compactMap { IPAddress($0) }.compactMap {
-      HandoverLink($0, prefixLength: $0.family == .ipv4 ? 24 : 64)
+      LinkAddress($0, prefixLength: $0.family == .ipv4 ? 24 : 64)
     }
   }
 

@@ -1,7 +1,8 @@
-import HostRules
 import KubernetesAPI
 import NetworkAddresses
 import Testing
+
+@testable import HostRules
 
 @Suite struct HostRulesTests {
   private let start = ContinuousClock.now

@@ -74,7 +74,7 @@ struct HandoverTableTests {
         try NetworkInterface.all()
       }
       let own = try #require(IPAddress(network.address(of: 2)))
-      let links = [HandoverLink](
+      let links = [LinkAddress](
         interfaces: interfaces, nodeAddresses: [own], serviceAddresses: [own])
       #expect(links.map(\.address) == [own])
       let (held, withoutClient) = try await NetworkThread.run(

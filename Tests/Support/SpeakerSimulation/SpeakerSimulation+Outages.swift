@@ -58,7 +58,7 @@ extension SpeakerSimulation {
 
   func announcedLinks(of index: Int) -> AnnouncedLinks {
     guard hasLinkAddresses, !network.nodesWithoutInterface.contains(index),
-      let address = AnnouncedLinks.Address(Self.linkAddress(index), prefixLength: 16)
+      let address = LinkAddress(Self.linkAddress(index), prefixLength: 16)
     else { return AnnouncedLinks() }
     return AnnouncedLinks(
       interfaces: ["eth0": [address]], pools: configuration.pools, labels: [:],

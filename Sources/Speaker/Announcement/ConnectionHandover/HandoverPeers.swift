@@ -7,7 +7,7 @@
 /// | has left or is dead | at the end for 10 s, then none |
 package struct HandoverPeers: Sendable, Hashable {
   package struct Peer: Sendable, Hashable {
-    package var links: [HandoverLink]
+    package var links: [LinkAddress]
     package var addresses: AddressBitmap
     package var isSilent = false
   }

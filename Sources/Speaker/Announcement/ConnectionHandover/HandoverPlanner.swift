@@ -17,7 +17,7 @@ package struct HandoverPlanner: Sendable, Hashable {
   private typealias Candidate = (member: HandoverChain.Member, addresses: AddressBitmap)
 
   private let localNode: String
-  private let localLinks: [HandoverLink]
+  private let localLinks: [LinkAddress]
   /// The nodes that take part in connection handover, including the local node, keyed by name.
   private let participants: [String: HandoverPeers.Peer]
   /// The addresses whose chain includes every node. This is nil except after an outage in a small cluster, when other
@@ -26,7 +26,7 @@ package struct HandoverPlanner: Sendable, Hashable {
 
   /// - Parameter held: The addresses that the local node has published.
   package init(
-    localNode: String, localLinks: [HandoverLink], held: AddressBitmap, peers: HandoverPeers
+    localNode: String, localLinks: [LinkAddress], held: AddressBitmap, peers: HandoverPeers
   ) {
     self.localNode = localNode
     self.localLinks = localLinks
@@ -177,8 +177,7 @@ extension EligibleService {
   ///
   /// - Parameter nodeCount: The number of nodes that could advertise the Service without `maxNextHops`.
   fileprivate func fitsInChain(nodeCount: Int) -> Bool {
-    let nextHops = pool.bgpAdvertisements.filter { $0.selectsService(labels: info.labels) }
-      .reduce(0) { $0 + ($1.maxNextHops ?? nodeCount) }
+    let nextHops = bgpAdvertisements.reduce(0) { $0 + ($1.maxNextHops ?? nodeCount) }
     return min(nextHops, nodeCount) < HandoverChain.memberLimit
   }
 

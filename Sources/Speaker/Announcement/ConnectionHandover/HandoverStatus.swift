@@ -10,13 +10,13 @@ package struct HandoverStatus: Sendable, Hashable {
   package static let linkLimit = 6
 
   /// The addresses at which the node receives forwarded packets. The primary interface's addresses come first.
-  package var links: [HandoverLink]
+  package var links: [LinkAddress]
   /// The addresses that the node announces or holds connections for. Nil while the speaker is starting.
   package var addresses: AddressBitmap?
   /// A counter that is changed only to force gossip to broadcast the status again.
   package var revision: UInt8
 
-  package init(links: [HandoverLink] = [], addresses: AddressBitmap? = nil, revision: UInt8 = 0) {
+  package init(links: [LinkAddress] = [], addresses: AddressBitmap? = nil, revision: UInt8 = 0) {
     self.revision = revision
     self.links = links
     self.addresses = addresses
@@ -26,52 +26,33 @@ package struct HandoverStatus: Sendable, Hashable {
     let links = links.prefix(Self.linkLimit)
     var bytes = [UInt8(links.count)]
     for link in links {
-      let address = link.address.bytes
-      bytes += [UInt8(address.count)] + address + [UInt8(link.subnet.prefixLength)]
+      bytes += link.address.bytes.lengthPrefixed + [UInt8(link.subnet.prefixLength)]
     }
-    let bitmap = addresses?.bytes ?? []
-    return bytes + [UInt8(bitmap.count)] + bitmap + [revision]
+    return bytes + (addresses?.bytes ?? []).lengthPrefixed + [revision]
   }
 
   /// Decodes the status and removes it from `bytes`. Returns nil if it is malformed.
   init?(consuming bytes: inout ArraySlice<UInt8>) {
-    func field() -> [UInt8]? {
-      guard let length = bytes.popFirst().map(Int.init), bytes.count >= length else { return nil }
-      defer { bytes = bytes.dropFirst(length) }
-      return Array(bytes.prefix(length))
-    }
     guard let count = bytes.popFirst() else { return nil }
-    var links: [HandoverLink] = []
+    var links: [LinkAddress] = []
     for _ in 0..<count {
-      guard let address = field().flatMap({ IPAddress(bytes: $0) }), let length = bytes.popFirst(),
-        let link = HandoverLink(address, prefixLength: Int(length))
+      guard let address = bytes.popLengthPrefixed().flatMap({ IPAddress(bytes: $0) }),
+        let length = bytes.popFirst(),
+        let link = LinkAddress(address, prefixLength: Int(length))
       else { return nil }
       links.append(link)
     }
-    guard let bitmap = field(), let revision = bytes.popFirst() else { return nil }
-    self.init(links: links, addresses: AddressBitmap(bytes: bitmap), revision: revision)
+    guard let bitmap = bytes.popLengthPrefixed(), let revision = bytes.popFirst() else {
+      return nil
+    }
+    self.init(links: links, addresses: AddressBitmap(bytes: Array(bitmap)), revision: revision)
   }
 }
 
-/// A node's own address on a subnet that it may share with other nodes.
-package struct HandoverLink: Sendable, Hashable {
-  package let address: IPAddress
-  package let subnet: CIDRBlock
-
-  /// Returns nil for a link-local address and for a host route, neither of which identifies a shared subnet.
-  package init?(_ address: IPAddress, prefixLength: Int) {
-    guard !address.isLinkLocal, prefixLength < address.family.bitWidth,
-      let subnet = CIDRBlock(address, prefixLength: prefixLength)
-    else { return nil }
-    self.address = address
-    self.subnet = subnet
-  }
-}
-
-extension [HandoverLink] {
+extension [LinkAddress] {
   /// Returns the link on which packets for a Service address are forwarded: the one whose subnet contains the address,
   /// and otherwise the primary link of its family.
-  package func link(for address: IPAddress) -> HandoverLink? {
+  package func link(for address: IPAddress) -> LinkAddress? {
     first { $0.subnet.contains(address) } ?? first { $0.address.family == address.family }
   }
 }

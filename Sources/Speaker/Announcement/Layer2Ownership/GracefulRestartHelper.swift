@@ -82,7 +82,7 @@ package struct GracefulRestartHelper: Sendable {
     let isRecorded = owners.recordsOwners(snapshot.key)
     let all = elections.result(
       for: service, snapshot.endpoints, cluster, policy, electsLeader: false)
-    var assistance: [IPAddress: ReplySettings] = [:]
+    var replies: [IPAddress: ReplySettings] = [:]
     for group in isRecorded ? service.addressGroups : [service.addresses] {
       guard let key = group.first,
         let owner = isRecorded
@@ -100,11 +100,11 @@ package struct GracefulRestartHelper: Sendable {
         }
       }
       for address in group {
-        assistance[address] = ReplySettings(
+        replies[address] = ReplySettings(
           owner: owner, macAddresses: macAddresses, interfaces: own.settings.interfaces)
       }
     }
-    return .respondForOwners(assistance)
+    return .respondForOwners(replies)
   }
 
   /// Updates the addresses of a Service for which this node answers on behalf of other nodes.
@@ -127,9 +127,9 @@ package struct GracefulRestartHelper: Sendable {
       commands.append(
         isBack ? .stopRespondingForOwner(address, within: Self.maximumOverlap) : .withdraw(address))
     }
-    for (address, assistance) in new.sorted(by: { $0.key < $1.key })
-    where old[address] != assistance && table.services(of: address).isEmpty {
-      commands.append(.respond(address, assistance.interfaces, onBehalfOf: assistance.macAddresses))
+    for (address, settings) in new.sorted(by: { $0.key < $1.key })
+    where old[address] != settings && table.services(of: address).isEmpty {
+      commands.append(.respond(address, settings.interfaces, onBehalfOf: settings.macAddresses))
     }
     return commands
   }

@@ -104,25 +104,23 @@ package struct Layer2Ownership: Sendable {
     if outcome == .withheld(.ownerUndecided), let previous, previous.announcement != nil {
       outcome = previous
     }
-    var assistance: [IPAddress: GracefulRestartHelper.ReplySettings] = [:]
+    var replies: [IPAddress: GracefulRestartHelper.ReplySettings] = [:]
     switch restartHelper.role(
       for: snapshot, outcome: outcome, previous: previous, cluster: cluster,
       interfaces: interfaces, owners: owners, elections: &electionCache)
     {
     case .uninvolved: break
-    case .respondForOwners(let addresses): assistance = addresses
+    case .respondForOwners(let addresses): replies = addresses
     case .takeOver(let own): outcome = own
     }
     let togglesOwnerRecording = recordOwnership(outcome, of: snapshot)
     outcomes[key] = snapshot.info == nil ? nil : outcome
 
-    var commands: [Command] = []
-    for change in announcementTable.set(outcome.announcement, for: key) {
-      commands.append(command(for: change, outcome, now: now))
-    }
+    let changes = announcementTable.set(outcome.announcement, for: key)
+    var commands = changes.map { command(for: $0, outcome, now: now) }
     commands += commandsToStopWatching(previous, outcome)
     commands += restartHelper.updateReplies(
-      assistance, for: key, cluster: cluster, table: announcementTable)
+      replies, for: key, cluster: cluster, table: announcementTable)
     let verification = restartHelper.verifyReplies(
       for: snapshot, outcome: outcome, cluster: cluster, table: announcementTable, now: now)
     commands += verification.commands

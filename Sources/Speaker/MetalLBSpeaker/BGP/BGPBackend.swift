@@ -19,7 +19,7 @@ protocol BGPBackend: Sendable {
   /// - Parameter identifier: The node's BGP identifier, used for peers that do not configure one.
   func setPeers(_ peers: [ConfiguredPeer], identifier: IPv4Address)
   /// Sets this node's addresses and the pool ranges, which the backend needs to choose next hops.
-  func setNodeAndPoolAddresses(_ ownership: NodeAndPoolAddresses)
+  func setNodeAndPoolAddresses(_ addresses: NodeAndPoolAddresses)
   /// Replaces all routes of a Service.
   func setRoutes(_ announcements: [RouteAnnouncement], of source: RouteSource)
   /// Reports that the path to a peer has failed or recovered.

@@ -13,9 +13,15 @@ extension PeerSettings {
       case .address(let address): .address(address)
       case .interface(let name): .interface(name)
       }
+    let remoteAS: RemoteAS =
+      switch peer.peerASN {
+      case .number(let number): .number(ASNumber(number))
+      case .internal: .internal
+      case .external: .external
+      }
     self.init(
       name: peer.name, endpoint: endpoint, localAS: ASNumber(peer.localASN ?? peer.myASN),
-      remoteAS: RemoteAS(peer.peerASN), identifier: peer.routerID ?? identifier,
+      remoteAS: remoteAS, identifier: peer.routerID ?? identifier,
       families: Set(peer.families))
     port = peer.port
     if let hold = peer.timers.hold { holdTime = hold }
@@ -27,16 +33,5 @@ extension PeerSettings {
     connection.device = peer.vrf.isEmpty ? nil : peer.vrf
     connection.password = peer.password
     connection.ttlSecurityHops = peer.ttlSecurityHops
-  }
-}
-
-extension PeerSettings.RemoteAS {
-  fileprivate init(_ number: ConfiguredPeer.PeerASN) {
-    self =
-      switch number {
-      case .number(let number): .number(ASNumber(number))
-      case .internal: .internal
-      case .external: .external
-      }
   }
 }

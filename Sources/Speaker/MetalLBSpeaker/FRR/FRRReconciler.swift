@@ -145,7 +145,7 @@ final class FRRReconciler: Reconciler, BGPBackend {
   func completeInitialRoutes() { updateStateAndEnqueue { $0.hasInitialRoutes = true } }
 
   /// Does nothing, because FRR chooses next hops itself.
-  func setNodeAndPoolAddresses(_ ownership: NodeAndPoolAddresses) {}
+  func setNodeAndPoolAddresses(_ addresses: NodeAndPoolAddresses) {}
 
   /// Does nothing, because FRR runs BFD itself.
   func bfdChanged(peer: String, to change: PathChange) {}

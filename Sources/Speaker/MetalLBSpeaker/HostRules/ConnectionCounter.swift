@@ -30,7 +30,7 @@ struct ConnectionCounter {
   /// never arrive at another node.
   ///
   /// A client counts as a local Pod if it is directly reachable through a veth device or bridge that is not in `links`.
-  func externalConnectionCounts(links: [HandoverLink]) throws(LinuxError) -> [IPAddress: Int] {
+  func externalConnectionCounts(links: [LinkAddress]) throws(LinuxError) -> [IPAddress: Int] {
     guard !countsByAddress.isEmpty else { return [:] }
     let podInterfaces = try NetworkInterface.all().filter { interface in
       ["veth", "bridge"].contains(interface.kind)

@@ -81,20 +81,20 @@ struct HandoverTable: Sendable {
     _ policies: [IPAddress: HandoverPolicy], through socket: borrowing NetfilterSocket,
     now: ContinuousClock.Instant
   ) throws(LinuxError) -> UpdateResult {
-    var report = UpdateResult()
+    var result = UpdateResult()
     let generation = try socket.generation()
     let count = try socket.packetCount(of: Self.counterName, in: Self.name, family: netfilterFamily)
     if let count, let lastPacketCount, count > lastPacketCount {
-      report.forwardedPackets = count - lastPacketCount
+      result.forwardedPackets = count - lastPacketCount
     }
     lastPacketCount = count ?? 0
     if let contents, contents.generation != generation,
       try socket.ruleCount(in: Self.name, family: netfilterFamily) != contents.ruleCount
     {
-      (self.contents, report.wasRestored) = (nil, true)
+      (self.contents, result.wasRestored) = (nil, true)
     }
     contents?.generation = generation
-    if contents == nil, count == nil, policies.isEmpty { return report }
+    if contents == nil, count == nil, policies.isEmpty { return result }
     let isNew = contents == nil
     do {
       try socket.commit(makeTransaction(for: policies, now: now))
@@ -105,7 +105,7 @@ struct HandoverTable: Sendable {
       _ = try update(policies, through: socket, now: now)
     }
     if isNew { lastPacketCount = 0 }
-    return report
+    return result
   }
 
   /// The transaction that removes the table, whether or not it exists.

@@ -40,7 +40,7 @@ extension HostRulesReconciler {
     do {
       let interfaces = try await onNetfilterThread { try NetworkInterface.all() }
       let addresses = state.withLock(\.handover.rules.services).values.flatMap(\.addresses)
-      let links = [HandoverLink](
+      let links = [LinkAddress](
         interfaces: interfaces, nodeAddresses: view.cluster.nodes[view.node]?.addresses ?? [],
         serviceAddresses: addresses)
       state.withLock { state in
@@ -89,7 +89,7 @@ extension HostRulesReconciler {
   }
 }
 
-extension [HandoverLink] {
+extension [LinkAddress] {
   /// Selects the links on which a node forwards packets: one per family on the interface that has its `InternalIP`,
   /// and those whose subnet contains a Service address.
   init(interfaces: [NetworkInterface], nodeAddresses: [IPAddress], serviceAddresses: [IPAddress]) {
@@ -99,7 +99,7 @@ extension [HandoverLink] {
       let isPrimary = interface.addresses.contains { nodeAddresses.contains($0.address) }
       let links = interface.addresses
         .filter { $0.isUsable && $0.flags.isDisjoint(with: [.secondary, .deprecated]) }
-        .compactMap { HandoverLink($0.address, prefixLength: $0.prefixLength) }
+        .compactMap { LinkAddress($0.address, prefixLength: $0.prefixLength) }
       if isPrimary { primary += links }
       attached += links.filter { link in serviceAddresses.contains { link.subnet.contains($0) } }
     }

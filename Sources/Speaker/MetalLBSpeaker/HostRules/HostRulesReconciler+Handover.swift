@@ -22,7 +22,7 @@ extension HostRulesReconciler {
     /// The MAC address of each Linux bridge on this node. See ``HandoverTable/bridges``.
     var bridges: [Int32: MACAddress] = [:]
     /// This node's addresses on the subnets on which it forwards packets, or nil until they have been read.
-    var links: [HandoverLink]?
+    var links: [LinkAddress]?
     /// The reason handover forwarding is disabled on this node, or nil if it is active.
     var limitation: HandoverLimitation? = .starting
     var failure: HostRulesFailure?
@@ -218,25 +218,25 @@ extension HostRulesReconciler {
     rules.tablesMayExist = true
     let (now, policies, awaitsPeers) = (time.now, rules.policies, rules.peers.isAwaitingPeers)
     let bridges = state.withLock(\.handover.bridges)
-    let (tables, reports) = try await onNetfilterThread { [old = rules.tables] in
+    let (tables, results) = try await onNetfilterThread { [old = rules.tables] in
       let socket = try NetfilterSocket()
-      var (tables, reports) = (old, [HandoverTable.UpdateResult]())
+      var (tables, results) = (old, [HandoverTable.UpdateResult]())
       for index in tables.indices {
         // If other speakers are restarting too, only the previous speaker's rules still include their nodes.
         if awaitsPeers, tables[index].hasInheritedRules(socket) {
-          reports.append(HandoverTable.UpdateResult())
+          results.append(HandoverTable.UpdateResult())
           continue
         }
         tables[index].bridges = bridges
         let policies = policies[tables[index].family] ?? [:]
-        reports.append(try tables[index].update(policies, through: socket, now: now))
+        results.append(try tables[index].update(policies, through: socket, now: now))
       }
-      return (tables, reports)
+      return (tables, results)
     }
     rules.tables = tables
-    for (table, report) in zip(tables, reports) {
-      handoverMetrics?.forwardedPackets.increment(by: report.forwardedPackets)
-      if report.wasRestored {
+    for (table, result) in zip(tables, results) {
+      handoverMetrics?.forwardedPackets.increment(by: result.forwardedPackets)
+      if result.wasRestored {
         recordRuleRemoval(inTable: "\(table.netfilterFamily) \(HandoverTable.name)")
       }
     }

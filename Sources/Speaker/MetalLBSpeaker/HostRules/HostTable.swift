@@ -31,8 +31,7 @@ package struct HostTable: Sendable {
   package func transaction(_ change: HostRuleChange) -> NetfilterTransaction {
     var transaction = NetfilterTransaction(table: Self.name)
     if change.replacesTable {
-      transaction.addTable()
-      transaction.deleteTable()
+      transaction = Self.removalTransaction
       transaction.addTable()
       for set in sets { transaction.add(set) }
       for chain in chains { transaction.add(chain) }
@@ -125,8 +124,8 @@ package struct HostTable: Sendable {
   ) -> [(set: String, elements: [NetfilterElement])] {
     var groups: [String: [NetfilterElement]] = [:]
     for element in elements {
-      let (kind, address, value) = Self.setElement(for: element)
-      groups[kind.name(address.family), default: []].append(value)
+      let (kind, value) = Self.setElement(for: element)
+      groups[kind.name(element.address.family), default: []].append(value)
     }
     return setKinds.flatMap { kind in
       AddressFamily.allCases.compactMap { family in
@@ -135,26 +134,17 @@ package struct HostTable: Sendable {
     }
   }
 
-  private static func setElement(
-    for element: HostRuleElement
-  ) -> (SetKind, IPAddress, NetfilterElement) {
+  private static func setElement(for element: HostRuleElement) -> (SetKind, NetfilterElement) {
+    let key = element.address.bytes
     switch element {
-    case .address(let address): (.addresses, address, NetfilterElement(address.bytes))
-    case .echo(let address): (.echo, address, NetfilterElement(address.bytes))
-    case .restricted(let address): (.restricted, address, NetfilterElement(address.bytes))
-    case .port(let address, let port):
-      (
-        .ports, address,
-        NetfilterElement(
-          address.bytes + [port.transport.rawValue, 0, 0, 0]
-            + [UInt8(port.number >> 8), UInt8(truncatingIfNeeded: port.number), 0, 0])
-      )
-    case .source(let address, let block):
-      (
-        .sources, address,
-        NetfilterElement(
-          address.bytes + block.first.bytes, through: address.bytes + block.last.bytes)
-      )
+    case .address: return (.addresses, NetfilterElement(key))
+    case .echo: return (.echo, NetfilterElement(key))
+    case .restricted: return (.restricted, NetfilterElement(key))
+    case .port(_, let port):
+      let number = [UInt8(port.number >> 8), UInt8(truncatingIfNeeded: port.number), 0, 0]
+      return (.ports, NetfilterElement(key + [port.transport.rawValue, 0, 0, 0] + number))
+    case .source(_, let block):
+      return (.sources, NetfilterElement(key + block.first.bytes, through: key + block.last.bytes))
     }
   }
 
@@ -200,34 +190,24 @@ package struct HostTable: Sendable {
   private var rules: [Rule] {
     var rules: [Rule] = []
     for hookPoint in Self.hookPoints {
+      func add(_ expressions: [NetfilterExpression], to chain: Chain) {
+        rules.append((Self.chainName(chain, at: hookPoint), expressions))
+      }
       for family in AddressFamily.allCases {
         let echo = NetfilterExpression.isEchoRequest(family)
-        rules.append(
-          (
-            Self.chainName(.filterEcho, at: hookPoint),
-            echo + matchDestination(in: .addresses, family) + [
-              .verdict(.jump(chain: Chain.dropEcho.rawValue))
-            ]
-          ))
-        rules.append(
-          (
-            Self.chainName(.redirectEcho, at: hookPoint),
-            echo + matchDestination(in: .echo, family) + [.redirect]
-          ))
+        let isAnnounced = matchDestination(in: .addresses, family)
+        add(echo + isAnnounced + [.verdict(.jump(chain: Chain.dropEcho.rawValue))], to: .filterEcho)
+        add(echo + matchDestination(in: .echo, family) + [.redirect], to: .redirectEcho)
         guard rejectsClosedPorts else { continue }
-        rules.append(
-          (
-            Self.chainName(.filterPorts, at: hookPoint),
-            NetfilterExpression.isNewConnection + NetfilterExpression.matchFamily(family)
-              + matchDestination(in: .addresses, family)
-              + [
-                .load(.destination(family)),
-                .load(.transportProtocol, at: family.byteWidth),
-                .load(.transportHeader(offset: 2, length: 2), at: family.byteWidth + 4),
-                .lookup(set: SetKind.ports.name(family), isContained: false),
-                .verdict(.goto(chain: Chain.reject.rawValue)),
-              ]
-          ))
+        let isNew = NetfilterExpression.isNewConnection + NetfilterExpression.matchFamily(family)
+        let rejectClosedPort: [NetfilterExpression] = [
+          .load(.destination(family)),
+          .load(.transportProtocol, at: family.byteWidth),
+          .load(.transportHeader(offset: 2, length: 2), at: family.byteWidth + 4),
+          .lookup(set: SetKind.ports.name(family), isContained: false),
+          .verdict(.goto(chain: Chain.reject.rawValue)),
+        ]
+        add(isNew + isAnnounced + rejectClosedPort, to: .filterPorts)
       }
     }
     return rules + dropEchoRules + (rejectsClosedPorts ? rejectRules : [])
@@ -235,34 +215,25 @@ package struct HostTable: Sendable {
 
   /// The rules that drop echo requests that must not get a reply.
   private var dropEchoRules: [Rule] {
-    let chain = Chain.dropEcho.rawValue
-    return [(chain, NetfilterExpression.isLocalDestination + [.verdict(.return)])]
-      + AddressFamily.allCases.flatMap { family in
-        let isFamily = NetfilterExpression.matchFamily(family)
-        return [
-          (
-            chain,
-            isFamily + matchDestination(in: .echo, family, isContained: false) + [.verdict(.drop)]
-          ),
-          (chain, isFamily + matchExcludedSource(family) + [.verdict(.drop)]),
-        ]
-      }
+    var rules = [NetfilterExpression.isLocalDestination + [.verdict(.return)]]
+    for family in AddressFamily.allCases {
+      let isFamily = NetfilterExpression.matchFamily(family)
+      let hasNoEndpoint = matchDestination(in: .echo, family, isContained: false)
+      rules.append(isFamily + hasNoEndpoint + [.verdict(.drop)])
+      rules.append(isFamily + matchExcludedSource(family) + [.verdict(.drop)])
+    }
+    return rules.map { (Chain.dropEcho.rawValue, $0) }
   }
 
   private var rejectRules: [Rule] {
-    let chain = Chain.reject.rawValue
-    return [(chain, NetfilterExpression.isLocalDestination + [.verdict(.return)])]
-      + AddressFamily.allCases.map { family in
-        (
-          chain,
-          NetfilterExpression.matchFamily(family) + matchExcludedSource(family) + [
-            .verdict(.return)
-          ]
-        )
-      } + [
-        (chain, NetfilterExpression.isSYN + [.reject(.tcpReset)]),
-        (chain, [.load(.transportProtocol), .compare([17]), .reject(.portUnreachable)]),
-      ]
+    var rules = [NetfilterExpression.isLocalDestination + [.verdict(.return)]]
+    for family in AddressFamily.allCases {
+      let isFamily = NetfilterExpression.matchFamily(family)
+      rules.append(isFamily + matchExcludedSource(family) + [.verdict(.return)])
+    }
+    rules.append(NetfilterExpression.isSYN + [.reject(.tcpReset)])
+    rules.append([.load(.transportProtocol), .compare([17]), .reject(.portUnreachable)])
+    return rules.map { (Chain.reject.rawValue, $0) }
   }
 
   /// Matches packets whose destination is in a set, or is not in it if `isContained` is false.

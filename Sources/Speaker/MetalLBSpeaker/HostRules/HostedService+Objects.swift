@@ -24,14 +24,12 @@ extension HostedService {
     let ranges = (spec.loadBalancerSourceRanges ?? []).map { CIDRBlock($0.trimmed) }
     // A range that cannot be parsed allows no clients.
     let sources = Set(ranges.map { $0 ?? Self.unmatchableRange })
-    let endpoints = snapshot.endpoints
     self.init(
       addresses: addresses,
       announcedAddresses: isAnnounced
         ? Set((try? snapshot.eligibility.get())?.addresses ?? []) : [],
-      ports: Set(ports), sourceRanges: sources, hasEndpoints: endpoints.hasAny,
-      hasUsableEndpoint: info.hasLocalTrafficPolicy
-        ? endpoints.count(on: node) > 0 : endpoints.hasAny)
+      ports: Set(ports), sourceRanges: sources, hasEndpoints: snapshot.endpoints.hasAny,
+      hasUsableEndpoint: snapshot.hasEndpoint(reachableFrom: node))
   }
 
   private static let unmatchableRange = CIDRBlock(.v4(IPv4Address(rawValue: 0)))

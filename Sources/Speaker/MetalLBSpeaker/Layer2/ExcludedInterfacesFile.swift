@@ -16,8 +16,7 @@ struct ExcludedInterfacesFile: Hashable {
 
   init(path: String) throws(InvalidFileError) {
     guard FileManager.default.fileExists(atPath: path) else { return }
-    let file = try parseFile(at: path) { try Self(yaml: $0) }
-    (patterns, warning) = (file.patterns, file.warning)
+    self = try parseFile(at: path) { try Self(yaml: $0) }
   }
 
   init(yaml text: String) throws {

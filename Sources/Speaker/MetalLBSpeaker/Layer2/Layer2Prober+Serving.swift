@@ -11,8 +11,8 @@ import Timekeeping
 /// traffic.
 extension Layer2Prober {
   func updateUnavailableSpeakers() {
-    let absences = gossip.servingSummary?.unavailableSpeakers ?? [:]
-    enqueue(updateServingProbes { $0.updateUnavailableSpeakers(absences) }, isUrgent: true)
+    let speakers = gossip.servingSummary?.unavailableSpeakers ?? [:]
+    enqueue(updateServingProbes { $0.updateUnavailableSpeakers(speakers) }, isUrgent: true)
   }
 
   /// Adds probes to the backlog and wakes the workers that send them.

@@ -176,11 +176,11 @@ final class Layer2Prober: Reconciler {
     let usable = Set(
       backend.interfaces.filter { $0.responderInterface?.requiresExplicitSelection == false }.map(
         \.name))
-    var interfaces: [String: [AnnouncedLinks.Address]] = [:]
+    var interfaces: [String: [LinkAddress]] = [:]
     for interface in try NetworkInterface.all() where usable.contains(interface.name) {
       interfaces[interface.name] = interface.addresses
         .filter { $0.isUsable && !$0.flags.contains(.secondary) }
-        .compactMap { AnnouncedLinks.Address($0.address, prefixLength: $0.prefixLength) }
+        .compactMap { LinkAddress($0.address, prefixLength: $0.prefixLength) }
     }
     gossip.setAnnouncedLinks(
       AnnouncedLinks(
