@@ -11,8 +11,8 @@ struct AddressDistributor: Sendable {
   private struct NodeQuota {
     var name: String
     var hash: UInt64
-    /// The maximum number of addresses that the node can still receive. The last slot is available only while
-    /// ``remainder`` is positive.
+    /// The maximum number of addresses that the node can still receive. It includes one extra address, which the node
+    /// can receive only while ``remainder`` is positive.
     var remainingCapacity: Int
   }
 

@@ -21,14 +21,14 @@ package import NetworkAddresses
 /// The owner changes only if:
 /// - the node is no longer a candidate, because its speaker is gone, it is being drained, or it lost its interface or
 ///   its last endpoint;
-/// - two addresses of one Service are on the same node, and a settled node has none of them;
+/// - two addresses of one Service are on the same node, and another node that has not joined recently has none;
 /// - a user ran `metallb rebalance`, which annotates the owner's object.
 package struct AddressOwners: Sendable {
   /// One node's ownership record for a Service.
   package struct Record: Sendable, Hashable {
     package var node: String
-    /// The term of each owned address. Nil if the speaker does not record owners, in which case the node owns all
-    /// addresses of the Service with term 0.
+    /// The term of each owned address, which is a counter that increases with each new owner. Nil if the speaker does
+    /// not record owners, in which case the node owns all addresses of the Service with term 0.
     package var terms: [IPAddress: Int64]?
     /// The next owner of each address that a user has asked to move.
     package var successors: [IPAddress: String]
@@ -213,7 +213,7 @@ package struct AddressOwners: Sendable {
   }
 
   /// Makes this node the owner of the addresses. The term is chosen only once, because two partitioned nodes would
-  /// otherwise outbid each other forever.
+  /// otherwise keep raising their terms to override each other.
   mutating func acquire(_ addresses: some Sequence<IPAddress>) {
     for address in addresses
     where servicesByAddress[address] != nil && acquiredTerms[address] == nil {

@@ -2,10 +2,10 @@ package import KubernetesAPI
 
 /// Tracks which peers have received the routes of each Service, for use in status objects.
 ///
-/// A peer whose session is down stays listed for ``sessionDownGracePeriod``. Otherwise, every router restart would cause two writes
-/// per Service per node.
+/// A peer whose session is down stays listed for ``sessionDownGracePeriod``. Otherwise, every router restart would
+/// cause two writes per Service per node.
 package struct AdvertisedPeerTracker: Sendable {
-  /// How long a peer stays listed after its session goes down.
+  /// The time for which a peer stays listed after its session goes down.
   package static let sessionDownGracePeriod = Duration.seconds(30)
 
   private var peersByService: [NamespacedName: Set<String>] = [:]
@@ -32,7 +32,8 @@ package struct AdvertisedPeerTracker: Sendable {
 
   /// Updates which peers have the routes of the announced Services, and returns the Services whose status changes.
   ///
-  /// - Parameter services: Limits the update to these Services, whether announced or not. Nil updates all Services.
+  /// - Parameter services: Limits the update to these Services, whether or not they are announced. Nil updates all
+  ///   Services.
   package mutating func update(
     _ currentPeers: [NamespacedName: Set<String>], of services: Set<NamespacedName>? = nil,
     now: ContinuousClock.Instant
@@ -53,7 +54,8 @@ package struct AdvertisedPeerTracker: Sendable {
     return changed.sorted()
   }
 
-  /// Returns whether a ``sessionDownGracePeriod`` is still running, in which case the listed peers may change without further input.
+  /// Returns whether a ``sessionDownGracePeriod`` is still running, in which case the listed peers may change without
+  /// further input.
   package func hasPendingTimeout(now: ContinuousClock.Instant) -> Bool {
     now - start < Self.sessionDownGracePeriod
       || downSince.values.contains { now - $0 < Self.sessionDownGracePeriod }

@@ -2,7 +2,7 @@ package import ClusterConfiguration
 package import NetworkAddresses
 
 /// The node's IP addresses on the links where it announces Services. The list is empty if gossip uses one of those
-/// links.
+/// links, because gossip then already shows whether clients can reach the node.
 ///
 /// Other speakers probe these addresses when gossip cannot reach the node, and leave its Service addresses in place if
 /// every probe gets a response. A response on an unrelated link, such as a storage network, must not prevent a

@@ -10,8 +10,8 @@ package struct AnnouncementSettings: Sendable, Hashable {
   /// Whether the address stays on its node while that node's speaker restarts.
   package var usesGracefulRestart = true
 
-  /// Settings with which the node owns the address but does not announce it on any link, because traffic is routed to the
-  /// node by other means.
+  /// Settings with which the node owns the address but does not announce it on any link, because traffic is routed to
+  /// the node by other means.
   static let routedOnly = AnnouncementSettings(interfaces: .named([]), detectsDuplicates: false)
 
   /// Merges the settings of Services that share an address: the union of the interfaces, the shortest interval, and

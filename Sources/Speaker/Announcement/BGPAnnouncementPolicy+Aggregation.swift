@@ -47,7 +47,7 @@ extension BGPAnnouncementPolicy {
     guard length < width, let aggregate = CIDRBlock(address, prefixLength: length) else {
       return (CIDRBlock(address, prefixLength: length), nil)
     }
-    // Routers prefer host routes, so an additional aggregate is harmless.
+    // With the `Local` policy, an aggregate is harmless if the same peers also receive a host route, which they prefer.
     let hasHostRoute = all.contains { other in
       other.aggregationLength(for: address.family) == width
         && (other.peers.isEmpty

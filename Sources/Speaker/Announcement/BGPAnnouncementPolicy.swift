@@ -6,8 +6,8 @@ package import NetworkAddresses
 ///
 /// Every node that an advertisement selects announces the Service, and routers spread the traffic across them. Two
 /// extensions reduce this set. `maxNextHops` keeps the first nodes in the layer 2 election order, which is the same on
-/// all speakers. `drainOn` removes nodes that are being drained, unless that would remove all nodes. Nodes
-/// on which kube-proxy has failed are removed under the same condition.
+/// all speakers. `drainOn` removes nodes that are being drained, unless that would remove all nodes. Nodes on which
+/// kube-proxy has failed are also removed, unless no other node remains.
 package struct BGPAnnouncementPolicy: Sendable, Hashable {
   /// The name of the node that the decisions apply to.
   package var node: String

@@ -5,7 +5,7 @@ package import KubernetesAPI
 ///
 /// ```
 ///            ┌───────────────── withheld ◀──────────────┐
-///            │ decided to                               │ drain time expires, or another reason applies
+///            │ selected                                 │ drain time expires, or another reason applies
 ///            ▼         other nodes announce it          │
 ///        announced ───────────────────────────────▶ draining
 ///            ▲                                          │

@@ -36,7 +36,7 @@ package struct BGPAnnouncement: Sendable, Hashable {
   }
 }
 
-/// Why this node does not announce a Service over BGP, in the order in which the reasons are checked.
+/// The reason why this node does not announce a Service over BGP, in the order in which the reasons are checked.
 package enum BGPWithholdReason: Error, Hashable {
   /// The Service is not eligible for announcement over any protocol.
   case ineligible(Ineligibility)

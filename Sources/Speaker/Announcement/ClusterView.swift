@@ -64,8 +64,8 @@ package struct ClusterView: Sendable, Hashable {
   /// The interfaces on which each member can announce, keyed by node name and then by interface name, with their
   /// address families. Former members keep their last known interfaces.
   package var interfaces: [String: [String: Set<AddressFamily>]]
-  /// The nodes whose speaker is alive but partitioned from gossip (see ``MissingSpeakerTracker``). Such a node is a candidate
-  /// only for addresses that it is seen answering for on the link.
+  /// The nodes whose speaker is alive but partitioned from gossip (see ``MissingSpeakerTracker``). Such a node is a
+  /// candidate only for addresses that it is seen answering for on the link.
   package var aliveNonMembers: Set<String> = []
   /// The members that gossip cannot reach, but whose kernels respond on the links that they announce on (see
   /// ``AnnouncedLinks``). They keep their addresses.
@@ -77,10 +77,10 @@ package struct ClusterView: Sendable, Hashable {
   package var kubeProxyFailedMembers: Set<String> = []
   /// The Nodes' own addresses. A Service with such an address is announced only by the Node that has it.
   package var nodeAddresses = NodeAddresses()
-  /// The tenure of each member that is starting or has recently joined, keyed by node name. Settled members are
-  /// omitted.
+  /// The ``SpeakerMetadata/Tenure`` of each member that is starting or has recently joined, keyed by node name. Settled
+  /// members are omitted.
   package var tenures: [String: SpeakerMetadata.Tenure] = [:]
-  /// The handover links of each member that has connection handover active, keyed by node name.
+  /// The addresses at which each member with active connection handover receives forwarded packets, keyed by node name.
   package var handoverLinks: [String: [LinkAddress]] = [:]
 
   /// Applies `drainOn` for any protocol: removes the nodes that are being drained, unless all candidates are.

@@ -115,7 +115,7 @@ package struct ElectionCache: Sendable {
     if cluster != self.lastClusterView {
       self.lastClusterView = cluster
       viewGeneration += 1
-      // With externalTrafficPolicy: Local, groups change as Pods move, so evict the unused ones.
+      // With externalTrafficPolicy: Local, moving Pods keeps creating new groups, so evict the unused groups.
       if groups.count > Self.maximumLeaders / 10 {
         groups = groups.filter { $0.value.viewGeneration >= viewGeneration - 2 }
       }

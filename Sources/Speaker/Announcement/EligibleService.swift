@@ -2,8 +2,8 @@ package import ClusterConfiguration
 import KubernetesAPI
 package import NetworkAddresses
 
-/// A Service that this installation may announce over any protocol: one pool contains its addresses, and MetalLB serves its
-/// class or the pool lists that class in `announceForClasses`.
+/// A Service that this installation may announce over any protocol: one pool contains its addresses, and MetalLB serves
+/// its class or the pool lists that class in `announceForClasses`.
 package struct EligibleService: Sendable, Hashable {
   package var info: ServiceInfo
   package var pool: ConfiguredPool
@@ -88,7 +88,7 @@ extension ServiceInfo {
   fileprivate func isOlder(than other: ServiceInfo) -> Bool { creationOrder < other.creationOrder }
 }
 
-/// Why no protocol announces a Service, in the order in which the reasons are checked.
+/// The reason why no protocol announces a Service, in the order in which the reasons are checked.
 package enum Ineligibility: Error, Hashable {
   case serviceDeleted
   case notLoadBalancer

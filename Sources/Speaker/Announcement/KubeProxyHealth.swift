@@ -9,25 +9,27 @@ package import MetalLBAPI
 /// - **Rules.** It connects to the cluster IP of the `kubernetes` Service. If that fails while every API server accepts
 ///   direct connections, the node does not translate Service addresses.
 /// - **Liveness.** It sends a request to kube-proxy's health port. The rules of a dead kube-proxy keep working until a
-///   Service changes, so the node gives up its addresses only after a changed Service has failed on it.
+///   Service changes, so the node gives up its addresses only after probes of a changed Service have failed on this
+///   node.
 ///
-/// A check counts only if it has succeeded before. Nodes without kube-proxy or with a firewall are therefore unaffected.
+/// A failed check is ignored unless the same check has succeeded before. Nodes without kube-proxy or with a firewall
+/// are therefore unaffected.
 ///
 /// This type performs no I/O. The caller runs the probes every ``nextProbeDelay`` and passes in the results.
 package struct KubeProxyHealth: Sendable {
   package static let probeInterval = Duration.seconds(5)
   package static let retryInterval = Duration.seconds(1)
-  /// How long kube-proxy may be down, for example during an update.
+  /// The time for which kube-proxy may be down, for example during an update.
   package static let restartGracePeriod = Duration.seconds(30)
-  /// How long kube-proxy may take to catch up after an API server has stopped or started. Its watches reconnect with a
-  /// backoff of up to a minute.
+  /// The time that kube-proxy may take to catch up after an API server has stopped or started. Its watches reconnect
+  /// with a backoff of up to a minute.
   package static let catchUpGracePeriod = Duration.seconds(90)
   /// The number of consecutive failed probes after which a check counts as failed.
   private static let failureThreshold = 5
   /// The number of consecutive successful probes after which a failed check counts as healthy again.
   private static let successThreshold = 3
-  /// How many times a changed Service is probed. One probe is not enough, because some connections succeed if only some
-  /// of the endpoints are outdated.
+  /// The number of times that a changed Service is probed. One probe is not enough, because some connections succeed if
+  /// only some of the endpoints are outdated.
   private static let maximumServiceProbes = 20
   private static let serviceFailureThreshold = 3
 

@@ -10,8 +10,8 @@ package import NetworkAddresses
 /// The wait starts on every node when the Service gets the address, or gets the first endpoint that the node may use.
 /// An address that later moves to another node therefore does not wait again.
 ///
-/// The wait lasts at most 2 seconds. If there is no evidence that kube-proxy has received the change, it is assumed to
-/// have done so after 0.5 seconds.
+/// The wait lasts at most 2 seconds. If there is no evidence that kube-proxy has received the change, the change is
+/// assumed to have arrived after 0.5 seconds.
 package struct KubeProxySyncGate: Sendable {
   package static let timeout = Duration.seconds(2)
   /// The allowed skew between two processes that receive the same watch event.

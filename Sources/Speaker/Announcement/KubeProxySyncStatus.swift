@@ -17,9 +17,9 @@ package import NetworkAddresses
 package struct KubeProxySyncStatus: Sendable, Hashable {
   /// The sync state of one address family. Times are relative to the Unix epoch.
   package struct FamilyStatus: Sendable, Hashable {
-    /// When the last change was queued, or nil if only `/healthz` is available.
+    /// The time at which the last change was queued, or nil if only `/healthz` is available.
     package var lastQueuedTime: Duration?
-    /// When the last complete sync finished, or nil before the first sync.
+    /// The time at which the last complete sync finished, or nil before the first sync.
     package var lastSyncTime: Duration?
     /// The number of completed syncs, which together took `totalSyncDuration`.
     package var syncCount = 0

@@ -22,7 +22,7 @@ package struct Layer2Announcement: Sendable, Hashable {
   package var watchedAddresses: [IPAddress] = []
 }
 
-/// Why this node does not announce a Service on layer 2, in the order in which the reasons are checked.
+/// The reason why this node does not announce a Service on layer 2, in the order in which the reasons are checked.
 package enum Layer2WithholdReason: Error, Hashable {
   /// The Service is not eligible for announcement over any protocol.
   case ineligible(Ineligibility)

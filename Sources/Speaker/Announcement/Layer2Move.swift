@@ -9,7 +9,7 @@ package struct Layer2Move: Sendable, Hashable {
   /// The node that previously announced the Service.
   package var previousOwner: String
   package var cause: MoveCause
-  /// When this node began to announce the Service.
+  /// The time at which this node began to announce the Service.
   package var time: Timestamp
   /// An upper bound for the outage, measured from when the previous node was last seen. Nil if it was never seen.
   package var outage: Duration?
@@ -18,7 +18,7 @@ package struct Layer2Move: Sendable, Hashable {
   package struct Departure: Sendable, Hashable {
     /// Whether the speaker left gracefully.
     package var isGraceful: Bool
-    /// When the speaker was last seen, or nil if it never was.
+    /// The time at which the speaker was last seen, or nil if it never was.
     package var lastSeen: ContinuousClock.Instant?
 
     package init(isGraceful: Bool = false, lastSeen: ContinuousClock.Instant? = nil) {
@@ -104,7 +104,7 @@ package struct Layer2MoveHistory: Sendable {
     guard let time = initialAnnouncementTimes.removeValue(forKey: service), let previous else {
       return nil
     }
-    // The other node answered until this one took over, so there was no gap.
+    // The previous owner replied until this node took over, so there was no outage.
     let move = Layer2Move(
       service: service, addresses: addresses, previousOwner: previous, cause: .start, time: time,
       outage: .zero)

@@ -154,8 +154,8 @@ package struct Layer2Policy: Sendable, Hashable {
       names.prefer(otherwise: .noInterface, &rejections) {
         !requiredFamilies.isDisjoint(with: supportedFamilies[$0, default: []])
       }
-      // Without the metadata of all nodes, the two sides of a split brain would decide differently, and either both or
-      // neither would yield.
+      // Apply this preference only if the metadata of all nodes is known. Otherwise, the two sides of a split brain
+      // would decide differently, and either both or neither would yield.
       if observedOwners.allSatisfy({ cluster.interfaces[$0] != nil }) {
         names.prefer(otherwise: .someFamiliesOnly, &rejections) {
           requiredFamilies.isSubset(of: supportedFamilies[$0, default: []])

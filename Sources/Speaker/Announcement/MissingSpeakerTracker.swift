@@ -4,8 +4,8 @@
 /// any host can forge frames, a frame on the link is attributed to a speaker only once that speaker is proven alive.
 /// See ``nodesConfirmedAlive(now:)``.
 package struct MissingSpeakerTracker: Sendable {
-  /// How long to wait for the API server to detect a node failure. It reports the Pods of a failed node as ready for at
-  /// most 50 seconds.
+  /// The time to wait for the API server to detect a node failure. The API server reports the Pods of a failed node as
+  /// ready for at most 50 seconds.
   package static let nodeFailureDetectionTime = Duration.seconds(60)
 
   private let nodeFailureDetectionTime: Duration

@@ -95,7 +95,8 @@ package struct Layer2Eligibility: Sendable, Hashable {
 }
 
 extension Layer2Policy {
-  /// Returns the eligibility of every node, using the same rules as ``decide(_:cluster:observedOwners:owners:cachedElection:)``.
+  /// Returns the eligibility of every node, using the same rules as
+  /// ``decide(_:cluster:observedOwners:owners:cachedElection:)``.
   ///
   /// - Throws: The reason why the Service itself is ineligible. A Service without ready endpoints is not an error.
   package func eligibility(

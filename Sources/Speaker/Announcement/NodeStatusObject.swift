@@ -28,8 +28,8 @@ package protocol ServiceStatusObject: NodeStatusObject where Subject == Namespac
 }
 
 extension NodeStatusObject {
-  /// Whether the object belongs to a node. This compares label values, because some node names are too long for a
-  /// label.
+  /// Whether the object belongs to a node. The comparison uses the node's label value, which differs from its name if
+  /// the name is too long for a label.
   package func belongs(to node: String) -> Bool {
     Self.labels(node: node).allSatisfy { metadata.labels[$0.key] == $0.value }
   }

@@ -10,9 +10,9 @@ package enum ProbeResult: Sendable, Hashable {
   /// This node could not send the probe, so the state of the destination is unknown.
   case notSent
 
-  /// How long to wait for a connection.
+  /// The time to wait for a connection.
   package static let connectTimeout = Duration.milliseconds(500)
-  /// How long to wait for an HTTP response. Together with the 0.8 seconds or more that gossip takes to suspect a node,
+  /// The time to wait for an HTTP response. Together with the 0.8 seconds or more that gossip takes to suspect a node,
   /// this lets a node hang for up to 3 seconds without losing its addresses.
   package static let responseTimeout = Duration.milliseconds(2500)
 }

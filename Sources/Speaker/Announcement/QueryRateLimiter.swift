@@ -2,8 +2,8 @@ package import MetalLBAPI
 
 /// Rate-limits user queries to a speaker.
 ///
-/// At most ``maximumQueriesPerWindow`` queries are answered per minute, because answering a query may involve sending frames. A query
-/// that its client has abandoned is removed after a minute.
+/// At most ``maximumQueriesPerWindow`` queries are answered per minute, because answering a query may involve sending
+/// frames. A query that its client has abandoned is removed after a minute.
 package struct QueryRateLimiter: Sendable {
   package enum Decision: Sendable, Hashable {
     /// There is no query, or it needs no response. Check again after the given delay, if any.

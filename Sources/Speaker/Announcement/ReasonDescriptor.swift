@@ -31,8 +31,8 @@ package struct ReasonDescriptor: Sendable, Hashable {
     var isLabel = false
     package var name: String
     /// The capabilities that all speakers must publish through gossip before the marker takes effect, so that they elect
-    /// the same node. Leave this empty for a marker that upstream supports. A new marker uses the next free bit, starting
-    /// at bit 16: `.init(rawValue: 1 << 16)`.
+    /// the same node. Leave this empty for a marker that upstream supports. A new marker uses the next free bit,
+    /// starting at bit 16: `.init(rawValue: 1 << 16)`.
     package var requiredCapabilities: SpeakerMetadata.Capabilities = []
   }
 

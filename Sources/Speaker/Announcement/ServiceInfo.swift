@@ -86,8 +86,9 @@ package struct ServiceInfo: Sendable, Hashable {
 
   /// Updates ``nodesByConfiguredAddress`` to match the addresses that are currently configured on a node.
   ///
-  /// The controller's information is outdated after a virtual IP has moved. If the virtual IP is the API server's, an
-  /// announcement from the previous node could prevent the controller from ever updating it.
+  /// The controller's information is outdated after a virtual IP has moved. If the virtual IP is the API server's
+  /// address, an announcement from the previous node could cut the controller off from the API server, and the
+  /// information would never be updated.
   package mutating func correctConfiguredAddresses(of node: String, to present: Set<IPAddress>) {
     for (address, holders) in nodesByConfiguredAddress {
       if !present.contains(address) {

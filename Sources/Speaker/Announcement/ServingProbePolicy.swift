@@ -44,8 +44,8 @@ package struct ServingProbePolicy: Sendable {
       hasLocalTrafficPolicy = eligible.info.hasLocalTrafficPolicy
     }
 
-    /// How informative it is to probe this target. Services with the `Local` policy rank highest, because only Pods on
-    /// the owner can respond.
+    /// The priority with which this target is chosen for the sample. Services with the `Local` policy rank highest,
+    /// because their responses prove that Pods on the owner are running.
     fileprivate var priority: Int {
       (hasLocalTrafficPolicy ? 2 : 0) + (ports.tcp != nil && ports.sourceRanges.isEmpty ? 1 : 0)
     }
@@ -81,8 +81,8 @@ package struct ServingProbePolicy: Sendable {
   package static let sampleSize = 3
   package static let urgentProbeInterval = Duration.milliseconds(200)
   package static let probeInterval = Duration.seconds(120)
-  /// How long SYN probes may keep timing out before the owner counts as failed. This is longer than the network outages
-  /// that must not cause a failover.
+  /// The time for which SYN probes may keep timing out before the owner counts as failed. This is longer than the
+  /// network outages that must not cause a failover.
   private static let toleratedTimeoutDuration = Duration.seconds(4)
 
   private var ownersByService: [NamespacedName: String] = [:]

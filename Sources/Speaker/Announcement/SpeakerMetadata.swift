@@ -36,7 +36,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
   /// The node's handover status, or nil unless connection handover is enabled and works on the node.
   package var handover: HandoverStatus?
 
-  /// How long a speaker has been a member, which indicates how stable it is.
+  /// A classification of speakers by the time since they joined. A speaker that has joined recently may be unstable.
   package enum Tenure: UInt8, Sendable, Hashable {
     case settled = 0
     /// The speaker joined recently and may leave again, so settled nodes receive addresses first.

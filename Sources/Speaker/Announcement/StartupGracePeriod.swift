@@ -55,7 +55,7 @@ package struct StartupGracePeriod: Sendable {
   /// Adds the speakers that are still awaited to the members. They are assumed to have the same metadata as the local
   /// speaker.
   ///
-  /// Nothing is added if any member has not restarted, because that member expects this speaker to reply for the
+  /// Nothing is added if any member has kept running, because such a member expects this speaker to reply for the
   /// addresses of missing speakers.
   ///
   /// - Parameter metadata: The gossip metadata of each member, by node name.

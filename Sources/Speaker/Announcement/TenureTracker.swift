@@ -1,9 +1,11 @@
-/// Tracks the tenure that this speaker publishes, so that a node in a restart loop does not receive addresses after
-/// every restart.
+/// Tracks the ``SpeakerMetadata/Tenure`` that this speaker publishes, so that a node in a restart loop does not receive
+/// addresses after every restart.
 package struct TenureTracker: Sendable {
-  /// How long this speaker reports that it is starting. Other speakers may still be about to join during this time.
+  /// The time for which this speaker reports that it is starting. Other speakers may still be about to join during this
+  /// time.
   package static let startupPeriod = Duration.seconds(10)
-  /// How long a speaker counts as new after it joins. After that, it receives addresses like any other speaker.
+  /// The time for which a speaker counts as new after it joins. After that, it receives addresses like any other
+  /// speaker.
   package static let probationPeriod = Duration.seconds(60)
 
   private let startTime: ContinuousClock.Instant

@@ -29,13 +29,14 @@ package struct HostRules: Sendable {
   /// after the speaker does.
   private static let conntrackScanDelays: [Duration] = [.zero, .seconds(1), .seconds(4)]
   private static let conntrackScanInterval = Duration.seconds(1)
-  /// Limits each call to renewing about 1/`renewalDivisor` of the addresses, so that no single call takes long.
+  /// Limits each call to renewing about 1/`renewalDivisor` of the addresses, so that no single call takes long. The
+  /// limit assumes four elements per address.
   private static let renewalDivisor = 40
   private static let minimumRenewalBatchSize = 100
 
   private struct ServiceRecord {
     var service: HostedService
-    /// When the Service was first seen without a ready endpoint, or nil if it has one.
+    /// The time at which the Service was first seen without a ready endpoint, or nil if it has one.
     var idleSince: ContinuousClock.Instant?
   }
 
@@ -60,7 +61,8 @@ package struct HostRules: Sendable {
   private var oldestRenewalTime: ContinuousClock.Instant?
   /// Whether the kernel's table matches ``entries``.
   private var isTableInSync = false
-  /// When to scan the conntrack table for connections that started before their element was added, in ascending order.
+  /// The times at which to scan the conntrack table for connections that started before their element was added, in
+  /// ascending order.
   private var conntrackScanTimes: [ContinuousClock.Instant] = []
   private var lastConntrackScanTime: ContinuousClock.Instant?
 

@@ -11,7 +11,7 @@ package struct AddressClaim: Hashable, Sendable {
   package var interface: String
   /// The name of the peer that has the MAC address, or nil if the host is not a peer.
   package var peer: String?
-  /// What this node was doing with the address when the claim arrived.
+  /// The state of the address on this node when the claim arrived.
   package var stage: Stage
 
   package enum Stage: String, Hashable, Sendable {

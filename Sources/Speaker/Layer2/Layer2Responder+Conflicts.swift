@@ -47,8 +47,8 @@ extension Layer2Responder {
   /// Keeps replying for an address, without gratuitous frames, until another host announces it or the deadline passes.
   ///
   /// The handover completes immediately if a peer claimed the address within the last second. If this node's own burst
-  /// is still in progress, it waits for the peer's next claim instead. The call has no effect on an address that is not
-  /// announced.
+  /// is still in progress, the handover waits for the peer's next claim instead. The call has no effect on an address
+  /// that is not announced.
   package mutating func handOver(
     _ address: IPAddress, until deadline: ContinuousClock.Instant, now: ContinuousClock.Instant
   ) {
@@ -173,7 +173,8 @@ extension Layer2Responder {
     }
     entries[address] = entry
     if needsRecheck, let due {
-      // The peer query may be postponed for a long time, but a release of a probed address must be noticed soon.
+      // While probing, do not wait for the peer query, which may be postponed for a long time. This node must detect
+      // quickly that the other host has released the address.
       setTimer(address, due: isProbing ? now + UnknownClaimants.confirmationDelay : due)
     }
     return due == nil
@@ -314,8 +315,8 @@ extension Layer2Responder {
 
   /// Returns a unicast target for each host that has claimed an address and is neither a peer nor a proxy.
   ///
-  /// A broadcast probe cannot confirm a claim, because an EVPN leaf replies from its cache for minutes after the host has
-  /// released the address.
+  /// A broadcast probe cannot confirm a claim, because an EVPN leaf replies from its cache for minutes after the host
+  /// has released the address.
   private func claimantTargets(of address: IPAddress, _ entry: Entry) -> [Target] {
     targets(of: address, entry).flatMap { target -> [Target] in
       guard let interface = interfaces[target.interface] else { return [] }
@@ -333,8 +334,8 @@ extension Layer2Responder {
   /// Returns a frame that asks which host owns an address: an ARP probe (RFC 5227 §1.1) or a neighbor solicitation.
   ///
   /// A request for a peer's node address is sent from the interface's IPv4 address, if it has one. A solicitation uses
-  /// duplicate address detection (RFC 4862 §5.4.2) only while this node is probing the address, because upstream
-  /// speakers do not reply to it, and because it makes a host that is about to configure the address give it up.
+  /// duplicate address detection (RFC 4862 §5.4.2) only while this node is probing the address. Upstream speakers
+  /// ignore such a solicitation, and a host that is about to configure the address would abandon the address.
   ///
   /// The second probe of an address is an ordinary request, because EVPN leaves may suppress an ARP probe or duplicate
   /// address detection, or the reply to it.
@@ -361,7 +362,8 @@ extension Layer2Responder {
   /// Returns the time of the next peer query on an interface, and whether this call scheduled it.
   ///
   /// Each query sends frames for every peer, and an attacker can trigger queries by forging any number of hosts. The
-  /// interval therefore grows after a burst, which allows for interfaces and nodes that appear at the same time.
+  /// interval therefore grows after the first few queries. Those are sent at a short interval, because several
+  /// interfaces or nodes may appear at the same time.
   private mutating func reservePeerQuerySlot(on interface: Int32, now: ContinuousClock.Instant)
     -> (due: ContinuousClock.Instant, isNew: Bool)
   {

@@ -49,7 +49,7 @@ package struct Layer2Responder: Sendable {
     var stage: Stage
     /// Identifies the current timer. Timers with another generation are stale.
     var timerGeneration: UInt64 = 0
-    /// When a claim was last reported, separately for peers and for other hosts.
+    /// The time at which a claim was last reported, separately for peers and for other hosts.
     var lastClaimReportTimes: (peer: ContinuousClock.Instant?, other: ContinuousClock.Instant?) = (
       nil, nil
     )
@@ -219,8 +219,9 @@ package struct Layer2Responder: Sendable {
         startBurst(address, entry, on: interface, now: now)
       }
     }
-    // Linux flushes its neighbor cache when the carrier drops, and retries only once per second. Until then, this node
-    // cannot respond to the probes of its peers. Their replies to a query refill the cache immediately.
+    // Linux flushes its neighbor cache when the carrier drops, and retries only once per second. Until the cache is
+    // refilled, this node cannot respond to the gossip probes of its peers. Query the peers, because their replies
+    // refill the cache immediately.
     if old?.hasCarrier == false, interface.hasCarrier,
       entries.values.contains(where: { $0.sendsReplies(on: interface) })
     {
@@ -279,7 +280,8 @@ package struct Layer2Responder: Sendable {
     return targets
   }
 
-  /// Returns when ``takeDueRounds(now:)`` or ``takeDueProbes(now:)`` must be called next, or nil if nothing is scheduled.
+  /// Returns when ``takeDueRounds(now:)`` or ``takeDueProbes(now:)`` must be called next, or nil if nothing is
+  /// scheduled.
   package mutating func nextDeadline(now: ContinuousClock.Instant) -> ContinuousClock.Instant? {
     var times = [nextTimerDeadline]
     for interface in gratuitousSchedules.keys {

@@ -11,7 +11,7 @@ import NetworkAddresses
 ///
 /// If a reply is lost, the detector therefore errs on the safe side and treats the address as in use.
 struct ProxyARPDetector: Sendable {
-  /// How long the result of a probe is kept.
+  /// The time for which the result of a probe is kept.
   private static let resultLifetime = Duration.seconds(60)
   /// The maximum number of results. While the table is full, further hosts are not recognized as proxies.
   private static let maximumResults = 16_384

@@ -51,7 +51,7 @@ package struct ResponderInterface: Hashable, Sendable {
   }
 }
 
-/// Why an interface that is not excluded by name cannot be used.
+/// The reason why an interface that is not excluded by name cannot be used.
 package enum UnusableInterface: String, Error, Hashable, Sendable {
   /// The interface is administratively down.
   case isDown

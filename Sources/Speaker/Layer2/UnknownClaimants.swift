@@ -2,24 +2,24 @@ import NetworkAddresses
 
 /// The unknown hosts that have claimed an address.
 ///
-/// A host's first claim triggers a query for all peers. The claim is accepted if the host repeats it a second after
-/// that query. By then, a peer that took over the address has been identified, either through gossip or through a reply
-/// from its kernel. The second is measured from when the query is actually sent, which may be late if this process
-/// stalled. While a running peer is unreachable by gossip, the host may be that peer, so the claim is accepted only
-/// after 30 s.
+/// A host's first claim triggers a peer query: an ARP request or neighbor solicitation for the address of every peer.
+/// The claim is accepted if the host repeats it a second after that query. By then, a peer that took over the address
+/// has been identified, either through gossip or through a reply from its kernel. This delay is measured from when the
+/// query is actually sent, which may be late if this process stalled. While a running peer is unreachable by gossip,
+/// the host may be that peer, so the claim is accepted only after 30 s.
 struct UnknownClaimants: Sendable {
   static let confirmationDelay = Duration.seconds(1)
   static let partitionedConfirmationDelay = Duration.seconds(30)
-  /// How long a claim is remembered.
+  /// The time for which a claim is remembered.
   private static let claimLifetime = Duration.seconds(60)
-  /// How far behind schedule a peer query may be sent and still count as sent on time.
+  /// The maximum delay with which a peer query still counts as sent on time.
   private static let lateQueryThreshold = Duration.milliseconds(100)
   private static let maximumClaims = 8
 
   private struct Claim {
     /// The time for which the peer query is scheduled.
     var queryDeadline: ContinuousClock.Instant
-    /// When the peer query was sent: at ``queryDeadline``, or later if this process stalled.
+    /// The time at which the peer query was sent: at ``queryDeadline``, or later if this process stalled.
     var querySentTime: ContinuousClock.Instant?
     var lastSeen: ContinuousClock.Instant
     /// The index of the interface on which the host was last seen.

@@ -5,9 +5,8 @@ package import NetworkAddresses
 ///
 /// By default, Linux replies to ARP requests for any local address on any interface; `arp_ignore` restricts this. If a
 /// service proxy assigns Service addresses to a dummy interface (kube-proxy in IPVS mode to `kube-ipvs0`, kube-router
-/// to
-/// `kube-dummy-if`), every node therefore replies for them, not only the announcing node. For IPv6, the kernel replies
-/// only for addresses of the interface that receives the request.
+/// to `kube-dummy-if`), every node therefore replies for them, not only the announcing node. For IPv6, the kernel
+/// replies only for addresses of the interface that receives the request.
 package struct KernelAddresses: Sendable, Hashable {
   /// The name of the interface that each address is assigned to.
   private var interfaceNamesByAddress: [IPv4Address: String] = [:]

@@ -11,8 +11,8 @@ import Synchronization
 ///
 /// `Layer2Responder` decides what to send and is protected by a lock. A dedicated thread, ``Layer2EventLoop``, owns all
 /// sockets. It reads frames and netlink notifications, passes them to the responder and sends the result. Callers only
-/// change the responder's state and wake the thread, so ``announce(_:interfaces:options:)`` returns immediately and no other
-/// work in the process delays a reply. The lock is held for at most one batch of frames.
+/// change the responder's state and wake the thread, so ``announce(_:interfaces:options:)`` returns immediately and no
+/// other work in the process delays a reply. The lock is held for at most one batch of frames.
 package final class Layer2Daemon: Sendable {
   package struct Configuration: Sendable {
     /// Regular expressions for the names of interfaces to ignore.
@@ -181,8 +181,8 @@ package final class Layer2Daemon: Sendable {
   /// The interfaces that are not excluded, sorted by name, with their usability. Empty until ``run()`` has read them.
   package var interfaces: [InterfaceStatus] { knownInterfaces.withLock { $0 } }
 
-  /// The addresses configured in the kernel. ``KernelAddresses/configuredAddresses`` is always current. The other properties are
-  /// updated whenever the interfaces are resynchronized.
+  /// The addresses configured in the kernel. ``KernelAddresses/configuredAddresses`` is always current. The other
+  /// properties are updated whenever the interfaces are resynchronized.
   package var kernelAddresses: KernelAddresses { state.withLock { $0.kernelAddresses } }
 
   /// Announces addresses until the task is canceled or ``stop()`` is called. Call it only once.

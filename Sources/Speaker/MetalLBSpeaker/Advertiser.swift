@@ -8,8 +8,9 @@ import ServiceLifecycle
 /// The reconciler of one protocol, which announces the addresses of Services from this node.
 ///
 /// ``AnnouncementCoordinator`` queues the Services that have changed. Pass them to
-/// ``AnnouncementCoordinator/reconcile(_:with:isInitial:)``, which applies the rules that are common to all protocols and
-/// then calls ``reconcile(_:in:)``. Every advertiser has its own queue and workers, so advertisers never block each other.
+/// ``AnnouncementCoordinator/reconcile(_:with:isInitial:)``, which applies the rules that are common to all protocols
+/// and then calls ``reconcile(_:in:)``. Every advertiser has its own queue and workers, so advertisers never block each
+/// other.
 ///
 /// ```
 /// apply, reconcile … ─▶ didCompleteInitialSync ─▶ apply, reconcile … ─▶ beginShutdown ─▶ finishShutdown

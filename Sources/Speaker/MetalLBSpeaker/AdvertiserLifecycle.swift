@@ -7,7 +7,7 @@ import ServiceLifecycle
 /// On shutdown, every advertiser first stops making new announcements. The speaker then leaves the gossip cluster, and
 /// each advertiser keeps announcing until other nodes have taken over.
 struct AdvertiserLifecycle: ServiceLifecycle.Service {
-  /// How long the speaker keeps announcing during a graceful shutdown while other nodes take over.
+  /// The time for which the speaker keeps announcing during a graceful shutdown while other nodes take over.
   private static let handoverTimeout = Duration.seconds(2)
 
   let coordinator: AnnouncementCoordinator

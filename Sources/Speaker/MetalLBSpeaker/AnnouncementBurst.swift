@@ -2,12 +2,12 @@
 /// while announcements change.
 ///
 /// Such changes come in bursts, for example during a rollout or a drain, and each must pass through the API server
-/// before it reaches the speaker.
+/// before it reaches the speaker. A backlog of writes would slow down the API server and delay these changes.
 struct AnnouncementBurst: Sendable {
-  /// Pending writes are treated as a backlog when there are more than this many.
+  /// The number of pending writes above which they are treated as a backlog.
   static let backlogThreshold = 32
-  /// How long backlogs pause after a change. During a rollout or a drain, Pods change at intervals of about a second or
-  /// less.
+  /// The time for which backlogs pause after a change. During a rollout or a drain, Pods change at intervals of about a
+  /// second or less.
   private static let pauseDuration = Duration.seconds(1)
   /// While changes continue, backlogs alternate between pausing and running for this long, so they take at most twice
   /// as long.

@@ -12,9 +12,10 @@ import Timekeeping
 /// A speaker takes over addresses when it joins, so a node that rejoins too early would lose every request until
 /// kube-proxy is ready.
 ///
-/// The wait applies during the first 5 minutes after a boot, and only if kube-proxy responds on another node with a ready
-/// speaker. That response shows both that the cluster uses kube-proxy and that another node can serve in the meantime.
-/// The wait times out after 8 seconds. Once the port is open, kube-proxy gets 2 more seconds to write its rules.
+/// The wait applies during the first 5 minutes after a boot, and only if kube-proxy responds on another node with a
+/// ready speaker. That response shows both that the cluster uses kube-proxy and that another node can serve in the
+/// meantime. The wait times out after 8 seconds. Once the port is open, kube-proxy gets 2 more seconds to write its
+/// rules.
 struct KubeProxyStartup: Sendable {
   /// The port of kube-proxy's health server (`--healthz-bind-address`), which is also open when K3s embeds kube-proxy
   /// in another process.

@@ -4,7 +4,7 @@ import KubernetesAPI
 import KubernetesClient
 import Timekeeping
 
-/// Why this speaker is shutting down.
+/// The reason why this speaker is shutting down.
 enum ShutdownCause: Sendable, Hashable {
   /// The DaemonSet has been deleted or is being deleted.
   case uninstalled

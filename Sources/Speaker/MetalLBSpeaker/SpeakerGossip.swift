@@ -29,9 +29,9 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     case useReadiness
     /// The first join attempt has not finished. Announcements stay unchanged until it does.
     case joining
-    /// The metadata of each member, keyed by node name. The speakers of `restartingMembers` are expected to return soon. For
-    /// the nodes in `unreachablePeers`, readiness is used instead of gossip. The nodes in `partitioned` respond only on
-    /// the links where they announce addresses.
+    /// The metadata of each member, keyed by node name. The speakers of the nodes in `restarting` are expected to
+    /// return soon. For the nodes in `unreachablePeers`, readiness is used instead of gossip. The nodes in
+    /// `partitioned` respond only on the links where they announce addresses.
     case members(
       [String: [UInt8]], restarting: Set<String>, unreachablePeers: Set<String>,
       partitioned: Set<String>)

@@ -157,7 +157,8 @@ actor SpeakerViewReconciler: Reconciler {
       return false
     }
     view.nodeAddresses = NodeAddresses(nodes)
-    // Without `ownership: Balanced`, tenures have no effect and must not trigger a new view.
+    // Without `ownership: Balanced`, it does not matter how recently a member has joined. Clear the tenures, so that
+    // their changes do not trigger a new view.
     if configuration.current?.configuration.balancesOwners != true { view.tenures = [:] }
     cluster = view
     addressesByNode = Dictionary(

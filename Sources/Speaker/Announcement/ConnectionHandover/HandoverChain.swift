@@ -14,9 +14,10 @@ package import NetworkAddresses
 ///    a ─────▶ b ─────────────────▶ d
 /// ```
 ///
-/// Because names only increase, a packet cannot loop or reach a node twice, even if the nodes disagree about the chain.
-/// The origin is identified by a tag in the TTL, which is derived from its address. A tag depends on the chain only if
-/// two of its nodes derive the same tag. In that case, a disagreement can return a packet to its origin once.
+/// Because a packet always moves on to a node whose name sorts later, it cannot loop or reach a node twice, even if the
+/// nodes disagree about the chain. The origin is identified by a tag in the TTL, which is derived from its address. A
+/// tag depends on the chain only if two of its nodes derive the same tag. If the nodes then also disagree about the
+/// chain, a packet can return to its origin once.
 package struct HandoverChain: Sendable, Hashable {
   package struct Member: Sendable, Hashable {
     package var node: String

@@ -14,17 +14,17 @@ package struct HandoverPeers: Sendable, Hashable {
 
   private struct Record: Hashable {
     var peer: Peer
-    /// When the node's speaker went down and stopped renewing its rules.
+    /// The time at which the node's speaker went down and stopped renewing its rules.
     var speakerDownSince: ContinuousClock.Instant?
     var lostSince: ContinuousClock.Instant?
   }
 
-  /// How long a lost node stays at the end of its chains.
+  /// The time for which a node that has disappeared from gossip stays at the end of each ``HandoverChain``.
   package static let silenceTimeout = Duration.seconds(10)
-  /// How long a node stays in the chains while its speaker is down. The node's nftables rules remain in place for
-  /// longer than this.
+  /// The time for which a node stays in the chains while its speaker is down. The node's nftables rules remain in place
+  /// for longer than this.
   package static let restartTimeout = Duration.seconds(30)
-  /// How long gossip may take to catch up after an outage.
+  /// The time that gossip may take to catch up after an outage.
   package static let recoveryTime = Duration.seconds(5)
 
   private var recordsByNode: [String: Record] = [:]
@@ -32,7 +32,8 @@ package struct HandoverPeers: Sendable, Hashable {
   private var firstUpdateTime: ContinuousClock.Instant?
   /// The last time at which any node was suspected or silent, or nil once ``recoveryTime`` has passed since then.
   private var lastOutageTime: ContinuousClock.Instant?
-  /// The number of times that a silent node has returned. Such a node has missed the local node's status updates.
+  /// The number of times that a node has returned after it disappeared from gossip. Such a node has missed the local
+  /// node's status updates.
   package private(set) var rejoinCount: UInt8 = 0
 
   /// Whether the peers' address sets may be stale because of a recent outage. If the outage cut off the local node, the

@@ -118,7 +118,8 @@ extension ClusterView {
     }
   }
 
-  /// The Service properties that determine whether connection handover covers it. Most Services have the same key.
+  /// The Service properties that determine whether connection handover covers it. Most Services have the same values,
+  /// so coverage is checked only once for all of them.
   private struct CoverageKey: Hashable {
     var pool: String
     var advertisementMatches: [Bool]
@@ -155,7 +156,8 @@ extension ServiceSnapshot {
       cluster.nodesWithAddresses(of: service).isEmpty,
       cluster.handoverLimitation(of: service) == nil,
       service.fitsInChain(nodeCount: endpoints.nodes.count),
-      // A UDP Service that shares the address would stay behind, so that two nodes would announce the address.
+      // Handover does not cover UDP. A UDP Service that shares the address would therefore not move, and two nodes
+      // would announce the address.
       service.addresses.flatMap(servicesWithAddress).allSatisfy(\.hasOnlyTCPPorts)
     else { return }
     let ready = endpoints.nodes.subtracting(terminating)

@@ -2,7 +2,8 @@ package import NetworkAddresses
 
 /// The addresses for which this node may hold connections. The node must be in the handover chain of each of them.
 package struct HeldAddresses: Sendable, Hashable {
-  /// How long new connections may still arrive after a withdrawal, until routers and neighbor caches have caught up.
+  /// The time for which new connections may still arrive after a withdrawal, until routers and neighbor caches have
+  /// caught up.
   package static let convergenceTime = Duration.seconds(10)
 
   private var announcedAddresses: Set<IPAddress> = []

@@ -13,11 +13,11 @@ package struct DuplicateAddressDetector: Sendable {
     package var lastSeen: ContinuousClock.Instant
   }
 
-  /// How long a conflict is kept after the last frame from the conflicting host.
+  /// The time for which a conflict is kept after the last frame from the conflicting host.
   package static let conflictLifetime = Duration.seconds(600)
-  /// How long there must be no conflicting frames before a different host is reported in a new event.
+  /// The time that must pass without conflicting frames before a different host is reported in a new event.
   private static let quietPeriod = Duration.seconds(60)
-  /// How long an address counts as new after it is assigned. Only new addresses are probed.
+  /// The time for which an address counts as new after it is assigned. Only new addresses are probed.
   package static let newAddressLifetime = Duration.seconds(600)
 
   /// The number of Services that have each address.

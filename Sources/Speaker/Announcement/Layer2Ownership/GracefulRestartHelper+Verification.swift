@@ -7,7 +7,7 @@ import NetworkAddresses
 /// Some switches inspect ARP and drop frames whose sender MAC address differs from the frame's source. A third node,
 /// which follows the helper node in the election order, therefore sends requests for one of the restarting owner's
 /// addresses. If it gets no reply, graceful restart must not be used on this network. A two-node cluster has no third
-/// node, so the address stays with its owner.
+/// node, so the replies are not verified and the address stays with its owner.
 extension GracefulRestartHelper {
   struct ReplyVerification: Sendable, Hashable {
     var owner: String
@@ -17,7 +17,7 @@ extension GracefulRestartHelper {
     var hasReply: Bool?
   }
 
-  /// How long to wait for a reply. This allows for three requests.
+  /// The time to wait for a reply. This allows for three requests.
   package static let replyTimeout = Duration.milliseconds(3500)
 
   /// Starts and stops the reply verification for a Service. One address is verified per restarting node.

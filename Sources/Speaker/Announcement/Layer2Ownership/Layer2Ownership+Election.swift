@@ -49,8 +49,9 @@ extension Layer2Ownership {
 
   /// Returns the owner of a Service if this node directly follows that owner in the election order, and nil otherwise.
   ///
-  /// In a large cluster, ``reconcile(_:cluster:interfaces:now:)`` may have named a node that is not the leader. This
-  /// method completes the election and corrects the stored outcome.
+  /// In a large cluster, ``reconcile(_:cluster:interfaces:now:)`` stops the election as soon as it finds any node that
+  /// ranks ahead of this node, so the stored owner may be wrong. This method completes the election and corrects the
+  /// stored outcome.
   package mutating func ownerToMonitor(
     of snapshot: ServiceSnapshot, cluster: ClusterView, now: ContinuousClock.Instant
   ) -> String? {

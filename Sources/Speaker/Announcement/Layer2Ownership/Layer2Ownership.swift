@@ -171,7 +171,8 @@ package struct Layer2Ownership: Sendable {
       case .interfacesMissing: hasNextOwner = false
       }
       // Only the responder sees the order of frames, so it decides whether the next owner has already announced the
-      // address. An event may be delayed and refer to an earlier move.
+      // address. The address events cannot be used for this decision, because a delayed event may refer to an earlier
+      // move.
       return wasResponding && hasNextOwner
         ? .handOver(address, within: Self.handoverTimeout) : .withdraw(address)
     }

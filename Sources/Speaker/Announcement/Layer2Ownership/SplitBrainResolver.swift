@@ -10,7 +10,7 @@ package struct SplitBrainResolver: Sendable {
     var isReported = false
   }
 
-  /// How long a node counts as answering after its last frame. The node is probed every second.
+  /// The time for which a node counts as answering after its last frame. The node is probed every second.
   package static let observationLifetime = Duration.seconds(3)
   /// The delay after which a Service must be reconciled again to detect that the other node has stopped answering.
   package static let recheckDelay = observationLifetime + .milliseconds(100)
@@ -86,8 +86,8 @@ package struct SplitBrainResolver: Sendable {
 
   /// Returns a partitioned member that has taken over any of this node's addresses, or nil if there is none.
   ///
-  /// Both sides of a partition elect the same owners, unless one side has also lost the API server. A node that takes
-  /// over an address then has the more recent information.
+  /// Both sides of a partition elect the same owners, unless one side has also lost the API server. If a node on the
+  /// other side takes over an address, this node's view must therefore be outdated.
   mutating func successor(
     for addresses: [IPAddress], in cluster: ClusterView, now: ContinuousClock.Instant
   ) -> String? {

@@ -28,7 +28,7 @@ extension BGPReconciler {
   /// For each Service that is due for a check, queries the backend for the peers that have received its routes. Also
   /// records the `nodeAssigned` events that were deferred until a peer had a route.
   ///
-  /// The query waits only for the backend's event loop, which processes every route anyway.
+  /// The query waits only for the backend's event loop, and never for a router.
   func reconcileAdvertisedPeers() async {
     let start = time.now
     let (due, announced) = state.withLock { state in

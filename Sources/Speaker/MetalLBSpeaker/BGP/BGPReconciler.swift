@@ -17,7 +17,7 @@ import Timekeeping
 /// BGPPeer ─▶ updatePeers ──────▶ BGPBackend.setPeers ──┬─▶ BGPDaemon ─▶ BGPStateMachine ─▶ OPEN, UPDATE
 /// Service ─▶ reconcile(_:in:) ─▶ BGPBackend.setRoutes ─┘   or FRRReconciler ─▶ FRR
 ///
-/// BGPBackend.reports ─┬─▶ BGPEventRecorder ─▶ events
+/// peerReports ────────┬─▶ BGPEventRecorder ─▶ events
 ///                     ├─▶ reconcileSessions ─▶ BFDDaemon, BGPSessionState
 ///                     └─▶ Key.advertisedPeers ─▶ ServiceBGPStatus
 /// ```

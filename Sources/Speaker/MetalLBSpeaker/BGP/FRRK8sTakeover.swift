@@ -12,10 +12,10 @@ import Timekeeping
 /// Removes the frr-k8s announcements that a previous speaker left for this node, before this speaker opens its own
 /// sessions.
 ///
-/// To a router, two processes with the same address look like one peer that restarts constantly. Each speaker does this
-/// only for its own node, so the other nodes keep announcing in the meantime.
+/// To a router, two processes with the same address look like one peer that restarts constantly. Each speaker removes
+/// only the announcements of its own node, so the other nodes keep announcing in the meantime.
 struct FRRK8sTakeover: Sendable {
-  /// How long to wait for frr-k8s, which takes 3 to 5 seconds to apply changes to its objects.
+  /// The time to wait for frr-k8s, which takes 3 to 5 seconds to apply changes to its objects.
   private static let timeout = Duration.seconds(20)
   private static let pollInterval = Duration.milliseconds(100)
   /// The timeout for the API requests. Delaying the sessions any longer would be worse than overlapping with frr-k8s.

@@ -2,7 +2,7 @@
 /// one for each Service that it announces.
 struct ServiceBGPStatusLimit {
   static let maximumObjectCount = 20_000
-  /// How long a count is cached. Objects that this speaker creates in the meantime are added to it.
+  /// The time for which a count is cached. Objects that this speaker creates in the meantime are added to it.
   private static let countLifetime = Duration.seconds(10)
 
   private var objectCount = 0

@@ -11,7 +11,7 @@ protocol FRRInstance: Sendable {
   var mode: IntegratedConfiguration.Consumer { get }
   /// The minimum interval between two configurations. Changes in between are batched.
   var minimumApplyInterval: Duration { get }
-  /// How long after ``apply(_:)`` succeeds FRR may still report that it rejected the configuration.
+  /// The period after a successful ``apply(_:)`` in which FRR may still report that it rejected the configuration.
   var rejectionWindow: Duration { get }
   /// The object on which errors are reported when they cannot be attributed to a specific resource.
   var defaultProblemObject: ConfigurationObject { get }

@@ -14,7 +14,7 @@ extension FRRReconciler {
   /// The retry interval for a rejected configuration. A retry can succeed, because the rejection may have been caused
   /// by an object that the speaker does not manage.
   private static let rejectionRetryInterval = Duration.seconds(30)
-  /// How long FRR may take to start before its failure to respond is reported.
+  /// The time that FRR may take to start before its failure to respond is reported.
   private static let startupTimeout = Duration.seconds(30)
   /// The retry interval when FRR does not respond.
   private static let startupRetryInterval = Duration.seconds(1)

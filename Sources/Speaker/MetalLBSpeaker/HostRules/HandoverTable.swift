@@ -182,8 +182,8 @@ struct HandoverTable: Sendable {
       matchTag($0) + [.setHopLimit($0 + 1, family), .verdict(.return)]
     }
     let prerouting = matches.map { $0 + [destination, .dispatch(map: Self.policyMapName)] }
-    // Drop these packets instead of routing them. The router would send them back, and their raised TTL would prolong
-    // the loop.
+    // Drop these packets instead of routing them. The router would send them back, and the loop would last longer than
+    // usual because the tag has raised their TTL.
     let forward = matches.map {
       $0 + [destination, .lookup(set: Self.addressSetName), .verdict(.drop)]
     }

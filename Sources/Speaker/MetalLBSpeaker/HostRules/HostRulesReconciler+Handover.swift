@@ -38,7 +38,7 @@ extension HostRulesReconciler {
     var tables = AddressFamily.allCases.map { HandoverTable(family: $0) }
     /// Whether this process or its predecessor may have created the tables.
     var tablesMayExist = true
-    /// When to try again after the kernel has rejected the rules.
+    /// The time at which to try again after the kernel has rejected the rules.
     var retryTime: ContinuousClock.Instant?
     // The inputs of the last pass.
     var lastView: SpeakerView?
@@ -83,7 +83,8 @@ extension HostRulesReconciler {
     }
     if isFirstPass { queue.add(.connections) }
     gossip.setFastFailover(limitation == nil && rules.coversLayer2Services)
-    // A silent node has to rejoin before it is removed from the chains, or its connections are reset.
+    // After a short outage, a node must rejoin gossip before it is removed from the handover chains. Otherwise, its
+    // connections are reset.
     gossip.setFastRejoin(limitation == nil)
     if limitation != .starting { handoverStarted.open() }
     if limitation != previous {
@@ -222,7 +223,8 @@ extension HostRulesReconciler {
       let socket = try NetfilterSocket()
       var (tables, results) = (old, [HandoverTable.UpdateResult]())
       for index in tables.indices {
-        // If other speakers are restarting too, only the previous speaker's rules still include their nodes.
+        // Keep the previous speaker's rules while other speakers are restarting, because new rules would omit their
+        // nodes.
         if awaitsPeers, tables[index].hasInheritedRules(socket) {
           results.append(HandoverTable.UpdateResult())
           continue

@@ -22,7 +22,7 @@ extension HostRulesReconciler {
     var failure: HostRulesFailure?
   }
 
-  /// How long to wait for the advertisers' initial sync, so that one stuck advertiser does not block the rules for the
+  /// The time to wait for the advertisers' initial sync, so that one stuck advertiser does not block the rules for the
   /// other protocols.
   private static let initialSyncTimeout = Duration.seconds(20)
 

@@ -15,8 +15,8 @@ import Timekeeping
 ///
 /// It implements `hostRules` and `connectionHandover`, each of which works without the other.
 ///
-/// Twice a second, it also checks that the tables still exist and renews their elements. The kernel can send change
-/// notifications, but they would include everything that kube-proxy writes.
+/// Twice a second, it also checks that the tables still exist and renews their elements. It does not use the kernel's
+/// change notifications, because they would include everything that kube-proxy writes.
 final class HostRulesReconciler: Reconciler {
   enum Key: Hashable, Sendable {
     /// Polls kube-proxy for its mode, which can change when kube-proxy restarts.
@@ -45,7 +45,7 @@ final class HostRulesReconciler: Reconciler {
 
   static let retryInterval = Duration.seconds(10)
   private static let proxyModePollInterval = Duration.seconds(10)
-  /// How long to wait for the first response from kube-proxy, which starts at the same time as the speaker after a
+  /// The time to wait for the first response from kube-proxy, which starts at the same time as the speaker after a
   /// boot.
   private static let proxyModeTimeout = Duration.seconds(30)
 

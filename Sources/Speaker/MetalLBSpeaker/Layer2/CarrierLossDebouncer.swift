@@ -11,7 +11,7 @@ struct CarrierLossDebouncer {
   /// Otherwise, other nodes detect the failure themselves.
   private static let maximumDelay = Duration.seconds(4)
 
-  /// When the interface that carries gossip lost its carrier.
+  /// The time at which the interface that carries gossip lost its carrier.
   private var carrierLossTime: ContinuousClock.Instant?
 
   /// Returns how long to wait before calling this method again, or nil if the interfaces can be published now.

@@ -3,7 +3,8 @@ import Layer2
 import Layer2Transport
 import NetworkAddresses
 
-/// The interface through which ``Layer2Reconciler`` controls the ARP and NDP responder. Synchronous methods do not block.
+/// The interface through which ``Layer2Reconciler`` controls the ARP and NDP responder. Synchronous methods do not
+/// block.
 protocol Layer2Backend: Sendable {
   /// Yields the interfaces once they have been read and after each change. Supports a single consumer.
   var interfaceChanges: AsyncStream<[InterfaceStatus]> { get }

@@ -46,7 +46,8 @@ final class Layer2Prober: Reconciler {
   private static let kernelPollInterval = Duration.seconds(60)
 
   let queue: WorkQueue<Key>
-  /// Each key has its own worker, so that no check waits for another. `due` keys need none, because they do not block.
+  /// Each key has its own worker, so that no check waits for another. `due` keys need no dedicated worker, because they
+  /// do not block.
   let concurrency = ReconcileConcurrency(workers: healthCheckWorkers + 5)
   let backend: any Layer2Backend
   let informers: SpeakerInformers

@@ -4,8 +4,8 @@ import Synchronization
 import Timekeeping
 
 extension Layer2Reconciler {
-  /// How long other speakers get to start answering on this speaker's behalf before it stops. The overlap is harmless
-  /// because the replies are identical.
+  /// The time that other speakers get to start answering on this speaker's behalf before it stops. The overlap is
+  /// harmless because the replies are identical.
   private static let restartOverlap = Duration.milliseconds(300)
   private static let statusCleanupTimeout = Duration.seconds(2)
 

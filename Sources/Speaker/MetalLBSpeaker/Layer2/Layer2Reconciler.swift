@@ -21,8 +21,8 @@ import Timekeeping
 ///               └─────▶ Layer2Prober ────────▶ probes of other nodes
 /// ```
 ///
-/// Nothing here blocks. Decisions read only caches, commands update a table that the packet thread reads, and API
-/// requests and probes run on other workers. A slow API server therefore does not delay a failover.
+/// This reconciler never blocks. Decisions read only caches, commands update a table that the packet thread reads, and
+/// API requests and probes run on other workers. A slow API server therefore does not delay a failover.
 final class Layer2Reconciler: Advertiser {
   enum Key: Hashable, Sendable {
     case service(NamespacedName)
