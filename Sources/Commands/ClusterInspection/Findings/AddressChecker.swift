@@ -154,16 +154,12 @@ package struct AddressChecker: Sendable {
   // MARK: Services without an address
 
   private func missingAddressCheck(_ commands: CommandBuilder, events: [Event]) -> Check {
-    guard cluster.canReadPools else {
-      return Check(
-        .address, .unknown, .unreadable,
-        "no address assigned; "
-          + cluster.readFailureMessage("address pools", IPAddressPool.resource))
-    }
-    guard cluster.canResolveNamespaces else {
-      return Check(
-        .address, .unknown, .unreadable,
-        "no address assigned; " + cluster.readFailureMessage("namespaces", Namespace.resource))
+    guard cluster.canReadPools, cluster.canResolveNamespaces else {
+      let failure =
+        cluster.canReadPools
+        ? cluster.readFailureMessage("namespaces", Namespace.resource)
+        : cluster.readFailureMessage("address pools", IPAddressPool.resource)
+      return Check(.address, .unknown, .unreadable, "no address assigned; \(failure)")
     }
     let age = pendingDuration(events: events)
     let headline = "no address assigned" + (age.map { " (pending for \($0.ageText))" } ?? "")
@@ -251,10 +247,8 @@ package struct AddressChecker: Sendable {
     let annotation = ServiceAnnotations(service.metadata).request
     let place =
       annotation?.key ?? (service.spec?.loadBalancerIP == nil ? nil : "spec.loadBalancerIP")
-    let edit = commands.kubectl(
-      "edit service \(service.metadata.name)", in: service.metadata.namespace)
     let step = place.map { "change the address request in \($0)" } ?? "correct the Service"
-    return [.nextStep(step, command: edit)]
+    return [.nextStep(step, command: commands.edit(service: service.namespacedName))]
   }
 }
 
@@ -271,36 +265,20 @@ extension CommandBuilder {
     ]
   }
 
-  /// Returns a command that creates the MetalLB object, from which the operator installs the controller and the
-  /// speakers.
-  func createMetalLBCommand(in namespace: String) -> String {
-    apply([
-      "apiVersion": .string(MetalLB.resource.apiVersion), "kind": "MetalLB",
-      "metadata": ["name": .string(MetalLB.singletonName), "namespace": .string(namespace)],
-    ])
-  }
-
   /// Returns advice to create a pool, with example addresses for the user to replace.
   func createPoolAdvice(in namespace: String) -> Advice {
-    let command = apply([
-      "apiVersion": "metallb.io/v1beta1", "kind": "IPAddressPool",
-      "metadata": ["name": "first", "namespace": .string(namespace)],
-      "spec": ["addresses": ["192.0.2.240-192.0.2.250"]],
-    ])
+    let spec: JSONValue = ["addresses": ["192.0.2.240-192.0.2.250"]]
     return .nextStep(
       "create a pool, replacing the example range with unused addresses on your network",
-      command: command)
+      command: apply(IPAddressPool.resource, "first", in: namespace, spec: spec))
   }
 
   /// Returns advice to create a BGPPeer, with an example address and AS numbers for the user to replace.
   func createPeerAdvice(in namespace: String) -> Advice {
-    let command = apply([
-      "apiVersion": "metallb.io/v1beta2", "kind": "BGPPeer",
-      "metadata": ["name": "router", "namespace": .string(namespace)],
-      "spec": ["myASN": 64_512, "peerASN": 64_513, "peerAddress": "192.0.2.1"],
-    ])
+    let spec: JSONValue = ["myASN": 64_512, "peerASN": 64_513, "peerAddress": "192.0.2.1"]
     return .nextStep(
-      "create a BGPPeer, replacing the example address and ASNs with your own", command: command)
+      "create a BGPPeer, replacing the example address and ASNs with your own",
+      command: apply(BGPPeer.resource, "router", in: namespace, spec: spec))
   }
 }
 

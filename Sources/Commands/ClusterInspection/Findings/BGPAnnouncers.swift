@@ -22,9 +22,7 @@ struct BGPAnnouncers {
     var snapshot = cluster.snapshot(of: service, endpoints)
     if endpoints == nil { snapshot.endpoints.hasAny = true }
     guard let eligible = try? snapshot.eligibility.get() else { return }
-    let advertisements = eligible.pool.bgpAdvertisements.filter {
-      $0.selectsService(labels: service.metadata.labels)
-    }
+    let advertisements = eligible.pool.bgpAdvertisements(selecting: service)
     guard !advertisements.isEmpty else { return }
     for node in view.members {
       let policy = BGPAnnouncementPolicy(
@@ -85,13 +83,13 @@ struct BGPAnnouncers {
 }
 
 extension ConfiguredPool {
-  /// Returns whether an L2Advertisement of the pool selects the Service.
-  func usesLayer2(_ service: Service) -> Bool {
-    l2Advertisements.contains { $0.selectsService(labels: service.metadata.labels) }
+  /// Returns the pool's L2Advertisements that select the Service.
+  func l2Advertisements(selecting service: Service) -> [ConfiguredL2Advertisement] {
+    l2Advertisements.filter { $0.selectsService(labels: service.metadata.labels) }
   }
 
-  /// Returns whether a BGPAdvertisement of the pool selects the Service.
-  func usesBGP(_ service: Service) -> Bool {
-    bgpAdvertisements.contains { $0.selectsService(labels: service.metadata.labels) }
+  /// Returns the pool's BGPAdvertisements that select the Service.
+  func bgpAdvertisements(selecting service: Service) -> [ConfiguredBGPAdvertisement] {
+    bgpAdvertisements.filter { $0.selectsService(labels: service.metadata.labels) }
   }
 }

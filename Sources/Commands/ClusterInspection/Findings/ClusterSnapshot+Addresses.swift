@@ -34,6 +34,13 @@ extension ClusterSnapshot {
     return (nodeAddresses + podAddresses).contains(address)
       || podNetworks.contains { $0.contains(address) }
   }
+
+  /// Returns whether MetalLB announces a Service of another load balancer class because the Service's pool lists that
+  /// class in `announceForClasses`.
+  func announcesOtherClass(_ service: Service) -> Bool {
+    service.spec?.loadBalancerClass != loadBalancerClass
+      && configuration.announcesOtherClassService(service)
+  }
 }
 
 extension IPAddress {
@@ -41,14 +48,5 @@ extension IPAddress {
   /// at least this large.
   func probablySharesSubnet(with other: IPAddress) -> Bool {
     CIDRBlock(self, prefixLength: family == .ipv4 ? 24 : 64)?.contains(other) == true
-  }
-}
-
-extension ClusterSnapshot {
-  /// Returns whether MetalLB announces a Service of another load balancer class because the Service's pool lists that
-  /// class in `announceForClasses`.
-  func announcesOtherClass(_ service: Service) -> Bool {
-    service.spec?.loadBalancerClass != loadBalancerClass
-      && configuration.announcesOtherClassService(service)
   }
 }

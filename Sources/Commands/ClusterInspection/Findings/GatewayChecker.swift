@@ -96,9 +96,8 @@ struct GatewayChecker {
       [
         .nextStep(
           "request the addresses in spec.infrastructure.annotations instead of spec.addresses; for two IP families, the Service must also be dual-stack",
-          command: commands.kubectl(
-            "patch gateways.\(Self.resource.group) \(name.name) --type=merge -p \(patch.jsonText.quotedForShell)",
-            in: name.namespace))
+          command: commands.mergePatch(
+            "gateways.\(Self.resource.group) \(name.name)", in: name.namespace, patch))
       ]
     )
   }
@@ -117,8 +116,6 @@ extension CommandBuilder {
     let reference = pool.source.reference
     guard reference.kind == IPAddressPool.resource.kind else { return nil }
     let patch: JSONValue = ["spec": ["extensions": extensions]]
-    return kubectl(
-      "patch ipaddresspool \(pool.name) --type=merge -p \(patch.jsonText.quotedForShell)",
-      in: reference.namespace)
+    return mergePatch("ipaddresspool \(pool.name)", in: reference.namespace, patch)
   }
 }

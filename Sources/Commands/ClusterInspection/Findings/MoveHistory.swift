@@ -10,9 +10,15 @@ package struct MoveHistory: Sendable {
   }
 
   /// A node failure that caused the node's Pods to be removed from the endpoints.
-  package struct NodeFailure: Sendable, Hashable {
+  package struct NodeFailure: Sendable, Hashable, ReportRow {
     package var time: Timestamp
     package var message: String
+
+    static let fields: [ReportField<Self>] = [
+      .init(key: "at") { .text($0.time.rfc3339Micro) },
+      .init(key: "cause") { _ in .text(NodeFailureEvent.reason) },
+      .init(key: "message") { .text($0.message) },
+    ]
   }
 
   /// The moves in chronological order.

@@ -97,7 +97,8 @@ extension ProblemDetector {
       return problem(
         ": the operator is waiting for a MetalLB resource",
         .command(
-          commands.createMetalLBCommand(in: namespace), repairs: manager.readyCount > 0,
+          commands.apply(MetalLB.resource, MetalLB.singletonName, in: namespace, spec: nil),
+          repairs: manager.readyCount > 0,
           otherwise: "when the operator is ready, create the resource"))
     }
     return problem("", inspectMetalLBResourceAdvice)
@@ -135,7 +136,7 @@ extension ProblemDetector {
   }
 
   private func unreadyPodProblems() -> [Problem] {
-    componentPods.filter { !$0.isReady }.sorted { $0.metadata.name < $1.metadata.name }.map { pod in
+    componentPods.filter { !$0.isReady }.sortedByName().map { pod in
       let node = pod.componentName == "speaker" ? pod.spec?.nodeName : nil
       let state = (pod.readinessTransitionTime ?? pod.metadata.creationTimestamp).map {
         "has not been ready for \(cluster.now.duration(since: $0).ageText)"
@@ -199,8 +200,7 @@ extension ProblemDetector {
   private var nodesWithoutSpeakerPod: [Node] {
     guard let speakers = cluster.speakers else { return [] }
     let covered = Set(speakers.compactMap(\.spec?.nodeName))
-    return (cluster.nodes ?? []).filter { !covered.contains($0.metadata.name) }
-      .sorted { $0.metadata.name < $1.metadata.name }
+    return (cluster.nodes ?? []).filter { !covered.contains($0.metadata.name) }.sortedByName()
   }
 
   /// Returns the API server's latest reason for rejecting a Pod of the workload.

@@ -9,9 +9,8 @@ extension ProblemDetector {
   func addressConflictProblems() -> [Problem] {
     var problems: [Problem] = []
     let statuses = Dictionary(grouping: cluster.layer2Statuses.items) { $0.service }
-    for (service, statuses) in statuses.sorted(by: {
-      $0.key ?? .lowestInSortOrder < $1.key ?? .lowestInSortOrder
-    }) {
+    let unlabeled = NamespacedName(name: "")
+    for (service, statuses) in statuses.sorted(by: { $0.key ?? unlabeled < $1.key ?? unlabeled }) {
       let lasting = statuses.filter { status in
         status.metadata.creationTimestamp.map {
           cluster.now.duration(since: $0) > ServiceChecker.convergenceTime
@@ -185,9 +184,4 @@ extension ProblemDetector {
     }
     return problems
   }
-}
-
-extension NamespacedName {
-  /// A name that sorts before all other names.
-  fileprivate static let lowestInSortOrder = NamespacedName(name: "")
 }

@@ -89,9 +89,7 @@ struct ProblemDetector {
       + cluster.assessment.warnings.map { "\($0)" }
     var reporters: [String: [ConfigurationState]] = [:]
     var errors: Set<String> = []
-    for state in cluster.configurationStates.items.sorted(by: {
-      $0.metadata.name < $1.metadata.name
-    }) {
+    for state in cluster.configurationStates.items.sortedByName() {
       let warnings = (state.status?.conditions ?? [])
         .filter { $0.type.hasSuffix("Warnings") && $0.status == .true }
         .flatMap { $0.message.split(separator: "\n").map(String.init) }

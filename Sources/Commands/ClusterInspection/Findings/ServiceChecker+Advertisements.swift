@@ -8,9 +8,7 @@ import NetworkAddresses
 extension ServiceChecker {
   func advertisementCheck() -> Check {
     guard cluster.canReadPools else {
-      return Check(
-        .advertised, .unknown, .unreadable,
-        cluster.readFailureMessage("address pools", IPAddressPool.resource))
+      return unreadableCheck(.advertised, "address pools", IPAddressPool.resource)
     }
     guard let pool = addressChecker.pool else { return Check(.advertised, .skipped, "") }
     let headline = "no node is announcing \(formattedAddresses)"
@@ -18,10 +16,8 @@ extension ServiceChecker {
     guard !advertisements.isEmpty else {
       return cluster.canRead(L2Advertisement.resource, BGPAdvertisement.resource)
         ? notAdvertisedCheck(for: pool, headline: headline)
-        : Check(
-          .advertised, .unknown, .unreadable,
-          cluster.readFailureMessage(
-            "advertisements", L2Advertisement.resource, BGPAdvertisement.resource))
+        : unreadableCheck(
+          .advertised, "advertisements", L2Advertisement.resource, BGPAdvertisement.resource)
     }
     let labels = service.service.metadata.labels
     let suitable = advertisements.filter { $0.selectsService(labels: labels) }
@@ -35,9 +31,7 @@ extension ServiceChecker {
             command: commands.edit($0.source.reference))
         }, headline: headline)
     }
-    let selective = pool.l2Advertisements.filter {
-      !$0.serviceSelectors.isEmpty && $0.selectsService(labels: labels)
-    }
+    let selective = l2Advertisements.filter { !$0.serviceSelectors.isEmpty }
     if !selective.isEmpty, ServiceInfo(service.service).hasSharingAnnotation {
       let names = selective.compactMap(\.source.reference.name).joined(separator: " ")
       return Check(
@@ -45,9 +39,9 @@ extension ServiceChecker {
         Layer2WithholdReason.sharedIPWithServiceSelector(leader: nil).descriptor.message,
         advice: [
           .fix(
-            commands.kubectl(
-              "patch l2advertisement \(names) --type=merge -p '{\"spec\":{\"serviceSelectors\":null}}'",
-              in: cluster.location.namespace),
+            commands.mergePatch(
+              "l2advertisement \(names)", in: cluster.location.namespace,
+              ["spec": ["serviceSelectors": .null]]),
             caveat: "without serviceSelectors, an advertisement announces all Services of its pools"
           )
         ], headline: headline)
@@ -120,11 +114,9 @@ extension ServiceChecker {
       number += 1
       name = "\(pool)-\(number)"
     }
-    return commands.apply([
-      "apiVersion": "metallb.io/v1beta1", "kind": .string(kind),
-      "metadata": ["name": .string(name), "namespace": .string(cluster.location.namespace)],
-      "spec": ["ipAddressPools": [.string(pool)]],
-    ])
+    return commands.apply(
+      isRouted ? BGPAdvertisement.resource : L2Advertisement.resource, name,
+      in: cluster.location.namespace, spec: ["ipAddressPools": [.string(pool)]])
   }
 }
 

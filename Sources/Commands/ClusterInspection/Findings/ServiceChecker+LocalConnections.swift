@@ -64,7 +64,7 @@ extension ServiceChecker {
     if let source = attempt.source, !ranges.isEmpty,
       !ranges.contains(where: { $0.contains(source) })
     {
-      let edit = commands.kubectl("edit service \(service.name.name)", in: namespace)
+      let edit = commands.edit(service: service.name)
       return (
         .outsideSourceRanges,
         "its address \(source) is outside loadBalancerSourceRanges (\(sourceRanges.formattedList()))",

@@ -29,22 +29,18 @@ extension ServiceChecker {
       .sorted { ($0.nodes.first ?? "") < ($1.nodes.first ?? "") }
     guard eligibility.order.isEmpty else {
       let rejected = groups.map { "not eligible: \($0.nodes.commaSeparatedNodes) (\($0.text))" }
-      return (
-        Check(
-          .nodes, .ok,
-          (["eligible: \(eligibility.order.sorted().commaSeparatedNodes)"] + rejected).joined(
-            separator: "; ")
-        ), eligibility
-      )
+      let eligible = "eligible: \(eligibility.order.sorted().commaSeparatedNodes)"
+      return (Check(.nodes, .ok, ([eligible] + rejected).joined(separator: "; ")), eligibility)
     }
     return (
       Check(
         .nodes, .failed, .noNode, "0 of \(eligibility.rejections.count.counted("node")) eligible",
         details: groups.prefix(10).map { group in
-          let usual = group.text == NodeRejection.excluded.descriptor.message
+          let isExcluded = group.text == NodeRejection.excluded.descriptor.message
           return Check.Detail(
             group.nodes.formattedList(limit: 10),
-            group.text + (usual ? " (kubeadm and Talos set this label on control plane nodes)" : "")
+            group.text
+              + (isExcluded ? " (kubeadm and Talos set this label on control plane nodes)" : "")
           )
         },
         advice: advice(
@@ -58,12 +54,8 @@ extension ServiceChecker {
   }
 
   private func message(for rejection: NodeRejection, node: String) -> String {
-    rejection == .noSpeaker ? speakerUnavailableReason(on: node) : rejection.descriptor.message
-  }
-
-  private func speakerUnavailableReason(on node: String) -> String {
-    guard let pod = cluster.speaker(on: node) else {
-      return NodeRejection.noSpeaker.descriptor.message
+    guard rejection == .noSpeaker, let pod = cluster.speaker(on: node) else {
+      return rejection.descriptor.message
     }
     guard pod.isReady else { return "the speaker is not ready\(pod.notReadyReasonSuffix)" }
     return "the node is not ready"
@@ -93,12 +85,9 @@ extension ServiceChecker {
       return exclusionLabelAdvice(
         for: nodes, repairs: isAnnounced(service.service, endpoints, view))
     case .editAdvertisement:
-      return advertisement.map {
-        [
-          .nextStep(
-            "label the nodes, or change the advertisement", command: commands.edit($0.reference))
-        ]
-      } ?? []
+      guard let advertisement else { return [] }
+      let edit = commands.edit(advertisement.reference)
+      return [.nextStep("label the nodes, or change the advertisement", command: edit)]
     case .useAllNodes:
       var changed = service.service
       changed.spec?.externalTrafficPolicy = .cluster
@@ -138,13 +127,11 @@ extension ServiceChecker {
         : .nextStep("remove the label, and then check the Service again", command: unlabel)
     ]
     if cluster.components?["operator"] != nil {
-      let patch = #"{"spec":{"extensions":{"exclusionLabelPolicy":"Ignore"}}}"#
+      let patch: JSONValue = ["spec": ["extensions": ["exclusionLabelPolicy": "Ignore"]]]
       advice.append(
         .nextStep(
           "alternatively, configure the speakers to ignore the label",
-          command: commands.kubectl(
-            "patch metallb metallb --type=merge -p '\(patch)'",
-            in: cluster.location.namespace)))
+          command: commands.mergePatch("metallb metallb", in: cluster.location.namespace, patch)))
     }
     return advice
   }
@@ -157,10 +144,7 @@ extension ServiceChecker {
     let failure = service.layer2Events.last { $0.node == electedNode }?.failure
     let reason = state.flatMap { $0.explanation ?? $0.reason } ?? failure
     let lacksInterface = state.map { $0.outcome == .interfacesMissing } ?? (failure != nil)
-    let labels = service.service.metadata.labels
-    let restricted = addressChecker.pool?.l2Advertisements.first {
-      !$0.interfaces.isEmpty && $0.selectsService(labels: labels)
-    }
+    let restricted = l2Advertisements.first { !$0.interfaces.isEmpty }
     let advice: Advice? =
       if lacksInterface {
         restricted.map {
@@ -184,11 +168,9 @@ extension ServiceChecker {
         guard !cluster.canRead(ServiceL2Status.resource, Node.resource, Pod.resource) else {
           return Check(.owner, .unknown, "cannot determine which node announces the Service")
         }
-        return Check(
-          .owner, .unknown, .unreadable,
-          cluster.readFailureMessage(
-            "ServiceL2Status objects, nodes or speaker Pods", ServiceL2Status.resource,
-            Node.resource, Pod.resource))
+        return unreadableCheck(
+          .owner, "ServiceL2Status objects, nodes or speaker Pods", ServiceL2Status.resource,
+          Node.resource, Pod.resource)
       }
       isConverging = true
       return noOwnerCheck(electedNode: expected)
@@ -247,9 +229,7 @@ extension ServiceChecker {
     return Check(
       .owner, .ok, "\(owner.name)\(since); the hash order alone would elect \(expected)")
   }
-}
 
-extension ServiceChecker {
   /// A note for when the advertisement enables Balanced ownership but an upstream speaker prevents it. Empty otherwise.
   private var balancingInactiveNote: String {
     let snapshot = cluster.snapshot(

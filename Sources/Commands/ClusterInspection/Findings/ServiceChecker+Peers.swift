@@ -6,31 +6,26 @@ import NetworkAddresses
 
 /// Checks how a Service is announced to BGP peers, with one check per peer.
 extension ServiceChecker {
-  mutating func bgpChecks(for pool: ConfiguredPool) -> [Check] {
-    let labels = service.service.metadata.labels
-    let advertisements = pool.bgpAdvertisements.filter { $0.selectsService(labels: labels) }
+  /// Returns one check per peer, followed by checks of the traffic path. Empty if no BGPAdvertisement selects the
+  /// Service.
+  mutating func bgpChecks() -> [Check] {
+    let advertisements = addressChecker.pool?.bgpAdvertisements(selecting: service.service) ?? []
+    guard let first = advertisements.first else { return [] }
+    let headline = "no router receives a route to \(formattedAddresses)"
+    func failure(_ reason: FindingReason, _ message: String, _ advice: Advice) -> [Check] {
+      [Check(.peer, .failed, reason, message, advice: [advice], headline: headline)]
+    }
     let peers = cluster.configuration.peers
     guard !peers.isEmpty else {
       guard cluster.canRead(BGPPeer.resource) else {
-        return [
-          Check(
-            .peer, .unknown, .unreadable, cluster.readFailureMessage("BGPPeers", BGPPeer.resource))
-        ]
+        return [unreadableCheck(.peer, "BGPPeers", BGPPeer.resource)]
       }
       if let invalid = cluster.invalidPeers.first {
-        return [
-          Check(
-            .peer, .failed, .objectRejected, "\(invalid)",
-            advice: [commands.editAdvice(for: invalid.object.reference)],
-            headline: "no router receives a route to \(formattedAddresses)")
-        ]
+        let advice = commands.editAdvice(for: invalid.object.reference)
+        return failure(.objectRejected, "\(invalid)", advice)
       }
-      return [
-        Check(
-          .peer, .failed, .noPeer, "no BGPPeer is configured",
-          advice: [commands.createPeerAdvice(in: cluster.location.namespace)],
-          headline: "no router receives a route to \(formattedAddresses)")
-      ]
+      let advice = commands.createPeerAdvice(in: cluster.location.namespace)
+      return failure(.noPeer, "no BGPPeer is configured", advice)
     }
     let report = SessionReport(cluster, responses: probeReport.responses)
     let announcers = BGPAnnouncers(of: service, in: cluster)
@@ -49,12 +44,8 @@ extension ServiceChecker {
       return check
     }
     guard !checks.allSatisfy({ $0.state == .skipped }) else {
-      return [
-        Check(
-          .peer, .failed, .noPeer, "the BGPAdvertisements do not select any existing BGPPeer",
-          advice: advertisements.prefix(1).map { commands.editAdvice(for: $0.source.reference) },
-          headline: "no router receives a route to \(formattedAddresses)")
-      ]
+      let advice = commands.editAdvice(for: first.source.reference)
+      return failure(.noPeer, "the BGPAdvertisements do not select any existing BGPPeer", advice)
     }
     if checks.contains(where: { $0.reason == .sessionDown }),
       sessions.contains(where: \.isStarting)
@@ -106,13 +97,9 @@ extension ServiceChecker {
       ].compactMap(\.self)
       let prefixes = announcers.prefixes(announcedTo: name)
       let sent = prefixes.isEmpty ? carried.map { "\($0)" } : prefixes
+      let suffix = details.isEmpty ? "" : "; \(details.joined(separator: ", "))"
       return Check(
-        .peer, .ok,
-        ([
-          "advertised \(sent.formattedList()) from \(up.commaSeparatedNodes)",
-          details.joined(separator: ", "),
-        ])
-        .filter { !$0.isEmpty }.joined(separator: "; "))
+        .peer, .ok, "advertised \(sent.formattedList()) from \(up.commaSeparatedNodes)\(suffix)")
     }
     guard established.isEmpty else {
       if let error = sessions.lazy.filter(\.isEstablished).compactMap(\.reportedState?.error).first
@@ -157,9 +144,7 @@ extension ServiceChecker {
   }
 
   private func noAnnouncingNodeCheck(for peer: ConfiguredPeer, announcers: BGPAnnouncers) -> Check {
-    guard cluster.nodes != nil else {
-      return Check(.peer, .unknown, .unreadable, cluster.readFailureMessage("nodes", Node.resource))
-    }
+    guard cluster.nodes != nil else { return unreadableCheck(.peer, "nodes", Node.resource) }
     let reasons = announcers.withholdReasons.mapValues(\.descriptor)
     let advice = advice(
       forReasons: reasons, advertisement: addressChecker.pool?.bgpAdvertisements.first?.source
@@ -167,18 +152,16 @@ extension ServiceChecker {
       !BGPAnnouncers(of: $0, $1, in: cluster, $2).nodes(announcingTo: peer.name).isEmpty
     }
     let groups = Dictionary(grouping: reasons.keys.sorted()) { reasons[$0]?.message ?? "" }
+    let fallback: Advice =
+      groups.isEmpty
+      ? commands.editAdvice(for: peer.source.reference)
+      : .nextStep("check the nodes", command: commands.metallb("status nodes"))
     return Check(
       .peer, .failed, .noNode, "no node advertises the Service to this peer",
       details: groups.sorted { $0.key < $1.key }.map { reason, nodes in
         Check.Detail(nodes.formattedList(limit: 10), reason)
       },
-      advice: !advice.isEmpty
-        ? advice
-        : [
-          groups.isEmpty
-            ? commands.editAdvice(for: peer.source.reference)
-            : .nextStep("check the nodes", command: commands.metallb("status nodes"))
-        ],
+      advice: advice.isEmpty ? [fallback] : advice,
       headline: "no node is announcing \(formattedAddresses)")
   }
 

@@ -82,13 +82,13 @@ extension ServiceChecker {
   private var editTargetPortAdvice: Advice {
     .nextStep(
       "set targetPort to a port that the Pods listen on",
-      command: commands.kubectl("edit service \(service.name.name)", in: namespace))
+      command: commands.edit(service: service.name))
   }
 
   /// Returns a command that sets the target port to the container port that was most likely intended, or nil if that
   /// port is unclear.
   private func patchTargetPortCommand(for port: Service.Port, at index: Int) -> String? {
-    let candidates = containerPorts.filter { ($0.protocol ?? .tcp) == (port.protocol ?? .tcp) }
+    let candidates = containerPorts.filter { ($0.protocol ?? .tcp) == port.effectiveProtocol }
     var value: JSONValue?
     if case .string(let name)? = port.targetPort {
       let near = name.closestMatches(among: candidates.compactMap(\.name))
@@ -168,7 +168,7 @@ extension EndpointSlice {
 extension EndpointSlice.Port {
   /// Returns whether a proxy would match the two ports. Proxies compare the name and the protocol.
   fileprivate func matches(_ port: Service.Port) -> Bool {
-    (name ?? "") == (port.name ?? "") && (self.protocol ?? .tcp) == (port.protocol ?? .tcp)
+    (name ?? "") == (port.name ?? "") && (self.protocol ?? .tcp) == port.effectiveProtocol
   }
 
   /// The name and protocol, for example `"http" (TCP)`.

@@ -80,20 +80,18 @@ extension ServiceChecker {
     guard !probingNodes.isEmpty else {
       // Speakers remember a conflicting host for ten minutes. Use that record if no node can probe the current state.
       let conflict = addressChecker.addresses.lazy.compactMap { owners.conflict(for: $0) }.first
-      return conflict.map {
-        [
-          addressConflictCheck(
-            macAddress: $0.hardwareAddress, on: $0.interface, address: $0.address)
-        ]
+      let check = conflict.map {
+        addressConflictCheck(macAddress: $0.hardwareAddress, on: $0.interface, address: $0.address)
       }
-        ?? notProbedCheck().map { [$0] } ?? []
+      return [check ?? notProbedCheck()].compactMap(\.self)
     }
     var checks: [Check] = []
     let probed = Set(probingNodes.values.flatMap { ($0.answer ?? []).map(\.address) })
     for address in addressChecker.addresses where probed.contains(address.description) {
-      let response = neighborResolutionCheck(for: address, responses: probingNodes, owners: owners)
-      checks.append(response)
-      guard response.state != .failed else { continue }
+      let resolution = neighborResolutionCheck(
+        for: address, responses: probingNodes, owners: owners)
+      checks.append(resolution)
+      guard resolution.state != .failed else { continue }
       if let connection = connectionCheck(for: address, responses: probingNodes, owners: owners) {
         checks.append(connection)
       }
@@ -340,8 +338,9 @@ extension ServiceChecker {
   }
 
   private var noTCPPortCheck: Check? {
-    let ports = service.service.spec?.ports ?? []
-    guard !ports.isEmpty, ports.allSatisfy({ $0.effectiveProtocol != .tcp }) else { return nil }
+    guard service.service.spec?.ports?.isEmpty == false, service.tcpPorts.isEmpty else {
+      return nil
+    }
     return Check(.connection, .unknown, .onlyTCP, "not tested: only TCP ports can be probed")
   }
 }

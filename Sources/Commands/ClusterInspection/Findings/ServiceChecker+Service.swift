@@ -49,7 +49,10 @@ extension ServiceChecker {
   private func otherClassCheck(_ name: String, servedClass: String) -> Check? {
     let info = ServiceInfo(service.service)
     guard !name.isEmpty, let first = info.addresses.first, cluster.canReadPools else { return nil }
-    let headline = "another controller assigned its address, and MetalLB does not announce it"
+    func failure(_ reason: FindingReason, _ message: String, _ advice: Advice) -> Check {
+      let headline = "another controller assigned its address, and MetalLB does not announce it"
+      return Check(.serviceClass, .failed, reason, message, advice: [advice], headline: headline)
+    }
     if cluster.announcesOtherClass(service.service) {
       let otherServices = (service.otherServices ?? []).map { ServiceInfo($0) }
       let eligible = try? EligibleService(
@@ -62,46 +65,36 @@ extension ServiceChecker {
       let holders = otherServices.filter {
         $0.key != info.key && $0.addresses.contains(where: info.addresses.contains)
       }
-      return Check(
-        .serviceClass, .failed, .addressHeld,
+      return failure(
+        .addressHeld,
         holders.isEmpty
           ? "the Service's addresses belong to different pools"
           : "\(holders.map { "\($0.key)" }.formattedList()) already has this address",
-        advice: [.nextStep("give the Service a different address")], headline: headline)
+        .nextStep("give the Service a different address"))
     }
     guard
       let pool = info.addresses.compactMap({ cluster.configuration.pool(containing: $0) }).first
     else {
-      return Check(
-        .serviceClass, .failed, .otherClass,
-        "the controller for class \(name) assigned \(first), which is not in any pool",
-        advice: [
-          .nextStep(
-            "for MetalLB to announce the address, add it to a pool that lists the class in spec.extensions.announceForClasses"
-          )
-        ], headline: headline)
+      return failure(
+        .otherClass, "the controller for class \(name) assigned \(first), which is not in any pool",
+        .nextStep(
+          "for MetalLB to announce the address, add it to a pool that lists the class in spec.extensions.announceForClasses"
+        ))
     }
     let classes = pool.extensions.announceForClasses.union([name]).sorted()
     let patch = commands.patchExtensionsCommand(
       for: pool, ["announceForClasses": .strings(classes)])
     guard pool.isAvailable(to: service.service.metadata), let patch else {
-      return Check(
-        .serviceClass, .failed, .otherClass,
-        "pool \(pool.name) is not available to this Service of class \(name)",
-        advice: [
-          .nextStep(
-            "use an IPAddressPool that admits the Service and lists the class in spec.extensions.announceForClasses"
-          )
-        ], headline: headline)
+      return failure(
+        .otherClass, "pool \(pool.name) is not available to this Service of class \(name)",
+        .nextStep(
+          "use an IPAddressPool that admits the Service and lists the class in spec.extensions.announceForClasses"
+        ))
     }
-    return Check(
-      .serviceClass, .failed, .otherClass,
+    return failure(
+      .otherClass,
       "pool \(pool.name) does not list class \(name) in spec.extensions.announceForClasses",
-      advice: [
-        .fix(
-          patch, caveat: "this applies to all Services of that class with an address of the pool")
-      ],
-      headline: headline)
+      .fix(patch, caveat: "this applies to all Services of that class with an address of the pool"))
   }
 
   private var serviceTypeAdvice: Advice {
@@ -141,9 +134,7 @@ extension ServiceChecker {
 
   func endpointsCheck() -> Check {
     guard let slices = service.endpointSlices else {
-      return Check(
-        .endpoints, .unknown, .unreadable,
-        cluster.readFailureMessage("EndpointSlices", EndpointSlice.resource))
+      return unreadableCheck(.endpoints, "EndpointSlices", EndpointSlice.resource)
     }
     // Every Pod has an endpoint in the slices of each IP family.
     let counts = Dictionary(grouping: slices, by: \.addressType).values.map { slices in
@@ -171,7 +162,7 @@ extension ServiceChecker {
         headline: headline)
     }
     let selector = service.service.spec?.selector ?? [:]
-    let edit = commands.kubectl("edit service \(service.name.name)", in: namespace)
+    let edit = commands.edit(service: service.name)
     guard !selector.isEmpty else {
       return Check(
         .endpoints, .failed, .noPodSelected,

@@ -79,9 +79,7 @@ package struct ServiceExplanation: Sendable {
     }
     let isKnown = checks.contains { $0.step == .address && $0.state != .unknown }
     guard isKnown, !checks.contains(where: { $0.reason == .unreadable }) else { return .unclear }
-    let hasTCPPort =
-      service.service.spec?.ports?.contains { $0.effectiveProtocol == .tcp } ?? false
-    return !probeReport.isEnabled || !hasTCPPort ? .looksHealthy : .unclear
+    return !probeReport.isEnabled || service.tcpPorts.isEmpty ? .looksHealthy : .unclear
   }
 }
 
@@ -98,6 +96,16 @@ struct ServiceChecker {
 
   var formattedAddresses: String { addressChecker.addresses.map(\.description).formattedList() }
   var namespace: String { service.name.namespace }
+
+  /// The L2Advertisements that select both the Service and its pool.
+  var l2Advertisements: [ConfiguredL2Advertisement] {
+    addressChecker.pool?.l2Advertisements(selecting: service.service) ?? []
+  }
+
+  /// Reports that a step cannot be checked, because the objects of these kinds cannot be read.
+  func unreadableCheck(_ step: Check.Step, _ objects: String, _ kinds: ResourceKind...) -> Check {
+    Check(step, .unknown, .unreadable, cluster.readFailureMessage(objects, kinds))
+  }
 
   /// Runs the checks that do not depend on any node, from the class to the advertisements.
   private func nodeIndependentChecks() -> [Check] {
@@ -121,11 +129,8 @@ struct ServiceChecker {
     guard !checks.contains(where: { $0.state == .failed }) else {
       return checks + [Check(.owner, .skipped, "")] + localConnectionChecks(after: checks)
     }
-    let pool = addressChecker.pool
-    if pool?.usesLayer2(service.service) ?? true { checks += layer2Checks() }
-    if let pool, pool.usesBGP(service.service) {
-      checks += bgpChecks(for: pool)
-    }
+    if addressChecker.pool == nil || !l2Advertisements.isEmpty { checks += layer2Checks() }
+    checks += bgpChecks()
     if let check = proxyNameCheck(probes: checks) {
       checks.insert(
         check, at: checks.firstIndex { $0.step == .neighborResolution } ?? checks.endIndex)

@@ -54,7 +54,7 @@ package struct ServiceInventory: Sendable {
     convergence.adopt(services)
     convergence.now = nil
     self.convergence = convergence
-    let announcements = AnnouncementIndex(cluster)
+    let announcements = ReportedAnnouncement.byService(in: cluster)
     let order = own.indices.map { (name: own[$0].namespacedName, index: $0) }
       .sorted { $0.name < $1.name }
     rows = order.map { name, index in
@@ -147,14 +147,27 @@ package struct ServiceInventory: Sendable {
     convergence.allocator.counters(ofPool: name)
   }
 
-  /// The addresses that are retained for deleted Services, each with its expiry time, sorted by address.
-  var retainedAddresses: [(address: IPAddress, service: NamespacedName, until: Timestamp)] {
+  /// An address that is reserved for a deleted Service, in case the Service is recreated.
+  struct RetainedAddress: ReportRow {
+    var address: IPAddress
+    var service: NamespacedName
+    var until: Timestamp
+
+    static let fields: [ReportField<Self>] = [
+      .init(key: "address") { .text("\($0.address)") },
+      .init(key: "service") { .text("\($0.service)") },
+      .init(key: "until") { .text($0.until.rfc3339) },
+    ]
+  }
+
+  /// The addresses that are retained for deleted Services, in ascending order.
+  var retainedAddresses: [RetainedAddress] {
     guard !isPartial else { return [] }
     let allocator = convergence.allocator
     return allocator.retentions.values.flatMap { retention in
       let until = Timestamp(seconds: allocator.expiry(of: retention).components.seconds)
       return retention.addresses.map {
-        (address: $0, service: retention.service.namespacedName, until: until)
+        RetainedAddress(address: $0, service: retention.service.namespacedName, until: until)
       }
     }.sorted { ($0.address, $0.service) < ($1.address, $1.service) }
   }
@@ -203,35 +216,31 @@ extension ServiceInventory.Row: ReportRow {
   }
 }
 
-/// The announcements from all status objects, indexed by Service.
-private struct AnnouncementIndex {
-  struct Announcement {
-    var nodes: Set<String> = []
-    var since: Timestamp?
-    var isBGP = false
-  }
+/// The announcement of one Service, as reported by the status objects of all nodes.
+private struct ReportedAnnouncement {
+  var nodes: Set<String> = []
+  var since: Timestamp?
+  var isBGP = false
 
-  private var announcementsByService: [NamespacedName: Announcement] = [:]
-
-  init(_ cluster: ClusterSnapshot) {
+  static func byService(in cluster: ClusterSnapshot) -> [NamespacedName: Self] {
+    var announcements: [NamespacedName: Self] = [:]
     for status in cluster.layer2Statuses.items.effective {
       guard let name = status.service, let node = status.status?.node ?? status.node else {
         continue
       }
-      announcementsByService[name, default: Announcement()].nodes.insert(node)
-      announcementsByService[name]?.since = status.metadata.creationTimestamp
+      announcements[name, default: Self()].nodes.insert(node)
+      announcements[name]?.since = status.metadata.creationTimestamp
     }
     for status in cluster.bgpStatuses.items {
       guard let name = status.status?.serviceName, let node = status.status?.node,
         status.status?.peers?.isEmpty == false
       else { continue }
       let key = NamespacedName(namespace: status.status?.serviceNamespace ?? "", name: name)
-      announcementsByService[key, default: Announcement()].nodes.insert(node)
-      announcementsByService[key]?.isBGP = true
-      let since = announcementsByService[key]?.since ?? status.metadata.creationTimestamp
-      announcementsByService[key]?.since = since
+      announcements[key, default: Self()].nodes.insert(node)
+      announcements[key]?.isBGP = true
+      let since = announcements[key]?.since ?? status.metadata.creationTimestamp
+      announcements[key]?.since = since
     }
+    return announcements
   }
-
-  subscript(service: NamespacedName) -> Announcement? { announcementsByService[service] }
 }

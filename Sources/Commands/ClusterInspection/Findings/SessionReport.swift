@@ -47,7 +47,7 @@ package struct SessionReport: Sendable {
       invalidPeerErrors[problem.object.reference.name ?? ""] = "\(problem)"
     }
     let errors = cluster.speakerErrors
-    for node in (cluster.nodes ?? []).sorted(by: { $0.metadata.name < $1.metadata.name })
+    for node in (cluster.nodes ?? []).sortedByName()
     where cluster.speakers == nil || cluster.speaker(on: node.metadata.name) != nil {
       let name = node.metadata.name
       let staleReason: String? =

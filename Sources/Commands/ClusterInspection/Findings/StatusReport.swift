@@ -90,13 +90,7 @@ package struct StatusReport: Sendable {
     unresponsiveNodes = cluster.liveSpeakerNodes.intersection(timeouts.keys).sorted()
     pools = cluster.configuration.pools.map { poolRow(for: $0) }
     let sessions = SessionReport(cluster, responses: responses, queryFailures: timeouts)
-    nodes = nodeRows(sessions: sessions, responses: responses)
-    if let plan, plan.balancedServiceCount > 0 {
-      for index in nodes.indices {
-        nodes[index].evenShareCount =
-          nodes[index].addressCount + plan.netAddressChange(for: nodes[index].name)
-      }
-    }
+    nodes = nodeRows(sessions: sessions, responses: responses, plan: plan)
     problems = ProblemDetector(
       cluster: cluster, inventory: inventory, pools: pools, sessionReport: sessions,
       speakerResponses: responses,
@@ -122,13 +116,8 @@ package struct StatusReport: Sendable {
   /// Reports an uneven address distribution. The message names the node that would give up the most addresses, and a
   /// node that announces none but would receive some.
   private func imbalanceProblem(_ plan: RebalancePlan, _ commands: CommandBuilder) -> Problem? {
-    guard !plan.moves.isEmpty,
-      let full = nodes.min(by: {
-        (plan.netAddressChange(for: $0.name), $0.name) < (
-          plan.netAddressChange(for: $1.name), $1.name
-        )
-      })
-    else { return nil }
+    func rank(_ node: Node) -> (Int, String) { (plan.netAddressChange(for: node.name), node.name) }
+    guard !plan.moves.isEmpty, let full = nodes.min(by: { rank($0) < rank($1) }) else { return nil }
     let total = nodes.map(\.addressCount).reduce(0, +)
     var text =
       "addresses are unevenly distributed: \(full.name) announces \(full.addressCount) of \(total) (an even share is \(full.evenShareCount ?? 0))"
@@ -167,7 +156,7 @@ package struct StatusReport: Sendable {
   }
 
   private func nodeRows(
-    sessions report: SessionReport, responses: [String: SpeakerResponse]
+    sessions report: SessionReport, responses: [String: SpeakerResponse], plan: RebalancePlan?
   ) -> [Node] {
     var addresses: [String: Set<IPAddress>] = [:]
     for row in inventory?.rows ?? [] where !row.usesBGP {
@@ -175,16 +164,18 @@ package struct StatusReport: Sendable {
     }
     let sessions = Dictionary(grouping: report.sessions, by: \.node)
     let view = cluster.view
-    return (cluster.nodes ?? []).sorted { $0.metadata.name < $1.metadata.name }.map { node in
+    return (cluster.nodes ?? []).sortedByName().map { node in
       let name = node.metadata.name
       let pod = cluster.speaker(on: name)
       let state = responses[name]?.state
       let own = sessions[name] ?? []
+      let addressCount = addresses[name]?.count ?? 0
+      let change = plan?.balancedServiceCount == 0 ? nil : plan?.netAddressChange(for: name)
       return Node(
         name: name,
         speaker: cluster.speakers == nil
           ? .unknown : pod.map { $0.isReady ? .ready : .notReady($0.notReadyReason) } ?? .missing,
-        addressCount: addresses[name]?.count ?? 0,
+        addressCount: addressCount, evenShareCount: change.map { addressCount + $0 },
         establishedSessionCount: own.isEmpty || own.contains { $0.reportedState != nil }
           ? own.count(where: \.isEstablished) : nil,
         sessionCount: own.count,

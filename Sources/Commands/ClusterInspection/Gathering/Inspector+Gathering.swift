@@ -18,10 +18,8 @@ extension Inspector {
     let status = try await self.status(queriesSpeakers: true)
     bundle.add(status.text(.plain, commands: commands), path: "status.txt")
     bundle.add(status.allProblemsText(.plain, commands: commands), path: "problems.txt")
-    bundle.add(
-      status.json(.nodes, name: nil, namespace: nil).prettyPrinted(), path: "speakers.json")
-    bundle.add(
-      status.json(.services, name: nil, namespace: nil).prettyPrinted(), path: "services.json")
+    bundle.add(status.json(.nodes).prettyPrinted(), path: "speakers.json")
+    bundle.add(status.json(.services).prettyPrinted(), path: "services.json")
     let (sessions, _) = try await self.sessions()
     bundle.add(sessions.text(.plain, isWide: true), path: "peers.txt")
     bundle.add(sessions.routesText(.plain, namespace: nil), path: "routes.txt")
@@ -51,9 +49,7 @@ extension Inspector {
     // Without host rules, the speakers lack the capability that is needed to read nftables.
     if cluster.metalLB?.spec?.extensions?.hostRules == .enabled {
       let responses = try await query(.rules, in: cluster, reader).responses
-      for node in SpeakerQueryClient.queryableSpeakers(in: cluster.configurationStates.items).keys
-        .sorted()
-      {
+      for node in cluster.queryableSpeakers.keys.sorted() {
         if let rules = responses[node]?.rules {
           bundle.add(rules.map { "\($0)\n" }.joined(), path: "rules/\(node).txt")
         } else {

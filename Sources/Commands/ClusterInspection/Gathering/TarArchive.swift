@@ -13,16 +13,12 @@ package struct TarArchive: Sendable {
     let contents = Array(text.utf8)
     encodedEntries += header(path: path, size: contents.count)
     encodedEntries += contents
-    padToBlockSize()
+    let rest = contents.count % Self.blockSize
+    if rest > 0 { encodedEntries += [UInt8](repeating: 0, count: Self.blockSize - rest) }
   }
 
   /// The complete archive, including the end-of-archive marker.
   package var bytes: [UInt8] { encodedEntries + [UInt8](repeating: 0, count: 2 * Self.blockSize) }
-
-  private mutating func padToBlockSize() {
-    let rest = encodedEntries.count % Self.blockSize
-    if rest > 0 { encodedEntries += [UInt8](repeating: 0, count: Self.blockSize - rest) }
-  }
 
   private func header(path: String, size: Int) -> [UInt8] {
     var header = [UInt8](repeating: 0, count: Self.blockSize)

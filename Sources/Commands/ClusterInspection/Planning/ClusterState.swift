@@ -1,6 +1,5 @@
 package import ClusterConfiguration
 import ConfigurationWatch
-import ErrorText
 package import KubernetesAPI
 package import KubernetesClient
 import MetalLBAPI
@@ -54,17 +53,8 @@ extension ClusterState {
       try sources.apply(change, namespace: namespace)
       return
     }
-    let metalLB: MetalLB
-    let name = object[path: ["metadata", "name"]]?.stringValue ?? ""
-    do {
-      metalLB = try object.decode(MetalLB.self)
-    } catch {
-      throw .invalidSchema(kind: "MetalLB", name: name, reason: error.plainText)
-    }
-    guard metalLB.metadata.namespace ?? namespace == namespace else {
-      throw .wrongNamespace(
-        kind: "MetalLB", name: name, namespace: metalLB.metadata.namespace ?? "")
-    }
+    let metalLB = try object.decodeChanged(MetalLB.self, namespace: namespace)
+    let name = metalLB.metadata.name
     guard name == MetalLB.singletonName else { throw .wrongName(name) }
     loadBalancerClass = metalLB.spec?.loadBalancerClass ?? ""
   }

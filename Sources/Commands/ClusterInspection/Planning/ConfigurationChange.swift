@@ -36,6 +36,25 @@ extension ConfigurationChange {
 }
 
 extension JSONValue {
+  /// Decodes the object of a proposed change. A namespaced object must be in MetalLB's namespace, which is the default.
+  func decodeChanged<R: KubernetesResource>(
+    _ type: R.Type, namespace: String
+  ) throws(ConfigurationChangeError) -> R {
+    let name = self[path: ["metadata", "name"]]?.stringValue ?? ""
+    var decoded: R
+    do {
+      decoded = try decode(type)
+    } catch {
+      throw .invalidSchema(kind: R.resource.kind, name: name, reason: error.plainText)
+    }
+    guard R.resource.isNamespaced else { return decoded }
+    if let specified = decoded.metadata.namespace, specified != namespace {
+      throw .wrongNamespace(kind: R.resource.kind, name: name, namespace: specified)
+    }
+    decoded.metadata.namespace = namespace
+    return decoded
+  }
+
   /// Whether the object's kind configures MetalLB, or belongs to MetalLB's group.
   fileprivate var mayBeMetalLBConfiguration: Bool {
     let version = self["apiVersion"]?.stringValue ?? ""
@@ -105,21 +124,7 @@ extension ConfigurationSources {
   private mutating func put<Kind: AnyConfigurationKind>(
     _ object: JSONValue, namespace: String, kind: Kind
   ) throws(ConfigurationChangeError) {
-    typealias R = Kind.Object
-    let name = object[path: ["metadata", "name"]]?.stringValue ?? ""
-    var decoded: R
-    do {
-      decoded = try object.decode(R.self)
-    } catch {
-      throw .invalidSchema(kind: R.resource.kind, name: name, reason: error.plainText)
-    }
-    if R.resource.isNamespaced {
-      let written = decoded.metadata.namespace ?? namespace
-      guard written == namespace else {
-        throw .wrongNamespace(kind: R.resource.kind, name: name, namespace: written)
-      }
-      decoded.metadata.namespace = namespace
-    }
+    var decoded = try object.decodeChanged(Kind.Object.self, namespace: namespace)
     let stored = self[keyPath: kind.objects].first { $0.namespacedName == decoded.namespacedName }
     decoded.metadata.creationTimestamp = stored?.metadata.creationTimestamp
     decoded.metadata.uid = stored?.metadata.uid

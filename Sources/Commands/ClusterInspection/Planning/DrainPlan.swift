@@ -66,8 +66,7 @@ package struct DrainPlan: Sendable {
       let name = service.namespacedName
       let snapshot = cluster.snapshot(of: service, endpoints[name])
       guard let eligible = try? snapshot.eligibility.get() else { continue }
-      let labels = service.metadata.labels
-      let layer2 = eligible.pool.l2Advertisements.filter { $0.selectsService(labels: labels) }
+      let layer2 = eligible.pool.l2Advertisements(selecting: service)
       func addLayer2Row(_ addresses: [IPAddress], successor: String?) {
         rows.append(
           Row(
@@ -99,7 +98,7 @@ package struct DrainPlan: Sendable {
           BGPAnnouncers(of: service, endpoints[name], in: cluster, cluster.view).peersByNode.keys)
         : Set((routes[name] ?? []).compactMap { $0.status?.node })
       guard announcing.contains(node) else { continue }
-      let bgp = eligible.pool.bgpAdvertisements.filter { $0.selectsService(labels: labels) }
+      let bgp = eligible.pool.bgpAdvertisements(selecting: service)
       var next = announcing.subtracting([node])
       // With `maxNextHops`, a node that does not advertise the address now takes over.
       if next.isEmpty, bgp.contains(where: { $0.maxNextHops != nil }) {

@@ -74,9 +74,8 @@ extension ValidatedConfiguration {
       guard let nodes, !nodes.isEmpty else { return true }
       return nodes.contains(where: isSelected)
     }
-    let labels = service.metadata.labels
-    let layer2 = pool.l2Advertisements.filter { $0.selectsService(labels: labels) }
-    let bgp = pool.bgpAdvertisements.filter { $0.selectsService(labels: labels) }
+    let layer2 = pool.l2Advertisements(selecting: service)
+    let bgp = pool.bgpAdvertisements(selecting: service)
     guard !layer2.isEmpty || !bgp.isEmpty else {
       return "no advertisement would select the Service"
     }

@@ -126,6 +126,14 @@ package struct ClusterSnapshot: Sendable {
     return errors
   }
 
+  /// The state objects of the speakers that support queries, keyed by node name.
+  var queryableSpeakers: [String: ConfigurationState] {
+    let speakers = configurationStates.items.filter(\.acceptsQueries).compactMap { state in
+      state.metadata.labels[StatusLabel.nodeName].map { ($0, state) }
+    }
+    return Dictionary(speakers) { first, _ in first }
+  }
+
   /// Advice to allow gossip traffic between the nodes.
   var allowGossipAdvice: Advice {
     .nextStep(
@@ -158,7 +166,7 @@ package struct ClusterSnapshot: Sendable {
     readFailureMessage(objects, kinds)
   }
 
-  private func readFailureMessage(_ objects: String, _ kinds: [ResourceKind]) -> String {
+  func readFailureMessage(_ objects: String, _ kinds: [ResourceKind]) -> String {
     (failedKinds.isDisjoint(with: kinds) ? ReadFailure.forbidden : .failed).message(objects)
   }
 
@@ -240,6 +248,10 @@ package struct ClusterSnapshot: Sendable {
       $0.metadata.creationMicroseconds < $1.metadata.creationMicroseconds
     }
   }
+}
+
+extension Sequence where Element: KubernetesResource {
+  func sortedByName() -> [Element] { sorted { $0.metadata.name < $1.metadata.name } }
 }
 
 extension ClusterReader {

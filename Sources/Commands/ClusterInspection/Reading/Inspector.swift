@@ -191,12 +191,8 @@ package struct Inspector: Sendable {
     let addresses = observation.addressChecker.addresses
     guard sendsProbes else { return .none }
     guard !addresses.isEmpty else { return ProbeReport(queryFailure: .noSpeaker) }
-    let ports = (observation.service.service.spec?.ports ?? []).filter {
-      $0.effectiveProtocol == .tcp
-    }
-    .map(\.port).prefix(Self.maximumProbedPorts)
-    async let attempts = ProbeReport.ConnectionAttempt.connectAll(
-      to: addresses, ports: Array(ports))
+    let ports = Array(observation.service.tcpPorts.prefix(Self.maximumProbedPorts))
+    async let attempts = ProbeReport.ConnectionAttempt.connectAll(to: addresses, ports: ports)
     // If the API objects already show a problem, there is no need to probe the link.
     let checker = ServiceChecker(
       service: observation.service, cluster: observation.cluster,
@@ -216,7 +212,7 @@ package struct Inspector: Sendable {
     about observation: Observation
   ) async throws -> (responses: [String: SpeakerResponse], failure: ProbeReport.QueryFailure?) {
     let cluster = observation.cluster
-    let speakers = SpeakerQueryClient.queryableSpeakers(in: cluster.configurationStates.items)
+    let speakers = cluster.queryableSpeakers
     guard !speakers.isEmpty else { return ([:], Self.queryFailure(of: cluster)) }
     let topicsByNode = Self.queryTopics(for: observation, speakers: Set(speakers.keys))
     let requests = topicsByNode.compactMap { node, topics in
@@ -252,7 +248,8 @@ package struct Inspector: Sendable {
     let (service, cluster) = (observation.service, observation.cluster)
     var topicsByNode: [String: [SpeakerQuery.Topic]] = [:]
     let handover: [SpeakerQuery.Topic] = cluster.hasConnectionHandover ? [.handover] : []
-    if observation.addressChecker.pool?.usesLayer2(service.service) ?? true {
+    if observation.addressChecker.pool?.l2Advertisements(selecting: service.service).isEmpty != true
+    {
       let owner = cluster.owners(of: service).nodes.first?.name
       let order = (try? cluster.eligibility(of: service).order) ?? []
       if let node = owner ?? order.first { topicsByNode[node] = [.state] + handover }
@@ -279,14 +276,8 @@ package struct Inspector: Sendable {
     let reader = ClusterReader(client: client, time: time)
     let cluster = try await readSnapshot(using: reader)
     var history = try await queryMoves(of: service, in: cluster)
-    history.recordNodeFailures(
-      from: try await reader.list(
-        Event.self, in: service.namespace,
-        options: ListOptions(
-          fieldSelector:
-            "involvedObject.kind=Service,involvedObject.name=\(service.name),reason=\(NodeFailureEvent.reason)"
-        )
-      ).items)
+    let events = try await reader.events(of: service, reason: NodeFailureEvent.reason)
+    history.recordNodeFailures(from: events)
     return (history, cluster.now)
   }
 
@@ -294,8 +285,7 @@ package struct Inspector: Sendable {
     of service: NamespacedName, in cluster: ClusterSnapshot
   ) async throws -> MoveHistory {
     guard sendsProbes else { return MoveHistory([:], queryFailure: .disabled) }
-    let speakers = SpeakerQueryClient.queryableSpeakers(in: cluster.configurationStates.items)
-      .values
+    let speakers = cluster.queryableSpeakers.values
     guard !speakers.isEmpty else {
       return MoveHistory([:], queryFailure: Self.queryFailure(of: cluster))
     }
@@ -395,8 +385,7 @@ package struct Inspector: Sendable {
     _ topic: SpeakerQuery.Topic, of nodes: Set<String>? = nil, in cluster: ClusterSnapshot,
     _ reader: ClusterReader
   ) async throws -> SpeakerQueryResults {
-    let speakers = SpeakerQueryClient.queryableSpeakers(in: cluster.configurationStates.items)
-      .filter { nodes?.contains($0.key) ?? true }
+    let speakers = cluster.queryableSpeakers.filter { nodes?.contains($0.key) ?? true }
     let requests = speakers.values.map { (speaker: $0, topics: [topic]) }
     guard let results = try await queryClient(for: cluster).send(requests) else {
       reader.updateReadIssues { $0.forbiddenQueryNamespace = cluster.location.namespace }

@@ -37,7 +37,7 @@ package struct InstalledComponents: Sendable, Hashable {
   ///   - deployments: The Deployments, or nil if the user may not read them.
   ///   - daemonSets: The DaemonSets, or nil if the user may not read them.
   package init(deployments: [Deployment]?, daemonSets: [DaemonSet]?) {
-    for deployment in (deployments ?? []).sorted(by: { $0.metadata.name < $1.metadata.name }) {
+    for deployment in (deployments ?? []).sortedByName() {
       let containers = deployment.spec?.template.spec.containers ?? []
       let name: String
       if deployment.metadata.isOperator {
@@ -54,7 +54,7 @@ package struct InstalledComponents: Sendable, Hashable {
           desiredCount: deployment.spec?.replicas ?? 1, version: containers.first?.imageVersion,
           kind: "Deployment", objectName: deployment.metadata.name))
     }
-    for daemonSet in (daemonSets ?? []).sorted(by: { $0.metadata.name < $1.metadata.name }) {
+    for daemonSet in (daemonSets ?? []).sortedByName() {
       let containers = daemonSet.spec?.template.spec.containers ?? []
       let isSpeaker = daemonSet.metadata.isComponent("speaker")
       guard isSpeaker || daemonSet.metadata.isComponent("frr-k8s") else { continue }

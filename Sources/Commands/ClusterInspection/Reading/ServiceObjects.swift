@@ -24,6 +24,11 @@ package struct ServiceObjects: Sendable {
 
   package var name: NamespacedName { service.namespacedName }
 
+  /// The numbers of the Service's TCP ports, which are the only ports that can be probed.
+  var tcpPorts: [Int] {
+    (service.spec?.ports ?? []).filter { $0.effectiveProtocol == .tcp }.map(\.port)
+  }
+
   /// The endpoints that can receive traffic, or nil if the user may not read the EndpointSlices.
   var usableEndpoints: UsableEndpoints? { endpointSlices.map { UsableEndpoints($0) } }
 
@@ -67,13 +72,10 @@ extension ClusterReader {
     let name = service.namespacedName
     async let endpoints = endpointSlices(of: name)
     async let pods = pods(selectedBy: service)
-    async let events = list(
-      Event.self, in: name.namespace,
-      options: ListOptions(
-        fieldSelector: "involvedObject.kind=Service,involvedObject.name=\(name.name)"))
+    async let events = events(of: name)
     var objects = try await ServiceObjects(
       service: service, endpointSlices: endpoints, pods: pods,
-      events: events.items.sorted { $0.time < $1.time })
+      events: events.sorted { $0.time < $1.time })
     if objects.pods?.isEmpty == true, service.spec?.selector?.isEmpty == false {
       objects.namespacePods = try await list(Pod.self, in: name.namespace, reportsFailure: false)
         .value
@@ -85,6 +87,13 @@ extension ClusterReader {
       ).value
     }
     return objects
+  }
+
+  /// Lists the events of a Service, optionally only those with one reason.
+  func events(of service: NamespacedName, reason: String? = nil) async throws -> [Event] {
+    let selector = "involvedObject.kind=Service,involvedObject.name=\(service.name)"
+    let options = ListOptions(fieldSelector: selector + (reason.map { ",reason=\($0)" } ?? ""))
+    return try await list(Event.self, in: service.namespace, options: options).items
   }
 
   package func endpointSlices(of service: NamespacedName) async throws -> [EndpointSlice]? {

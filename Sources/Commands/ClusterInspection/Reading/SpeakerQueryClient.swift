@@ -31,20 +31,9 @@ struct SpeakerQueryClient: Sendable {
   let namespace: String
   let time: TimeSource
 
-  /// Returns the speakers that support queries, keyed by node name.
-  static func queryableSpeakers(in states: [ConfigurationState]) -> [String: ConfigurationState] {
-    let supported = states.filter(\.acceptsQueries)
-    return Dictionary(
-      supported.compactMap { state in
-        state.metadata.labels[StatusLabel.nodeName].map { ($0, state) }
-      }
-    ) { first, _ in first }
-  }
-
   /// Queries several speakers concurrently.
   ///
-  /// - Parameter requests: The state object of each speaker, as returned by ``queryableSpeakers(in:)``, and the topics
-  ///   to query.
+  /// - Parameter requests: The state object of each speaker, and the topics to query.
   /// - Returns: The results, or nil if the user is not allowed to query speakers.
   func send(
     _ requests: [(speaker: ConfigurationState, topics: [SpeakerQuery.Topic])],
@@ -98,7 +87,7 @@ struct SpeakerQueryClient: Sendable {
       // A missing object means that the speaker's Pod was deleted, so the speaker counts as unresponsive.
       return .failed(error.isNotFound ? .timedOut : .undelivered(error.summary))
     }
-    try? await withdraw(query, from: speaker.metadata.name)
+    try? await withdraw(query, from: speaker)
     if let response = response ?? nil { return .responded(response) }
     guard let delivered = delivery.withLock(\.self) else {
       return .failed(
@@ -130,10 +119,13 @@ struct SpeakerQueryClient: Sendable {
         return try await waitForResponse(to: query, since: speaker)
       } catch let error as KubernetesError where error.isConflict {
         try await time.sleep(for: Self.pollInterval)
-        speaker = try await client.get(
-          ConfigurationState.self, speaker.metadata.name, namespace: namespace)
+        speaker = try await reread(speaker)
       }
     }
+  }
+
+  private func reread(_ speaker: ConfigurationState) async throws -> ConfigurationState {
+    try await client.get(ConfigurationState.self, speaker.metadata.name, namespace: namespace)
   }
 
   /// Waits until the other client's query is removed or is old enough to be replaced.
@@ -143,8 +135,7 @@ struct SpeakerQueryClient: Sendable {
     var speaker = speaker
     while time.now < deadline, speaker.metadata.annotations[SpeakerQuery.annotation] == text {
       try await time.sleep(for: Self.pollInterval)
-      speaker = try await client.get(
-        ConfigurationState.self, speaker.metadata.name, namespace: namespace)
+      speaker = try await reread(speaker)
     }
     return speaker
   }
@@ -185,9 +176,8 @@ struct SpeakerQueryClient: Sendable {
   }
 
   /// Removes the query and its response, unless another client has written a query in the meantime.
-  private func withdraw(_ query: SpeakerQuery, from name: String) async throws {
-    let speaker: ConfigurationState = try await client.get(
-      ConfigurationState.self, name, namespace: namespace)
+  private func withdraw(_ query: SpeakerQuery, from speaker: ConfigurationState) async throws {
+    let speaker = try await reread(speaker)
     let request = speaker.metadata.annotations[SpeakerQuery.annotation]
       .flatMap { SpeakerQuery(annotation: $0) }
     guard request?.id == query.id else { return }

@@ -20,9 +20,6 @@ extension ClusterReader {
   private static let webhookConfigurationKind = ResourceKind(
     group: "admissionregistration.k8s.io", version: "v1", kind: "ValidatingWebhookConfiguration",
     plural: "validatingwebhookconfigurations", isNamespaced: false)
-  private static let crdKind = ResourceKind(
-    group: "apiextensions.k8s.io", version: "v1", kind: "CustomResourceDefinition",
-    plural: "customresourcedefinitions", isNamespaced: false)
 
   /// Returns the MetalLB and frr-k8s webhooks that have no ready endpoints.
   func unavailableWebhooks() async throws -> [UnavailableWebhook] {
@@ -44,9 +41,10 @@ extension ClusterReader {
         found[service, default: UnavailableWebhook(service: service)].rejectedKinds += kinds
       }
     }
+    let crdKind = CustomResourceDefinitions.resource
     for name in WebhookServerNames.controller.convertedCRDs {
-      let definition = try await read(Self.crdKind, in: nil, reportsFailure: false) {
-        try await client.get(Self.crdKind, name)
+      let definition = try await read(crdKind, in: nil, reportsFailure: false) {
+        try await client.get(crdKind, name)
       }
       let conversion = definition.value?[path: ["spec", "conversion"]]
       guard conversion?["strategy"] == "Webhook",

@@ -73,15 +73,29 @@ package struct CommandBuilder: Sendable, Hashable {
       in: reference.namespace)
   }
 
-  /// Returns a command that applies a merge patch to a Service.
+  /// Returns a command that opens a Service in an editor.
+  func edit(service: NamespacedName) -> String {
+    kubectl("edit service \(service.name)", in: service.namespace)
+  }
+
+  /// Returns a command that applies a JSON merge patch to an object, such as `ipaddresspool gold`.
+  func mergePatch(_ object: String, in namespace: String?, _ patch: JSONValue) -> String {
+    kubectl("patch \(object) --type=merge -p \(patch.jsonText.quotedForShell)", in: namespace)
+  }
+
+  /// Returns a command that applies a strategic merge patch to a Service.
   func patch(service: NamespacedName, _ patch: JSONValue) -> String {
     kubectl(
       "patch service \(service.name) -p \(patch.jsonText.quotedForShell)", in: service.namespace)
   }
 
   /// Returns a command that applies an inline object. The command still works if it is pasted with leading spaces.
-  package func apply(_ object: JSONValue) -> String {
-    "echo '\(object.jsonText)' | \(kubectl("apply -f -"))"
+  func apply(_ kind: ResourceKind, _ name: String, in namespace: String, spec: JSONValue?) -> String
+  {
+    var object: JSONValue = ["apiVersion": .string(kind.apiVersion), "kind": .string(kind.kind)]
+    object["metadata"] = ["name": .string(name), "namespace": .string(namespace)]
+    object["spec"] = spec
+    return "echo '\(object.jsonText)' | \(kubectl("apply -f -"))"
   }
 }
 

@@ -25,16 +25,7 @@ extension MoveHistory {
     return text
   }
 
-  package var json: JSONValue {
-    .array(
-      (entries.json.arrayValue ?? [])
-        + nodeFailures.map {
-          [
-            "at": .string($0.time.rfc3339Micro), "cause": .string(NodeFailureEvent.reason),
-            "message": .string($0.message),
-          ]
-        })
-  }
+  package var json: JSONValue { .array(entries.map(\.json) + nodeFailures.map(\.json)) }
 }
 
 extension ProbeReport.QueryFailure {

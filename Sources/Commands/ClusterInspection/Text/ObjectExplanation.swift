@@ -27,9 +27,8 @@ extension StatusReport {
     let retained = (inventory?.retainedAddresses ?? []).filter { $0.address == address }
     for entry in retained {
       let patch: JSONValue = ["data": .object([RetainedAddresses.key(of: entry.service): .null])]
-      let release = commands.kubectl(
-        "patch configmap \(RetainedAddresses.configMapName) --type=merge -p \(patch.jsonText.quotedForShell)",
-        in: cluster.location.namespace)
+      let release = commands.mergePatch(
+        "configmap \(RetainedAddresses.configMapName)", in: cluster.location.namespace, patch)
       text +=
         "\nIt is retained for the deleted Service \(entry.service) for another \(entry.until.duration(since: cluster.now).ageText). To release it, run:\n  \(release)"
     }
@@ -106,8 +105,7 @@ extension StatusReport {
     text += "\n\n" + self.text(.nodes, name: name, namespace: nil, isWide: true, style: style)
     if !reasons.isEmpty {
       text += "\nRestrictions:\n" + reasons.map { "  \(style.wrapped($0.text, at: 2))\n" }.joined()
-    }
-    if reasons.isEmpty {
+    } else {
       text +=
         "\nThe node has no restrictions. In layer 2 mode, it announces the Services for which it wins the election.\n"
     }

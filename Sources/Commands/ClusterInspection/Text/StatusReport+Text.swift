@@ -233,9 +233,7 @@ extension StatusReport {
     }.joined(separator: "\n")
   }
 
-  private func retainedAddresses(in pool: String) -> [(
-    address: IPAddress, service: NamespacedName, until: Timestamp
-  )] {
+  private func retainedAddresses(in pool: String) -> [ServiceInventory.RetainedAddress] {
     (inventory?.retainedAddresses ?? []).filter {
       cluster.configuration.pool(containing: $0.address)?.name == pool
     }
@@ -243,18 +241,11 @@ extension StatusReport {
 
   /// The pools as JSON. A pool with retained addresses also lists them.
   private func poolsJSON(name: String?) -> JSONValue {
-    let objects = pools.filter { name == nil || $0.name == name }.json.arrayValue ?? []
-    return .array(
-      objects.map { object in
-        var object = object
-        let entries = retainedAddresses(in: object["name"]?.stringValue ?? "").map {
-          entry -> JSONValue in
-          [
-            "address": .string("\(entry.address)"), "service": .string("\(entry.service)"),
-            "until": .string(entry.until.rfc3339),
-          ]
-        }
-        if !entries.isEmpty { object["retained"] = .array(entries) }
+    .array(
+      pools.filter { name == nil || $0.name == name }.map { pool in
+        let retained = retainedAddresses(in: pool.name)
+        var object = pool.json
+        if !retained.isEmpty { object["retained"] = retained.json }
         return object
       })
   }
