@@ -24,10 +24,8 @@ package struct ClusterOptions: ParsableArguments {
 
   /// The MetalLB namespace that the user specified, as an option or in the environment.
   var specifiedNamespace: String? {
-    if let metalLBNamespace, !metalLBNamespace.isEmpty { return metalLBNamespace }
-    return processEnvironment()["METALLB_NAMESPACE"].flatMap {
-      $0.isEmpty ? nil : $0
-    }
+    [metalLBNamespace, processEnvironment()["METALLB_NAMESPACE"]].compactMap(\.self)
+      .first { !$0.isEmpty }
   }
 
   var commandBuilder: CommandBuilder {
@@ -113,9 +111,7 @@ struct InspectionOptions: ParsableArguments {
   @Option(name: .shortAndLong, help: OutputFormat.help)
   var output = OutputFormat.table
 
-  @Flag(
-    name: .customLong("no-probe"),
-    help: "Only read from the Kubernetes API. Do not query speakers or send network probes.")
+  @Flag(help: "Only read from the Kubernetes API. Do not query speakers or send network probes.")
   var noProbe = false
 
   @Option(

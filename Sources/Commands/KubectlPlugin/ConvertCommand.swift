@@ -32,13 +32,10 @@ package struct ConvertCommand: AsyncParsableCommand {
   var filename: String?
 
   @Flag(
-    name: .customLong("only-data"),
     help: "Treat the input as the value of the ConfigMap's \"config\" key instead of a manifest.")
   var onlyData = false
 
-  @Flag(
-    name: .customLong("from-cluster"), help: "Read the ConfigMap and AddressPools from the cluster."
-  )
+  @Flag(help: "Read the ConfigMap and AddressPools from the cluster.")
   var fromCluster = false
 
   @OptionGroup(title: "Cluster options (with --from-cluster)") var cluster: ClusterOptions
@@ -141,6 +138,18 @@ func readText(_ path: String) throws -> String {
     return try readStandardInput()
   } catch {
     throw ValidationError("cannot read \(path): \(error.plainText)")
+  }
+}
+
+/// Reads a text file and parses its contents.
+///
+/// - Throws: A `ValidationError` that includes the path.
+func parseFile<Value>(_ path: String, _ parse: (String) throws -> Value) throws -> Value {
+  let text = try readText(path)
+  do {
+    return try parse(text)
+  } catch {
+    throw ValidationError("\(path): \(error.plainText)")
   }
 }
 

@@ -1,4 +1,5 @@
 package import ArgumentParser
+import ErrorText
 import OperatorRendering
 
 /// The user-facing commands, shared by the kubectl plugin and the `metallb` binary. Nothing here depends on Linux, so
@@ -36,5 +37,25 @@ package struct PluginCommand: AsyncParsableCommand {
       return
     }
     await main(arguments)
+  }
+}
+
+extension AsyncParsableCommand {
+  /// Runs the subcommand that the arguments select.
+  ///
+  /// - Throws: An error to pass to `exit(withError:)`. A runtime error is printed here and replaced with an exit code,
+  ///   because ArgumentParser would print it as a Swift value.
+  package static func parseAndRun(_ arguments: [String]) async throws {
+    do {
+      var command = try await asyncParseAsRoot(arguments)
+      if var command = command as? any AsyncParsableCommand {
+        try await command.run()
+      } else {
+        try command.run()
+      }
+    } catch let error where !(error is ExitCode) && exitCode(for: error) == .failure {
+      writeToStandardError("Error: \(error.plainText)")
+      throw ExitCode.failure
+    }
   }
 }

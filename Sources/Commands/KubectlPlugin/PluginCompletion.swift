@@ -68,9 +68,8 @@ struct PluginCompletion {
   private var optionValueCandidates: [Candidate]? {
     get async {
       switch precedingWords.last {
-      case "-n", "--namespace", "--metallb-namespace":
-        await fetchNames(of: Namespace.resource, in: nil)
-      case "--drain": await fetchNames(of: Node.resource, in: nil)
+      case "-n", "--namespace", "--metallb-namespace": await fetchNames(of: Namespace.resource)
+      case "--drain": await fetchNames(of: Node.resource)
       case "-o", "--output": OutputFormat.allCases.map { Candidate(word: $0.rawValue) }
       case "--context", "--wait": []
       case let word? where Self.fileOptions.contains(word): []
@@ -125,9 +124,11 @@ struct PluginCompletion {
     let positionalArguments = positionalArguments(of: command)
     switch command {
     case is ExplainCommand.Type:
-      if partialWord.hasPrefix("pool/") { return await poolCandidates.map { $0.prefixed("pool/") } }
+      if partialWord.hasPrefix("pool/") {
+        return await fetchNames(of: IPAddressPool.resource).map { $0.prefixed("pool/") }
+      }
       if partialWord.hasPrefix("node/") {
-        return await fetchNames(of: Node.resource, in: nil).map { $0.prefixed("node/") }
+        return await fetchNames(of: Node.resource).map { $0.prefixed("node/") }
       }
       if let slash = partialWord.firstIndex(of: "/") {
         let place = String(partialWord[..<slash])
@@ -142,19 +143,14 @@ struct PluginCompletion {
     case is StatusCommand.Type:
       switch positionalArguments.last {
       case "services": return await fetchNames(of: Service.resource, in: namespace)
-      case "pools": return await poolCandidates
-      case "nodes": return await fetchNames(of: Node.resource, in: nil)
+      case "pools": return await fetchNames(of: IPAddressPool.resource)
+      case "nodes": return await fetchNames(of: Node.resource)
       default: return StatusView.allCases.map { Candidate(word: $0.rawValue) }
       }
     case is PeersCommand.Type:
-      return await fetchNames(of: BGPPeer.resource, in: nil)
-        + fetchNames(of: Node.resource, in: nil)
+      return await fetchNames(of: BGPPeer.resource) + fetchNames(of: Node.resource)
     default: return []
     }
-  }
-
-  private var poolCandidates: [Candidate] {
-    get async { await fetchNames(of: IPAddressPool.resource, in: nil) }
   }
 
   private func optionValue(_ names: String...) -> String? {
@@ -170,7 +166,7 @@ struct PluginCompletion {
   /// The namespace in which to look up Services, or nil to use the namespace of the kubeconfig context.
   private var namespace: String? { optionValue("-n", "--namespace") }
 
-  private func fetchNames(of kind: ResourceKind, in namespace: String?) async -> [Candidate] {
+  private func fetchNames(of kind: ResourceKind, in namespace: String? = nil) async -> [Candidate] {
     guard
       let configuration = try? ClientConfiguration.automatic(
         kubeconfig: optionValue("--kubeconfig"), context: optionValue("--context"))

@@ -43,9 +43,7 @@ struct RenderOptions: ParsableArguments {
     ImageReference?
   @Option(help: ArgumentHelp("FRR image for the BGP backends that use FRR.", valueName: "image"))
   var frrImage: ImageReference?
-  @Option(
-    name: .customLong("frr-k8s-image"), help: ArgumentHelp("Image for frr-k8s.", valueName: "image")
-  )
+  @Option(help: ArgumentHelp("Image for frr-k8s.", valueName: "image"))
   var frrK8sImage: ImageReference?
 
   @Option(
@@ -82,13 +80,8 @@ struct RenderOptions: ParsableArguments {
   /// Reads the Helm values file, if one was specified. Values that have no effect are reported on standard error.
   func readValues() throws -> ChartValues? {
     guard let path = values else { return nil }
-    let text = try readText(path)
-    let values: ChartValues
-    do {
-      values = try ChartValues(
-        yaml: text, namespace: namespace ?? Installation.defaultNamespace)
-    } catch {
-      throw ValidationError("\(path): \(error.plainText)")
+    let values = try parseFile(path) { text in
+      try ChartValues(yaml: text, namespace: namespace ?? Installation.defaultNamespace)
     }
     for problem in values.problems {
       writeToStandardError("\(problem.isError ? "error" : "warning"): \(path): \(problem)")
@@ -132,8 +125,7 @@ struct RenderOptions: ParsableArguments {
   func metalLB(_ values: ChartValues?, namespace: String) throws -> MetalLB {
     var object = values?.metalLB ?? MetalLB(metadata: ObjectMeta(name: MetalLB.singletonName))
     if let path = file {
-      let text = try readText(path)
-      do {
+      try parseFile(path) { text in
         let objects = try JSONValue.objects(manifest: text)
         let metalLBDocuments = objects.filter { $0["kind"] == "MetalLB" }
         guard let document = metalLBDocuments.first, metalLBDocuments.count == 1 else {
@@ -149,8 +141,6 @@ struct RenderOptions: ParsableArguments {
             "warning: \(path): skipping \(other["kind"]?.stringValue ?? "object") \(name): only the MetalLB resource is used"
           )
         }
-      } catch {
-        throw ValidationError("\(path): \(error.plainText)")
       }
     }
     object.metadata.namespace = namespace
@@ -170,8 +160,5 @@ struct RenderOptions: ParsableArguments {
 extension Platform: ExpressibleByArgument {}
 
 extension ImageReference: ExpressibleByArgument {
-  package init?(argument: String) {
-    guard let reference = try? ImageReference(argument) else { return nil }
-    self = reference
-  }
+  package init?(argument: String) { try? self.init(argument) }
 }

@@ -15,17 +15,15 @@ struct RenderDashboardCommand: ParsableCommand {
         kubectl metallb render dashboard --config-map | kubectl apply -f -
       """)
 
-  @Flag(
-    name: .customLong("config-map"),
-    help: "Wrap the dashboard in a ConfigMap for the Grafana sidecar.")
-  var isConfigMap = false
+  @Flag(help: "Wrap the dashboard in a ConfigMap for the Grafana sidecar.")
+  var configMap = false
 
   @Option(help: "Namespace of the ConfigMap.")
   var namespace = Installation.defaultNamespace
 
   func run() throws {
     print(
-      isConfigMap ? try Dashboard.configMap(namespace: namespace).yamlText() : Dashboard.jsonText,
+      configMap ? try Dashboard.configMap(namespace: namespace).yamlText() : Dashboard.jsonText,
       terminator: "")
   }
 }

@@ -1,6 +1,5 @@
 package import ArgumentParser
 package import ClusterInspection
-import ErrorText
 import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
@@ -71,15 +70,10 @@ package struct ShadowCommand: AsyncParsableCommand {
   }
 
   private static func readMetalLB(_ path: String) throws -> MetalLB {
-    let text = try readText(path)
-    do {
-      let objects = try JSONValue.objects(manifest: text)
-      if let object = objects.first(where: { $0["kind"] == "MetalLB" }) {
-        return try object.decode(MetalLB.self)
-      }
-    } catch {
-      throw ValidationError("\(path): \(error.plainText)")
+    try parseFile(path) { text in
+      let object = try JSONValue.objects(manifest: text).first { $0["kind"] == "MetalLB" }
+      guard let object else { throw ValidationError("no MetalLB resource found") }
+      return try object.decode(MetalLB.self)
     }
-    throw ValidationError("\(path): no MetalLB resource found")
   }
 }

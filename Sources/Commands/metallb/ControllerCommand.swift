@@ -46,14 +46,13 @@ struct ControllerCommand: AsyncParsableCommand {
       valueName: "name"))
   var deployment = environment("METALLB_DEPLOYMENT")
 
-  @Option(name: .customLong("pod-name"), help: .podName)
+  @Option(help: .podName)
   var podName = environment("METALLB_POD_NAME")
 
   @Option(name: .customLong("lb-class"), help: .loadBalancerClass)
   var loadBalancerClass = ""
 
   @Option(
-    name: .customLong("webhook-mode"),
     help: .init(
       """
       Whether to serve the admission and conversion webhooks. If set to 'onlywebhook', the process \
@@ -63,7 +62,6 @@ struct ControllerCommand: AsyncParsableCommand {
   var webhookMode = ControllerOptions.WebhookMode.enabled
 
   @Option(
-    name: .customLong("webhook-secret"),
     help: .init(
       """
       Name of the Secret that stores the webhook certificates. Defaults to the Secret from the \
@@ -79,7 +77,7 @@ struct ControllerCommand: AsyncParsableCommand {
   func run() async throws {
     let logger = process.logLevel.startLogging(label: "metallb-controller")
     ignoredFlags.logWarnings(to: logger)
-    let client = try process.makeClient(component: "controller")
+    let client = try makeClient(component: "controller", kubeconfig: process.kubeconfig)
     let options = options(namespace: effectiveNamespace(namespace, client: client))
     let servesWebhooks = options.webhookMode != .disabled
     let registry = PrometheusRegistry.withHelpTexts()
@@ -101,7 +99,7 @@ struct ControllerCommand: AsyncParsableCommand {
     let webhookServer = WebhookService(
       options: webhooks.options(
         .controller.renamed(names), secret: webhookSecret, namespace: options.namespace,
-        tlsOptions: try process.tlsOptions),
+        tlsOptions: try process.parsedTLSSettings.options),
       handlers: ConfigurationWebhooks(client: client, options: options).handlers, client: client,
       readiness: readiness, logger: logger)
     try await runUntilSignaled(

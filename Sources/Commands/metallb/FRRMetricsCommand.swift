@@ -20,51 +20,34 @@ struct FRRMetricsCommand: AsyncParsableCommand {
         metallb frr-metrics --metrics-port 9121
       """)
 
-  @Option(
-    name: .customLong("metrics-port"),
-    help: .init(
-      "HTTPS port for metrics and /livez.",
-      valueName: "port"))
-  var port = 9121
+  @Option(help: .init("HTTPS port for metrics and /livez.", valueName: "port"))
+  var metricsPort = 9121
+
+  @Option(help: .init("IP address to listen on.", valueName: "address"))
+  var metricsBindAddress = "0.0.0.0"
+
+  @Option(help: .init("URL path for metrics.", valueName: "path"))
+  var metricsPath = "/metrics"
 
   @Option(
-    name: .customLong("metrics-bind-address"),
-    help: .init(
-      "IP address to listen on.",
-      valueName: "address"))
-  var address = "0.0.0.0"
-
-  @Option(
-    name: .customLong("metrics-path"),
-    help: .init(
-      "URL path for metrics.",
-      valueName: "path"))
-  var path = "/metrics"
-
-  @Option(
-    name: .customLong("tls-cert-file"),
     help: .init(
       "TLS certificate in PEM format. If omitted, a self-signed certificate is generated.",
       valueName: "file"))
-  var certificateFile = ""
+  var tlsCertFile = ""
 
-  @Option(
-    name: .customLong("tls-private-key-file"),
-    help: .init(
-      "Private key for --tls-cert-file.",
-      valueName: "file"))
-  var keyFile = ""
+  @Option(help: .init("Private key for --tls-cert-file.", valueName: "file"))
+  var tlsPrivateKeyFile = ""
 
-  @Option(name: .customLong("tls-min-version"), help: .tlsMinVersion())
+  @Option(help: .tlsMinVersion())
   var tlsMinVersion = ""
 
-  @Option(name: .customLong("tls-cipher-suites"), help: .tlsCipherSuites())
+  @Option(help: .tlsCipherSuites())
   var tlsCipherSuites = ""
 
-  @Option(name: .customLong("tls-curve-preferences"), help: .tlsCurvePreferences())
+  @Option(help: .tlsCurvePreferences())
   var tlsCurvePreferences = ""
 
-  @Option(name: .customLong("log-level"), help: .logLevel)
+  @Option(help: .logLevel)
   var logLevel: LogLevel = .info
 
   @Option(help: .kubeconfig)
@@ -75,10 +58,10 @@ struct FRRMetricsCommand: AsyncParsableCommand {
   @OptionGroup(visibility: .hidden) var ignoredFlags: IgnoredFlags
 
   func validate() throws {
-    guard 0...65535 ~= port else {
+    guard 0...65535 ~= metricsPort else {
       throw ValidationError("--metrics-port must be a port from 0 to 65535.")
     }
-    guard certificateFile.isEmpty == keyFile.isEmpty else {
+    guard tlsCertFile.isEmpty == tlsPrivateKeyFile.isEmpty else {
       throw ValidationError(
         "--tls-cert-file and --tls-private-key-file must be specified together.")
     }
@@ -87,18 +70,18 @@ struct FRRMetricsCommand: AsyncParsableCommand {
   func run() async throws {
     let logger = logLevel.startLogging(label: "frr-metrics")
     ignoredFlags.logWarnings(to: logger)
-    let client = APIClient(
-      configuration: try .automatic(kubeconfig: kubeconfig), userAgent: "metallb-frr-metrics")
+    let client = try makeClient(component: "frr-metrics", kubeconfig: kubeconfig)
     let exporter = FRRExporter(shell: VTYShell(baseCommand: vtysh))
     let source: CertificateSource =
-      certificateFile.isEmpty
+      tlsCertFile.isEmpty
       ? .fixed(try .selfSigned(names: ["metallb"], at: Int64(time(nil))))
-      : .files(certificate: certificateFile, key: keyFile)
+      : .files(certificate: tlsCertFile, key: tlsPrivateKeyFile)
     let tlsOptions = try ServerTLSOptions(
       minimumVersion: tlsMinVersion, cipherSuites: tlsCipherSuites,
       curvePreferences: tlsCurvePreferences)
     var endpoint = MetricsEndpoint(
-      address: .init(host: address, port: port), security: .tls(source, tlsOptions), path: path,
+      address: .init(host: metricsBindAddress, port: metricsPort),
+      security: .tls(source, tlsOptions), path: metricsPath,
       authorizer: MetricsAuthorizer(client: client), logger: logger
     ) { try await exporter.renderMetrics() }
     endpoint.liveness = ("/livez", { try await Self.livenessFailure(of: exporter) })

@@ -37,8 +37,7 @@ struct InstallCRDsCommand: AsyncParsableCommand {
   private static let resourcePolicyPath = ["metadata", "annotations", "helm.sh/resource-policy"]
 
   func run() async throws {
-    let client = APIClient(
-      configuration: try .automatic(kubeconfig: kubeconfig), userAgent: "metallb-install-crds")
+    let client = try makeClient(component: "install-crds", kubeconfig: kubeconfig)
     let namespace = effectiveNamespace(namespace, client: client)
     let resource = CustomResourceDefinitions.resource
     for (_, text) in CustomResourceDefinitions.packaged(namespace: namespace) {

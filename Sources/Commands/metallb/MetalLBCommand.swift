@@ -1,5 +1,4 @@
 import ArgumentParser
-import ErrorText
 import KubectlPlugin
 import KubernetesClient
 import OperatorRendering
@@ -61,12 +60,7 @@ struct MetalLBCommand: AsyncParsableCommand {
       arguments.insert(command, at: 0)
     }
     do {
-      var command = try await asyncParseAsRoot(arguments.compactMap(normalizeBooleanFlag))
-      if var command = command as? any AsyncParsableCommand {
-        try await command.run()
-      } else {
-        try command.run()
-      }
+      try await parseAndRun(arguments.compactMap(normalizeBooleanFlag))
     } catch {
       terminate(with: error, command: arguments.first ?? "")
     }
@@ -74,11 +68,6 @@ struct MetalLBCommand: AsyncParsableCommand {
 
   /// Exits the process. As in upstream, container commands exit with status 1 on every error, including usage errors.
   private static func terminate(with error: any Error, command: String) -> Never {
-    // ArgumentParser would print errors of other types as Swift values.
-    if !(error is ExitCode), exitCode(for: error) == .failure {
-      writeToStandardError("Error: \(error.plainText)")
-      exit(withError: ExitCode.failure)
-    }
     let daemons: [any ParsableCommand.Type] = [
       OperatorCommand.self, ControllerCommand.self, SpeakerCommand.self,
     ]

@@ -23,10 +23,8 @@ struct OperatorCommand: AsyncParsableCommand {
         metallb operator --enable-leader-election --metrics-addr :9120
       """)
 
-  @Flag(
-    name: .customLong("enable-leader-election"),
-    help: "Enable leader election, so that only one replica is active.")
-  var isLeaderElected = false
+  @Flag(help: "Enable leader election, so that only one replica is active.")
+  var enableLeaderElection = false
 
   @Option(help: .healthPort)
   var port = 8080
@@ -41,7 +39,7 @@ struct OperatorCommand: AsyncParsableCommand {
       valueName: "address"))
   var metricsAddress = MetricsAddress.off
 
-  @Option(name: .customLong("log-level"), help: .logLevel)
+  @Option(help: .logLevel)
   var logLevel: LogLevel = .info
 
   @Option(help: .kubeconfig)
@@ -67,11 +65,10 @@ struct OperatorCommand: AsyncParsableCommand {
         "\(environment("HOSTNAME"))_\(String(UInt64.random(in: .min ... .max), radix: 16))"
     }
     let environment = try OperatorEnvironment(variables: processEnvironment())
-    let client = APIClient(
-      configuration: try .automatic(kubeconfig: kubeconfig), userAgent: "metallb-operator")
+    let client = try makeClient(component: "operator", kubeconfig: kubeconfig)
     let registry = PrometheusRegistry.withHelpTexts()
     var options = OperatorOptions(
-      environment: environment, usesLeaderElection: isLeaderElected, identity: identity)
+      environment: environment, usesLeaderElection: enableLeaderElection, identity: identity)
     options.restartsWebhookServers = restartsWebhookServers
     let installer = Operator(client: client, options: options, metrics: registry, logger: logger)
     let readiness = Readiness(["operator"] + WebhookService.Check.all)

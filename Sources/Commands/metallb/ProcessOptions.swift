@@ -17,9 +17,15 @@ func effectiveNamespace(_ flag: String, client: APIClient) -> String {
   flag.isEmpty ? client.namespace : flag
 }
 
+/// Returns a client whose user agent names the component.
+func makeClient(component: String, kubeconfig: String?) throws -> APIClient {
+  APIClient(
+    configuration: try .automatic(kubeconfig: kubeconfig), userAgent: "metallb-\(component)")
+}
+
 /// The logging, metrics, probe and connection options that the controller and the speaker share.
 struct ProcessOptions: ParsableArguments {
-  @Option(name: .customLong("log-level"), help: .logLevel)
+  @Option(help: .logLevel)
   var logLevel: LogLevel = .info
 
   @Option(
@@ -28,29 +34,22 @@ struct ProcessOptions: ParsableArguments {
       valueName: "port"))
   var port = 9120
 
-  @Option(name: .customLong("health-probe-port"), help: .healthPort)
+  @Option(help: .healthPort)
   var healthProbePort = 17472
 
   @Option(help: .kubeconfig)
   var kubeconfig: String?
 
-  @Option(
-    name: .customLong("tls-min-version"),
-    help: .tlsMinVersion(variable: "TLS_MIN_VERSION"))
+  @Option(help: .tlsMinVersion(variable: "TLS_MIN_VERSION"))
   var tlsMinVersion: String?
 
-  @Option(
-    name: .customLong("tls-cipher-suites"),
-    help: .tlsCipherSuites(variable: "TLS_CIPHER_SUITES"))
+  @Option(help: .tlsCipherSuites(variable: "TLS_CIPHER_SUITES"))
   var tlsCipherSuites: String?
 
-  @Option(
-    name: .customLong("tls-curve-preferences"),
-    help: .tlsCurvePreferences(variable: "TLS_CURVE_PREFERENCES"))
+  @Option(help: .tlsCurvePreferences(variable: "TLS_CURVE_PREFERENCES"))
   var tlsCurvePreferences: String?
 
   @Option(
-    name: .customLong("metrics-cert-dir"),
     help: .init(
       """
       Directory that contains tls.crt and tls.key for the metrics endpoint. If omitted, a \
@@ -71,13 +70,9 @@ struct ProcessOptions: ParsableArguments {
     }
   }
 
-  var tlsOptions: ServerTLSOptions {
-    get throws(TLSOptionsError) { try parsedTLSSettings.options }
-  }
-
   /// The TLS options, and the environment settings that were ignored. An invalid flag makes the process exit. An invalid
   /// variable is only ignored, because it may come from a ConfigMap that is intended for other software.
-  private var parsedTLSSettings: (options: ServerTLSOptions, ignored: [TLSOptionsError]) {
+  var parsedTLSSettings: (options: ServerTLSOptions, ignored: [TLSOptionsError]) {
     get throws(TLSOptionsError) {
       var problems: [TLSOptionsError] = []
       let options = ServerTLSOptions(
@@ -92,11 +87,6 @@ struct ProcessOptions: ParsableArguments {
       if let problem = problems.first(where: { flags[$0.flag] != nil }) { throw problem }
       return (options, problems)
     }
-  }
-
-  func makeClient(component: String) throws -> APIClient {
-    APIClient(
-      configuration: try .automatic(kubeconfig: kubeconfig), userAgent: "metallb-\(component)")
   }
 
   /// Returns the health endpoint and, unless metrics are disabled, the metrics endpoint.

@@ -29,13 +29,12 @@ struct SpeakerCommand: AsyncParsableCommand {
   var namespace = environment("METALLB_NAMESPACE")
 
   @Option(
-    name: .customLong("node-name"),
     help: .init(
       "Name of the node on which this speaker runs. Required unless $METALLB_NODE_NAME is set.",
       valueName: "name"))
   var nodeName = environment("METALLB_NODE_NAME")
 
-  @Option(name: .customLong("pod-name"), help: .podName)
+  @Option(help: .podName)
   var podName = environment("METALLB_POD_NAME")
 
   @Option(help: .legacyConfigMap)
@@ -88,7 +87,7 @@ struct SpeakerCommand: AsyncParsableCommand {
   func run() async throws {
     let logger = process.logLevel.startLogging(label: "metallb-speaker")
     ignoredFlags.logWarnings(to: logger)
-    let client = try process.makeClient(component: "speaker")
+    let client = try makeClient(component: "speaker", kubeconfig: process.kubeconfig)
     var options = SpeakerOptions(
       namespace: effectiveNamespace(namespace, client: client), nodeName: nodeName)
     options.podName = podName

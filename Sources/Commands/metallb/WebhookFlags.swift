@@ -7,7 +7,6 @@ import WebhookServer
 /// The webhook options of the controller and the operator.
 struct WebhookFlags: ParsableArguments {
   @Flag(
-    name: .customLong("disable-cert-rotation"),
     help: """
       Do not generate or rotate webhook certificates. Use the externally managed certificate in \
       --cert-dir instead.
@@ -15,7 +14,6 @@ struct WebhookFlags: ParsableArguments {
   var disableCertRotation = false
 
   @Option(
-    name: .customLong("cert-dir"),
     help: .init(
       """
       Directory that contains tls.crt and tls.key for the webhooks. Used only with \
@@ -25,7 +23,6 @@ struct WebhookFlags: ParsableArguments {
   var certDir = "/tmp/k8s-webhook-server/serving-certs"
 
   @Option(
-    name: .customLong("cert-service-name"),
     help: .init(
       """
       Name of the Service through which the API server calls the webhooks. Defaults to the \

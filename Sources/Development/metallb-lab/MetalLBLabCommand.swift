@@ -1,6 +1,5 @@
 import ArgumentParser
 import ClusterInspection
-import ErrorText
 import KubectlPlugin
 import KubernetesAPI
 import LabScenarios
@@ -36,17 +35,9 @@ struct MetalLBLabCommand: AsyncParsableCommand {
   /// Runs the subcommand that the command line selects.
   fileprivate static func run() async {
     do {
-      var command = try await asyncParseAsRoot(Array(CommandLine.arguments.dropFirst()))
-      if var command = command as? any AsyncParsableCommand {
-        try await command.run()
-      } else {
-        try command.run()
-      }
+      try await parseAndRun(Array(CommandLine.arguments.dropFirst()))
     } catch {
-      guard !(error is ExitCode), exitCode(for: error) == .failure else { exit(withError: error) }
-      // ArgumentParser would print the error as a Swift value.
-      writeToStandardError("Error: \(error.plainText)")
-      exit(withError: ExitCode.failure)
+      exit(withError: error)
     }
   }
 }
