@@ -22,8 +22,7 @@ package struct ClusterTopology: Sendable, Hashable {
 
     /// The node's addresses, comma-separated for the kubelet's `--node-ip` flag.
     var kubeletNodeIPs: String {
-      ([address] + (ipv6.map { [$0.address] } ?? [])).map { "\($0.address)" }
-        .joined(separator: ",")
+      "\(address.address)" + (ipv6.map { ",\($0.address.address)" } ?? "")
     }
   }
 
@@ -64,10 +63,8 @@ package struct ClusterTopology: Sendable, Hashable {
   }
 
   /// The Pod CIDRs of the whole cluster and the Service CIDRs, in the comma-separated format that Kubernetes accepts.
-  var podCIDRs: String { ([podNetwork] + (ipv6.map { [$0.podNetwork] } ?? [])).commaSeparated }
-  var serviceCIDRs: String {
-    ([serviceNetwork] + (ipv6.map { [$0.serviceNetwork] } ?? [])).commaSeparated
-  }
+  var podCIDRs: String { "\(podNetwork)" + (ipv6.map { ",\($0.podNetwork)" } ?? "") }
+  var serviceCIDRs: String { "\(serviceNetwork)" + (ipv6.map { ",\($0.serviceNetwork)" } ?? "") }
 
   /// The maximum number of nodes.
   package static let maximumNodeCount = 50
@@ -133,8 +130,4 @@ package struct ClusterTopology: Sendable, Hashable {
       return CIDRBlock(destination) ?? IPAddress(destination).map { CIDRBlock($0) }
     }
   }
-}
-
-extension [CIDRBlock] {
-  fileprivate var commaSeparated: String { map(\.description).joined(separator: ",") }
 }

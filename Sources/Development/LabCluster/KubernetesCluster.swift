@@ -123,10 +123,8 @@ package final class KubernetesCluster: Sendable {
 
   /// Powers a crashed node back on.
   package func restart(_ name: String) async throws {
-    let node = try node(name)
-    try await node.namespace.setLink("eth0", up: true)
-    try await network.addRoutes(to: node.spec)
-    node.powerOn()
+    try await setLink(of: name, up: true)
+    try node(name).powerOn()
   }
 
   /// Takes the node's link down or brings it back up. Everything on the node keeps running.
@@ -157,7 +155,7 @@ package final class KubernetesCluster: Sendable {
   /// Returns the last log lines of a node's components.
   package func logs(of name: String) -> String {
     ["node", "containerd", "kubelet", "kube-proxy"].map { component in
-      "--- \(component) of \(name)\n\(nodes[name]?.lastLogLines(of: component, count: 5) ?? "")"
+      "--- \(component) of \(name)\n\(nodes[name]?.lastLogLines(of: component) ?? "")"
     }.joined(separator: "\n")
   }
 }

@@ -77,7 +77,7 @@ final class KubernetesNode: Sendable {
         guard failures < 3 else {
           throw LabError.commandFailed(
             command: spec.name, status: "exited three times in a row",
-            message: lastLogLines(of: "node", count: 5))
+            message: lastLogLines(of: "node"))
         }
         try await Task.sleep(for: .milliseconds(200))
       } else {
@@ -124,8 +124,7 @@ final class KubernetesNode: Sendable {
   var processes: [Int32] { state.withLock(\.process)?.descendants() ?? [] }
 
   /// Returns the last log lines of a component: `node` itself, `containerd`, `kubelet` or `kube-proxy`.
-  func lastLogLines(of component: String, count: Int) -> String {
-    let text = (try? LabFiles.read("\(directory)/\(component).log")) ?? ""
-    return text.split(separator: "\n").suffix(count).joined(separator: "\n")
+  func lastLogLines(of component: String) -> String {
+    LabFiles.lastLines(of: "\(directory)/\(component).log")
   }
 }

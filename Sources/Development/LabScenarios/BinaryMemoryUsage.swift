@@ -55,7 +55,7 @@ extension BinaryMemoryUsage.Usage {
 extension LabScenario {
   /// Measures the memory usage of all installed components.
   func measureMemory(_ summary: inout ScenarioSummary) async throws {
-    summary.operatorMemoryBytes = try await timeline.step("measure resident memory") {
+    try await timeline.perform("measure resident memory") {
       let binaries = BinaryMemoryUsage.measure(in: session)
       func bytesByBinary(_ bytes: (BinaryMemoryUsage.Usage) -> Int) -> JSONValue {
         .object(
@@ -64,15 +64,13 @@ extension LabScenario {
               (memory.binary, .array(memory.processes.map { .integer(Int64(bytes($0))) }))
             }))
       }
-      return (
-        binaries.first?.processes.first?.residentBytes,
-        .init(
-          binaries.map(\.text).joined(separator: "\n"),
-          [
-            "residentBytes": bytesByBinary(\.residentBytes),
-            "ownBytes": bytesByBinary(\.privateBytes),
-          ])
-      )
+      summary.operatorMemoryBytes = binaries.first?.processes.first?.residentBytes
+      return .init(
+        binaries.map(\.text).joined(separator: "\n"),
+        [
+          "residentBytes": bytesByBinary(\.residentBytes),
+          "ownBytes": bytesByBinary(\.privateBytes),
+        ])
     }
   }
 }

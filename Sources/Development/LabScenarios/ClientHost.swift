@@ -22,6 +22,19 @@ struct ClientHost: Sendable {
     try await namespace.withCapture(on: "eth0", filter: "arp") { try await body($0) }
   }
 
+  /// Sends requests to an address continuously while `body` runs. `body` starts after the first response.
+  func withLoad<Value: Sendable>(
+    on address: String, _ body: (LoadGenerator) async throws -> Value
+  ) async throws -> Value {
+    let load = LoadGenerator()
+    return try await withThrowingTaskGroup(of: Void.self) { group in
+      group.addTask { try await load.run(self, address) }
+      defer { group.cancelAll() }
+      try await load.waitForResponse()
+      return try await body(load)
+    }
+  }
+
   /// The result of one HTTP request.
   enum RequestResult: Sendable, Hashable {
     case succeeded(EchoResponse)

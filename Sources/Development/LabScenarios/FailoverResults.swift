@@ -24,117 +24,64 @@ package struct FailoverResults: Sendable, Hashable {
     case lateInterface
   }
 
-  package struct FaultTrial: Sendable, Hashable {
-    package var fault: Fault
-    /// The number of requests that the client started after the fault began.
-    package var attempts: Int
-    package var losses: Losses
-  }
-
-  package struct Trial: Sendable, Hashable {
-    package var cause: Cause
+  struct Trial: Sendable, Hashable {
     /// The time from the failure until another node sends its first gratuitous ARP for the address.
-    package var timeToAnnouncement: Duration
+    var timeToAnnouncement: Duration
     /// The time from the failure to the first subsequent response that the client received.
-    package var timeToResponse: Duration
-    /// The number of requests that the client started while the address was moving.
-    package var attempts: Int
-    package var losses: Losses
-    /// The requests lost while the address moved back to its original node.
-    package var failbackLosses: Losses
+    var timeToResponse: Duration
+    /// The requests that the client started while the address was moving.
+    var failover: RequestCounts
+    /// The requests that the client started while the address was moving back to its original node.
+    var failback: RequestCounts
   }
 
-  /// Requests that received no response.
-  package struct Losses: Sendable, Hashable {
-    /// No node accepted the connection, because the address had no owner.
-    package var failedToConnect = 0
-    /// The connection was open when the address moved. The connection state remains on the old node, so the connection
-    /// breaks no matter how fast the failover is.
-    package var interrupted = 0
-
-    static func + (left: Losses, right: Losses) -> Losses {
-      Losses(
-        failedToConnect: left.failedToConnect + right.failedToConnect,
-        interrupted: left.interrupted + right.interrupted)
-    }
-
-    var text: String { "\(failedToConnect) failed to connect, \(interrupted) interrupted" }
-
-    /// Describes the losses together with the total number of requests.
-    func text(outOf attempts: Int) -> String { "\(attempts) requests, \(text)" }
-  }
-
-  package var trials: [Trial] = []
-  package var faultTrials: [FaultTrial] = []
-
-  /// The combined results of all trials with one cause.
-  private struct Summary {
-    let trials: [Trial]
-
-    var announcementTimes: Distribution { Distribution(trials.map(\.timeToAnnouncement)) }
-    var responseTimes: Distribution { Distribution(trials.map(\.timeToResponse)) }
-    var attempts: Int { trials.map(\.attempts).reduce(0, +) }
-    var losses: Losses { trials.map(\.losses).reduce(Losses(), +) }
-    var failbackLosses: Losses { trials.map(\.failbackLosses).reduce(Losses(), +) }
-  }
-
-  private func totals(for fault: Fault) -> (rounds: Int, attempts: Int, losses: Losses) {
-    let trials = faultTrials.filter { $0.fault == fault }
-    return (
-      trials.count, trials.reduce(0) { $0 + $1.attempts },
-      trials.reduce(Losses()) { $0 + $1.losses }
-    )
-  }
+  var trials: [Cause: [Trial]] = [:]
+  /// The requests that the client started after a fault began, with one element per round.
+  var faultTrials: [Fault: [RequestCounts]] = [:]
 
   package var text: String {
     var rows: [(String, String)] = []
-    for cause in Cause.allCases where trials.contains(where: { $0.cause == cause }) {
-      let (name, summary) = (cause.rawValue, Summary(trials: trials.filter { $0.cause == cause }))
+    for cause in Cause.allCases {
+      guard let trials = trials[cause] else { continue }
+      let name = cause.rawValue
       rows += [
-        ("\(name): time to announcement", summary.announcementTimes.text),
-        ("\(name): time to response", summary.responseTimes.text),
-        ("\(name): during failover", summary.losses.text(outOf: summary.attempts)),
-        ("\(name): during failback", summary.failbackLosses.text),
+        ("\(name): time to announcement", Distribution(trials.map(\.timeToAnnouncement)).text),
+        ("\(name): time to response", Distribution(trials.map(\.timeToResponse)).text),
+        ("\(name): during failover", trials.map(\.failover).total.text),
+        ("\(name): during failback", trials.map(\.failback).total.lossText),
       ]
     }
-    for fault in Fault.allCases where faultTrials.contains(where: { $0.fault == fault }) {
-      let (rounds, attempts, losses) = totals(for: fault)
-      rows.append(
-        (fault.rawValue, "\(losses.text(outOf: attempts)) (rounds: \(rounds))"))
+    for fault in Fault.allCases {
+      guard let rounds = faultTrials[fault] else { continue }
+      rows.append((fault.rawValue, "\(rounds.total.text) (rounds: \(rounds.count))"))
     }
     return TimelineText.table(rows)
   }
 
   package var json: JSONValue {
-    .object(
-      JSONObject(
-        Cause.allCases.map { cause -> (String, JSONValue) in
-          let summary = Summary(trials: trials.filter { $0.cause == cause })
-          return (
-            cause.rawValue,
-            [
-              "rounds": .integer(Int64(summary.trials.count)),
-              "announcedSeconds": summary.announcementTimes.json,
-              "answeredSeconds": summary.responseTimes.json,
-              "attempts": .integer(Int64(summary.attempts)),
-              "lost": .integer(Int64(summary.losses.failedToConnect)),
-              "broken": .integer(Int64(summary.losses.interrupted)),
-              "lostOnReturn": .integer(Int64(summary.failbackLosses.failedToConnect)),
-              "brokenOnReturn": .integer(Int64(summary.failbackLosses.interrupted)),
-            ]
-          )
-        }
-          + Fault.allCases.map { fault -> (String, JSONValue) in
-            let (rounds, attempts, losses) = totals(for: fault)
-            return (
-              fault.rawValue,
-              [
-                "rounds": .integer(Int64(rounds)), "attempts": .integer(Int64(attempts)),
-                "lost": .integer(Int64(losses.failedToConnect)),
-                "broken": .integer(Int64(losses.interrupted)),
-              ]
-            )
-          }))
+    var object = JSONObject()
+    for cause in Cause.allCases {
+      let trials = trials[cause] ?? []
+      let (failover, failback) = (trials.map(\.failover).total, trials.map(\.failback).total)
+      object[cause.rawValue] = [
+        "rounds": .integer(Int64(trials.count)),
+        "announcedSeconds": Distribution(trials.map(\.timeToAnnouncement)).json,
+        "answeredSeconds": Distribution(trials.map(\.timeToResponse)).json,
+        "attempts": .integer(failover.attempts), "lost": .integer(failover.failedToConnect),
+        "broken": .integer(failover.interrupted),
+        "lostOnReturn": .integer(failback.failedToConnect),
+        "brokenOnReturn": .integer(failback.interrupted),
+      ]
+    }
+    for fault in Fault.allCases {
+      let rounds = faultTrials[fault] ?? []
+      let total = rounds.total
+      object[fault.rawValue] = [
+        "rounds": .integer(Int64(rounds.count)), "attempts": .integer(total.attempts),
+        "lost": .integer(total.failedToConnect), "broken": .integer(total.interrupted),
+      ]
+    }
+    return .object(object)
   }
 }
 

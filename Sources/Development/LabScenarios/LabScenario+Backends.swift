@@ -14,11 +14,11 @@ extension LabScenario {
   ) async throws -> [RouterResults.BackendSwitch] {
     var switches: [RouterResults.BackendSwitch] = []
     for backend in ["frr", "native"] {
-      switches.append(
-        try await timeline.step("switch backend to \(backend)") {
-          let results = try await measureBackendSwitch(to: backend, address, router)
-          return (results, .init(results.text, results.measurements))
-        })
+      try await timeline.perform("switch backend to \(backend)") {
+        let results = try await measureBackendSwitch(to: backend, address, router)
+        switches.append(results)
+        return .init(results.text, results.measurements)
+      }
     }
     return switches
   }
@@ -33,8 +33,7 @@ extension LabScenario {
         group.addTask { [clientHost] in try await load.run(clientHost, "\(address)") }
         group.addTask { try await routes.run(router, address) }
         defer { group.cancelAll() }
-        try await load.waitForResponse()
-        _ = load.takeCounts()
+        _ = try await load.takeCountsAfterResponse()
         let begin = ContinuousClock.now
         try await setBackend(backend)
         _ = try await waitForNextHops(
@@ -46,8 +45,7 @@ extension LabScenario {
           return count == session.topology.nodes.count ? nil : "\(count) nodes have connected"
         }
         let elapsed = ContinuousClock.now - begin
-        try await load.waitForResponse()
-        let (attempts, losses) = load.takeCounts()
+        let requests = try await load.takeCountsAfterResponse()
         let sessions = CapturedSessions(in: capture.frames, with: router.configuration.address)
         guard sessions.overlappingNodes.isEmpty else {
           throw ScenarioError.failed(
@@ -56,8 +54,7 @@ extension LabScenario {
         }
         return RouterResults.BackendSwitch(
           backend: backend, duration: elapsed, timeWithoutRoute: routes.longestOutage,
-          attempts: attempts,
-          losses: losses)
+          requests: requests)
       }
     }
   }

@@ -12,10 +12,9 @@ extension LabScenario {
   func failOver(
     _ address: String, from owner: String, _ summary: inout ScenarioSummary
   ) async throws {
-    let (next, elapsed) = try await timeline.step("crash \(owner)") {
+    try await timeline.perform("crash \(owner)") {
       let oldMAC = try await self.owner(of: address).macAddress
-      return try await clientHost.withARPCapture {
-        capture -> ((String, Duration), Timeline.Outcome) in
+      return try await clientHost.withARPCapture { capture in
         let wall = Self.wallTime
         let begin = ContinuousClock.now
         try await session.cluster.crash(owner)
@@ -41,20 +40,20 @@ extension LabScenario {
           text += ", announced after \(delay.secondsText)"
           measurements["firstGratuitousSeconds"] = .double(delay.roundedSeconds)
         }
-        return ((next.node, elapsed), .init(text, measurements))
+        summary.ownerAfterFailover = next.node
+        summary.failoverTime = elapsed
+        return .init(text, measurements)
       }
     }
-    summary.ownerAfterFailover = next
-    summary.failoverTime = elapsed
   }
 
   /// Powers the crashed node back on and waits until everything on it is running again.
   func restartCrashedNode(_ node: String, _ address: String) async throws {
-    try await timeline.step("restart \(node)") {
+    try await timeline.perform("restart \(node)") {
       try await powerOnAndWait(for: node)
       _ = try await clientHost.fetchUntilSuccess(address)
       let owner = try await self.owner(of: address)
-      return ((), .init("ready; \(address) is at \(owner.macAddress) (\(owner.node))"))
+      return .init("ready; \(address) is at \(owner.macAddress) (\(owner.node))")
     }
   }
 
@@ -74,10 +73,7 @@ extension LabScenario {
 
   /// Returns an ID that changes whenever a node's speaker restarts, and whether the speaker is ready.
   private func speakerInstance(on node: String) async throws -> (id: String, isReady: Bool) {
-    let pods = try await client.list(Pod.self, namespace: objects.operatorNamespace).items
-    let speaker = pods.first {
-      $0.spec?.nodeName == node && $0.metadata.labels["component"] == "speaker"
-    }
+    let speaker = try await speakerPods(on: node).first
     let runs = (speaker?.status?.containerStatuses ?? []).map { "\($0.name) \($0.restartCount)" }
     return ("\(speaker?.metadata.uid ?? "") \(runs.sorted())", speaker?.isReady ?? false)
   }
@@ -87,7 +83,7 @@ extension LabScenario {
     _ metalLB: MetalLB, _ before: ObjectSnapshot, _ address: String,
     _ summary: inout ScenarioSummary
   ) async throws {
-    let left = try await timeline.step("delete MetalLB resource") {
+    try await timeline.perform("delete MetalLB resource") {
       let begin = ContinuousClock.now
       try await client.delete(metalLB)
       let left = try await waitForCleanup(of: metalLB, before)
@@ -109,17 +105,14 @@ extension LabScenario {
       guard try await clientHost.fetch(address) == nil else {
         throw ScenarioError.failed("\(address) is still reachable")
       }
-      return (
-        left.count,
-        .init(
-          "removed after \(elapsed.secondsText); no objects or processes remain, and no host replies to ARP for \(address)",
-          [
-            "goneSeconds": .double(elapsed.roundedSeconds), "objectsLeft": 0, "processesLeft": 0,
-            "arpReplies": 0,
-          ])
-      )
+      summary.remainingObjectCount = left.count
+      return .init(
+        "removed after \(elapsed.secondsText); no objects or processes remain, and no host replies to ARP for \(address)",
+        [
+          "goneSeconds": .double(elapsed.roundedSeconds), "objectsLeft": 0, "processesLeft": 0,
+          "arpReplies": 0,
+        ])
     }
-    summary.remainingObjectCount = left
   }
 
   /// Waits until everything that was created after the MetalLB object is gone. Returns the objects that remain when the

@@ -20,36 +20,29 @@ extension LabScenario {
   /// Installs MetalLB, exposes a Service, and triggers `rounds` failovers for each cause. Then injects each of the
   /// `faults`, which do not move the address, `rounds` times.
   package func measureFailovers(
-    rounds: Int, causes: [FailoverResults.Cause] = FailoverResults.Cause.allCases,
-    faults: [FailoverResults.Fault] = FailoverResults.Fault.allCases
+    rounds: Int, causes: [FailoverResults.Cause], faults: [FailoverResults.Fault]
   ) async throws -> FailoverResults {
     let (address, owner) = try await installAndExpose()
     try await waitForSpeakers()
     var results = FailoverResults()
     for cause in causes {
       for round in 1...max(1, rounds) {
-        let trial = try await timeline.step("\(cause.rawValue) \(round) of \(rounds)") {
+        try await timeline.perform("\(cause.rawValue) \(round) of \(rounds)") {
           let trial = try await self.runFailoverTrial(cause, address, owner)
-          return (
-            trial,
-            .init(
-              "announced after \(trial.timeToAnnouncement.millisecondsText), response after \(trial.timeToResponse.millisecondsText)\nfailover: \(trial.losses.text(outOf: trial.attempts))\nfailback: \(trial.failbackLosses.text)"
-            )
+          results.trials[cause, default: []].append(trial)
+          return .init(
+            "announced after \(trial.timeToAnnouncement.millisecondsText), response after \(trial.timeToResponse.millisecondsText)\nfailover: \(trial.failover.text)\nfailback: \(trial.failback.lossText)"
           )
         }
-        results.trials.append(trial)
       }
     }
     for fault in faults {
       for round in 1...max(1, rounds) {
-        let trial = try await timeline.step("\(fault.rawValue) \(round) of \(rounds)") {
-          let trial = try await self.runFaultTrial(fault, address, owner)
-          return (
-            trial,
-            .init("no speaker exited; \(trial.losses.text(outOf: trial.attempts))")
-          )
+        try await timeline.perform("\(fault.rawValue) \(round) of \(rounds)") {
+          let requests = try await runFaultTrial(fault, address, owner)
+          results.faultTrials[fault, default: []].append(requests)
+          return .init("no speaker exited; \(requests.text)")
         }
-        results.faultTrials.append(trial)
       }
     }
     return results
@@ -72,11 +65,8 @@ extension LabScenario {
     _ cause: FailoverResults.Cause, _ address: String, _ owner: String
   ) async throws -> FailoverResults.Trial {
     let macAddress = try await self.owner(of: address).macAddress
-    return try await clientHost.withARPCapture { capture in
-      let load = LoadGenerator()
-      return try await withThrowingTaskGroup(of: Void.self) { group in
-        group.addTask { [clientHost] in try await load.run(clientHost, address) }
-        try await load.waitForResponse()
+    let trial = try await clientHost.withARPCapture { capture in
+      try await clientHost.withLoad(on: address) { load in
         let speaker = try self.speakerProcessID(on: owner)
         let (wall, begin) = (Self.wallTime, ContinuousClock.now)
         switch cause {
@@ -91,7 +81,7 @@ extension LabScenario {
           } : wall
         try await load.waitForResponse()
         let timeToResponse = load.lastResponseTime - begin
-        var (attempts, losses) = load.takeCounts()
+        var failover = load.takeCounts()
         switch cause {
         // Until its endpoint is removed, the dead echo Pod still receives requests, regardless of which node owns the
         // address.
@@ -103,9 +93,8 @@ extension LabScenario {
           try await waitForExit(of: speaker)
         case .pause: try await Task.sleep(for: Self.pauseDuration)
         }
-        try await load.waitForResponse()
-        let late = load.takeCounts()
-        if cause != .crash { (attempts, losses) = (attempts + late.attempts, losses + late.losses) }
+        let late = try await load.takeCountsAfterResponse()
+        if cause != .crash { failover += late }
         let back = Self.wallTime
         switch cause {
         case .crash: try await powerOnAndWait(for: owner)
@@ -120,21 +109,18 @@ extension LabScenario {
         // Give the other speakers time to hand the address back to its owner before the next trial triggers another
         // failover.
         try await Task.sleep(for: .seconds(2))
-        try await load.waitForResponse()
-        let failbackLosses = load.takeCounts().losses
-        group.cancelAll()
-        let responders = try await clientHost.arpResponders(for: address)
-        guard responders == [macAddress] else {
-          throw ScenarioError.failed(
-            "expected ARP replies for \(address) only from \(macAddress), but received them from \(responders.map(\.description).sorted())"
-          )
-        }
         return FailoverResults.Trial(
-          cause: cause, timeToAnnouncement: announced - wall, timeToResponse: timeToResponse,
-          attempts: attempts,
-          losses: losses, failbackLosses: failbackLosses)
+          timeToAnnouncement: announced - wall, timeToResponse: timeToResponse, failover: failover,
+          failback: try await load.takeCountsAfterResponse())
       }
     }
+    let responders = try await clientHost.arpResponders(for: address)
+    guard responders == [macAddress] else {
+      throw ScenarioError.failed(
+        "expected ARP replies for \(address) only from \(macAddress), but received them from \(responders.map(\.description).sorted())"
+      )
+    }
+    return trial
   }
 
   /// Waits for a gratuitous ARP for the address from a MAC address that satisfies `predicate`, and returns its
@@ -191,11 +177,12 @@ extension LabScenario {
 
   /// Deletes a node's speaker Pod so that the DaemonSet replaces it. This avoids the kubelet's growing restart backoff.
   func replaceSpeaker(on node: String) async throws {
-    let pods = try await client.list(Pod.self, namespace: objects.operatorNamespace).items
-    for pod in pods
-    where pod.spec?.nodeName == node && pod.metadata.labels["component"] == "speaker" {
-      try await client.delete(pod)
-    }
+    for pod in try await speakerPods(on: node) { try await client.delete(pod) }
+  }
+
+  func speakerPods(on node: String) async throws -> [Pod] {
+    try await client.list(Pod.self, namespace: objects.operatorNamespace).items
+      .filter { $0.spec?.nodeName == node && $0.metadata.labels["component"] == "speaker" }
   }
 
   func waitForSpeakers() async throws {
@@ -210,12 +197,10 @@ extension LabScenario {
 /// A client that sends requests continuously.
 final class LoadGenerator: Sendable {
   private struct State {
-    var attempts = 0
-    var losses = FailoverResults.Losses()
+    var counts = RequestCounts()
     var lastResponseTime = ContinuousClock.now
     var lastLossTime: ContinuousClock.Instant?
-    var waiters:
-      [(after: ContinuousClock.Instant, continuation: CheckedContinuation<Void, Never>)] = []
+    var waiters: [(after: ContinuousClock.Instant, signal: AsyncStream<Void>.Continuation)] = []
     var hasEnded = false
   }
 
@@ -230,43 +215,37 @@ final class LoadGenerator: Sendable {
       let begin = ContinuousClock.now
       let outcome = (try? await host.sendRequest(address)) ?? .failedToConnect
       if Task.isCancelled { return }
-      let ready: [CheckedContinuation<Void, Never>] = state.withLock { state in
-        state.attempts += 1
+      state.withLock { state in
+        state.counts.attempts += 1
         switch outcome {
         case .succeeded:
           state.lastResponseTime = .now
-          defer { state.waiters.removeAll { $0.after <= begin } }
-          return state.waiters.filter { $0.after <= begin }.map(\.continuation)
-        case .interrupted: state.losses.interrupted += 1
-        case .failedToConnect: state.losses.failedToConnect += 1
+          for waiter in state.waiters where waiter.after <= begin { waiter.signal.finish() }
+          state.waiters.removeAll { $0.after <= begin }
+          return
+        case .interrupted: state.counts.interrupted += 1
+        case .failedToConnect: state.counts.failedToConnect += 1
         }
         state.lastLossTime = .now
-        return []
       }
-      for continuation in ready { continuation.resume() }
       if pause > .zero { try await Task.sleep(for: pause) }
     }
   }
 
   private func finish() {
-    let waiters = state.withLock { state in
+    state.withLock { state in
       state.hasEnded = true
-      defer { state.waiters = [] }
-      return state.waiters.map(\.continuation)
+      for waiter in state.waiters { waiter.signal.finish() }
     }
-    for continuation in waiters { continuation.resume() }
   }
 
   /// Waits for a response to a request that started after this call.
   func waitForResponse() async throws {
-    let now = ContinuousClock.now
-    await withCheckedContinuation { continuation in
-      let hasEnded = state.withLock { state in
-        if !state.hasEnded { state.waiters.append((now, continuation)) }
-        return state.hasEnded
-      }
-      if hasEnded { continuation.resume() }
+    let (completion, signal) = AsyncStream.makeStream(of: Void.self)
+    state.withLock { state in
+      if state.hasEnded { signal.finish() } else { state.waiters.append((.now, signal)) }
     }
+    for await _ in completion {}
     try Task.checkCancellation()
   }
 
@@ -275,10 +254,11 @@ final class LoadGenerator: Sendable {
   var lastLossTime: ContinuousClock.Instant? { state.withLock { $0.lastLossTime } }
 
   /// Returns the number of requests and losses since the last call.
-  func takeCounts() -> (attempts: Int, losses: FailoverResults.Losses) {
-    state.withLock { state in
-      defer { (state.attempts, state.losses) = (0, .init()) }
-      return (state.attempts, state.losses)
-    }
+  func takeCounts() -> RequestCounts { state.withLock { exchange(&$0.counts, with: .init()) } }
+
+  /// Waits for the next response before taking the counts, so that they cover all of an ongoing outage.
+  func takeCountsAfterResponse() async throws -> RequestCounts {
+    try await waitForResponse()
+    return takeCounts()
   }
 }

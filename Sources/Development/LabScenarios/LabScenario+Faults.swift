@@ -14,13 +14,10 @@ extension LabScenario {
 
   func runFaultTrial(
     _ fault: FailoverResults.Fault, _ address: String, _ owner: String
-  ) async throws -> FailoverResults.FaultTrial {
+  ) async throws -> RequestCounts {
     let services = try await serviceAddresses()
     var speakers = try speakerProcesses()
-    let load = LoadGenerator()
-    return try await withThrowingTaskGroup(of: Void.self) { group in
-      group.addTask { [clientHost] in try await load.run(clientHost, address) }
-      try await load.waitForResponse()
+    let requests = try await clientHost.withLoad(on: address) { load in
       _ = load.takeCounts()
       switch fault {
       case .linkDown:
@@ -36,23 +33,21 @@ extension LabScenario {
       case .lateInterface: try await addInterfaceAfterAssignment()
       }
       try await Task.sleep(for: Self.recoveryTime)
-      try await load.waitForResponse()
-      let (attempts, losses) = load.takeCounts()
-      group.cancelAll()
-      let now = try speakerProcesses()
-      for (node, process) in speakers where now[node] != process {
-        throw ScenarioError.failed("the speaker on \(node) exited")
-      }
-      for (name, before) in services {
-        let after = try await serviceAddresses()[name]
-        guard after == before else {
-          throw ScenarioError.failed(
-            "the address of Service \(name) changed from \(before) to \(after ?? "<none>")")
-        }
-      }
-      try await requireSingleARPResponder(for: address)
-      return FailoverResults.FaultTrial(fault: fault, attempts: attempts, losses: losses)
+      return try await load.takeCountsAfterResponse()
     }
+    let now = try speakerProcesses()
+    for (node, process) in speakers where now[node] != process {
+      throw ScenarioError.failed("the speaker on \(node) exited")
+    }
+    for (name, before) in services {
+      let after = try await serviceAddresses()[name]
+      guard after == before else {
+        throw ScenarioError.failed(
+          "the address of Service \(name) changed from \(before) to \(after ?? "<none>")")
+      }
+    }
+    try await requireSingleARPResponder(for: address)
+    return requests
   }
 
   // MARK: Faults

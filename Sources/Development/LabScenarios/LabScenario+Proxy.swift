@@ -7,17 +7,14 @@ internal import NetworkLab
 extension LabScenario {
   func switchProxyMode(_ address: String) async throws {
     let mode = session.proxyMode.otherMode
-    try await timeline.step("switch kube-proxy mode") {
+    try await timeline.perform("switch kube-proxy mode") {
       let begin = ContinuousClock.now
       try await session.cluster.setProxyMode(mode)
       for node in session.topology.nodes { try await waitForProxy(of: node.name, mode) }
       let elapsed = ContinuousClock.now - begin
-      return (
-        (),
-        .init(
-          "all nodes use only \(mode.rawValue) rules after \(elapsed.secondsText)",
-          ["proxyMode": .string(mode.rawValue)])
-      )
+      return .init(
+        "all nodes use only \(mode.rawValue) rules after \(elapsed.secondsText)",
+        ["proxyMode": .string(mode.rawValue)])
     }
     var summary = ScenarioSummary()
     let owner = try await verifyReachability(address, since: nil, &summary)

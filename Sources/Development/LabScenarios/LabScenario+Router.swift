@@ -18,11 +18,9 @@ extension LabScenario {
     let (address, timeToRoutes) = try await advertiseService(to: router)
     try await verifyECMP(address)
     let nodes = session.topology.nodes.map(\.name)
-    let crash = try await measureNodeLoss(nodes[0], of: address, router, by: "crash") { node in
-      try await session.cluster.crash(node)
-    } restore: { node in
-      try await session.cluster.restart(node)
-    }
+    let crash = try await measureNodeLoss(
+      nodes[0], of: address, router, by: "crash", session.cluster.crash,
+      restore: session.cluster.restart)
     let last = nodes[nodes.count - 1]
     let drain = try await measureNodeLoss(last, of: address, router, by: "drain") { node in
       try await setCordoned(node, to: true)
@@ -71,7 +69,7 @@ extension LabScenario {
 
   /// Sends requests until every node has responded.
   private func verifyECMP(_ address: IPAddress) async throws {
-    try await timeline.step("send requests over ECMP") {
+    try await timeline.perform("send requests over ECMP") {
       var responses: [String: Int] = [:]
       try await poll(for: "a response from every node", every: .zero) {
         if let response = try await clientHost.fetch("\(address)") {
@@ -81,31 +79,20 @@ extension LabScenario {
         return isComplete ? nil : "nodes that responded: \(responses.keys.sorted())"
       }
       let counts = responses.sorted { $0.key < $1.key }
-      return (
-        (),
-        .init(
-          "responses: " + counts.map { "\($0.value) from \($0.key)" }.joined(separator: ", "),
-          [
-            "answers": .object(
-              JSONObject(counts.map { ($0.key, .integer(Int64($0.value))) }))
-          ])
-      )
+      return .init(
+        "responses: " + counts.map { "\($0.value) from \($0.key)" }.joined(separator: ", "),
+        ["answers": .object(JSONObject(counts.map { ($0.key, .integer(Int64($0.value))) }))])
     }
   }
 
   /// Takes one node out of service while the client sends requests continuously.
   private func measureNodeLoss(
     _ node: String, of address: IPAddress, _ router: LabRouter, by cause: String,
-    _ leave: @escaping @Sendable (String) async throws -> Void,
-    restore: @escaping @Sendable (String) async throws -> Void
+    _ leave: (String) async throws -> Void, restore: (String) async throws -> Void
   ) async throws -> RouterResults.NodeLoss {
+    let all = session.topology.nodes.map(\.name)
     let loss = try await timeline.step("\(cause) \(node)") {
-      let load = LoadGenerator()
-      let all = session.topology.nodes.map(\.name)
-      let loss = try await withThrowingTaskGroup(of: Void.self) { group in
-        group.addTask { [clientHost] in try await load.run(clientHost, "\(address)") }
-        defer { group.cancelAll() }
-        try await load.waitForResponse()
+      let loss = try await clientHost.withLoad(on: "\(address)") { load in
         _ = load.takeCounts()
         let begin = ContinuousClock.now
         try await leave(node)
@@ -114,19 +101,16 @@ extension LabScenario {
         try await Task.sleep(for: .seconds(1))
         try await load.waitForResponse()
         let lastLoss = load.lastLossTime.map { max(.zero, $0 - begin) } ?? .zero
-        let (attempts, losses) = load.takeCounts()
         return RouterResults.NodeLoss(
-          timeToWithdrawal: gone - begin, attempts: attempts, losses: losses, lossDuration: lastLoss
-        )
+          timeToWithdrawal: gone - begin, requests: load.takeCounts(), lossDuration: lastLoss)
       }
       return (loss, .init(loss.text, loss.measurements))
     }
-    try await timeline.step("restore \(node)") {
+    try await timeline.perform("restore \(node)") {
       let begin = ContinuousClock.now
       try await restore(node)
-      let back = try await waitForNextHops(
-        of: address, router, nodes: session.topology.nodes.map(\.name))
-      return ((), .init("next hop restored after \((back - begin).secondsText)"))
+      let back = try await waitForNextHops(of: address, router, nodes: all)
+      return .init("next hop restored after \((back - begin).secondsText)")
     }
     return loss
   }
@@ -157,12 +141,10 @@ extension LabScenario {
 
   /// Waits until the router has removed the route after MetalLB was uninstalled.
   func verifyRouteWithdrawn(_ address: IPAddress, _ router: LabRouter) async throws {
-    try await timeline.step("check the router") {
+    try await timeline.perform("check the router") {
       let begin = ContinuousClock.now
       let gone = try await waitForNextHops(of: address, router, nodes: [])
-      return (
-        (), .init("the route to \(address) was withdrawn after \((gone - begin).secondsText)")
-      )
+      return .init("the route to \(address) was withdrawn after \((gone - begin).secondsText)")
     }
   }
 }

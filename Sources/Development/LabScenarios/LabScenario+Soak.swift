@@ -37,13 +37,9 @@ extension LabScenario {
       }
       group.addTask { try await churn.run() }
       defer { group.cancelAll() }
-      func counts() async throws -> SoakResults.RequestCounts {
-        var sum = SoakResults.RequestCounts()
-        for (load, _) in loads {
-          try await load.waitForResponse()
-          let (attempts, losses) = load.takeCounts()
-          sum += SoakResults.RequestCounts(attempts: attempts, losses: losses)
-        }
+      func counts() async throws -> RequestCounts {
+        var sum = RequestCounts()
+        for (load, _) in loads { sum += try await load.takeCountsAfterResponse() }
         return sum
       }
       results.samples.append(ProcessUsage.measure(in: session))
@@ -69,11 +65,8 @@ extension LabScenario {
         let quiet = try await counts()
         results.requestsBetweenDisruptions += quiet
         round += 1
-        try await timeline.step("\(round): \(cause.title)") {
-          (
-            (),
-            .init("during: \(disrupted.text)\nafter: \(quiet.text)\n" + Self.text(of: sample))
-          )
+        try await timeline.perform("\(round): \(cause.title)") {
+          .init("during: \(disrupted.text)\nafter: \(quiet.text)\n" + Self.text(of: sample))
         }
       }
       (results.createdServiceCount, results.unassignedServiceCount) = churn.counts

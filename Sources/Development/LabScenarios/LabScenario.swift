@@ -32,7 +32,7 @@ package struct LabScenario: Sendable {
   package init(
     session: LabSession, timeline: Timeline, manifest: String,
     settingSwitches: Set<SettingSwitch> = []
-  ) throws {
+  ) {
     self.settingSwitches = settingSwitches
     self.session = session
     self.timeline = timeline
@@ -77,15 +77,15 @@ package struct LabScenario: Sendable {
   // MARK: Installation
 
   func waitForNodes() async throws {
-    try await timeline.step("wait for the nodes") {
+    try await timeline.perform("wait for the nodes") {
       try await session.waitUntilReady()
       let names = session.topology.nodes.map { "\($0.name) \($0.address.address)" }
-      return ((), .init("ready: \(names.joined(separator: ", "))"))
+      return .init("ready: \(names.joined(separator: ", "))")
     }
   }
 
   func installOperator() async throws {
-    try await timeline.step("install the operator") {
+    try await timeline.perform("install the operator") {
       let documents = try JSONValue.documents(yaml: manifest)
       var deployments: [String] = []
       for document in documents {
@@ -107,10 +107,8 @@ package struct LabScenario: Sendable {
       }
       let measurements: JSONObject = ["documents": .integer(Int64(documents.count))]
       let names = deployments.joined(separator: ", ")
-      return (
-        (),
-        .init("\(documents.count) objects applied; available Deployments: \(names)", measurements)
-      )
+      return .init(
+        "\(documents.count) objects applied; available Deployments: \(names)", measurements)
     }
   }
 
@@ -153,7 +151,7 @@ package struct LabScenario: Sendable {
   }
 
   func createMetalLB(_ summary: inout ScenarioSummary) async throws -> MetalLB {
-    let (created, elapsed) = try await timeline.step("create MetalLB resource") {
+    try await timeline.step("create MetalLB resource") {
       let begin = ContinuousClock.now
       let created = try await create(objects.metalLB)
       let (_, observedAt) = try await client.wait(
@@ -165,21 +163,20 @@ package struct LabScenario: Sendable {
       let pods = try await client.list(Pod.self, namespace: created.metadata.namespace).items
       let names = pods.map { "\($0.metadata.name) on \($0.spec?.nodeName ?? "?")" }.sorted()
       let elapsed = observedAt - begin
+      summary.timeToAvailable = elapsed
       return (
-        (created, elapsed),
+        created,
         .init(
           "Available after \(elapsed.secondsText)\n\(names.joined(separator: "\n"))",
           ["availableSeconds": .double(elapsed.roundedSeconds)])
       )
     }
-    summary.timeToAvailable = elapsed
-    return created
   }
 
   // MARK: Configuration and use
 
   func addPool() async throws {
-    try await timeline.step("create an AddressPool") {
+    try await timeline.perform("create an AddressPool") {
       let pool = try await create(objects.addressPool)
       try await client.wait(
         for: AddressPool.self, pool.metadata.name, namespace: pool.metadata.namespace,
@@ -187,26 +184,26 @@ package struct LabScenario: Sendable {
       ) {
         $0?.status?.conditions?.contains { $0.type == "Accepted" && $0.status == .true } == true
       }
-      return ((), .init("pool \(pool.metadata.name) accepted: \(objects.addresses) (layer 2)"))
+      return .init("pool \(pool.metadata.name) accepted: \(objects.addresses) (layer 2)")
     }
   }
 
   func deployEchoServer() async throws {
-    try await timeline.step("deploy the echo server") {
+    try await timeline.perform("deploy the echo server") {
       _ = try await client.create(objects.userNamespace)
       let deployment = try await client.create(objects.deployment)
       try await client.wait(
         for: Deployment.self, deployment.metadata.name, namespace: ScenarioObjects.namespace,
         until: "become available"
       ) { $0?.status?.availableReplicas == objects.replicas }
-      return ((), .init("\(objects.replicas) Pods are ready"))
+      return .init("\(objects.replicas) Pods are ready")
     }
   }
 
   func exposeService(
     _ summary: inout ScenarioSummary
   ) async throws -> (address: String, assigned: ContinuousClock.Instant) {
-    let (address, begin, assigned) = try await timeline.step("create a Service") {
+    try await timeline.step("create a Service") {
       let begin = ContinuousClock.now
       let service = try await client.create(objects.service)
       let (ip, observedAt) = try await client.waitForAddress(of: service)
@@ -215,16 +212,15 @@ package struct LabScenario: Sendable {
       }
       let address = ip.description
       let elapsed = observedAt - begin
+      summary.address = address
+      summary.timeToAddress = elapsed
       return (
-        (address, begin, observedAt),
+        (address, observedAt),
         .init(
           "\(address) assigned after \(elapsed.secondsText)",
           ["address": .string(address), "addressSeconds": .double(elapsed.roundedSeconds)])
       )
     }
-    summary.address = address
-    summary.timeToAddress = assigned - begin
-    return (address, assigned)
   }
 
   /// Sends a request, checks that only one node replies to ARP for the address, and returns that node.
@@ -233,8 +229,8 @@ package struct LabScenario: Sendable {
   func verifyReachability(
     _ address: String, since assigned: ContinuousClock.Instant?, _ summary: inout ScenarioSummary
   ) async throws -> String {
-    let (owner, elapsed) = try await timeline.step("send a request") {
-      try await clientHost.withARPCapture { capture -> ((String, Duration), Timeline.Outcome) in
+    try await timeline.step("send a request") {
+      try await clientHost.withARPCapture { capture in
         let begin = ContinuousClock.now
         let (response, observedAt, _) = try await clientHost.fetchUntilSuccess(address)
         let owner = try await self.owner(of: address)
@@ -255,12 +251,11 @@ package struct LabScenario: Sendable {
             "expected ARP replies for \(address) only from \(owner.macAddress), but received \(responders.count): "
               + responders.map(\.description).sorted().joined(separator: ", "))
         }
-        return ((owner.node, elapsed), .init(text + ", no other host replied", measurements))
+        summary.ownerBeforeFailover = owner.node
+        summary.timeToReachable = elapsed
+        return (owner.node, .init(text + ", no other host replied", measurements))
       }
     }
-    summary.ownerBeforeFailover = owner
-    summary.timeToReachable = elapsed
-    return owner
   }
 
   func owner(of address: String) async throws -> (node: String, macAddress: MACAddress) {

@@ -31,9 +31,7 @@ package struct LabSession: Sendable {
 
     package init(cluster: KubernetesCluster.Settings) { self.cluster = cluster }
   }
-}
 
-extension LabSession {
   /// Returns the reason why this machine cannot run a cluster or a scenario, or nil if it can.
   package static func unmetRequirement(
     router: RouterSoftware? = nil, hasFRR: Bool = false

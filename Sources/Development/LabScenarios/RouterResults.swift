@@ -6,23 +6,21 @@ package struct RouterResults: Sendable, Hashable {
   package struct NodeLoss: Sendable, Hashable {
     /// The time from the failure until the router removed the next hop.
     package var timeToWithdrawal: Duration
-    /// The number of requests that the client started during the measurement.
-    package var attempts: Int
-    package var losses: FailoverResults.Losses
+    /// The requests that the client started during the measurement.
+    var requests: RequestCounts
     /// The time from the failure until the last failed request, or zero if none failed.
     package var lossDuration: Duration
 
     var text: String {
-      "next hop removed after \(timeToWithdrawal.secondsText); \(losses.text(outOf: attempts))"
+      "next hop removed after \(timeToWithdrawal.secondsText); \(requests.text)"
         + (lossDuration == .zero ? "" : "; last failure after \(lossDuration.secondsText)")
     }
 
     var measurements: JSONObject {
       [
         "routedSeconds": .double(timeToWithdrawal.roundedSeconds),
-        "fetches": .integer(Int64(attempts)),
-        "lost": .integer(Int64(losses.failedToConnect)),
-        "broken": .integer(Int64(losses.interrupted)),
+        "fetches": .integer(requests.attempts), "lost": .integer(requests.failedToConnect),
+        "broken": .integer(requests.interrupted),
         "lostSeconds": .double(lossDuration.roundedSeconds),
       ]
     }
@@ -35,12 +33,10 @@ package struct RouterResults: Sendable, Hashable {
     package var duration: Duration
     /// The longest period during which the router had no route at all.
     package var timeWithoutRoute: Duration
-    package var attempts: Int
-    package var losses: FailoverResults.Losses
+    var requests: RequestCounts
 
     var text: String {
-      "completed after \(duration.secondsText) with no overlapping sessions; "
-        + losses.text(outOf: attempts)
+      "completed after \(duration.secondsText) with no overlapping sessions; \(requests.text)"
         + (timeWithoutRoute == .zero
           ? "" : "; the router had no route for \(timeWithoutRoute.secondsText)")
     }
@@ -49,8 +45,8 @@ package struct RouterResults: Sendable, Hashable {
       [
         "backend": .string(backend), "seconds": .double(duration.roundedSeconds),
         "withoutRouteSeconds": .double(timeWithoutRoute.roundedSeconds),
-        "fetches": .integer(Int64(attempts)), "lost": .integer(Int64(losses.failedToConnect)),
-        "broken": .integer(Int64(losses.interrupted)),
+        "fetches": .integer(requests.attempts), "lost": .integer(requests.failedToConnect),
+        "broken": .integer(requests.interrupted),
       ]
     }
   }

@@ -26,13 +26,8 @@ package struct ScenarioSummary: Sendable, Hashable {
   package var text: String {
     func text(_ duration: Duration?) -> String { duration?.secondsText ?? "-" }
     let routed = router.map {
-      [
-        ("BGP node crash", $0.crash.losses.text(outOf: $0.crash.attempts)),
-        ("BGP node drain", $0.drain.losses.text(outOf: $0.drain.attempts)),
-      ]
-        + $0.backendSwitches.map {
-          ("Switch to \($0.backend) backend", $0.losses.text(outOf: $0.attempts))
-        }
+      [("BGP node crash", $0.crash.requests.text), ("BGP node drain", $0.drain.requests.text)]
+        + $0.backendSwitches.map { ("Switch to \($0.backend) backend", $0.requests.text) }
     }
     return TimelineText.table(
       [

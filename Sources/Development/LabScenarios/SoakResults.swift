@@ -21,25 +21,6 @@ package struct SoakResults: Sendable, Hashable {
     }
   }
 
-  struct RequestCounts: Sendable, Hashable {
-    var attempts = 0
-    var losses = FailoverResults.Losses()
-
-    static func += (left: inout RequestCounts, right: RequestCounts) {
-      left.attempts += right.attempts
-      left.losses = left.losses + right.losses
-    }
-
-    var text: String { losses.text(outOf: attempts) }
-
-    var json: JSONValue {
-      [
-        "attempts": .integer(Int64(attempts)), "lost": .integer(Int64(losses.failedToConnect)),
-        "broken": .integer(Int64(losses.interrupted)),
-      ]
-    }
-  }
-
   /// The values of one process metric early in the run and at the end. The early value skips the first sixth of the
   /// run, during which caches fill up.
   struct Trend: Sendable, Hashable {
@@ -129,8 +110,8 @@ package struct SoakResults: Sendable, Hashable {
         failures.append(.threadGrowth(process: name))
       }
     }
-    if requestsBetweenDisruptions.losses.failedToConnect > 0 {
-      failures.append(.failedRequests(count: requestsBetweenDisruptions.losses.failedToConnect))
+    if requestsBetweenDisruptions.failedToConnect > 0 {
+      failures.append(.failedRequests(count: Int(requestsBetweenDisruptions.failedToConnect)))
     }
     if unassignedServiceCount > 0 {
       failures.append(.unassignedServices(count: unassignedServiceCount))

@@ -53,7 +53,7 @@ package final class Timeline: Sendable {
   /// Performs one step and prints it. Errors are printed and rethrown.
   @discardableResult
   package func step<Value: Sendable>(
-    _ title: String, _ body: @escaping @Sendable () async throws -> (Value, Outcome)
+    _ title: String, _ body: () async throws -> (Value, Outcome)
   ) async throws -> Value {
     printHeaderIfNeeded()
     let begin = ContinuousClock.now
@@ -68,23 +68,29 @@ package final class Timeline: Sendable {
     }
   }
 
+  /// Performs a step that does not return a value.
+  func perform(_ title: String, _ body: () async throws -> Outcome) async throws {
+    try await step(title) { ((), try await body()) }
+  }
+
   /// Runs `body` while showing a progress line with the elapsed time.
   private func withProgress<Value: Sendable>(
-    _ title: String, since begin: ContinuousClock.Instant,
-    _ body: @escaping @Sendable () async throws -> Value
+    _ title: String, since begin: ContinuousClock.Instant, _ body: () async throws -> Value
   ) async throws -> Value {
     guard style.isTerminal else { return try await body() }
-    let showProgress: BackgroundTask = {
-      while !Task.isCancelled {
-        let now = ContinuousClock.now
-        self.write(
-          self.style.progressLine(
-            TimelineText.line(at: now - self.start, duration: now - begin, title, "…")))
-        try? await Task.sleep(for: .milliseconds(100))
-      }
-    }
     defer { write(style.clearLineSequence) }
-    return try await withBackgroundTasks([showProgress], body)
+    return try await withThrowingTaskGroup(of: Void.self) { group in
+      group.addTask { [self] in
+        while !Task.isCancelled {
+          let now = ContinuousClock.now
+          let line = TimelineText.line(at: now - start, duration: now - begin, title, "…")
+          write(style.progressLine(line))
+          try? await Task.sleep(for: .milliseconds(100))
+        }
+      }
+      defer { group.cancelAll() }
+      return try await body()
+    }
   }
 
   private func printHeaderIfNeeded() {
@@ -132,11 +138,7 @@ extension Duration? {
 enum TimelineText {
   static let titleWidth = 26
 
-  static var header: String {
-    pad("ELAPSED", toWidth: 9, alignRight: true) + pad("DURATION", toWidth: 10, alignRight: true)
-      + "  "
-      + pad("STEP", toWidth: titleWidth) + "RESULT"
-  }
+  static let header = "  ELAPSED  DURATION  " + pad("STEP", toWidth: titleWidth) + "RESULT"
 
   static func line(
     at end: Duration, duration: Duration, _ title: String, _ result: String

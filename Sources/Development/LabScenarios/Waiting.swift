@@ -114,10 +114,7 @@ extension Duration {
   static let stepTimeout = Duration.seconds(300)
 
   /// The duration in fractional seconds.
-  package var inSeconds: Double {
-    let (seconds, attoseconds) = components
-    return Double(seconds) + Double(attoseconds) / 1e18
-  }
+  package var inSeconds: Double { self / .seconds(1) }
 
   /// The duration in seconds with two decimal places, such as `0.07 s` or `12.30 s`.
   package var secondsText: String {

@@ -147,11 +147,7 @@ package struct LinkEnd: Sendable, Hashable {
   /// Waits for carrier. If links change often, the kernel can take up to a second to notify bridges and sockets of the
   /// carrier, and frames sent before then are lost.
   func waitForCarrier() async throws {
-    while true {
-      let line = try await CommandRunner.run([
-        "ip", "-n", namespace.name, "-o", "link", "show", "dev", interface,
-      ])
-      if line.contains("state UP") { return }
+    while try await !namespace.linkDescription(of: interface).contains("state UP") {
       try await Task.sleep(for: .milliseconds(5))
     }
   }

@@ -3,10 +3,6 @@ private import Glibc
 /// The few file operations that labs need, with errors that name the path.
 package enum LabFiles {
   package static func read(_ path: String) throws(LabError) -> String {
-    String(decoding: try readBytes(path), as: UTF8.self)
-  }
-
-  package static func readBytes(_ path: String) throws(LabError) -> [UInt8] {
     let descriptor = open(path, O_RDONLY | O_CLOEXEC)
     guard descriptor >= 0 else { throw errnoError(path: path, operation: "open") }
     defer { close(descriptor) }
@@ -16,47 +12,40 @@ package enum LabFiles {
       let count = Glibc.read(descriptor, &buffer, buffer.count)
       if count < 0 && errno == EINTR { continue }
       guard count >= 0 else { throw errnoError(path: path, operation: "read") }
-      if count == 0 { return content }
+      if count == 0 { return String(decoding: content, as: UTF8.self) }
       content.append(contentsOf: buffer[..<count])
     }
   }
 
-  /// Creates or replaces a file with exactly the given mode, whatever the umask.
-  package static func write(_ content: [UInt8], to path: String, mode: UInt32 = 0o644)
-    throws(LabError)
-  {
-    try write(content, to: path, flags: O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode: mode)
-    guard chmod(path, mode) == 0 else {
-      throw errnoError(path: path, operation: "change the mode of")
-    }
+  /// Returns the last five lines of a log file, or an empty string if the file cannot be read.
+  package static func lastLines(of path: String) -> String {
+    ((try? read(path)) ?? "").split(separator: "\n").suffix(5).joined(separator: "\n")
   }
 
-  package static func write(_ content: String, to path: String, mode: UInt32 = 0o644)
-    throws(LabError)
+  /// Creates or replaces a file with exactly the given mode, regardless of the umask.
+  package static func write(_ text: String, to path: String, mode: UInt32 = 0o644) throws(LabError)
   {
-    try write(Array(content.utf8), to: path, mode: mode)
+    try write(text, to: path, flags: O_TRUNC, mode: mode)
+    try changeMode(path, mode)
   }
 
   /// Appends to a file, creating it if it does not exist.
-  package static func append(_ content: String, to path: String) throws(LabError) {
-    try write(
-      Array(content.utf8), to: path, flags: O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, mode: 0o644)
+  package static func append(_ text: String, to path: String) throws(LabError) {
+    try write(text, to: path, flags: O_APPEND, mode: 0o644)
   }
 
-  private static func write(_ content: [UInt8], to path: String, flags: Int32, mode: UInt32)
+  private static func write(_ text: String, to path: String, flags: Int32, mode: UInt32)
     throws(LabError)
   {
-    let descriptor = open(path, flags, mode)
+    let descriptor = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | flags, mode)
     guard descriptor >= 0 else { throw errnoError(path: path, operation: "open") }
     defer { close(descriptor) }
-    var offset = 0
-    while offset < content.count {
-      let count = content[offset...].withUnsafeBytes { bytes in
-        Glibc.write(descriptor, bytes.baseAddress, bytes.count)
-      }
+    var rest = ArraySlice(text.utf8)
+    while !rest.isEmpty {
+      let count = rest.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
       if count < 0 && errno == EINTR { continue }
       guard count > 0 else { throw errnoError(path: path, operation: "write") }
-      offset += count
+      rest = rest.dropFirst(count)
     }
   }
 

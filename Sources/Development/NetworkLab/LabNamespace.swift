@@ -61,10 +61,13 @@ package struct LabNamespace: Sendable, Hashable, CustomStringConvertible {
     try await run(["sh", "-c", "printf %s \"$1\" > \"$2\"", "sh", value, file])
   }
 
+  /// Returns the line that `ip -o link show` prints for an interface.
+  func linkDescription(of interface: String) async throws -> String {
+    try await CommandRunner.run(["ip", "-n", name, "-o", "link", "show", "dev", interface])
+  }
+
   package func macAddress(of interface: String) async throws -> MACAddress {
-    let output = try await CommandRunner.run([
-      "ip", "-n", name, "-o", "link", "show", "dev", interface,
-    ])
+    let output = try await linkDescription(of: interface)
     guard let address = MACAddress(after: "link/ether", in: output) else {
       throw LabError.invalidName(interface)
     }

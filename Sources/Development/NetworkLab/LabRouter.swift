@@ -37,9 +37,7 @@ package struct LabRouter: Sendable {
     let status = try await command.run()
     try Task.checkCancellation()
     throw LabError.commandFailed(
-      command: software.title, status: "\(status)",
-      message: ((try? LabFiles.read(logPath)) ?? "").split(separator: "\n").suffix(5)
-        .joined(separator: "\n"))
+      command: software.title, status: "\(status)", message: LabFiles.lastLines(of: logPath))
   }
 
   /// Waits until the router is running, and returns the command prefix that enters its namespaces, for use with

@@ -70,7 +70,6 @@ package struct Sandbox: Sendable, Hashable {
 
   /// Quotes arbitrary text as a single word for a POSIX shell.
   package static func quoted(_ text: String) -> String {
-    "'" + text.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "'\\''")
-      + "'"
+    "'\(text.replacing("'", with: #"'\''"#))'"
   }
 }

@@ -127,7 +127,7 @@ struct LabOptions: ParsableArguments {
       ).manifest()
     return try await withLabSession(options) { session in
       do {
-        let scenario = try LabScenario(
+        let scenario = LabScenario(
           session: session, timeline: timeline, manifest: manifest, settingSwitches: changes)
         return try await body(scenario, session)
       } catch {

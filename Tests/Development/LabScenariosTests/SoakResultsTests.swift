@@ -56,7 +56,7 @@ struct SoakResultsTests {
   @Test func `Processes that exited, failed requests and Services without an address are reported`()
   {
     var results = results { minute in [usage("/controller", minute < 30 ? 1 : 2)] }
-    results.requestsBetweenDisruptions.losses.failedToConnect = 2
+    results.requestsBetweenDisruptions.failedToConnect = 2
     results.unassignedServiceCount = 1
     #expect(
       results.failures == [
