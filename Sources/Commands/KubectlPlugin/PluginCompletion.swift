@@ -131,10 +131,10 @@ struct PluginCompletion {
         return await fetchNames(of: Node.resource).map { $0.prefixed("node/") }
       }
       if let slash = partialWord.firstIndex(of: "/") {
-        let place = String(partialWord[..<slash])
-        let isKind = ["svc", "service"].contains(place)
-        return await fetchNames(of: Service.resource, in: isKind ? namespace : place)
-          .map { $0.prefixed("\(place)/") }
+        let qualifier = String(partialWord[..<slash])
+        let isKind = ["svc", "service"].contains(qualifier)
+        return await fetchNames(of: Service.resource, in: isKind ? namespace : qualifier)
+          .map { $0.prefixed("\(qualifier)/") }
       }
       return await fetchNames(of: Service.resource, in: namespace) + [
         Candidate(word: "pool/", description: "Show the usage of a pool"),

@@ -73,10 +73,10 @@ package struct ClusterPKI: Sendable {
   private func issueCertificate(
     _ template: CertificateTemplate, name: String
   ) throws -> (certificate: String, key: String) {
-    let own = try PrivateKey.generateP256()
-    let certificate = try template.issue(for: own, issuer: caCertificate, issuerKey: caKey)
+    let key = try PrivateKey.generateP256()
+    let certificate = try template.issue(for: key, issuer: caCertificate, issuerKey: caKey)
     try LabFiles.write(certificate.pem, to: "\(directory)/\(name).crt")
-    try LabFiles.write(own.pem, to: "\(directory)/\(name).key", mode: 0o600)
-    return (certificate.pem, own.pem)
+    try LabFiles.write(key.pem, to: "\(directory)/\(name).key", mode: 0o600)
+    return (certificate.pem, key.pem)
   }
 }

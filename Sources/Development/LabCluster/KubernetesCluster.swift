@@ -40,7 +40,7 @@ package final class KubernetesCluster: Sendable {
     let topology = network.topology
     let directory = try await NodeDisk.make(for: lab, nodes: topology.nodes.count)
     let address = topology.controlPlane.address
-    guard let services = topology.serviceNetwork.first.advanced(by: 1) else {
+    guard let apiServiceIP = topology.serviceNetwork.first.advanced(by: 1) else {
       throw LabError.invalidName("\(topology.serviceNetwork)")
     }
 
@@ -54,7 +54,7 @@ package final class KubernetesCluster: Sendable {
 
     let pki = try ClusterPKI(
       directory: "\(directory)/pki", server: "https://\(address):6443",
-      addresses: [address, services])
+      addresses: [address, apiServiceIP])
     kubeconfig = try pki.addAccount("admin", user: "admin", group: "system:masters")
     try pki.addAccount("manager", user: "system:kube-controller-manager")
     try pki.addAccount("scheduler", user: "system:kube-scheduler")

@@ -47,8 +47,8 @@ extension BinaryMemoryUsage.Usage {
       let words = line?.split(whereSeparator: \.isWhitespace) ?? []
       return words.count > 1 ? Int(words[1]).map { $0 * 1024 } : nil
     }
-    guard let resident = bytes("VmRSS"), let own = bytes("RssAnon") else { return nil }
-    self.init(residentBytes: resident, privateBytes: own)
+    guard let resident = bytes("VmRSS"), let anonymous = bytes("RssAnon") else { return nil }
+    self.init(residentBytes: resident, privateBytes: anonymous)
   }
 }
 

@@ -93,10 +93,10 @@ package struct RouterConfiguration: Sendable, Hashable {
         "  merge paths yes limit \(Self.maximumNextHops);",
         "}",
       ]
-      let own = networks.filter { $0.family == family }
-      if !own.isEmpty {
+      let prefixes = networks.filter { $0.family == family }
+      if !prefixes.isEmpty {
         lines += ["protocol static {", "  \(family.keyword);"]
-        lines += own.map { "  route \($0) blackhole;" }
+        lines += prefixes.map { "  route \($0) blackhole;" }
         lines.append("}")
       }
     }
@@ -108,8 +108,8 @@ package struct RouterConfiguration: Sendable, Hashable {
     ]
     if usesBFD { lines.append("  bfd on;") }
     for family in AddressFamily.allCases {
-      let own = networks.filter { $0.family == family }.map(\.description)
-      let export = own.isEmpty ? "none" : "where net ~ [ \(own.joined(separator: ", ")) ]"
+      let prefixes = networks.filter { $0.family == family }.map(\.description)
+      let export = prefixes.isEmpty ? "none" : "where net ~ [ \(prefixes.joined(separator: ", ")) ]"
       lines.append("  \(family.keyword) { import all; export \(export); };")
     }
     lines.append("}")

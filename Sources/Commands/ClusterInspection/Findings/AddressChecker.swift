@@ -70,8 +70,8 @@ package struct AddressChecker: Sendable {
     let status = cluster.sources.ipAddressPools.first { $0.metadata.name == assignment.pool }?
       .status
     return !assignment.addresses.allSatisfy { address in
-      let left = address.family == .ipv4 ? status?.availableIPv4 : status?.availableIPv6
-      return left ?? 0 > 0
+      let available = address.family == .ipv4 ? status?.availableIPv4 : status?.availableIPv6
+      return available ?? 0 > 0
     }
   }
 
@@ -245,9 +245,9 @@ package struct AddressChecker: Sendable {
       return [commands.createPoolAdvice(in: cluster.location.namespace)]
     }
     let annotation = ServiceAnnotations(service.metadata).request
-    let place =
+    let field =
       annotation?.key ?? (service.spec?.loadBalancerIP == nil ? nil : "spec.loadBalancerIP")
-    let step = place.map { "change the address request in \($0)" } ?? "correct the Service"
+    let step = field.map { "change the address request in \($0)" } ?? "correct the Service"
     return [.nextStep(step, command: commands.edit(service: service.namespacedName))]
   }
 }

@@ -20,8 +20,8 @@ extension ClusterSnapshot {
       Self.documentationBlocks.contains { $0.contains(address) }
     }
     guard isReserved(range.first) else { return false }
-    let own = nodeAddresses
-    return !own.isEmpty && !own.contains(where: isReserved)
+    let addresses = nodeAddresses
+    return !addresses.isEmpty && !addresses.contains(where: isReserved)
   }
 
   /// Returns whether the address belongs to a node or a Pod. kube-proxy translates connections from such an address

@@ -11,13 +11,13 @@ extension ProblemDetector {
     let statuses = Dictionary(grouping: cluster.layer2Statuses.items) { $0.service }
     let unlabeled = NamespacedName(name: "")
     for (service, statuses) in statuses.sorted(by: { $0.key ?? unlabeled < $1.key ?? unlabeled }) {
-      let lasting = statuses.filter { status in
+      let settled = statuses.filter { status in
         status.metadata.creationTimestamp.map {
           cluster.now.duration(since: $0) > ServiceChecker.convergenceTime
         } ?? true
       }
-      let nodes = Set(lasting.effective.compactMap(\.node)).sorted()
-      if lasting.effective.hasConflictingOwners, let service {
+      let nodes = Set(settled.effective.compactMap(\.node)).sorted()
+      if settled.effective.hasConflictingOwners, let service {
         problems.append(
           Problem(
             .failed, .twoOwners, "service \(service)",

@@ -8,7 +8,7 @@ extension ProblemDetector {
     let isPartial = cluster.components?.missingComponents.isEmpty == false
     return cluster.unavailableWebhooks.filter { $0.deployment != nil || !isPartial }.map {
       webhook in
-      let place = webhook.service.namespace
+      let webhookNamespace = webhook.service.namespace
       let isRejecting = !webhook.rejectedKinds.isEmpty
       let consequence =
         isRejecting
@@ -17,15 +17,16 @@ extension ProblemDetector {
       let cause: String
       let advice: Advice
       if let name = webhook.deployment {
-        let isIdle = webhook.replicas == 0
+        let isScaledToZero = webhook.replicas == 0
         cause =
-          isIdle
+          isScaledToZero
           ? "webhook Deployment \(name) is scaled to 0 replicas"
           : "webhook Deployment \(name) has no ready Pods"
         advice = .command(
           commands.kubectl(
-            isIdle ? "scale deployment \(name) --replicas=1" : "describe deployment \(name)",
-            in: place), repairs: isIdle, otherwise: "inspect the Deployment")
+            isScaledToZero
+              ? "scale deployment \(name) --replicas=1" : "describe deployment \(name)",
+            in: webhookNamespace), repairs: isScaledToZero, otherwise: "inspect the Deployment")
       } else {
         cause = "webhook Service \(webhook.service) has no ready endpoints"
         advice = Self.reinstallAdvice

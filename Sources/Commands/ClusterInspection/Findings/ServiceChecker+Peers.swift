@@ -120,12 +120,12 @@ extension ServiceChecker {
       return Check(.peer, .unknown, .sessionUnknown, unknownSessionReason)
     }
     // Prefer an error that a speaker reported directly, because it is the most precise.
-    let worst = sessions.first { $0.reportedState?.error != nil } ?? sessions.first
+    let failing = sessions.first { $0.reportedState?.error != nil } ?? sessions.first
     return Check(
       .peer, .failed, .sessionDown,
-      "session not established: \(worst?.lastError ?? worst?.reportedState?.state.rawValue ?? "down")",
+      "session not established: \(failing?.lastError ?? failing?.reportedState?.state.rawValue ?? "down")",
       advice: [
-        worst?.nextStep.map { .nextStep($0) } ?? commands.inspectAdvice(peer: peer.name)
+        failing?.nextStep.map { .nextStep($0) } ?? commands.inspectAdvice(peer: peer.name)
       ],
       headline: "no BGP session with \(peer.name) is established")
   }
@@ -134,12 +134,12 @@ extension ServiceChecker {
   /// there are no such objects.
   private func nodesReportingRoutes(to peer: ConfiguredPeer) -> Set<String>? {
     cluster.bgpStatuses.value.map { statuses in
-      let own = statuses.filter { status in
+      let matching = statuses.filter { status in
         status.status?.serviceName == service.name.name
           && status.status?.serviceNamespace == service.name.namespace
           && status.status?.peers?.contains(peer.name) == true
       }
-      return Set(own.compactMap { $0.status?.node })
+      return Set(matching.compactMap { $0.status?.node })
     }
   }
 

@@ -91,8 +91,8 @@ extension ServiceChecker {
     let candidates = containerPorts.filter { ($0.protocol ?? .tcp) == port.effectiveProtocol }
     var value: JSONValue?
     if case .string(let name)? = port.targetPort {
-      let near = name.closestMatches(among: candidates.compactMap(\.name))
-      if near.count == 1 { value = .string(near[0]) }
+      let similar = name.closestMatches(among: candidates.compactMap(\.name))
+      if similar.count == 1 { value = .string(similar[0]) }
     }
     let numbers = Set(candidates.map(\.containerPort))
     if value == nil, let number = numbers.first, numbers.count == 1 {

@@ -144,18 +144,20 @@ extension ServiceChecker {
   ) -> Check {
     // Without gossip, a probing speaker cannot map a MAC address to a node, so use the addresses that the owner
     // reported.
-    let own = (reportedState(of: owners)?.links ?? []).map(\.hardwareAddress)
+    let ownerMACs = (reportedState(of: owners)?.links ?? []).map(\.hardwareAddress)
     let results = probingNodes.sorted { $0.key < $1.key }.flatMap { probingNode, response in
       (response.answer ?? []).filter { $0.address == address.description }.map { neighbor in
         var neighbor = neighbor
-        if let from = neighbor.from, own.contains(from) { neighbor.node = owners.nodes.first?.name }
+        if let from = neighbor.from, ownerMACs.contains(from) {
+          neighbor.node = owners.nodes.first?.name
+        }
         return (probingNode: probingNode, neighbor: neighbor)
       }
     }
     let replies = results.filter { $0.neighbor.from != nil }
     let conflict = owners.conflict(for: address)
     // If any node's MAC address is known, assume that a reply from an unknown MAC address comes from another host.
-    let canIdentifyNodes = !own.isEmpty || replies.contains { $0.neighbor.node != nil }
+    let canIdentifyNodes = !ownerMACs.isEmpty || replies.contains { $0.neighbor.node != nil }
     let conflicting = replies.map(\.neighbor).first { neighbor in
       neighbor.node == nil && (canIdentifyNodes || neighbor.from == conflict?.hardwareAddress)
     }
@@ -328,11 +330,11 @@ extension ServiceChecker {
   /// Returns advice about packet filters that other software installed on the owner's node.
   private func packetFilterAdvice(on owner: String) -> [Advice] {
     (probeReport.responses[owner]?.filters ?? []).map { filter in
-      let what =
+      let behavior =
         filter.address.map { "has a rule that drops packets to \($0)" }
         ?? "drops packets by default (Docker, for example, sets this policy)"
       return .nextStep(
-        "nftables chain \"\(filter.chain)\" \(what); inspect the chain on \(owner)",
+        "nftables chain \"\(filter.chain)\" \(behavior); inspect the chain on \(owner)",
         command: "nft list chain \(filter.chain)")
     }
   }

@@ -15,34 +15,36 @@ extension ServiceChecker {
         advice: [serviceTypeAdvice],
         headline: "its type is not LoadBalancer")
     }
-    let own = service.service.spec?.loadBalancerClass ?? ""
-    guard let served = cluster.loadBalancerClass else {
+    let serviceClass = service.service.spec?.loadBalancerClass ?? ""
+    guard let handledClass = cluster.loadBalancerClass else {
       // If a controller were deployed, its class would appear in a Deployment or in the MetalLB resource.
       guard !cluster.canRead(Deployment.resource, MetalLB.resource) else {
         return Check(
-          .serviceClass, .ok, own.isEmpty ? "not set" : "\(own); no MetalLB controller is deployed")
+          .serviceClass, .ok,
+          serviceClass.isEmpty ? "not set" : "\(serviceClass); no MetalLB controller is deployed")
       }
       return Check(
         .serviceClass, .unknown, .unreadable,
-        "\(own.isEmpty ? "not set" : own); "
+        "\(serviceClass.isEmpty ? "not set" : serviceClass); "
           + cluster.readFailureMessage(
             "the load balancer class of this installation", Deployment.resource, MetalLB.resource))
     }
-    guard own == served else {
-      if let check = otherClassCheck(own, servedClass: served) { return check }
+    guard serviceClass == handledClass else {
+      if let check = otherClassCheck(serviceClass, servedClass: handledClass) { return check }
       let requiredClass =
-        served.isEmpty ? "without spec.loadBalancerClass" : "with spec.loadBalancerClass: \(served)"
+        handledClass.isEmpty
+        ? "without spec.loadBalancerClass" : "with spec.loadBalancerClass: \(handledClass)"
       return Check(
         .serviceClass, .failed, .otherClass,
-        "spec.loadBalancerClass is \(own.isEmpty ? "not set" : own), but MetalLB handles only Services \(served.isEmpty ? "without a class" : "of class \(served)")",
+        "spec.loadBalancerClass is \(serviceClass.isEmpty ? "not set" : serviceClass), but MetalLB handles only Services \(handledClass.isEmpty ? "without a class" : "of class \(handledClass)")",
         advice: [.nextStep("the class is immutable, so recreate the Service \(requiredClass)")],
         headline: "its load balancer class is not handled by MetalLB")
     }
     return Check(
       .serviceClass, .ok,
-      own.isEmpty
+      serviceClass.isEmpty
         ? "not set; MetalLB handles Services without a class"
-        : "\(own); MetalLB handles this class")
+        : "\(serviceClass); MetalLB handles this class")
   }
 
   /// Checks a Service to which another controller has assigned an address. Returns nil if it has no address.
@@ -217,10 +219,10 @@ extension ServiceChecker {
     let pods = service.namespacePods ?? []
     for pod in pods.filter(\.isReady) + pods.filter({ !$0.isReady }) {
       let labels = pod.metadata.labels.filter { selector[$0.key] != nil }
-      let isNear = selector.allSatisfy { key, value in
+      let isSimilar = selector.allSatisfy { key, value in
         labels[key].map { $0 == value || !value.closestMatches(among: [$0]).isEmpty } ?? false
       }
-      if isNear { return (pod, labels) }
+      if isSimilar { return (pod, labels) }
     }
     return nil
   }

@@ -61,13 +61,13 @@ extension [EndpointSlice.Endpoint] {
   /// Returns the addresses of the endpoints that kube-proxy uses on a node. It prefers endpoints with a hint for the
   /// node or its zone, provided that every endpoint has hints of that kind.
   fileprivate func preferredAddresses(on node: String, zone: String?) -> [String] {
-    let places: [(EndpointSlice.Endpoint) -> [String]] = [
+    let hintKinds: [(EndpointSlice.Endpoint) -> [String]] = [
       { ($0.hints?.forNodes ?? []).map(\.name) }, { ($0.hints?.forZones ?? []).map(\.name) },
     ]
-    for (names, own) in zip(places, [node, zone]) {
-      guard let own, allSatisfy({ !names($0).isEmpty }) else { continue }
-      let near = filter { names($0).contains(own) }
-      if !near.isEmpty { return near.compactMap(\.addresses.first) }
+    for (names, location) in zip(hintKinds, [node, zone]) {
+      guard let location, allSatisfy({ !names($0).isEmpty }) else { continue }
+      let preferred = filter { names($0).contains(location) }
+      if !preferred.isEmpty { return preferred.compactMap(\.addresses.first) }
     }
     return compactMap(\.addresses.first)
   }

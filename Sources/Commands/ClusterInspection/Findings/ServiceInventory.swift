@@ -46,7 +46,7 @@ package struct ServiceInventory: Sendable {
     var convergence = ServiceConvergence(loadBalancerClass: cluster.loadBalancerClass)
     _ = convergence.configure(cluster.assessment)
     for (address, _) in cluster.quarantines { _ = convergence.quarantine(address) }
-    let own = services.filter {
+    let handled = services.filter {
       $0.spec?.type == .loadBalancer
         && (convergence.isManaged($0) || cluster.announcesOtherClass($0))
     }
@@ -55,10 +55,10 @@ package struct ServiceInventory: Sendable {
     convergence.now = nil
     self.convergence = convergence
     let announcements = ReportedAnnouncement.byService(in: cluster)
-    let order = own.indices.map { (name: own[$0].namespacedName, index: $0) }
+    let order = handled.indices.map { (name: handled[$0].namespacedName, index: $0) }
       .sorted { $0.name < $1.name }
     rows = order.map { name, index in
-      let service = own[index]
+      let service = handled[index]
       // Without the pools, MetalLB's addresses cannot be distinguished from other addresses.
       var addresses = cluster.canReadPools ? [] : service.ingressIPs.compactMap { IPAddress($0) }
       if case .held(let held) = convergence.statusView(of: service).addresses { addresses = held }

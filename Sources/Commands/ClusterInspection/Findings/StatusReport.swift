@@ -117,10 +117,12 @@ package struct StatusReport: Sendable {
   /// node that announces none but would receive some.
   private func imbalanceProblem(_ plan: RebalancePlan, _ commands: CommandBuilder) -> Problem? {
     func rank(_ node: Node) -> (Int, String) { (plan.netAddressChange(for: node.name), node.name) }
-    guard !plan.moves.isEmpty, let full = nodes.min(by: { rank($0) < rank($1) }) else { return nil }
+    guard !plan.moves.isEmpty, let busiest = nodes.min(by: { rank($0) < rank($1) }) else {
+      return nil
+    }
     let total = nodes.map(\.addressCount).reduce(0, +)
     var text =
-      "addresses are unevenly distributed: \(full.name) announces \(full.addressCount) of \(total) (an even share is \(full.evenShareCount ?? 0))"
+      "addresses are unevenly distributed: \(busiest.name) announces \(busiest.addressCount) of \(total) (an even share is \(busiest.evenShareCount ?? 0))"
     if let empty = nodes.first(where: {
       $0.addressCount == 0 && plan.netAddressChange(for: $0.name) > 0
     }) {
@@ -131,13 +133,13 @@ package struct StatusReport: Sendable {
     }
     let count = plan.moves.map(\.addresses.count).reduce(0, +)
     return Problem(
-      .warning, .unevenShare, "node \(full.name)", text,
+      .warning, .unevenShare, "node \(busiest.name)", text,
       advice: [
         .fix(
           commands.metallb("rebalance --yes"),
           caveat:
             "this moves \(count.counted("address", "addresses")), which may break open connections")
-      ], nodes: [full.name])
+      ], nodes: [busiest.name])
   }
 
   private func poolRow(for pool: ConfiguredPool) -> Pool {
@@ -168,7 +170,7 @@ package struct StatusReport: Sendable {
       let name = node.metadata.name
       let pod = cluster.speaker(on: name)
       let state = responses[name]?.state
-      let own = sessions[name] ?? []
+      let nodeSessions = sessions[name] ?? []
       let addressCount = addresses[name]?.count ?? 0
       let change = plan?.balancedServiceCount == 0 ? nil : plan?.netAddressChange(for: name)
       return Node(
@@ -176,9 +178,10 @@ package struct StatusReport: Sendable {
         speaker: cluster.speakers == nil
           ? .unknown : pod.map { $0.isReady ? .ready : .notReady($0.notReadyReason) } ?? .missing,
         addressCount: addressCount, evenShareCount: change.map { addressCount + $0 },
-        establishedSessionCount: own.isEmpty || own.contains { $0.reportedState != nil }
-          ? own.count(where: \.isEstablished) : nil,
-        sessionCount: own.count,
+        establishedSessionCount: nodeSessions.isEmpty
+          || nodeSessions.contains { $0.reportedState != nil }
+          ? nodeSessions.count(where: \.isEstablished) : nil,
+        sessionCount: nodeSessions.count,
         rejections: view.rejections(
           of: NodeInfo(node), ignoresExclusionLabel: cluster.layer2Policy.ignoresExclusionLabel),
         version: responses[name]?.version ?? pod?.imageVersion,

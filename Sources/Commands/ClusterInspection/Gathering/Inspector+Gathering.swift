@@ -29,9 +29,9 @@ extension Inspector {
 
     var omissions: [String] = []
     for kind in try Self.gatheredKinds(namespace: namespace) {
-      let place = kind.isInstallationScoped ? namespace : nil
+      let scope = kind.isInstallationScoped ? namespace : nil
       do {
-        let objects = try await client.list(kind.resource, namespace: place, options: .init()) {
+        let objects = try await client.list(kind.resource, namespace: scope, options: .init()) {
           var object = try $0.value()
           object[path: ["metadata", "managedFields"]] = JSONValue?.none
           return object
@@ -71,7 +71,7 @@ extension Inspector {
 
   /// Returns the kinds to collect, starting with MetalLB's custom resources.
   private static func gatheredKinds(namespace: String) throws -> [GatheredKind] {
-    let own = try CustomResourceDefinitions.yaml.map { definition in
+    let customKinds = try CustomResourceDefinitions.yaml.map { definition in
       let value = try JSONValue(yaml: definition.text)["spec"] ?? [:]
       let stored = value["versions"]?.arrayValue?.first { $0["storage"] == true }
       return GatheredKind(
@@ -79,17 +79,17 @@ extension Inspector {
           group: value["group"]?.stringValue ?? "", version: stored?["name"]?.stringValue ?? "",
           kind: value[path: ["names", "kind"]]?.stringValue ?? "", plural: definition.plural))
     }
-    return own + [
+    return customKinds + [
       GatheredKind(resource: Node.resource),
       GatheredKind(resource: Service.resource) {
         $0[path: ["spec", "type"]]?.stringValue == "LoadBalancer"
       },
       GatheredKind(resource: Event.resource) {
         // Events about the objects of other software are not relevant.
-        let about = $0["involvedObject"]
-        return about?["kind"] == "Service" || about?["kind"] == "Node"
-          || about?["apiVersion"]?.stringValue?.contains("metallb.io") == true
-          || about?["namespace"] == .string(namespace)
+        let object = $0["involvedObject"]
+        return object?["kind"] == "Service" || object?["kind"] == "Node"
+          || object?["apiVersion"]?.stringValue?.contains("metallb.io") == true
+          || object?["namespace"] == .string(namespace)
       },
       GatheredKind(resource: Pod.resource, isInstallationScoped: true),
       GatheredKind(resource: Deployment.resource, isInstallationScoped: true),

@@ -79,15 +79,15 @@ package struct ConversionInput: Sendable {
   private static func selectConfigMap(
     from configMaps: [ConfigMap], hasAddressPools: Bool
   ) throws(ConversionError) -> ConfigMap? {
-    let own = configMaps.filter { !$0.isRendered || !hasAddressPools }
-    let documents = own.filter(\.containsLegacyDocument)
+    let relevant = configMaps.filter { !$0.isRendered || !hasAddressPools }
+    let documents = relevant.filter(\.containsLegacyDocument)
     // A lone ConfigMap is used regardless of its contents, so that its errors are reported.
-    let candidates = documents.isEmpty ? own.filter { $0.legacyText != nil } : documents
+    let candidates = documents.isEmpty ? relevant.filter { $0.legacyText != nil } : documents
     guard candidates.count <= 1 else {
       throw .multipleConfigMaps(candidates.map { "\($0.namespacedName)" }.sorted())
     }
     if let chosen = candidates.first { return chosen }
-    if let single = own.first, own.count == 1 {
+    if let single = relevant.first, relevant.count == 1 {
       throw .missingKey(configMap: single.metadata.name)
     }
     return nil

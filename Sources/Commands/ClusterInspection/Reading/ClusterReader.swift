@@ -163,14 +163,14 @@ package final class ClusterReader: Sendable {
   /// Records a kind that could not be read.
   package func recordFailure(_ kind: ResourceKind, in namespace: String?, _ error: KubernetesError)
   {
-    let place = namespace.map { " in \($0)" } ?? ""
+    let scope = namespace.map { " in \($0)" } ?? ""
     state.withLock { state in
       state.unreadableKinds.insert(kind)
       if error.isRBACDenied {
-        state.readIssues.forbiddenResources.insert(kind.plural + place)
+        state.readIssues.forbiddenResources.insert(kind.plural + scope)
       } else {
         state.failedKinds.insert(kind)
-        state.readIssues.failedRequests.insert("\(kind.plural)\(place): \(error.summary)")
+        state.readIssues.failedRequests.insert("\(kind.plural)\(scope): \(error.summary)")
       }
     }
   }

@@ -165,8 +165,8 @@ package struct Inspector: Sendable {
     guard let others = try? await client.list(Service.resource, options: options).items,
       !others.isEmpty
     else { return text }
-    let places = others.compactMap { $0[path: ["metadata", "namespace"]]?.stringValue }.sorted()
-    return "\(text); a Service with this name exists in \(places.formattedList())"
+    let namespaces = others.compactMap { $0[path: ["metadata", "namespace"]]?.stringValue }.sorted()
+    return "\(text); a Service with this name exists in \(namespaces.formattedList())"
   }
 
   /// Returns the Services that have the address, sorted by name.
@@ -351,9 +351,9 @@ package struct Inspector: Sendable {
     }
     var plan: RebalancePlan?
     var localEndpoints: [NamespacedName: UsableEndpoints] = [:]
-    if queriesSpeakers, let own = inventory?.rows.map(\.service) {
-      localEndpoints = try await reader.endpoints(ofLocalPolicyServices: own)
-      plan = RebalancePlan(services: own, endpoints: localEndpoints, in: cluster)
+    if queriesSpeakers, let handled = inventory?.rows.map(\.service) {
+      localEndpoints = try await reader.endpoints(ofLocalPolicyServices: handled)
+      plan = RebalancePlan(services: handled, endpoints: localEndpoints, in: cluster)
     }
     await reader.lookUpUserIfForbidden()
     var report = StatusReport(

@@ -25,9 +25,9 @@ package struct MetalLBLocation: Sendable, Hashable {
     // The speakers may be missing, so the pools' namespace is looked up as well.
     async let pools = reader.list(IPAddressPool.self, reportsFailure: false)
     let namespaces = try await Self.namespacesWithSpeakers(reader)
-    let usual = namespaces.contains(Self.defaultNamespace) ? Self.defaultNamespace : nil
+    let standard = namespaces.contains(Self.defaultNamespace) ? Self.defaultNamespace : nil
     let named = name.flatMap { $0.isEmpty ? nil : $0 }
-    var found = named ?? usual ?? namespaces.min()
+    var found = named ?? standard ?? namespaces.min()
     if found == nil { found = try await pools.items.compactMap(\.metadata.namespace).min() }
     self.init(namespace: found ?? Self.defaultNamespace)
     isKnown = found != nil

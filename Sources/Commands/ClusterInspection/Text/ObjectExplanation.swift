@@ -46,8 +46,8 @@ extension StatusReport {
     ofPool name: String, _ style: TerminalStyle = .plain, _ commands: CommandBuilder
   ) throws(InspectionError) -> ObjectExplanation {
     let objects = ["pool", "IPAddressPool", "AddressPool"].map { "\($0) \(name)" }
-    let own = problems.filter { objects.contains($0.object) }
-    let rejections = own.filter { $0.reason == .objectRejected }
+    let related = problems.filter { objects.contains($0.object) }
+    let rejections = related.filter { $0.reason == .objectRejected }
     guard let pool = pools.first(where: { $0.name == name }) else {
       guard !rejections.isEmpty else {
         throw notFoundError(name, in: .pools)
@@ -60,12 +60,12 @@ extension StatusReport {
         .joined(), json: json(ofObject: name, .broken, rejections))
     }
     let canReadAdvertisements = cluster.canRead(L2Advertisement.resource, BGPAdvertisement.resource)
-    let rest = "has \(pool.availableCount) of \(pool.totalCount) addresses available"
+    let usage = "has \(pool.availableCount) of \(pool.totalCount) addresses available"
     var result = InspectionResult.looksHealthy
     var text: String
     if !pool.advertisedProtocols.isEmpty {
       text =
-        "Pool \(name) \(rest) and is advertised via \(pool.advertisedProtocols.formattedList())\n\n"
+        "Pool \(name) \(usage) and is advertised via \(pool.advertisedProtocols.formattedList())\n\n"
     } else if canReadAdvertisements {
       result = .broken
       text =
@@ -74,19 +74,20 @@ extension StatusReport {
       result = .unclear
       let reason = cluster.readFailureMessage(
         "advertisements", L2Advertisement.resource, BGPAdvertisement.resource)
-      text = "Pool \(name) \(rest); \(reason)\n\n"
+      text = "Pool \(name) \(usage); \(reason)\n\n"
     }
     if !canReadServices, result == .looksHealthy { result = .unclear }
-    if own.contains(where: { $0.state == .failed }) { result = .broken }
+    if related.contains(where: { $0.state == .failed }) { result = .broken }
     text += self.text(.pools, name: name, namespace: nil, isWide: false, style: style)
     let waiting = (inventory?.rows ?? []).filter { $0.state == .waiting }.map { "\($0.name)" }
     if !waiting.isEmpty {
       text +=
         "Services waiting for an address (from any pool): \(waiting.formattedList(limit: 10))\n"
     }
-    for problem in own { text += "\(problem.message)\n\(problem.advice.text(style))" }
+    for problem in related { text += "\(problem.message)\n\(problem.advice.text(style))" }
     text += readIssues.text(commands, style)
-    return ObjectExplanation(result: result, text: text, json: json(ofObject: name, result, own))
+    return ObjectExplanation(
+      result: result, text: text, json: json(ofObject: name, result, related))
   }
 
   /// Explains which Services a node announces, and why it does not announce others.
@@ -98,7 +99,7 @@ extension StatusReport {
     }
     let rows = (inventory?.rows ?? []).filter { $0.owners.contains(name) }
     let reasons = restrictions(of: node)
-    let own = problems.filter { $0.nodes.contains(name) }
+    let related = problems.filter { $0.nodes.contains(name) }
     var text =
       "Node \(name) announces \(rows.count.counted("Service"))\(canReadServices ? "" : " (some objects could not be read)")"
     text += rows.isEmpty ? "" : ": \(rows.map { "\($0.name)" }.formattedList(limit: 10))"
@@ -109,16 +110,16 @@ extension StatusReport {
       text +=
         "\nThe node has no restrictions. In layer 2 mode, it announces the Services for which it wins the election.\n"
     }
-    for problem in own { text += "\(problem.message)\n\(problem.advice.text(style))" }
+    for problem in related { text += "\(problem.message)\n\(problem.advice.text(style))" }
     text += readIssues.text(commands, style)
     let isBroken =
-      own.contains { $0.state == .failed }
+      related.contains { $0.state == .failed }
       || node.rejections.contains { $0.descriptor.severity == .warning }
     let isKnown =
       canReadServices && cluster.speakers != nil && !unresponsiveNodes.contains(name)
       && cluster.canRead(L2Advertisement.resource, BGPAdvertisement.resource)
     let result: InspectionResult = isBroken ? .broken : isKnown ? .looksHealthy : .unclear
-    var json = json(ofObject: name, result, own)
+    var json = json(ofObject: name, result, related)
     json["restrictions"] = .array(
       reasons.map { ["reason": .string($0.reason.descriptor.code), "message": .string($0.text)] })
     return ObjectExplanation(result: result, text: text, json: json)
