@@ -33,8 +33,9 @@ struct RenderLeftoversCommand: ParsableCommand {
     }
   }
 
-  /// Reads the manifest's objects. Any other input is rejected, because it would appear to have no leftovers. A Helm
-  /// release object is also rejected, because deleting it would remove everything that the release installed.
+  /// Reads the manifest's objects. Input that is not a manifest is rejected, because the empty output would wrongly
+  /// suggest that there are no leftovers. A Helm release object is also rejected, because deleting it would remove
+  /// everything that the release installed.
   private func readObjects() throws -> [JSONValue] {
     let objects: [JSONValue]
     do {

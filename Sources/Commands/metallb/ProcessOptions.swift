@@ -9,7 +9,7 @@ import PrometheusMetrics
 import ServiceLifecycle
 import UnixSignals
 
-/// The value of an environment variable; empty if it is not set.
+/// Returns the value of an environment variable, or an empty string if it is not set.
 func environment(_ name: String) -> String { processEnvironment()[name] ?? "" }
 
 /// Returns the namespace from the flag or, if the flag is empty, the namespace of the Pod or the kubeconfig.
@@ -70,8 +70,8 @@ struct ProcessOptions: ParsableArguments {
     }
   }
 
-  /// The TLS options, and the environment settings that were ignored. An invalid flag makes the process exit. An invalid
-  /// variable is only ignored, because it may come from a ConfigMap that is intended for other software.
+  /// The TLS options, and the environment settings that were ignored. An invalid flag makes the process exit. An
+  /// invalid variable is only ignored, because it may come from a ConfigMap that is intended for other software.
   var parsedTLSSettings: (options: ServerTLSOptions, ignored: [TLSOptionsError]) {
     get throws(TLSOptionsError) {
       var problems: [TLSOptionsError] = []
@@ -124,8 +124,8 @@ extension Readiness {
 /// Runs the services until SIGTERM or SIGINT, and then stops them in reverse order. A second signal makes the process
 /// exit immediately.
 ///
-/// - Parameter gracePeriod: The time allowed for unfinished work. It is shorter than the Pod's grace period, to leave time
-///   for releasing a Lease.
+/// - Parameter gracePeriod: The time allowed for unfinished work. It is shorter than the Pod's grace period, to leave
+///   time for releasing a Lease.
 func runUntilSignaled(_ services: [any Service], gracePeriod: Duration, logger: Logger) async throws
 {
   raiseDescriptorLimit()

@@ -5,9 +5,10 @@ extension ClusterNetwork {
   /// Waits until the API server passes a readiness check that runs on this machine.
   ///
   /// - Parameters:
-  ///   - diagnosisDelay: How long to wait before testing whether a firewall blocks this machine.
+  ///   - diagnosisDelay: The delay before testing whether a firewall blocks this machine.
   ///   - checkReadiness: Throws while the server is not ready.
-  /// - Throws: ``ClusterRequirementError/blockedByFirewall(_:)`` if only hosts in the lab can connect, or `LabError.timedOut`.
+  /// - Throws: ``ClusterRequirementError/blockedByFirewall(_:)`` if only hosts in the lab can connect, or
+  ///   `LabError.timedOut`.
   package func waitForAPIServer(
     at address: IPAddress, port: Int, diagnosisDelay: Duration = .seconds(20), timeout: Duration,
     checkReadiness: () async throws -> Void
@@ -31,8 +32,8 @@ extension ClusterNetwork {
 
   /// Returns whether the client host can open a TCP connection to a port, but this machine cannot.
   ///
-  /// This machine must be tested after the client host. Otherwise, it might have failed only because the server had not
-  /// started yet.
+  /// The client host connects first, which proves that the server is listening. A subsequent failure from this machine
+  /// therefore cannot be caused by a server that is still starting.
   private func isBlockedFromMachine(_ address: IPAddress, port: Int) async throws -> Bool {
     let connect = ["timeout", "5", "bash", "-c", "exec 3<>/dev/tcp/\(address)/\(port)"]
     guard try await client.runUnchecked(connect).status.isSuccess else { return false }

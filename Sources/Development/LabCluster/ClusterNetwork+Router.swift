@@ -43,7 +43,8 @@ extension ClusterNetwork {
     try await router.applySysctls()
     if let routed = topology.routedLoadBalancerCIDR {
       try await client.addRoute(to: routed, via: topology.router.address)
-      // `metallb explain` connects to Services from this machine. The kernel removes the route together with the interface.
+      // `metallb explain` connects to Services from this machine. The kernel removes the route together with the
+      // interface.
       try await CommandRunner.run([
         "ip", "route", "replace", "\(routed)", "via", "\(topology.router.address)", "dev",
         machineInterface,

@@ -9,7 +9,7 @@ internal import Timekeeping
 /// | File | |
 /// |---|---|
 /// | `ca.crt` | the CA certificate, whose key is discarded |
-/// | `NAME.crt`, `NAME.caKey` | the certificate and key of the API server and of each account |
+/// | `NAME.crt`, `NAME.key` | the certificate and key of the API server and of each account |
 /// | `NAME.conf` | a self-contained kubeconfig |
 /// | `accounts.key`, `accounts.pub` | the key pair that signs service account tokens |
 package struct ClusterPKI: Sendable {

@@ -62,7 +62,7 @@ package struct ClusterTopology: Sendable, Hashable {
     }
   }
 
-  /// The Pod CIDRs of the whole cluster and the Service CIDRs, in the comma-separated format that Kubernetes accepts.
+  /// The Pod CIDRs of the whole cluster, in the comma-separated format that Kubernetes accepts.
   var podCIDRs: String { "\(podNetwork)" + (ipv6.map { ",\($0.podNetwork)" } ?? "") }
   var serviceCIDRs: String { "\(serviceNetwork)" + (ipv6.map { ",\($0.serviceNetwork)" } ?? "") }
 

@@ -14,7 +14,7 @@ package struct ImageArchive: Sendable {
     package var files: [String: String]
     /// The targets of symbolic links, keyed by the link's path.
     package var links: [String: String] = [:]
-    /// Small executable text files, keyed by path.
+    /// The contents of small text files, keyed by path. A file that starts with `#!` is made executable.
     package var textFiles: [String: String] = [:]
     package var directories: [String] = []
 
@@ -45,8 +45,8 @@ package struct ImageArchive: Sendable {
 
   /// Writes the archive.
   ///
-  /// Hashing and unpacking large files on every node would take most of the lab's startup time. The archive therefore contains
-  /// symbolic links in their place, which ``NodeScript`` replaces with hard links after the import.
+  /// Hashing and unpacking large files on every node would take most of the lab's startup time. The archive therefore
+  /// contains symbolic links in their place, which ``NodeScript`` replaces with hard links after the import.
   ///
   /// - Parameters:
   ///   - directory: A temporary directory, which must not exist yet.

@@ -95,7 +95,7 @@ package final class KubernetesCluster: Sendable {
     self.nodes = nodes
   }
 
-  /// Returns a line of kubelet configuration that makes a node send four heartbeats per grace period.
+  /// Returns the kubelet settings that make a node send four heartbeats per grace period.
   static func heartbeatConfiguration(gracePeriod: Duration?) -> String {
     guard let seconds = gracePeriod?.components.seconds else { return "" }
     return

@@ -97,7 +97,7 @@ package struct LabEnvironment: Sendable {
         value.map { "export \(name)=\(Sandbox.quoted($0))" } ?? "unset \(name)"
       } + [
         #"export PATH=\#(Sandbox.quoted("\(directory)/bin")):"$PATH""#,
-        // The client cannot reach this machine's HTTP proxy.
+        // Set `no_proxy`, because the client host cannot reach an HTTP proxy that is configured on this machine.
         #"on_client() { \#(sudo) nsenter --net=/run/netns/\#(clientNamespace) env no_proxy='*' "$@"; }"#,
         "on_router() { \(router.map { #"\#(sudo) \#($0.enterCommand) "$@""# } ?? noRouter); }",
       ]

@@ -10,7 +10,8 @@ package enum LabImages {
 
   /// The image of the echo server, which runs `metallb-lab echo`.
   package static let echo = "docker.io/lab/echo:1"
-  /// The image in `samples/service.yaml`. Nodes cannot pull images, so the echo server is also imported under this name.
+  /// The image in `samples/service.yaml`. Nodes cannot pull images, so the echo server is also imported under this
+  /// name.
   static let sampleWebServer = "docker.io/nginxinc/nginx-unprivileged:stable"
 
   /// Describes the archive with all images. The running executable must be `metallb-lab`.

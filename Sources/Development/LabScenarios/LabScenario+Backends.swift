@@ -86,7 +86,7 @@ private final class RouteMonitor: Sendable {
   var longestOutage: Duration { longestOutageStorage.withLock { $0 } }
   private let longestOutageStorage = Mutex(Duration.zero)
 
-  /// Runs until the task is cancelled.
+  /// Runs until the task is canceled.
   func run(_ router: LabRouter, _ address: IPAddress) async throws {
     var lastSeen = ContinuousClock.now
     while !Task.isCancelled {

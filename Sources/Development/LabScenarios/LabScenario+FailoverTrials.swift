@@ -14,7 +14,7 @@ private import Synchronization
 /// client. Only a node crash moves the address. While a speaker is restarting or paused, another speaker responds on
 /// its behalf.
 extension LabScenario {
-  /// How long a speaker stays paused after another speaker has taken over.
+  /// The time for which a speaker stays paused after another speaker has taken over.
   private static let pauseDuration = Duration.seconds(4)
 
   /// Installs MetalLB, exposes a Service, and triggers `rounds` failovers for each cause. Then injects each of the
@@ -256,7 +256,7 @@ final class LoadGenerator: Sendable {
   /// Returns the number of requests and losses since the last call.
   func takeCounts() -> RequestCounts { state.withLock { exchange(&$0.counts, with: .init()) } }
 
-  /// Waits for the next response before taking the counts, so that they cover all of an ongoing outage.
+  /// Waits for a successful request and then returns the counts, so that an outage in progress is counted in full.
   func takeCountsAfterResponse() async throws -> RequestCounts {
     try await waitForResponse()
     return takeCounts()

@@ -7,7 +7,7 @@ internal import NetworkLab
 
 /// Injects network faults that must not make any speaker exit or any Service lose its address.
 extension LabScenario {
-  /// How long to wait after a fault has ended before checking that everything still works.
+  /// The delay between the end of a fault and the check that everything still works.
   private static let recoveryTime = Duration.seconds(5)
   /// The gossip port on all nodes.
   private static let gossipPort = 7946

@@ -13,7 +13,8 @@ private import Synchronization
 extension LabScenario {
   /// The delay between a client's requests, which leaves CPU time for the system under test.
   private static let requestInterval = Duration.milliseconds(100)
-  /// How long a disruption lasts, and for how long afterward losses are still attributed to it.
+  /// The duration of a disruption. Requests that are lost within `recoveryTime` afterward still count toward the
+  /// disruption.
   private static let disruptionDuration = Duration.seconds(10)
   private static let recoveryTime = Duration.seconds(15)
   /// The period after recovery, during which no request may be lost.
@@ -147,7 +148,7 @@ private final class ServiceChurn: Sendable {
   /// The number of Services that were created, and the number that never got an address.
   var counts: (created: Int, withoutAddress: Int) { state.withLock { $0 } }
 
-  /// Runs until the task is cancelled.
+  /// Runs until the task is canceled.
   func run() async throws {
     let client = scenario.client
     _ = try await client.create(scenario.objects.deployment(named: Self.name))

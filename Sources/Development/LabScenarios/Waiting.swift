@@ -21,8 +21,8 @@ package enum ScenarioError: Error, Sendable, CustomStringConvertible {
 }
 
 extension APIClient {
-  /// Waits until an object satisfies `predicate`, and returns the object and the time at which it was observed. `predicate`
-  /// receives nil while the object does not exist.
+  /// Waits until an object satisfies `predicate`, and returns the object and the time at which it was observed.
+  /// `predicate` receives nil while the object does not exist.
   @discardableResult
   func wait<R: KubernetesResource>(
     for type: R.Type = R.self, _ name: String, namespace: String? = nil,
@@ -90,8 +90,8 @@ func poll(for what: String, every interval: Duration, _ check: () async throws -
 
 typealias BackgroundTask = @Sendable () async throws -> Void
 
-/// Runs `body` concurrently with other tasks, and cancels those tasks when `body` returns. If any of them throws, `body`
-/// is canceled and the error is rethrown.
+/// Runs `body` concurrently with other tasks, and cancels those tasks when `body` returns. If any of them throws,
+/// `body` is canceled and the error is rethrown.
 func withBackgroundTasks<Value: Sendable>(
   _ tasks: [BackgroundTask], _ body: @escaping @Sendable () async throws -> Value
 ) async throws -> Value {

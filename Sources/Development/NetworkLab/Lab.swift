@@ -15,7 +15,7 @@ package actor Lab {
   /// A name that is unique on this machine, such as `mlab-3f2a`. The lab's interfaces outside its namespaces are named
   /// after it.
   package nonisolated let name: String
-  /// The directory for the lab's files, readable only by root.
+  /// The directory for the lab's files. Only root can list its contents.
   package nonisolated let directory: String
   package nonisolated let journal: LabJournal
 
@@ -174,8 +174,8 @@ extension UInt8 {
   }
 }
 
-/// Creates a lab for the duration of `body`. Throws `LabError.notPrivileged` or `.missingTools` if no lab can run,
-/// which `LabRequirements.unmetRequirement()` checks in advance.
+/// Creates a lab for the duration of `body`. Throws `LabError.notPrivileged` or `.missingTools` if this machine cannot
+/// run a lab. Call `LabRequirements.unmetRequirement()` to check in advance.
 ///
 /// Everything that the lab created has been removed when this function returns or throws. If this process dies first,
 /// the cleanup is done by the lab's guardian, a shell that waits for end of file on its standard input.
@@ -190,7 +190,7 @@ package func withLab<Value: Sendable>(
   options.createSession = true
   // When this task is canceled, the guardian ignores SIGTERM and exits together with the lab.
   options.teardownSequence = [.gracefulShutDown(allowedDurationToNextStep: .seconds(60))]
-  // A tool that exits before reading its input must not kill this process.
+  // Ignore SIGPIPE, which would terminate this process if a child process exited before reading its input.
   signal(SIGPIPE, SIG_IGN)
   let outcome = try await Subprocess.run(
     .name("sh"), arguments: ["-c", LabJournal.guardianScript, "sh", lab.journal.path],

@@ -65,8 +65,8 @@ package enum LabFiles {
     ((try? read("/proc/\(process)/cmdline")) ?? "").split(separator: "\0").map(String.init)
   }
 
-  /// Returns the fields of a process's proc(5) `stat` file, starting with field 3, which is the state. The array is empty
-  /// if there is no such process.
+  /// Returns the fields of a process's proc(5) `stat` file, starting with field 3, which is the state. The array is
+  /// empty if there is no such process.
   static func statFields(ofProcess process: Int32) -> [Substring] {
     // Field 2 is the process name in parentheses, which may contain spaces.
     guard let stat = try? read("/proc/\(process)/stat"), let end = stat.lastIndex(of: ")") else {

@@ -162,7 +162,7 @@ extension LabJournal {
 
   /// Stops the lab by signaling the process that runs it, if any, and then removing whatever is left.
   ///
-  /// - Parameter limit: How long the process may take to exit before it is killed.
+  /// - Parameter limit: The time that the process may take to exit before it is killed.
   /// - Returns: Whether a process was running the lab.
   @discardableResult
   package func stop(within limit: Duration) async throws -> Bool {

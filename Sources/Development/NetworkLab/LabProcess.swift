@@ -13,7 +13,7 @@ package struct LabCommand: Sendable, Hashable {
   package var workingDirectory: String?
   /// The sandbox. If nil, the command runs as root on the machine's own file system.
   package var sandbox: Sandbox?
-  /// The file to which output is appended. Without one, output is dropped.
+  /// The file to which output is appended, or nil to discard the output.
   package var logPath: String?
 
   package init(
@@ -47,7 +47,8 @@ package struct LabCommand: Sendable, Hashable {
     options.createSession = true
     let process = LabProcess()
     let sandboxNamespace = Mutex<String?>(nil)
-    // Daemons leave the process's session, so kill everything in the sandbox, as happens when a container stops.
+    // Daemons start their own sessions, so killing the process group would miss them. Kill every process in the
+    // sandbox's mount namespace instead.
     defer { if let mounts = sandboxNamespace.withLock(\.self) { Self.killProcesses(in: mounts) } }
     if let sandbox { try LabFiles.remove(sandbox.readyFile) }
     do {

@@ -34,7 +34,7 @@ struct UpCommand: AsyncParsableCommand {
 }
 
 extension LabOptions {
-  /// Makes the lab available to `hack/lab env`, prints how to use it, and waits until the task is cancelled.
+  /// Makes the lab available to `hack/lab env`, prints how to use it, and waits until the task is canceled.
   func keepRunning(_ session: LabSession) async throws {
     let environment = try await LabEnvironment(
       session, metallb: metallbPath(), kubectl: binaries().path("kubectl"))

@@ -24,7 +24,7 @@ package struct AddressChecker: Sendable {
   package init(_ service: Service, in cluster: ClusterSnapshot, otherServices: [Service]?) {
     self.cluster = cluster
     self.service = service
-    // Pass the Service's class so that it always matches, because the class is checked separately.
+    // Assume that MetalLB handles the Service's load balancer class. A separate check reports a mismatch.
     var convergence = ServiceConvergence(loadBalancerClass: service.spec?.loadBalancerClass)
     _ = convergence.configure(cluster.assessment)
     for (address, _) in cluster.quarantines { _ = convergence.quarantine(address) }
@@ -32,7 +32,7 @@ package struct AddressChecker: Sendable {
     convergence.adopt(others + [service])
     statusView = convergence.statusView(of: service)
     request = convergence.request(of: service)
-    // The Service's own addresses count as available to it.
+    // Release the Service's own addresses, so that they count as free when the pools are evaluated.
     var allocator = convergence.allocator
     allocator.release(ServiceKey(service.namespacedName))
     poolEvaluations = request.map { allocator.evaluatePools(for: $0) } ?? []
@@ -75,7 +75,7 @@ package struct AddressChecker: Sendable {
     }
   }
 
-  /// How long the controller may take to assign an address after the Service is created.
+  /// The time that the controller may take to assign an address after the Service is created.
   static let assignmentTimeout = Duration.seconds(5)
 
   func check(_ commands: CommandBuilder, events: [Event] = []) -> Check {

@@ -8,9 +8,8 @@ package enum Advice: Sendable, Hashable {
   /// A step that needs the user's judgment, such as a diagnostic command, an edit, or a change outside the cluster.
   case nextStep(String, command: String? = nil)
 
-  /// Returns the command as a
-  /// ``fix(_:caveat:)`` if it is known to repair the problem, and otherwise as a ``nextStep(_:command:)`` with the
-  /// given description.
+  /// Returns the command as a ``fix(_:caveat:)`` if it is known to repair the problem, and otherwise as a
+  /// ``nextStep(_:command:)`` with the given description.
   static func command(_ command: String, repairs: Bool, otherwise description: String) -> Self {
     repairs ? .fix(command) : .nextStep(description, command: command)
   }

@@ -68,8 +68,8 @@ struct BGPAnnouncers {
     report.sessions.filter { peersByNode[$0.node]?.contains($0.peer) == true }
   }
 
-  /// Returns the nodes that should announce to a peer with which no announcing node is known to have an established
-  /// session.
+  /// Returns the nodes that should announce the Service to an unreachable peer. A peer counts as unreachable if none of
+  /// those nodes reports an established session with it.
   func nodesWithoutSession(in cluster: ClusterSnapshot) -> [String] {
     let sessions = sessions(in: SessionReport(cluster))
     let reached = Set(sessions.filter(\.isEstablished).map(\.peer))

@@ -30,7 +30,7 @@ package struct Layer2Owners: Sendable, Hashable {
   package var previousOwner: ServiceL2Status.PreviousOwner?
   /// Whether two nodes announce the same address. Different addresses of a Service may be announced by different nodes.
   package var isContested = false
-  /// Whether the first node has just taken over and the previous node's status still exists.
+  /// Whether the first node in `nodes` has just taken over and the previous node's status still exists.
   package var isTakeoverInProgress = false
   /// Whether the Service uses Balanced ownership, in which a node keeps its addresses until it fails instead of being
   /// chosen by a hash.
@@ -106,7 +106,7 @@ extension ClusterSnapshot {
     var info = ServiceInfo(service)
     // If the endpoints are unreadable, ignore the Local policy, which would otherwise make every node ineligible.
     if endpoints == nil { info.hasLocalTrafficPolicy = false }
-    // Pass the Service's class so that it always matches, because the class is checked separately.
+    // Assume that MetalLB handles the Service's load balancer class. A separate check reports a mismatch.
     return ServiceSnapshot(
       info.key, info, endpoints: endpoints ?? .none, configuration: configuration,
       loadBalancerClass: info.loadBalancerClass)

@@ -29,7 +29,7 @@ package struct MoveHistory: Sendable {
   package private(set) var shortestHistory: (node: String, since: Timestamp)?
   /// The frames captured around the last move.
   package private(set) var capture: PacketCapture?
-  /// The reason why no speaker was queried, or nil if at least one was.
+  /// The reason why no speaker could be queried, or nil if the queries were sent.
   package let queryFailure: ProbeReport.QueryFailure?
   /// The speakers that did not respond. Their moves are missing from the history.
   package let queryFailuresByNode: [String: ProbeReport.QueryFailure]
@@ -62,7 +62,8 @@ package struct MoveHistory: Sendable {
     capture = best.map { PacketCapture(node: $0.node, frames: $0.frames) }
   }
 
-  /// Records the node failures reported in the Service's events. Each controller writes its own event.
+  /// Records the node failures reported in the Service's events. Duplicates are skipped, because each controller
+  /// replica writes its own event for the same failure.
   package mutating func recordNodeFailures(from events: [Event]) {
     for event in events.sorted(by: { $0.time < $1.time })
     where event.reason == NodeFailureEvent.reason {

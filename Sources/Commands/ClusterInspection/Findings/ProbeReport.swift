@@ -71,7 +71,7 @@ package struct ProbeReport: Sendable, Hashable {
     var isOpen: Bool { if case .open = outcome { true } else { false } }
   }
 
-  /// The reason why no speaker responded, or nil if one did.
+  /// The reason why no speaker responded, or nil if there is a response.
   package var queryFailure: QueryFailure?
   /// The speakers' responses, keyed by node name.
   package var responses: [String: SpeakerResponse] = [:]

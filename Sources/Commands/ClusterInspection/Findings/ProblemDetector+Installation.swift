@@ -67,7 +67,7 @@ extension ProblemDetector {
       + speakerCoverageProblems()
   }
 
-  /// Reports a MetalLB resource that has no operator. Its conditions are stale in that case.
+  /// Reports that a MetalLB resource exists but the operator is not deployed, so the resource's conditions are stale.
   private func missingOperatorProblems() -> [Problem] {
     guard cluster.metalLB != nil, let components = cluster.components, components.isComplete,
       components["operator"] == nil
@@ -154,7 +154,7 @@ extension ProblemDetector {
   private func missingPodProblems() -> [Problem] {
     (cluster.components?.all ?? []).compactMap { component in
       let pods = componentPods.filter { $0.componentName == component.name }
-      // The status of the DaemonSet lags behind its Pods.
+      // Count the ready speaker Pods directly, because the DaemonSet's status may be out of date.
       let ready =
         component.name == "speaker"
         ? cluster.speakers?.count(where: \.isReady) ?? component.readyCount : component.readyCount

@@ -84,7 +84,7 @@ extension ProblemDetector {
     }
   }
 
-  /// How long a newly ready speaker may take to join the gossip cluster.
+  /// The time that a newly ready speaker may take to join the gossip cluster.
   private static let joinGracePeriod = Duration.seconds(10)
 
   /// Reports pairs of ready speakers that cannot reach each other. The node that appears in the most pairs is reported
@@ -123,7 +123,8 @@ extension ProblemDetector {
       pairs[node] = nil
       for other in others { pairs[other]?.remove(node) }
       let list = others.sorted()
-      // Kubernetes shows the Pods of a failed node as ready for up to a minute.
+      // A speaker that sent no response may be on a failed node, because Kubernetes shows the Pods of a failed node as
+      // ready for up to a minute.
       let suspects = ([node] + list).filter { responses[$0]?.state == nil }.prefix(1).map { name in
         Advice.nextStep(
           "check that \(name) is up", command: commands.kubectl("describe node \(name)"))
@@ -146,7 +147,7 @@ extension ProblemDetector {
 
   func platformProblems() -> [Problem] {
     var problems: [Problem] = []
-    // The operator also checks strict ARP periodically, but its advice contains no commands.
+    // The operator also reports a missing strictARP setting, but its message does not include the commands to fix it.
     if cluster.isStrictARPMissing {
       problems.append(
         Problem(

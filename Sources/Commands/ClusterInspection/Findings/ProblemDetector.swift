@@ -82,8 +82,8 @@ struct ProblemDetector {
   /// Returns the errors and warnings in the ConfigurationStates that the API objects alone do not reveal, such as an
   /// invalid password in a Secret or a port that another process uses.
   private func componentReportedProblems() -> [Problem] {
-    // Compare only the start of each message, because the rest depends on which configurations the component has loaded
-    // before.
+    // Skip the messages that `configurationProblems()` already reports. Match them by prefix, because a component may
+    // append text that depends on the configurations that it loaded earlier.
     let known =
       cluster.configurationProblems.map { "\($0.object): \($0.error)" }
       + cluster.assessment.warnings.map { "\($0)" }

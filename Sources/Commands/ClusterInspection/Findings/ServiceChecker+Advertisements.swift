@@ -104,7 +104,7 @@ extension ServiceChecker {
         "patch \(kind.lowercased()) \(existing.objectName) --type=json -p '\(patch.jsonText)'",
         in: cluster.location.namespace)
     }
-    // Applying an object with the name of an existing advertisement would replace its pools.
+    // Choose an unused name. Otherwise, `kubectl apply` would overwrite the pools of an existing advertisement.
     let taken =
       isRouted
       ? cluster.sources.bgpAdvertisements.map(\.metadata.name)
@@ -163,7 +163,7 @@ extension ConfigurationSources {
         kind: "L2Advertisement", objectName: advertisement.metadata.name,
         pools: plain.ipAddressPools ?? [], isUnrestricted: advertisement.spec == plain)
     }
-    // A BGPAdvertisement has defaulted fields and route attributes that may not suit another pool.
+    // Never suggest adding a pool to an existing BGPAdvertisement, because its route attributes may not suit that pool.
     let bgp = bgpAdvertisements.map {
       AdvertisementPoolList(
         kind: "BGPAdvertisement", objectName: $0.metadata.name,

@@ -5,7 +5,7 @@ import NetworkAddresses
 /// Evaluates the connections from the machine that runs the command.
 ///
 /// A failed connection does not prove that the Service is broken, because this machine may not be on the clients'
-/// network. It makes the result inconclusive.
+/// network. Such a failure only makes the result inconclusive.
 extension ServiceChecker {
   /// Returns one check for each address.
   ///

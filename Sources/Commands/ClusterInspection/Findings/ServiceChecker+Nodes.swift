@@ -5,7 +5,7 @@ import MetalLBAPI
 
 /// Checks which nodes are eligible to announce the addresses on layer 2, and which node announces them.
 extension ServiceChecker {
-  /// How long the nodes' status objects may disagree with the election rules during a takeover.
+  /// The period during which the nodes' status objects may disagree with the election rules during a takeover.
   static let convergenceTime = Duration.seconds(5)
 
   mutating func checkEligibleNodes() -> (Check, Layer2Eligibility?) {
@@ -61,8 +61,9 @@ extension ServiceChecker {
     return "the node is not ready"
   }
 
-  /// Returns the advice for the most common reason. Each node reports only its first reason, so a command is labeled as
-  /// a fix only if a node would actually announce the Service afterward.
+  /// Returns the advice for the most common reason. Only the first reason is known for each node, so removing it may
+  /// reveal another. A command is therefore labeled as a fix only if a simulation shows that a node would then announce
+  /// the Service.
   ///
   /// - Parameters:
   ///   - reasons: The reason why each node does not announce the Service.
@@ -225,7 +226,8 @@ extension ServiceChecker {
         "\(owner.name)\(since); with Balanced ownership, the node keeps the address while it is eligible"
       )
     }
-    // The speakers exchange the state of their interfaces, which may rank another node first.
+    // A different owner is not an error. The election also depends on the interface state that the speakers exchange
+    // through gossip, which this command cannot see.
     return Check(
       .owner, .ok, "\(owner.name)\(since); the hash order alone would elect \(expected)")
   }

@@ -66,8 +66,8 @@ extension ServiceChecker {
         command: commands.kubectl(
           slice.map { "edit endpointslice \($0)" } ?? "get endpointslices", in: namespace))
     }
-    // A numeric target port needs no container port, so changing it cannot repair the EndpointSlices.
-    // If the named port exists, the protocol must be wrong.
+    // Offer a patch only if no container has a port with the target port's name. A numeric target port does not depend
+    // on the container ports, and if the name does exist, the mismatch is in the protocol.
     guard case .string(let name)? = port.targetPort,
       !containerPorts.contains(where: { $0.name == name })
     else { return editTargetPortAdvice }

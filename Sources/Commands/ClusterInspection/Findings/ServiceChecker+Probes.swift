@@ -75,7 +75,7 @@ extension ServiceChecker {
   // MARK: Probes on the link
 
   func probeChecks(_ owners: Layer2Owners) -> [Check] {
-    // The result from a node that has no interface on the link is meaningless.
+    // Ignore the nodes that could not send a probe because they have no interface on the link.
     let probingNodes = probeReport.responses.filter { $0.value.answer?.isEmpty == false }
     guard !probingNodes.isEmpty else {
       // Speakers remember a conflicting host for ten minutes. Use that record if no node can probe the current state.

@@ -105,7 +105,7 @@ extension ServiceChecker {
       return .nextStep("create a Service of type LoadBalancer that has a cluster IP")
     }
     var change: JSONObject = ["type": "LoadBalancer"]
-    // The class can be set only together with the type.
+    // Kubernetes allows `loadBalancerClass` to be set only in the update that changes the type to LoadBalancer.
     if let name = cluster.loadBalancerClass, !name.isEmpty {
       change["loadBalancerClass"] = .string(name)
     }
@@ -138,7 +138,7 @@ extension ServiceChecker {
     guard let slices = service.endpointSlices else {
       return unreadableCheck(.endpoints, "EndpointSlices", EndpointSlice.resource)
     }
-    // Every Pod has an endpoint in the slices of each IP family.
+    // Count each IP family separately, because a dual-stack Pod has one endpoint per family.
     let counts = Dictionary(grouping: slices, by: \.addressType).values.map { slices in
       let endpoints = slices.flatMap { $0.endpoints ?? [] }
       return (ready: endpoints.count { $0.isUsable }, all: endpoints.count)

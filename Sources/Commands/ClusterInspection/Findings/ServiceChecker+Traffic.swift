@@ -13,7 +13,7 @@ extension ServiceChecker {
   func trafficCheck(ingressNodes nodes: some Collection<String>) -> Check? {
     let spec = service.service.spec
     guard !nodes.isEmpty, spec?.externalTrafficPolicy != .local else { return nil }
-    // A Pod has an endpoint in the slices of each IP family.
+    // Consider only one IP family, because a dual-stack Pod has one endpoint per family.
     let family = Dictionary(grouping: service.endpointSlices ?? [], by: \.addressType)
       .min { $0.key < $1.key }
     let endpoints = (family?.value ?? []).flatMap { $0.endpoints ?? [] }

@@ -27,7 +27,7 @@ package struct ServiceExplanation: Sendable {
   package var isConverging = false
   package var result = InspectionResult.unclear
 
-  /// - Parameter address: An existing address checker for the Service, or nil to create one.
+  /// - Parameter address: The Service's address checker. If nil, a new checker is created.
   package init(
     _ service: ServiceObjects, in cluster: ClusterSnapshot, _ address: AddressChecker? = nil,
     probeReport: ProbeReport = .none, commands: CommandBuilder = CommandBuilder()
@@ -47,7 +47,7 @@ package struct ServiceExplanation: Sendable {
     result = Self.result(of: checks, probeReport, service: service)
   }
 
-  /// Adds checks at the start of the chain. If one of them failed, the Service is not working.
+  /// Adds checks at the start of the chain. If any of them failed, the result becomes `broken`.
   mutating func prependChecks(_ first: [Check]) {
     checks = first + checks
     if first.contains(where: { $0.state == .failed }) { result = .broken }

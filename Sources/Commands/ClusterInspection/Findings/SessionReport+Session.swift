@@ -121,7 +121,7 @@ extension SessionReport.Session {
     }
   }
 
-  /// How long a session may take to be established before it counts as down.
+  /// The time that a session may take to be established before it counts as down.
   private static let establishmentTimeout = Duration.seconds(5)
 
   /// Whether the session has been waiting to be established for longer than ``establishmentTimeout``.

@@ -36,7 +36,8 @@ extension ConfigurationChange {
 }
 
 extension JSONValue {
-  /// Decodes the object of a proposed change. A namespaced object must be in MetalLB's namespace, which is the default.
+  /// Decodes the object of a proposed change. A namespaced object must specify either MetalLB's namespace or no
+  /// namespace.
   func decodeChanged<R: KubernetesResource>(
     _ type: R.Type, namespace: String
   ) throws(ConfigurationChangeError) -> R {
@@ -64,13 +65,13 @@ extension JSONValue {
       guard let configMap = try? decode(ConfigMap.self) else { return false }
       return [configMap].legacyConfiguration(named: LegacyDocument.configMapName) != nil
     case "ServiceL2Status", "ServiceBGPStatus", "ConfigurationState": return false
-    // An object without an `apiVersion` is kept, so that the mistake is reported.
+    // Keep an object without an `apiVersion`, so that it is validated instead of being silently skipped.
     default: return version.isEmpty || version.hasPrefix("\(metalLBGroup)/")
     }
   }
 }
 
-/// Why a change cannot be planned.
+/// The reason why a change cannot be planned.
 package enum ConfigurationChangeError: Error, Hashable {
   case missingKind
   /// The files contain no object that configures MetalLB.
@@ -79,9 +80,9 @@ package enum ConfigurationChangeError: Error, Hashable {
   case invalidSchema(kind: String, name: String, reason: String)
   /// The object to delete does not exist.
   case notFound(kind: String, name: String)
-  /// Objects outside MetalLB's namespace have no effect.
+  /// The object is outside MetalLB's namespace, so it has no effect.
   case wrongNamespace(kind: String, name: String, namespace: String)
-  /// MetalLB objects with any other name have no effect.
+  /// The MetalLB object is not named `metallb`, so it has no effect.
   case wrongName(String)
 }
 

@@ -96,7 +96,7 @@ package struct ConversionResult: Sendable {
   package var messages: [String]
 }
 
-/// Why a conversion failed.
+/// The reason why a conversion failed.
 package enum ConversionError: Error, Hashable, CustomStringConvertible {
   case nothingToConvert
   /// The text is not a manifest.

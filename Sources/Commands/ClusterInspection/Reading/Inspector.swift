@@ -317,8 +317,8 @@ package struct Inspector: Sendable {
     var inventory: ServiceInventory?
     if let services = services.value {
       inventory = ServiceInventory(services, in: cluster)
-      // Reading all Services is expensive, so do it only if a Service is pending, because an external IP may occupy its
-      // address.
+      // A Service of any type can occupy a pool address through `externalIPs`, which may explain why another Service is
+      // pending. Listing all Services is expensive, so do it only if there is a pending Service.
       if !isPartial, inventory?.count(.waiting) != 0,
         let all = try await reader.servicesUsingAddresses().value
       {

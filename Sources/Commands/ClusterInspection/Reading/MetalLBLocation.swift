@@ -22,7 +22,7 @@ package struct MetalLBLocation: Sendable, Hashable {
 
   /// - Parameter name: The namespace that the user specified, or empty or nil if none was specified.
   package init(named name: String?, reader: ClusterReader) async throws {
-    // The speakers may be missing, so the pools' namespace is looked up as well.
+    // Also list the pools. If no speakers are deployed, the namespace of the pools identifies the installation.
     async let pools = reader.list(IPAddressPool.self, reportsFailure: false)
     let namespaces = try await Self.namespacesWithSpeakers(reader)
     let standard = namespaces.contains(Self.defaultNamespace) ? Self.defaultNamespace : nil

@@ -56,7 +56,7 @@ package struct ServiceObjects: Sendable {
 }
 
 extension Event {
-  /// When the event was last seen.
+  /// The time of the event's most recent occurrence.
   package var time: Timestamp {
     lastTimestamp ?? firstTimestamp ?? metadata.creationTimestamp ?? Timestamp(microseconds: 0)
   }
@@ -89,7 +89,7 @@ extension ClusterReader {
     return objects
   }
 
-  /// Lists the events of a Service, optionally only those with one reason.
+  /// Lists the events of a Service, optionally filtered by reason.
   func events(of service: NamespacedName, reason: String? = nil) async throws -> [Event] {
     let selector = "involvedObject.kind=Service,involvedObject.name=\(service.name)"
     let options = ListOptions(fieldSelector: selector + (reason.map { ",reason=\($0)" } ?? ""))

@@ -22,7 +22,7 @@ struct SpeakerQueryResults: Sendable {
 ///
 /// Only speakers that advertise support for queries are queried.
 struct SpeakerQueryClient: Sendable {
-  /// How long to wait for one speaker's response.
+  /// The timeout for one speaker's response.
   static let timeout = Duration.seconds(3)
   private static let pollInterval = Duration.milliseconds(50)
 
@@ -108,8 +108,7 @@ struct SpeakerQueryClient: Sendable {
   ) async throws -> SpeakerResponse? {
     var speaker = speaker
     while true {
-      // Let another client's query finish first. ``waitUntilIdle(_:)`` times out if that client never removes its
-      // query.
+      // Let another client's query finish first. `waitUntilIdle` times out if that client never removes its query.
       if speaker.metadata.annotations[SpeakerQuery.annotation] != nil {
         speaker = try await waitUntilIdle(speaker)
       }

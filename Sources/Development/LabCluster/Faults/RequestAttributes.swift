@@ -3,7 +3,8 @@ internal import KubernetesAPI
 
 /// The authorization attributes of a request, corresponding to the API server's `RequestInfo`.
 struct RequestAttributes: Sendable, Hashable {
-  /// `get`, `list`, `watch`, `create`, `update`, `patch`, `delete`, `deletecollection`. Empty for paths that name no resource.
+  /// `get`, `list`, `watch`, `create`, `update`, `patch`, `delete`, `deletecollection`. Empty for paths that name no
+  /// resource.
   var verb = ""
   var group = ""
   var resource = ""
