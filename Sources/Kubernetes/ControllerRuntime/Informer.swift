@@ -172,7 +172,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     switch notification {
     case .changed(let change):
       for handler in state.withLock({ $0.handlers }) { handler(change) }
-    case .listed:
+    case .available:
       let previous = state.withLock { exchange(&$0.unavailableError, with: nil) }
       if previous != nil { logger.info("the resource type is now available") }
       syncLatch.open()

@@ -40,8 +40,8 @@ actor Reflector<R: KubernetesResource> {
   /// A notification to the informer.
   enum Notification: Sendable {
     case changed(Change<R>)
-    /// The store holds a complete list.
-    case listed
+    /// The store holds a complete list, and the server permits reading the kind.
+    case available
     /// The server does not serve the kind or forbids reading it.
     case unavailable(KubernetesError)
   }
@@ -131,7 +131,7 @@ actor Reflector<R: KubernetesResource> {
         for change in store.replace(snapshot) { notify(.changed(change)) }
         logger.debug("listed", metadata: ["objects": "\(snapshot.objects.count)"])
         (hasListed, acceptsGzip) = (true, policy.isCompressed)
-        notify(.listed)
+        notify(.available)
       case .upsert(let object):
         if let change = store.upsert(object) { notify(.changed(change)) }
       case .remove(let key):
@@ -219,6 +219,8 @@ actor Reflector<R: KubernetesResource> {
         selection.kind, namespace: selection.namespace, options: options)
       connectionResetCount = 0
       perform(step(.watchOpened))
+      // A watch that was temporarily forbidden resumes without a new list.
+      if !stateMachine.isStreamingList { notify(.available) }
       // Decode on the global executor so that long lists of different kinds are decoded in parallel. If this process
       // writes the objects, decode them on the event loop that later replaces them, because malloc reuses freed memory
       // only within a thread's arena.

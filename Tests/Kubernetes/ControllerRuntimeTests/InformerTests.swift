@@ -191,6 +191,24 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
+  @Test(.faultInjection) func `a kind is available again once a forbidden watch has resumed`()
+    async throws
+  {
+    try await withTestCluster { cluster in
+      try cluster.inject(.status(403), ["configmaps"], verbs: ["watch"], .init(count: 1))
+      let informer = Informer<ConfigMap>(
+        client: cluster.client, namespace: cluster.namespace, labelSelector: "app=x",
+        listPolicy: ListPolicy(isCompressed: true), logger: noOpLogger)
+      try await withRunningInformer(informer) { changes in
+        try await informer.waitForSync()
+        _ = try await cluster.client.create(makeConfigMap("a", in: cluster, labels: ["app": "x"]))
+        var changes = changes.makeAsyncIterator()
+        #expect(await changes.next()?.key.name == "a")
+        #expect(informer.unavailableError == nil)
+      }
+    }
+  }
+
   @Test(arguments: [(true, Logger.Level.info), (false, .warning)])
   func `a missing kind is logged as a warning only if it is required`(
     isOptional: Bool, level: Logger.Level
