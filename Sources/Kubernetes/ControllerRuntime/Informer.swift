@@ -133,9 +133,10 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     do {
       try await cancelWhenGracefulShutdown {
         try await self.startLatch?.wait()
+        var version: String?
         while true {
           try Task.checkCancellation()
-          try await self.runUntilFilterChanges()
+          version = try await self.runUntilFilterChanges(from: version)
         }
       }
     } catch is CancellationError {
@@ -143,12 +144,15 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     }
   }
 
-  private func runUntilFilterChanges() async throws {
+  /// Lists and watches with the current filter, and returns the last resource version that it has seen.
+  private func runUntilFilterChanges(from version: String?) async throws -> String? {
     let (filter, changed, ownWrites) = state.withLock {
       ($0.usableFilter, $0.filterChanged, $0.ownWrites)
     }
+    // A list from the watch cache is cheaper than a consistent read, but it is not paginated, so it needs a filter.
     let reflector = Reflector(
-      client: client, selection: selection.adding(filter), policy: policy, ownWrites: ownWrites,
+      client: client, selection: selection.adding(filter), policy: policy,
+      inheritedVersion: filter == nil ? nil : version, ownWrites: ownWrites,
       transform: transform, store: store, time: time, logger: logger
     ) { self.handle($0) }
     do {
@@ -166,6 +170,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
         "the API server or a proxy does not accept a selector; reading all objects instead",
         metadata: ["status": "\(rejection.cause.code.map(String.init) ?? "connection reset")"])
     }
+    return await reflector.resourceVersion
   }
 
   private func handle(_ notification: Reflector<R>.Notification) {

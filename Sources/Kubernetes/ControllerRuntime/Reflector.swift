@@ -63,6 +63,8 @@ actor Reflector<R: KubernetesResource> {
   private let notify: @Sendable (Notification) -> Void
   private let policy: ListPolicy
   private var stateMachine: WatchStateMachine<R>
+  /// The resource version at which a previous reflector left the store. Only the first list request uses it.
+  private var inheritedVersion: String?
   /// Whether the last list succeeded, so that the next one is a relist.
   private var hasListed = false
   /// Whether the next list is compressed. A truncated or oversized response is indistinguishable from a lost connection,
@@ -74,7 +76,7 @@ actor Reflector<R: KubernetesResource> {
   private let representation = Representation(of: R.self)
 
   init(
-    client: APIClient, selection: Selection, policy: ListPolicy,
+    client: APIClient, selection: Selection, policy: ListPolicy, inheritedVersion: String?,
     ownWrites: Informer<R>.OwnWriteCallbacks?,
     transform: (@Sendable (inout R) -> Void)?,
     store: Store<R>, time: TimeSource, logger: Logger,
@@ -84,7 +86,9 @@ actor Reflector<R: KubernetesResource> {
     self.selection = selection
     self.policy = policy
     acceptsGzip = policy.isCompressed
-    stateMachine = WatchStateMachine(usesStreamingLists: !policy.isCompressed)
+    self.inheritedVersion = inheritedVersion
+    stateMachine = WatchStateMachine(
+      usesStreamingLists: !policy.isCompressed, startsWithRegularList: inheritedVersion != nil)
     self.ownWrites = ownWrites
     self.transform = transform
     self.store = store
@@ -92,6 +96,9 @@ actor Reflector<R: KubernetesResource> {
     self.logger = logger
     self.notify = notify
   }
+
+  /// The resource version of the store, or `nil` if the next list must be a consistent read.
+  var resourceVersion: String? { stateMachine.resourceVersion ?? inheritedVersion }
 
   /// Lists and watches until the task is canceled, then throws `CancellationError`. Also throws ``FilterRejectedError``.
   func run() async throws {
@@ -104,7 +111,9 @@ actor Reflector<R: KubernetesResource> {
         if jitter > .zero { try await time.sleep(for: jitter * Double.random(in: 0...1)) }
       }
       switch operation {
-      case .list: operation = perform(step(try await list()))
+      case .list:
+        operation = perform(step(try await list()))
+        inheritedVersion = nil
       case .watch(let options, let timeout):
         operation = try await watch(options, timeout: timeout)
       case .wait(let delay):
@@ -150,6 +159,7 @@ actor Reflector<R: KubernetesResource> {
         labelSelector: selection.labelSelector, fieldSelector: selection.fieldSelector,
         representation: representation)
       options.acceptsGzip = acceptsGzip
+      options.minimumResourceVersion = inheritedVersion
       let list = try await client.list(
         selection.kind, namespace: selection.namespace, options: options, as: { decode($0) })
       var snapshot = WatchSnapshot<R>(version: list.metadata.resourceVersion ?? "")

@@ -99,8 +99,8 @@ struct WatchStateMachine<R: KubernetesResource> {
 
   private let backoff: Backoff
   private var usesStreamingLists: Bool
-  /// Whether the next attempt uses a regular list because the last streaming list failed.
-  private var fallsBackToList = false
+  /// Whether the next attempt uses a regular list, for example because the last streaming list failed.
+  private var needsRegularList: Bool
   private var state = State.idle
   /// The objects of an incomplete streaming list. They are stored outside `state` so that they can be mutated in place.
   private var partialSnapshot = WatchSnapshot<R>()
@@ -109,11 +109,21 @@ struct WatchStateMachine<R: KubernetesResource> {
   private var unauthorizedCount = 0
 
   init(
-    usesStreamingLists: Bool = true,
+    usesStreamingLists: Bool = true, startsWithRegularList: Bool = false,
     backoff: Backoff = Backoff(initial: .milliseconds(500), cap: .seconds(30), jitter: 0.5)
   ) {
     self.usesStreamingLists = usesStreamingLists
+    needsRegularList = startsWithRegularList
     self.backoff = backoff
+  }
+
+  /// The resource version of the copy, or `nil` while a list is needed.
+  var resourceVersion: String? {
+    switch state {
+    case .watching(let watching): watching.version
+    case .waitingToWatch(let version): version
+    case .idle, .listing, .streaming, .waitingToList: nil
+    }
   }
 
   /// Whether the current watch is still delivering the existing objects.
@@ -164,8 +174,8 @@ struct WatchStateMachine<R: KubernetesResource> {
   }
 
   private mutating func startListing(_ generator: inout some RandomNumberGenerator) -> Action {
-    guard usesStreamingLists, !fallsBackToList else {
-      fallsBackToList = false
+    guard usesStreamingLists, !needsRegularList else {
+      needsRegularList = false
       state = .listing
       return .list
     }
@@ -229,11 +239,11 @@ struct WatchStateMachine<R: KubernetesResource> {
       usesStreamingLists = false
       return [startListing(&generator)]
     case .serverError, .timeout, .malformedResponse:
-      fallsBackToList = true
+      needsRegularList = true
       guard failureCount == 0, error.retryAfter == nil else { break }
       failureCount = 1
       return [.report(error, retry: nil), startListing(&generator)]
-    case .connection: fallsBackToList = true
+    case .connection: needsRegularList = true
     case .unauthorized, .forbidden, .notFound, .methodNotAllowed, .gone, .alreadyExists, .conflict,
       .tooManyRequests, .credentials, .invalidRequest, .writeRefused:
       break

@@ -36,7 +36,8 @@ extension APIClient {
     }
     do {
       return try await read(options)
-    } catch let error as KubernetesError where error.isGone {
+    } catch let error as KubernetesError where error.isGone && options.minimumResourceVersion == nil
+    {
       var unpaginated = options
       unpaginated.limit = 0
       return try await read(unpaginated)
@@ -142,7 +143,12 @@ extension APIRequest {
     request.acceptsGzip = options.acceptsGzip
     request.addQuery("labelSelector", options.labelSelector)
     request.addQuery("fieldSelector", options.fieldSelector)
-    if options.limit > 0 { request.addQuery("limit", String(options.limit)) }
+    if let version = options.minimumResourceVersion {
+      request.addQuery("resourceVersion", version)
+      request.addQuery("resourceVersionMatch", "NotOlderThan")
+    } else if options.limit > 0 {
+      request.addQuery("limit", String(options.limit))
+    }
     request.addQuery("continue", token)
     return request
   }

@@ -37,6 +37,11 @@ package struct ListOptions: Sendable, Hashable {
   package var representation: Representation
   /// Whether the server may compress pages with gzip, which saves bandwidth but costs CPU time on both sides.
   package var acceptsGzip = false
+  /// The oldest acceptable resource version, or `nil` for a consistent read.
+  ///
+  /// With a version, the API server responds from its watch cache. ``limit`` is then ignored, because older API servers
+  /// read every paginated list from etcd.
+  package var minimumResourceVersion: String?
 
   package init(
     labelSelector: String? = nil, fieldSelector: String? = nil, limit: Int = 500,

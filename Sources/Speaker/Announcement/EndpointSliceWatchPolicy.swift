@@ -52,8 +52,8 @@ package struct EndpointSliceWatchPolicy: Sendable {
   /// Chooses the scope at startup and during each periodic reevaluation. Returns whether ``scope`` changed.
   ///
   /// - Parameters:
-  ///   - nameCount: The names of all Services whose EndpointSlices are needed.
-  ///   - sliceCount: The number of EndpointSlices in the cluster.
+  ///   - names: The names of all Services whose EndpointSlices are needed.
+  ///   - total: The number of EndpointSlices in the cluster.
   package mutating func reevaluate(_ names: Set<String>, total: Int, now: ContinuousClock.Instant)
     -> Bool
   {

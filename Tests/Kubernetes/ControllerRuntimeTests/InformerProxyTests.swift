@@ -5,6 +5,7 @@ import KubernetesTesting
 import Logging
 import Synchronization
 import Testing
+import Timekeeping
 
 @testable import ControllerRuntime
 
@@ -44,13 +45,13 @@ import Testing
   }
 
   /// Runs the informer until its store has synced and `body` has returned.
-  private func runUntilSynced(_ informer: Informer<ConfigMap>, then body: () -> Void = {})
-    async throws
-  {
+  private func runUntilSynced(
+    _ informer: Informer<ConfigMap>, then body: () async throws -> Void = {}
+  ) async throws {
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { try await informer.run() }
       try await informer.waitForSync()
-      body()
+      try await body()
       group.cancelAll()
     }
   }
@@ -64,6 +65,27 @@ import Testing
       try await runUntilSynced(informer) { informer.setFilter(.labels(Self.longFilter + "y")) }
       #expect(informer.store.count == 1)
       #expect(server.requests.count { $0.query("labelSelector") != nil } == 1)
+    }
+  }
+
+  @Test
+  func `a new filter is listed from the watch cache, and a failed list is retried without it`()
+    async throws
+  {
+    let isListed = Latch()
+    try await ScriptedServer.run { request, response in
+      if request.query("resourceVersionMatch") != nil { return try await response.fail(410) }
+      if request.query("labelSelector") == "b" { isListed.open() }
+      try await Self.serveList(request, response)
+    } _: { server in
+      let informer = makeInformer(server, filter: "a")
+      try await runUntilSynced(informer) {
+        informer.setFilter(.labels("b"))
+        try await isListed.wait()
+      }
+      let lists = server.requests.filter { $0.query("watch") == nil }
+      #expect(lists.map { $0.query("resourceVersion") } == [nil, "1", nil])
+      #expect(lists.map { $0.query("limit") } == ["500", nil, "500"])
     }
   }
 
