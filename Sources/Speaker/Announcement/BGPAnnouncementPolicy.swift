@@ -32,7 +32,7 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
       guard cluster.nodesWithAddresses(of: service).allContain(node) else {
         throw .node(.addressOfOtherNode)
       }
-      let endpoints = snapshot.endpoints
+      let endpoints = snapshot.endpoints(for: node)
       guard !service.info.hasLocalTrafficPolicy || endpoints.count(on: node) > 0 else {
         throw .node(.noLocalEndpoint)
       }
@@ -59,7 +59,9 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
         }
       }
       guard active.isEmpty, case let reason?? = drainReasons.first else {
-        return .announce(announcement)
+        // Only the routers can determine whether another node's route has arrived, so a node with terminating endpoints
+        // keeps a less preferred route for as long as it would announce without connection handover.
+        return .announce(snapshot.isDrained(node) ? announcement.draining : announcement)
       }
       return .drain(announcement, reason)
     } catch {

@@ -177,6 +177,19 @@ package struct Layer2Policy: Sendable, Hashable {
     }
   }
 
+  /// Returns whether every candidate has an interface for each family of the Service that `nodes` can announce.
+  func candidatesCanReplace(
+    _ nodes: Set<String>, _ constraints: AddressOwners.PlacementConstraints, cluster: ClusterView
+  ) -> Bool {
+    let advertisements = constraints.advertisements
+    guard advertisements.respondsToAddressResolution else { return true }
+    let needed = constraints.families.intersection(
+      nodes.flatMap { announceableFamilies(of: $0, advertisements, cluster) })
+    return candidates(constraints, cluster: cluster).allSatisfy {
+      needed.isSubset(of: announceableFamilies(of: $0.node, advertisements, cluster))
+    }
+  }
+
   /// Returns why a node may not announce the Service, considering only reasons that do not depend on other nodes.
   private func rejection(
     of name: String, _ node: NodeInfo, _ constraints: AddressOwners.PlacementConstraints,

@@ -8,6 +8,9 @@ package struct ServiceSnapshot: Sendable {
   /// The Service's properties, or nil if it was deleted.
   package var info: ServiceInfo?
   package var endpoints: UsableEndpoints
+  /// The endpoints including those that ``drainTerminatingEndpoints(cluster:servicesWithAddress:)`` has removed, or nil
+  /// if it has removed none.
+  var endpointsBeforeDrain: UsableEndpoints?
   package var eligibility: Result<EligibleService, Ineligibility>
   /// The addresses for which kube-proxy has no rules on this node yet (``KubeProxySyncGate``).
   package var pendingAddresses: Set<IPAddress> = []
@@ -33,10 +36,21 @@ package struct ServiceSnapshot: Sendable {
     }
   }
 
+  /// Returns whether connection handover moves traffic away from a node whose endpoints are terminating.
+  func isDrained(_ node: String) -> Bool {
+    endpointsBeforeDrain?.terminatingNodes.contains(node) ?? false
+  }
+
+  /// Returns the endpoints from a node's point of view. A drained node can still use its terminating endpoints.
+  func endpoints(for node: String) -> UsableEndpoints {
+    isDrained(node) ? endpointsBeforeDrain ?? endpoints : endpoints
+  }
+
   /// Returns whether traffic that arrives at a node can reach an endpoint. With `externalTrafficPolicy: Local`, the
   /// endpoint must be on that node.
   package func hasEndpoint(reachableFrom node: String) -> Bool {
-    info?.hasLocalTrafficPolicy == true ? endpoints.count(on: node) > 0 : endpoints.hasAny
+    let endpoints = endpoints(for: node)
+    return info?.hasLocalTrafficPolicy == true ? endpoints.count(on: node) > 0 : endpoints.hasAny
   }
 
   /// Whether the Service is configured for recorded ownership, which takes effect once all speakers support it.

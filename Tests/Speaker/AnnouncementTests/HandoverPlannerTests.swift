@@ -1,4 +1,5 @@
 import Announcement
+import BGP
 import ClusterConfiguration
 import KubernetesAPI
 import MetalLBAPI
@@ -248,6 +249,56 @@ import Testing
     udp.hasOnlyTCPPorts = false
     #expect(try remaining(flat, sharing: [.web]) == ["node2"])
     #expect(try remaining(flat, sharing: [.web, udp]) == both)
+  }
+
+  /// Returns a drained `Local` Service whose Pod is terminating on one node and ready on another.
+  private func drainedService(
+    in cluster: ClusterView, from old: String = "node1", to new: String = "node2",
+    maxNextHops: Int? = nil
+  ) throws -> ServiceSnapshot {
+    var advertisement = ConfiguredBGPAdvertisement(source: .testObject)
+    advertisement.maxNextHops = maxNextHops
+    var service = try snapshot(bgp: [advertisement], ready: [new], terminating: [old]) {
+      $0.hasLocalTrafficPolicy = true
+    }
+    service.drainTerminatingEndpoints(cluster: cluster) { _ in [] }
+    return service
+  }
+
+  @Test(arguments: [nil, 1] as [Int?])
+  func `A drained node keeps a less preferred route while its Pod serves`(maxNextHops: Int?) throws
+  {
+    let flat = cluster(status("10.0.0.1"), status("10.0.0.2"))
+    let order = Layer2Election.order(
+      of: address, among: [.init(node: "node1"), .init(node: "node2")])
+    let service = try drainedService(
+      in: flat, from: order[0], to: order[1], maxNextHops: maxNextHops)
+    for (node, isDraining) in zip(order, [true, false]) {
+      var tracker = BGPAnnouncementTracker(policy: BGPAnnouncementPolicy(node: node))
+      for now in [start, start + BGPAnnouncementTracker.drainDuration * 2] {
+        let routes = tracker.reconcile(service, cluster: flat, now: now).routes
+        #expect(routes.map(\.attributes.isDraining) == [isDraining])
+      }
+    }
+  }
+
+  @Test func `A node is not drained if its successor has no interface for the address`() throws {
+    var flat = cluster(status("10.0.0.1"), status("10.0.0.2"))
+    flat.interfaces["node1"] = ["eth0": [.ipv4, .ipv6]]
+    #expect(try drainedService(in: flat).endpoints.nodes == ["node1", "node2"])
+    flat.interfaces["node2"] = ["eth0": [.ipv6]]
+    #expect(try drainedService(in: flat).endpoints.nodes == ["node1", "node2"])
+    flat.interfaces["node2"] = ["eth0": [.ipv4]]
+    #expect(try drainedService(in: flat).endpoints.nodes == ["node2"])
+  }
+
+  @Test func `A drained node does not wait for kube-proxy when its successor fails`() throws {
+    let drained = try drainedService(in: cluster(status("10.0.0.1"), status("10.0.0.2")))
+    let alone = try drainedService(in: cluster(status("10.0.0.1")))
+    var gate = KubeProxySyncGate(node: "node1")
+    _ = gate.pendingAddresses(of: drained, isPreexisting: true, now: start, time: .zero)
+    let pending = gate.pendingAddresses(of: alone, isPreexisting: false, now: start, time: .zero)
+    #expect(pending.isEmpty)
   }
 
   @Test(arguments: [nil, 16] as [Int?])

@@ -142,7 +142,8 @@ extension ClusterView {
 
 extension ServiceSnapshot {
   /// Removes the nodes that have only terminating endpoints of a Service with `externalTrafficPolicy: Local`, so that
-  /// its traffic moves before the Pods exit. Their open connections are handed over.
+  /// its traffic moves before the Pods exit. Their open connections are handed over. With BGP, these nodes keep a less
+  /// preferred route.
   ///
   /// Does nothing unless handover covers the Service and, for each protocol, a node with a ready endpoint can take over.
   ///
@@ -168,7 +169,15 @@ extension ServiceSnapshot {
     let needed = terminating.flatMap {
       service.protocols(onNodeWith: cluster.nodes[$0]?.labels ?? [:])
     }
-    if !offered.isEmpty, offered.isSuperset(of: needed) { endpoints.nodes = ready }
+    var remaining = endpoints
+    remaining.nodes = ready
+    guard !offered.isEmpty, offered.isSuperset(of: needed),
+      // The candidates do not depend on the policy's node.
+      Layer2Policy(node: "").candidatesCanReplace(
+        terminating, AddressOwners.PlacementConstraints(service, remaining), cluster: cluster)
+    else { return }
+    endpointsBeforeDrain = endpoints
+    endpoints = remaining
   }
 }
 
