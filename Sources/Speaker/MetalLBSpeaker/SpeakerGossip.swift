@@ -183,11 +183,12 @@ final class SpeakerGossip: ServiceLifecycle.Service {
 
   /// Changes the metadata of this speaker.
   func updateMetadata(_ change: (inout SpeakerMetadata) -> Void) {
-    let (daemon, metadata) = state.withLock { state in
+    state.withLock { state in
       change(&state.metadata)
-      return (state.daemon, state.metadata.encoded)
+      // Publish under the lock, so that older metadata cannot overwrite newer metadata. The daemon's setters never call
+      // back synchronously.
+      state.daemon?.setMetadata(state.metadata.encoded)
     }
-    daemon?.setMetadata(metadata)
   }
 
   /// Leaves the gossip cluster. Returns when enough members have been notified, or after one second.
@@ -228,11 +229,10 @@ final class SpeakerGossip: ServiceLifecycle.Service {
       self.handle(view, events)
     }
     defer { state.withLock { $0.daemon = nil } }
-    let metadata = state.withLock { state in
+    state.withLock { state in
       state.daemon = daemon
-      return state.metadata.encoded
+      daemon.setMetadata(state.metadata.encoded)
     }
-    daemon.setMetadata(metadata)
     try await withThrowingDiscardingTaskGroup { group in
       // These two tasks throw only when they are canceled.
       group.addTask {
