@@ -165,6 +165,29 @@ package struct SpeakerMetadata: Sendable, Hashable {
     return Self.magic + flags + fields + handover
   }
 
+  /// The names of the fields that ``encoded`` omits or truncates because they do not fit.
+  package var omittedFields: [String] {
+    guard let published = SpeakerMetadata(decoding: encoded) else { return [] }
+    let offersGracefulRestart =
+      capabilities.contains(.gracefulRestart) && !interfaces.isEmpty
+      && interfaces.keys.allSatisfy { interfaceMACAddresses.interfaces[$0] != nil }
+    let fields: [(name: String, isOmitted: Bool)] = [
+      ("linkAddresses", published.linkAddresses.count < linkAddresses.count),
+      (
+        "macAddresses",
+        capabilities.contains(.macAddresses) && published.macAddresses != macAddresses
+      ),
+      (
+        "gracefulRestart",
+        offersGracefulRestart && published.interfaceMACAddresses.interfaces.isEmpty
+      ),
+      (
+        "interfaces", capabilities.subtracting(published.capabilities).contains(.familyAvailability)
+      ),
+    ]
+    return fields.filter(\.isOmitted).map(\.name)
+  }
+
   private static func encodeFamilies(_ families: Set<AddressFamily>) -> UInt8 {
     (families.contains(.ipv4) ? 1 : 0) | (families.contains(.ipv6) ? 2 : 0)
   }

@@ -44,6 +44,8 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     var view: MembershipView?
     var isJoining = true
     var metadata: SpeakerMetadata
+    /// The metadata fields whose omission has been logged.
+    var reportedOmissions: Set<String> = []
     var daemon: MembershipDaemon?
     /// The known gossip addresses of other nodes.
     var peers: [String: MemberAddress] = [:]
@@ -181,14 +183,19 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   /// Waits until ``membership`` either lists the gossip members or falls back to readiness. Throws `CancellationError`.
   func waitForMembership() async throws { try await membershipKnown.wait() }
 
-  /// Changes the metadata of this speaker.
+  /// Changes the metadata of this speaker. Logs a warning the first time that a field does not fit.
   func updateMetadata(_ change: (inout SpeakerMetadata) -> Void) {
-    state.withLock { state in
+    let omitted = state.withLock { state in
       change(&state.metadata)
       // Publish under the lock, so that older metadata cannot overwrite newer metadata. The daemon's setters never call
       // back synchronously.
       state.daemon?.setMetadata(state.metadata.encoded)
+      return state.metadata.omittedFields.filter { state.reportedOmissions.insert($0).inserted }
     }
+    guard options != nil, !omitted.isEmpty else { return }
+    logger.warning(
+      "this node has too many interfaces for the gossip metadata, which degrades layer 2 failover; add unused interfaces to spec.extensions.excludedInterfaces of the MetalLB resource",
+      metadata: ["omitted": "\(omitted.joined(separator: ","))"])
   }
 
   /// Leaves the gossip cluster. Returns when enough members have been notified, or after one second.
