@@ -29,6 +29,10 @@ import Testing
     ("password: \"two words\"\nholdTime: 90s", "password: (removed)\nholdTime: 90s"),
     (#"{"password":"x","myASN":1}"#, #"{"password":(removed),"myASN":1}"#),
     (#"{\"password\":\"x\"}"#, #"{\"password\":(removed)}"#),
+    ("password: two words,b\nholdTime: 90s", "password: (removed)\nholdTime: 90s"),
+    ("password: 'a''b'", "password: (removed)"),
+    (#"{"password":"a\"b","myASN":1}"#, #"{"password":(removed),"myASN":1}"#),
+    (#"{\"password\":\"a\\\"b\"}"#, #"{\"password\":(removed)}"#),
     (" neighbor 192.0.2.1 password x\n", " neighbor 192.0.2.1 password (removed)\n"),
     ("the router refused the password of peer a", "the router refused the password of peer a"),
   ])
@@ -47,6 +51,28 @@ import Testing
         "metadata": ["annotations": ["a": "b"]],
         "spec": ["password": "(removed)", "passwordSecret": ["name": "router"], "peerASN": 64512],
       ])
+  }
+
+  @Test(arguments: [
+    "two 7531", "a,7531", #""a\"7531""#, "|\n    7531", "a\n    7531", "7531", "a # was 7531",
+  ])
+  func `Passwords in embedded documents are redacted in every YAML style`(password: String) {
+    let data: JSONValue = ["config": .string("peers:\n- password: \(password)\n  my-asn: 64512\n")]
+    let configMap: JSONValue = ["data": data]
+    let copy: JSONValue = ["kapp.k14s.io/original": .string(configMap.prettyPrinted())]
+    let annotated: JSONValue = ["metadata": ["annotations": copy]]
+    for object in [configMap, annotated] {
+      let text = SecretRedactor.redact(object).prettyPrinted()
+      #expect(!text.contains("7531"))
+      #expect(text.contains("64512"))
+    }
+  }
+
+  @Test func `An invalid document that contains a password is removed`() {
+    let configMap: JSONValue = ["data": ["config": "peers: [\npassword: |\n  7531", "other": "["]]
+    let data = SecretRedactor.redact(configMap)["data"]
+    #expect(data?["config"]?.stringValue?.contains("7531") == false)
+    #expect(data?["other"]?.stringValue == "[")
   }
 
   @Test func `A full archive keeps the end of oversized files and lists what is missing`() {
