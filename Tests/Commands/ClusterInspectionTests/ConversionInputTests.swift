@@ -236,6 +236,20 @@ struct ConversionInputTests {
     #expect(throws: ConversionError.self) { try input.convert(LegacyConversion.Options()) }
   }
 
+  @Test func `An unrelated ConfigMap does not prevent the conversion of AddressPools`() throws {
+    let input = try ConversionInput(
+      manifests: """
+        {apiVersion: v1, kind: ConfigMap, metadata: {name: kube-root-ca.crt}, data: {ca.crt: PEM}}
+        ---
+        apiVersion: metallb.io/v1alpha1
+        kind: AddressPool
+        metadata: {name: gold, namespace: lb}
+        spec: {protocol: layer2, addresses: [192.0.2.0/24]}
+        """)
+    let pools = try input.convert(LegacyConversion.Options()).conversion.pools
+    #expect(pools.map(\.metadata.name) == ["gold"])
+  }
+
   /// Converts a live cluster, applies the result, and removes the ConfigMap.
   @Test func `A conversion does not change any Service's address`() async throws {
     try await withTestCluster { cluster in

@@ -75,7 +75,7 @@ package struct ConversionInput: Sendable {
   /// Returns the one ConfigMap that configures MetalLB, or nil if there is none.
   ///
   /// - Parameter hasAddressPools: Whether the input includes AddressPools, in which case ConfigMaps that the operator
-  ///   rendered from them are ignored.
+  ///   rendered from them are ignored, and a missing data key is an error only in the ConfigMap with the default name.
   private static func selectConfigMap(
     from configMaps: [ConfigMap], hasAddressPools: Bool
   ) throws(ConversionError) -> ConfigMap? {
@@ -87,7 +87,9 @@ package struct ConversionInput: Sendable {
       throw .multipleConfigMaps(candidates.map { "\($0.namespacedName)" }.sorted())
     }
     if let chosen = candidates.first { return chosen }
-    if let single = relevant.first, relevant.count == 1 {
+    if let single = relevant.first, relevant.count == 1,
+      !hasAddressPools || single.metadata.name == LegacyDocument.configMapName
+    {
       throw .missingKey(configMap: single.metadata.name)
     }
     return nil
