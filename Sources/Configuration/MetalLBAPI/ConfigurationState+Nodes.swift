@@ -46,8 +46,7 @@ extension ConfigurationState {
     var nodes: [String: [String]] = [:]
     for state in states {
       guard let text = message(state) else { continue }
-      nodes[text, default: []].append(
-        state.metadata.labels[StatusLabel.nodeName] ?? state.metadata.name)
+      nodes[text, default: []].append(state.speakerNode ?? state.metadata.name)
     }
     return nodes.map { text, nodes in
       let names = nodes.sorted().prefix(3).joined(separator: ", ")

@@ -117,7 +117,7 @@ import Testing
       $0.configurationStates = [state]
     }
     #expect(withheld?.state == .warning)
-    #expect(withheld?.message.mentions("speaker-worker-2", "IPVS") == true)
+    #expect(withheld?.message.mentions(" worker-2", "IPVS") == true)
   }
 
   private func response(_ change: (inout SpeakerResponse) -> Void) -> SpeakerResponse {

@@ -1,9 +1,10 @@
 import ClusterConfiguration
-import ClusterInspection
 import GoldenFiles
 import KubernetesAPI
 import MetalLBAPI
 import Testing
+
+@testable import ClusterInspection
 
 @Suite struct SessionReportTests {
   private func clusterWithPeer(_ change: (inout BGPPeer.Spec) -> Void = { _ in }) -> ClusterSnapshot
@@ -154,6 +155,17 @@ import Testing
       }
       #expect(fix?.contains("ebgpMultiHop") == false, "\(fix ?? "")")
     }
+  }
+
+  @Test func `A speaker is found by a node name that is too long for a label`() {
+    let node = String(repeating: "n", count: 70)
+    var state = ShopCluster.invalidConfigurationState(on: node, error: "invalid")
+    state.metadata.labels[StatusLabel.nodeName] = StatusLabel.value(ofNode: node)
+    state.metadata.annotations[SpeakerResponse.legacySupportAnnotation] = "1"
+    var cluster = clusterWithPeer()
+    cluster.configurationStates = .found([state])
+    #expect(Array(cluster.queryableSpeakers.keys) == [node])
+    #expect(cluster.speakerErrors == [node: ["invalid"]])
   }
 
   @Test func `A pending password change is shown for an established session`() {

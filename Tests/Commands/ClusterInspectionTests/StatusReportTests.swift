@@ -442,7 +442,7 @@ import Testing
         $0.configurationStates = (1...5).map { number in
           ConfigurationState(
             metadata: ObjectMeta(
-              name: "speaker-\(number)", labels: [StatusLabel.nodeName: "worker-\(number)"]),
+              name: "speaker-worker-\(number)", labels: [StatusLabel.nodeName: "worker-\(number)"]),
             status: .init(conditions: [rejection]))
         }
       })

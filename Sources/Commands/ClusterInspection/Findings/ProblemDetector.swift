@@ -109,7 +109,7 @@ struct ProblemDetector {
           .nextStep(
             "read the component's full report",
             command: commands.kubectl("describe configurationstate \(first)", in: namespace))
-        ], nodes: states.compactMap { $0.metadata.labels[StatusLabel.nodeName] })
+        ], nodes: states.compactMap(\.speakerNode))
     }
   }
 

@@ -68,7 +68,7 @@ package struct SessionReport: Sendable {
             peer, on: node, status: states.first { $0.matches(peer, node: name) }?.status,
             response: responses[name]?.peers?.first { $0.peer == peer.name },
             staleReason: staleReason,
-            rejection: errors[StatusLabel.value(ofNode: name)]?
+            rejection: errors[name]?
               .first { $0.hasPrefix("\(peer.source): ") },
             advertisements: advertisements, now: cluster.now))
       }

@@ -50,17 +50,14 @@ extension Inspector {
     on node: String, in cluster: ClusterSnapshot
   ) async throws -> HeldConnections {
     if case .forbidden = cluster.configurationStates { return .forbidden }
-    let state = cluster.configurationStates.items.first {
-      $0.speakerNode == node && $0.acceptsQueries
-    }
-    guard let state, let key = state.metadata.labels[StatusLabel.nodeName] else {
+    guard let state = cluster.queryableSpeakers[node] else {
       return .unknown(reason: "the node has no speaker that responds to queries")
     }
     guard let results = try await queryClient(for: cluster).send([(state, [.handover])]) else {
       return .forbidden
     }
-    return results.queryFailures[key].map { .unknown(reason: $0.text) }
-      ?? HeldConnections(results.responses[key])
+    return results.queryFailures[node].map { .unknown(reason: $0.text) }
+      ?? HeldConnections(results.responses[node])
   }
 
   /// - Parameter shouldExecute: A closure that receives the plan and returns whether to execute it.

@@ -115,12 +115,12 @@ package struct ClusterSnapshot: Sendable {
     configurationProblems.filter { $0.object.reference.kind == BGPPeer.resource.kind }
   }
 
-  /// The configuration errors that each speaker reports, keyed by its node name label. Unlike
+  /// The configuration errors that each speaker reports, keyed by node name. Unlike
   /// ``configurationProblems``, they include errors in Secrets.
   var speakerErrors: [String: [String]] {
     var errors: [String: [String]] = [:]
     for state in configurationStates.items {
-      guard let node = state.metadata.labels[StatusLabel.nodeName] else { continue }
+      guard let node = state.speakerNode else { continue }
       errors[node] = state.errors
     }
     return errors
@@ -129,7 +129,7 @@ package struct ClusterSnapshot: Sendable {
   /// The state objects of the speakers that support queries, keyed by node name.
   var queryableSpeakers: [String: ConfigurationState] {
     let speakers = configurationStates.items.filter(\.acceptsQueries).compactMap { state in
-      state.metadata.labels[StatusLabel.nodeName].map { ($0, state) }
+      state.speakerNode.map { ($0, state) }
     }
     return Dictionary(speakers) { first, _ in first }
   }

@@ -43,7 +43,7 @@ struct SpeakerQueryClient: Sendable {
       return try await withThrowingTaskGroup(of: (node: String, Outcome).self) { group in
         for (speaker, topics) in requests {
           group.addTask {
-            let node = speaker.metadata.labels[StatusLabel.nodeName] ?? ""
+            let node = speaker.speakerNode ?? ""
             let id = String(UInt64.random(in: .min ... .max), radix: 16)
             let query = SpeakerQuery(id: id, about: service, want: topics)
             return (node, try await perform(query, on: speaker))
