@@ -27,17 +27,14 @@ extension LabScenario {
     }
     let loads = addresses.map { (LoadGenerator(), $0) }
     let churn = ServiceChurn(scenario: self)
-    var results = SoakResults()
     let crashing = try await nodesWithoutLeaders()
-    results.stableNodes = Set(session.topology.nodes.map(\.name)).subtracting(crashing)
-    try await withThrowingTaskGroup(of: Void.self) { group in
-      for (load, address) in loads {
-        group.addTask { [clientHost] in
-          try await load.run(clientHost, address, pause: Self.requestInterval)
-        }
-      }
-      group.addTask { try await churn.run() }
-      defer { group.cancelAll() }
+    var tasks: [BackgroundTask] = [{ try await churn.run() }]
+    for (load, address) in loads {
+      tasks.append { try await load.run(clientHost, address, pause: Self.requestInterval) }
+    }
+    return try await withBackgroundTasks(tasks) {
+      var results = SoakResults()
+      results.stableNodes = Set(session.topology.nodes.map(\.name)).subtracting(crashing)
       func counts() async throws -> RequestCounts {
         var sum = RequestCounts()
         for (load, _) in loads { sum += try await load.takeCountsAfterResponse() }
@@ -71,8 +68,8 @@ extension LabScenario {
         }
       }
       (results.createdServiceCount, results.unassignedServiceCount) = churn.counts
+      return results
     }
-    return results
   }
 
   private static func text(of sample: [ProcessUsage]) -> String {
