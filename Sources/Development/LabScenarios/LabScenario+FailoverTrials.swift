@@ -245,7 +245,12 @@ final class LoadGenerator: Sendable {
     state.withLock { state in
       if state.hasEnded { signal.finish() } else { state.waiters.append((.now, signal)) }
     }
-    for await _ in completion {}
+    let timeout: BackgroundTask = {
+      try await Task.sleep(for: .stepTimeout)
+      throw ScenarioError.timedOut(
+        what: "a response from the Service", after: .stepTimeout, last: "")
+    }
+    try await withBackgroundTasks([timeout]) { for await _ in completion {} }
     try Task.checkCancellation()
   }
 
