@@ -47,8 +47,11 @@ struct ListeningShadowCommand: AsyncParsableCommand {
           continuation.yield()
         }
       }
+      group.addTask { @Sendable in
+        try await shadow.run(externalEvents: signals) { moves.withLock(\.self) }
+      }
       defer { group.cancelAll() }
-      try await shadow.run(externalEvents: signals) { moves.withLock(\.self) }
+      try await group.next()
     }
   }
 }
