@@ -37,7 +37,8 @@ package struct ClientConfiguration: Sendable {
     case token(SecretBytes)
     /// A bearer token in a file, which may be rotated.
     case tokenFile(String)
-    case clientCertificate(certificate: Source, key: Source)
+    /// A client certificate, and the source of a bearer token to send with it, if any.
+    indirect case clientCertificate(certificate: Source, key: Source, token: Credentials = .none)
     case exec(ExecPlugin)
   }
 

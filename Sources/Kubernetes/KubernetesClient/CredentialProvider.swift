@@ -77,16 +77,19 @@ actor CredentialProvider {
     var chain: [NIOSSLCertificateSource] = []
     var key: NIOSSLPrivateKeySource?
     if configuration.tls.certificateAuthority?.isFile ?? false { validity = fileValidity }
-    switch configuration.credentials {
-    case .none: break
+    var tokenSource = configuration.credentials
+    if case .clientCertificate(let certificate, let privateKey, let token) = tokenSource {
+      chain = try Self.parseCertificateChain(certificate.read())
+      key = try Self.parsePrivateKey(privateKey.read())
+      if certificate.isFile || privateKey.isFile { validity = fileValidity }
+      tokenSource = token
+    }
+    switch tokenSource {
+    case .none, .clientCertificate: break
     case .token(let token): credentials.token = token
     case .tokenFile(let path):
       credentials.token = SecretBytes(trimmedText(try readFile(path)))
       validity = fileValidity
-    case .clientCertificate(let certificate, let privateKey):
-      chain = try Self.parseCertificateChain(certificate.read())
-      key = try Self.parsePrivateKey(privateKey.read())
-      if certificate.isFile || privateKey.isFile { validity = fileValidity }
     case .exec(let plugin):
       let result = try await runPlugin(plugin, configuration)
       credentials.token = result.token

@@ -196,13 +196,14 @@ extension Kubeconfig {
       throw .unsupported(
         field: "auth-provider", fix: "use an exec plugin instead")
     }
+    var token = ClientConfiguration.Credentials.none
     if let exec = user.exec {
-      return .exec(try Self.execPlugin(from: exec, directory: named.directory))
+      token = .exec(try Self.execPlugin(from: exec, directory: named.directory))
+    } else if let file = user.tokenFile, !file.isEmpty {
+      token = .tokenFile(Self.absolutePath(file, directory: named.directory))
+    } else if let text = user.token, !text.isEmpty {
+      token = .token(SecretBytes(text))
     }
-    if let file = user.tokenFile, !file.isEmpty {
-      return .tokenFile(Self.absolutePath(file, directory: named.directory))
-    }
-    if let token = user.token, !token.isEmpty { return .token(SecretBytes(token)) }
     let certificate = try Self.pemSource(
       data: user.clientCertificateData, file: user.clientCertificate, directory: named.directory,
       field: "client-certificate-data")
@@ -211,9 +212,9 @@ extension Kubeconfig {
       field: "client-key-data"
     )
     switch (certificate, key) {
-    case (nil, nil): return .none
+    case (nil, nil): return token
     case (let certificate?, let key?):
-      return .clientCertificate(certificate: certificate, key: key)
+      return .clientCertificate(certificate: certificate, key: key, token: token)
     case (nil, _), (_, nil):
       throw .malformed(
         path: "user \"\(name)\"", reason: "client-certificate and client-key must be set together")

@@ -2,6 +2,7 @@ import Cryptography
 import KubernetesAPI
 import KubernetesTesting
 import ManualTime
+import NIOSSL
 import Synchronization
 import Testing
 import Timekeeping
@@ -100,6 +101,35 @@ import Timekeeping
     #expect(try await provider.credentials().token?.text == "token2")
     provider.invalidate()
     #expect(try await provider.credentials().token?.text == "token3")
+  }
+
+  @Test(arguments: [
+    "token: abc", "exec: {apiVersion: client.authentication.k8s.io/v1, command: x}",
+  ])
+  func `a client certificate is sent together with a token`(tokenSource: String) async throws {
+    let directory = try TemporaryDirectory()
+    defer { directory.remove() }
+    let key = try PrivateKey.generateP256()
+    let certificate = try CertificateTemplate(
+      .authority, CertificateSubject(commonName: "user"), validity: 0..<4_000_000_000
+    ).selfSigned(with: key)
+    try directory.write("c.pem", certificate.pem)
+    try directory.write("k.pem", key.pem)
+    let path = try directory.write(
+      "config",
+      """
+      current-context: a
+      contexts: [{name: a, context: {cluster: c, user: u}}]
+      clusters: [{name: c, cluster: {server: "https://192.0.2.1"}}]
+      users: [{name: u, user: {client-certificate: c.pem, client-key: k.pem, \(tokenSource)}}]
+      """)
+    let provider = CredentialProvider(configuration: try .kubeconfig(path: path), time: time) {
+      _, _ in
+      .init(token: SecretBytes("abc"))
+    }
+    let credentials = try await provider.credentials()
+    #expect(credentials.token?.text == "abc")
+    #expect(credentials.tls?.certificateChain.count == 1)
   }
 
   @Test func `an invalid certificate is a credentials error`() async {
