@@ -36,7 +36,7 @@ package struct Quantity: Sendable, Hashable {
     if let power = decimalSuffixes[suffix] { return .powerOfTen(power) }
     if let power = binarySuffixes[suffix] { return .powerOfTwo(power) }
     guard suffix.first == "e" || suffix.first == "E", let power = Int(suffix.dropFirst()),
-      abs(power) <= 24
+      power.magnitude <= 24
     else { return nil }
     return .powerOfTen(power)
   }

@@ -61,6 +61,7 @@ struct WorkloadInstaller: Sendable {
       if ObjectKey(object) == speaker, lacksPrerequisite, running != nil { continue }
       guard objects.isServed(object.resource) else {
         unknownKinds.insert(object.resource.kind)
+        if object.resource.group == NodeFailure.policy.group { hasAdmissionPolicy = false }
         continue
       }
       do {
