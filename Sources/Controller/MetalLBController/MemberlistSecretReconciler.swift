@@ -23,7 +23,7 @@ struct MemberlistSecretReconciler: SingletonReconciler {
   var watches: [Watch<Void>] {
     guard let informer else { return [] }
     // Recreate a deleted Secret immediately, because speakers wait for it at startup.
-    return [.changes(of: informer, waitsForSync: false) { $0.new == nil }]
+    return [.changes(of: informer) { $0.new == nil }]
   }
 
   func waitUntilReady() {

@@ -52,7 +52,11 @@ final class WebhookServerSettings: Sendable {
   private static func lastChangeTime(of settings: LiveObject) -> Timestamp? {
     let changed = ManagedFields(settings.value).lastApplyTime(by: FieldManager.renderedObjects)
     let isEmpty = (settings.value["data"]?.objectValue ?? [:]).allSatisfy { $0.value == "" }
-    return isEmpty && changed == settings.metadata.creationTimestamp ? nil : changed
+    guard isEmpty, let changed, let created = settings.metadata.creationTimestamp else {
+      return changed
+    }
+    // The API server records the apply time just before the creation time, so the two can be in different seconds.
+    return changed <= created ? nil : changed
   }
 
   private func deletePods(olderThan change: Timestamp) async throws {
