@@ -27,6 +27,20 @@ struct AddressQuarantineTests {
     _ = try await harness.client.updateStatus(object)
   }
 
+  /// Waits until the controller is watching conflict reports and has handled all earlier reports.
+  private func waitForReports(in harness: ControllerHarness) async throws {
+    let pool = try await harness.client.create(
+      IPAddressPool(
+        metadata: ObjectMeta(name: "spare", namespace: harness.cluster.namespace),
+        spec: .init(addresses: ["198.51.100.1-198.51.100.2"], autoAssign: false)))
+    try await harness.createService("spare") {
+      $0.metadata.annotations["metallb.io/address-pool"] = pool.metadata.name
+    }
+    try await harness.waitForService("spare", toHave: ["198.51.100.1"])
+    try await reportConflict("198.51.100.1", of: "spare", announced: false, in: harness)
+    try await harness.waitForService("spare", toHave: ["198.51.100.2"])
+  }
+
   @Test func `A Service gets a new address if another host is using its address`() async throws {
     try await withHarness { harness in
       try await harness.createPool("gold", ["203.0.113.1-203.0.113.3"])
@@ -86,6 +100,7 @@ struct AddressQuarantineTests {
         try await harness.createService("first")
         try await harness.waitForService("first", toHave: ["203.0.113.1"])
         try await reportConflict("203.0.113.1", of: "first", announced: true, in: harness)
+        try await waitForReports(in: harness)
         try await reportConflict("203.0.113.1", of: "first", announced: false, in: harness)
         // The controller handles reports in order, so once `second` has moved, the reports above have been handled.
         try await harness.createService("second")
@@ -115,14 +130,17 @@ struct AddressQuarantineTests {
       let node = harness.cluster.uniqueName("node")
       _ = try await client.create(Node(metadata: ObjectMeta(name: node)))
       try await harness.createPool("gold", ["203.0.113.1-203.0.113.9"])
+      var spec = BGPAdvertisement.Spec()
+      spec.ipAddressPools = ["gold"]
       _ = try await client.create(
-        BGPAdvertisement(metadata: ObjectMeta(name: "gold", namespace: namespace), spec: .init()))
+        BGPAdvertisement(metadata: ObjectMeta(name: "gold", namespace: namespace), spec: spec))
       try await harness.withController {
         for (number, name) in zip(1..., ["layer2", "bgp", "unused"]) {
           try await harness.createService(name)
           try await harness.waitForService(name, toHave: ["203.0.113.\(number)"])
         }
         try await reportConflict("203.0.113.1", of: "layer2", announced: true, in: harness)
+        try await waitForReports(in: harness)
         _ = try await client.create(
           ServiceBGPStatus(
             metadata: ObjectMeta(
