@@ -104,17 +104,47 @@ private final class RecordingEndpoint: FloatingIPClient {
     return try await harness.client.updateStatus(object)
   }
 
+  private func createPoolWithHook(in harness: ControllerHarness) async throws {
+    let (client, namespace) = (harness.client, harness.cluster.namespace)
+    try await harness.createPool("gold", ["\(Self.address)/32"])
+    var spec = L2Advertisement.Spec()
+    spec.extensions = .init()
+    spec.extensions?.floatingIPHook = .init(url: "https://cloud.example/")
+    _ = try await client.create(
+      L2Advertisement(metadata: ObjectMeta(name: "gold", namespace: namespace), spec: spec))
+  }
+
+  @Test func `Retries continue when another Service stops sharing the address`() async throws {
+    try await withHarness { harness in
+      try await createPoolWithHook(in: harness)
+      let endpoint = RecordingEndpoint(Array(repeating: .failed("500"), count: 4))
+      try await harness.withController(endpoint: endpoint) {
+        for (name, port) in [("web", 80), ("mail", 25)] {
+          try await harness.createService(name) {
+            $0.metadata.annotations["metallb.io/allow-shared-ip"] = "key"
+            $0.spec?.ports = [.init(port: port)]
+          }
+          try await harness.waitForService(name, toHave: [Self.address])
+        }
+        for name in ["web", "mail"] {
+          _ = try await createLayer2Status(name, from: "node1", in: harness)
+          _ = await endpoint.nextCall()
+        }
+        try await harness.client.delete(
+          KubernetesAPI.Service.self, "mail", namespace: harness.cluster.namespace)
+        try await harness.cluster.eventually(L2Advertisement.self, "gold", within: .seconds(60)) {
+          $0?.status?.extensions?.floatingIPs?.first?.state == "Accepted"
+        }
+      }
+    }
+  }
+
   @Test func `Failed calls are retried, and the final call names the current owner`()
     async throws
   {
     try await withHarness { harness in
-      let (client, namespace) = (harness.client, harness.cluster.namespace)
-      try await harness.createPool("gold", ["\(Self.address)/32"])
-      var spec = L2Advertisement.Spec()
-      spec.extensions = .init()
-      spec.extensions?.floatingIPHook = .init(url: "https://cloud.example/")
-      _ = try await client.create(
-        L2Advertisement(metadata: ObjectMeta(name: "gold", namespace: namespace), spec: spec))
+      let client = harness.client
+      try await createPoolWithHook(in: harness)
       let endpoint = RecordingEndpoint([.failed("500")])
       try await harness.withController(endpoint: endpoint) {
         try await harness.createService("web")

@@ -109,6 +109,7 @@ final class FloatingIPReconciler: Reconciler {
     let service = informers.services.store[name]
     let isOwnClass = service?.hasClass(loadBalancerClass) ?? false
     let labels = service?.metadata.labels ?? [:]
+    var sharingServices: [NamespacedName] = []
     let addresses = state.withLock { state -> Set<IPAddress> in
       guard state.hasHooks || state.addressesByService[name] != nil else { return [] }
       var found: [IPAddress: HookAssignment] = [:]
@@ -132,12 +133,18 @@ final class FloatingIPReconciler: Reconciler {
       }
       let old = state.addressesByService[name] ?? []
       for address in old where found[address] == nil && state.assignments[address]?.service == name
-      { state.assignments[address] = nil }
+      {
+        state.assignments[address] = nil
+        sharingServices +=
+          state.addressesByService.filter { $0 != name && $1.contains(address) }.keys
+      }
       state.assignments.merge(found) { _, new in new }
       state.addressesByService[name] = found.isEmpty ? nil : Set(found.keys)
       return Set(found.keys)
     }
     for address in addresses { queue.add(address) }
+    // An address is assigned to only one of the Services that share it, so another of them has to take over.
+    sharingServices.forEach(queueAddresses)
   }
 
   // MARK: Calls
