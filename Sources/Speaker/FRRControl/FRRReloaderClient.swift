@@ -47,7 +47,7 @@ package struct FRRReloaderClient: Sendable {
     }
     let start = ContinuousClock.now
     while ContinuousClock.now - start < timeout {
-      if FileStamp(directory + "/.status") != before {
+      if FileStamp(directory + "/.status") != before, let lastOutcome {
         return lastOutcome
       }
       // Poll, because inotify would need a thread.
@@ -59,8 +59,10 @@ package struct FRRReloaderClient: Sendable {
     return .unavailable("the reloader did not respond within \(timeout.components.seconds)s")
   }
 
-  private var lastOutcome: Outcome {
-    let status = (try? String(contentsOf: URL(filePath: directory + "/.status"), encoding: .utf8))
+  /// The reloader's last result, or nil if the reloader has truncated the status file and not yet written to it.
+  private var lastOutcome: Outcome? {
+    let status = try? String(contentsOf: URL(filePath: directory + "/.status"), encoding: .utf8)
+    guard status?.isEmpty != true else { return nil }
     guard status?.hasSuffix("success") != true else { return .applied }
     let reason = try? String(contentsOf: URL(filePath: directory + "/.problem"), encoding: .utf8)
     guard reason != FRRReloadError.notRunningMessage else {

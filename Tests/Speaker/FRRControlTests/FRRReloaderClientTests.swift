@@ -7,7 +7,7 @@ import Testing
 /// Tests the client against a script that emulates upstream's reloader.
 @Suite(.timeLimit(.minutes(3))) struct FRRReloaderClientTests {
   private func withReloader(
-    response: String = "success", _ body: (URL, FRRReloaderClient) async throws -> Void
+    status: String = "1 success", _ body: (URL, FRRReloaderClient) async throws -> Void
   ) async throws {
     let directory = FileManager.default.temporaryDirectory.appending(path: "frr-\(UUID())")
     try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
@@ -15,7 +15,7 @@ import Testing
     let script = directory.appending(path: "frr-reloader.sh")
     try """
     cd \(directory.path)
-    trap 'cp frr.conf taken; printf "%s" "1 \(response)" > .status' HUP
+    trap 'cp frr.conf taken; printf "%s" "\(status)" > .status' HUP
     echo $$ > reloader.pid
     while true; do sleep 0.01; done
     """.write(to: script, atomically: true, encoding: .utf8)
@@ -55,7 +55,7 @@ import Testing
   }
 
   @Test func `A rejection includes the reason if the reloader provides it`() async throws {
-    try await withReloader(response: "failure") { directory, client in
+    try await withReloader(status: "1 failure") { directory, client in
       let first = try await client.apply("a")
       #expect(first == .rejected("check the logs of the reloader container"))
       try "line 3".write(
@@ -82,7 +82,7 @@ import Testing
       FRRReloadError(output: stack).description
         == #"vtysh returned status 1 for command "configure""#
     )
-    try await withReloader(response: "failure") { directory, client in
+    try await withReloader(status: "1 failure") { directory, client in
       try reloadError.description.write(
         to: directory.appending(path: ".problem"), atomically: true, encoding: .utf8)
       #expect(try await client.apply("a") == .unavailable(reloadError.description))
@@ -102,6 +102,14 @@ import Testing
       try text.write(to: pidFile, atomically: true, encoding: .utf8)
       let outcome = try await makeClient(in: directory).apply("a")
       #expect(outcome == notRunning)
+    }
+  }
+
+  /// A shell truncates the file before it writes the result.
+  @Test func `An empty status file is not a result`() async throws {
+    try await withReloader(status: "") { directory, _ in
+      let outcome = try await makeClient(in: directory, timeout: .seconds(1)).apply("a")
+      #expect(outcome == .unavailable("the reloader did not respond within 1s"))
     }
   }
 }
