@@ -53,11 +53,13 @@ extension Layer2Reconciler {
   private func updateAnnouncement(
     of service: ServiceSnapshot, in cluster: ClusterView
   ) -> Layer2Ownership.Change? {
-    let (interfaces, now) = (backend.interfaces, time.now)
+    let now = time.now
     let records =
       service.recordsOwners
       ? statusCache.objects(about: service.key).compactMap { AddressOwners.Record($0) } : []
     let (change, recordsChanged, needsOwners) = state.withLock { state in
+      // Read the interfaces under the lock, so that a later interface change finds this outcome and queues the Service.
+      let interfaces = backend.interfaces
       if state.interfaces.statuses != interfaces {
         state.interfaces = (interfaces, LocalInterfaces(interfaces))
       }
