@@ -11,7 +11,9 @@ extension Layer2EventLoop {
   /// Starts, continues or finishes a link probe. Returns the time at which this method must be called again.
   func advanceLinkProbe(_ buffers: inout FrameBuffers) -> ContinuousClock.Instant? {
     let now = ContinuousClock.now
-    if activeLinkProbe == nil { startNextLinkProbe(now: now) }
+    while activeLinkProbe == nil, let (request, continuation) = daemon.linkProbeQueue.dequeue() {
+      startLinkProbe(request, continuation, now: now)
+    }
     guard let running = activeLinkProbe else { return nil }
     for frame in running.probe.takeFrames(now: now) {
       send(frame.bytes, on: frame.interface, frame.family, &buffers.outgoing)
@@ -24,8 +26,11 @@ extension Layer2EventLoop {
     return now
   }
 
-  private func startNextLinkProbe(now: ContinuousClock.Instant) {
-    guard let (request, continuation) = daemon.linkProbeQueue.dequeue() else { return }
+  /// Starts a link probe, or completes it immediately if there is nothing to probe.
+  private func startLinkProbe(
+    _ request: LinkProbeRequest, _ continuation: LinkProbeQueue.Continuation,
+    now: ContinuousClock.Instant
+  ) {
     let links = daemon.interfaces.compactMap(\.responderInterface)
       .filter { $0.hasCarrier && $0.isSelected(by: request.interfaces) }.map {
         makeProbeLink(for: $0)
