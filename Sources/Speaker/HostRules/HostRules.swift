@@ -29,10 +29,9 @@ package struct HostRules: Sendable {
   /// after the speaker does.
   private static let conntrackScanDelays: [Duration] = [.zero, .seconds(1), .seconds(4)]
   private static let conntrackScanInterval = Duration.seconds(1)
-  /// Limits each call to renewing about 1/`renewalDivisor` of the addresses, so that no single call takes long. The
-  /// limit assumes four elements per address.
+  /// Limits each call to renewing about 1/`renewalDivisor` of the elements, so that no single call takes long.
   private static let renewalDivisor = 40
-  private static let minimumRenewalBatchSize = 100
+  private static let minimumRenewalBatchSize = 400
 
   private struct ServiceRecord {
     var service: HostedService
@@ -151,11 +150,14 @@ package struct HostRules: Sendable {
   private mutating func renew(into change: inout HostRuleChange, now: ContinuousClock.Instant) {
     guard let oldestRenewalTime, now - oldestRenewalTime >= Self.renewalInterval else { return }
     let due = entries.filter { now - $0.value.renewedAt >= Self.renewalInterval }
-    let limit = max(Self.minimumRenewalBatchSize, entries.count / Self.renewalDivisor)
-    // Skip changed addresses, because a transaction can remove an element only once.
-    for (address, entry) in due where !changedAddresses.contains(address) {
-      guard change.added.count < limit * 4 else { break }
-      change.removed.formUnion(entry.elements)
+      .sorted { $0.value.renewedAt < $1.value.renewedAt }
+    let elementCount = entries.values.reduce(0) { $0 + $1.elements.count }
+    var budget = max(Self.minimumRenewalBatchSize, elementCount / Self.renewalDivisor)
+    for (address, entry) in due {
+      guard budget > 0 else { break }
+      budget -= entry.elements.count
+      // An element that is new in this transaction is not in the table yet, so it cannot be removed.
+      change.removed.formUnion(entry.elements.filter { !change.added.contains($0) })
       change.added.formUnion(entry.elements)
       entries[address]?.renewedAt = now
     }

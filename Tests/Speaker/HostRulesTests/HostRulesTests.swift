@@ -200,4 +200,35 @@ import Testing
           replacesTable: true,
           added: elements(address, ports: 80).union(elements(otherAddress, ports: 80))))
   }
+
+  /// With the longer interval, the first addresses are due again before the last addresses have been renewed.
+  @Test(arguments: [HostRules.updateInterval, .seconds(1)])
+  func `Addresses with many ports are renewed before they expire`(interval: Duration) throws {
+    var rules = HostRules()
+    let ports = Set((1...400 as ClosedRange<UInt16>).map { HostPort(.tcp, $0) })
+    var pending: Set<HostRuleElement> = []
+    for index: UInt8 in 0..<100 {
+      let address = try #require(IPAddress(bytes: [10, 0, 0, index]))
+      rules.update(
+        service(on: address, ports: ports), of: NamespacedName(namespace: "shop", name: "\(index)"),
+        now: start)
+      pending.insert(.address(address))
+    }
+    var now = start
+    while !pending.isEmpty, now < start + HostRules.elementLifetime {
+      pending.subtract(rules.nextChange(now: now).removed)
+      now += interval
+    }
+    #expect(pending.isEmpty)
+  }
+
+  @Test func `An address is renewed even if it changes in the same transaction`() {
+    var rules = rules(with: service(on: address))
+    let now = start + .seconds(30)
+    rules.update(service(on: address, ports: [HostPort(.tcp, 81)]), of: key, now: now)
+    #expect(
+      rules.nextChange(now: now)
+        == HostRuleChange(
+          removed: elements(address, ports: 80), added: elements(address, ports: 81)))
+  }
 }
