@@ -4,9 +4,18 @@ import LinuxNetwork
 
 /// The session metrics, with the names that upstream uses in native and FRR mode. Use only on the event loop.
 struct BGPMetrics {
-  private struct Series {
+  private struct Labels: Equatable {
+    static let peerNameKey = "peer_name"
+
     /// The value of the "peer" label, in the form `ADDRESS:PORT`.
-    let peerLabel: String
+    let peer: String
+    /// The value of the "peer_name" label. It is set only if several peers have the same address and port, for example
+    /// in different VRFs, so that all other peers have the same labels as in upstream.
+    let peerName: String?
+  }
+
+  private struct Series {
+    let labels: Labels
     let gauges: [Gauge]
     let counters: [Counter]
     /// The last recorded value of each counter.
@@ -22,27 +31,36 @@ struct BGPMetrics {
 
   /// Updates the series of all peers and deletes the series of removed peers.
   mutating func update(_ statuses: [PeerStatus]) {
-    var labels: [String: String] = [:]
+    var namesByAddress: [String: [String]] = [:]
     for status in statuses {
-      labels[status.name] = status.address.map { "\(TransportAddress($0, port: status.port))" }
+      guard let address = status.address else { continue }
+      namesByAddress["\(TransportAddress(address, port: status.port))", default: []].append(
+        status.name)
+    }
+    var labels: [String: Labels] = [:]
+    for (address, names) in namesByAddress {
+      for name in names {
+        labels[name] = Labels(peer: address, peerName: names.count > 1 ? name : nil)
+      }
     }
     // Delete before creating, because the new series of a renamed peer has the same label as its old series.
-    for (name, series) in seriesByPeer where labels[name] != series.peerLabel {
+    for (name, series) in seriesByPeer where labels[name] != series.labels {
       seriesByPeer[name] = nil
       for gauge in series.gauges { gauge.destroy() }
       for counter in series.counters { counter.destroy() }
     }
     for status in statuses {
-      guard let label = labels[status.name] else { continue }
+      guard let peerLabels = labels[status.name] else { continue }
       if seriesByPeer[status.name] == nil {
-        seriesByPeer[status.name] = makeSeries(status, label: label)
+        seriesByPeer[status.name] = makeSeries(status, labels: peerLabels)
       }
       record(status)
     }
   }
 
-  private func makeSeries(_ status: PeerStatus, label peer: String) -> Series {
-    let dimensions = [("peer", peer)]
+  private func makeSeries(_ status: PeerStatus, labels: Labels) -> Series {
+    var dimensions = [("peer", labels.peer)]
+    if let name = labels.peerName { dimensions.append((Labels.peerNameKey, name)) }
     let gauges = Self.gaugeValues(of: status).map { name, _ in
       Gauge(label: "metallb_bgp_\(name)", dimensions: dimensions, factory: factory)
     }
@@ -50,7 +68,7 @@ struct BGPMetrics {
       Counter(label: "metallb_bgp_\(name)", dimensions: dimensions, factory: factory)
     }
     return Series(
-      peerLabel: peer, gauges: gauges, counters: counters,
+      labels: labels, gauges: gauges, counters: counters,
       lastValues: Array(repeating: 0, count: counters.count))
   }
 

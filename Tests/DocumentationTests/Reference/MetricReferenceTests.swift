@@ -103,7 +103,9 @@ import Testing
       "BGP",
       """
       With the `native` backend, each speaker exports these metrics, and the `peer` label contains the address and port of \
-      the router. With the `frr` backend, the `frr-metrics` container exports them and adds a `vrf` label. frr-k8s exports \
+      the router. If several peers of a node have the same address and port, for example in different VRFs, their series \
+      also have a `peer_name` label with the name of the BGPPeer. \
+      With the `frr` backend, the `frr-metrics` container exports them and adds a `vrf` label. frr-k8s exports \
       its own BGP and BFD metrics with the prefix `frrk8s_`.
       """,
       [

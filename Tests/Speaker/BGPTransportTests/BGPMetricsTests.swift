@@ -53,4 +53,23 @@ struct BGPMetricsTests {
           == remaining.map { "metallb_bgp_session_up{peer=\"\($0):179\"} 1" })
     }
   }
+
+  @Test func `Peers with the same address and port have separate series`() {
+    let registry = PrometheusRegistry()
+    var metrics = BGPMetrics(factory: registry)
+    func lines() -> [Substring] {
+      registry.render().split(separator: "\n").filter { $0.hasPrefix("metallb_bgp_session_up") }
+        .sorted()
+    }
+    let (red, other) = (status("red", "192.0.2.1"), status("other", "192.0.2.2"))
+    metrics.update([red, other, status("blue", "192.0.2.1", .active)])
+    #expect(
+      lines() == [
+        #"metallb_bgp_session_up{peer="192.0.2.1:179",peer_name="blue"} 0"#,
+        #"metallb_bgp_session_up{peer="192.0.2.1:179",peer_name="red"} 1"#,
+        #"metallb_bgp_session_up{peer="192.0.2.2:179"} 1"#,
+      ])
+    metrics.update([red])
+    #expect(lines() == [#"metallb_bgp_session_up{peer="192.0.2.1:179"} 1"#])
+  }
 }
