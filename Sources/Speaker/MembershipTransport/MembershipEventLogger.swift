@@ -7,8 +7,8 @@ import Timekeeping
 struct MembershipEventLogger {
   /// The minimum interval between two messages of the same kind about the same subject.
   static let suppressionInterval = Duration.seconds(60)
-  /// The maximum number of rate-limit keys. Only an attack exceeds this limit. Messages that would need another key are
-  /// not logged.
+  /// The maximum number of rate-limit keys. Messages that would need another key are not logged until the suppression
+  /// interval of an existing key has passed.
   private static let maximumRateLimitKeys = 256
 
   private struct RateLimitState {
@@ -17,10 +17,12 @@ struct MembershipEventLogger {
   }
 
   private let logger: Logger
+  private let currentTime: () -> ContinuousClock.Instant
   private var rateLimits: [String: RateLimitState] = [:]
 
-  init(logger: Logger) {
+  init(logger: Logger, currentTime: @escaping () -> ContinuousClock.Instant = { .now }) {
     self.logger = logger
+    self.currentTime = currentTime
   }
 
   func logStarted(at address: MemberAddress) {
@@ -138,10 +140,16 @@ struct MembershipEventLogger {
   private mutating func logRateLimited(
     _ level: Logger.Level, _ message: Logger.Message, _ metadata: Logger.Metadata, key: String
   ) {
-    guard rateLimits[key] != nil || rateLimits.count < Self.maximumRateLimitKeys else { return }
+    let now = currentTime()
+    if rateLimits[key] == nil, rateLimits.count >= Self.maximumRateLimitKeys {
+      guard let expired = rateLimits.firstIndex(where: { $0.value.limiter.allows(at: now) }) else {
+        return
+      }
+      rateLimits.remove(at: expired)
+    }
     var state = rateLimits[key] ?? RateLimitState()
     defer { rateLimits[key] = state }
-    guard state.limiter.tryAcquire(at: .now) else {
+    guard state.limiter.tryAcquire(at: now) else {
       state.suppressedCount += 1
       return
     }
