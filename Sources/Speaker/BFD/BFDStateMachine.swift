@@ -233,6 +233,12 @@ package struct BFDStateMachine: Sendable {
 
   // MARK: Echoes
 
+  /// Returns whether a session exists and currently sends echo packets.
+  package func isSendingEchoes(session discriminator: UInt32) -> Bool {
+    guard let slot = slotsByDiscriminator[discriminator] else { return false }
+    return sessions[slot]?.session.echoTiming.nextTransmission != nil
+  }
+
   /// Records that the peer looped back one of a session's echo packets.
   package mutating func recordReturnedEcho(session discriminator: UInt32, now: Instant) {
     guard let slot = slotsByDiscriminator[discriminator] else { return }

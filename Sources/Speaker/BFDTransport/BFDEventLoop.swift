@@ -101,7 +101,7 @@ final class BFDEventLoop {
     controlSockets.listen(
       for: settings.map(\.key), portReuseDelay: daemon.configuration.portReuseDelay, now: now,
       poller)
-    echoSockets.closeUnused(poller)
+    echoSockets.closeUnused(poller) { stateMachine.isSendingEchoes(session: $0) }
     publishStatuses()
   }
 

@@ -19,7 +19,6 @@ struct EchoSockets {
     let socket: PacketSocket
     /// The last Control frame received from each echo peer. The value is nil until the first frame arrives.
     var lastControlFrames: [IPAddress: EchoFrame?] = [:]
-    var wasRecentlyUsed = true
 
     init(_ key: Key) throws(LinuxError) {
       socket = try PacketSocket(
@@ -29,6 +28,8 @@ struct EchoSockets {
   }
 
   private var links: [Key: Link] = [:]
+  /// The link that each session used last.
+  private var keysBySession: [UInt32: Key] = [:]
 
   /// Sends an echo packet and returns whether it was sent. This fails until a Control packet supplies the peer's MAC.
   mutating func send(
@@ -37,7 +38,7 @@ struct EchoSockets {
     let key = Key(interfaceIndex: interface, family: peer.family)
     do throws(LinuxError) {
       let link = if let link = links[key] { link } else { try open(key, poller) }
-      link.wasRecentlyUsed = true
+      keysBySession[session] = key
       guard let lastControlFrame = link.lastControlFrames[peer] else {
         link.lastControlFrames[peer] = .some(nil)
         return false
@@ -91,15 +92,13 @@ struct EchoSockets {
     } while received.isFull
   }
 
-  /// Closes sockets from which nothing has been sent since the last call.
-  mutating func closeUnused(_ poller: borrowing Poller) {
-    for (key, link) in links {
-      if link.wasRecentlyUsed {
-        link.wasRecentlyUsed = false
-      } else {
-        poller.remove(link.socket.descriptor)
-        links[key] = nil
-      }
+  /// Closes the sockets that no session uses anymore.
+  mutating func closeUnused(_ poller: borrowing Poller, isSendingEchoes: (UInt32) -> Bool) {
+    keysBySession = keysBySession.filter { isSendingEchoes($0.key) }
+    let usedKeys = Set(keysBySession.values)
+    for (key, link) in links where !usedKeys.contains(key) {
+      poller.remove(link.socket.descriptor)
+      links[key] = nil
     }
   }
 }

@@ -189,6 +189,22 @@ struct BFDDaemonNamespaceTests {
       }
     }
   }
+
+  @Test func `Echo packets are sent at an interval of several seconds`() async throws {
+    try await BFDLink.with { link in
+      let near = try session { ($0.isEchoEnabled, $0.echoInterval) = (true, .seconds(3)) }
+      try await withBothEnds(link, near, try session("192.0.2.1")) { node, _ in
+        // Sending 150 Control packets takes more than three echo intervals.
+        try await node.waitUntil("an echo packet or 150 Control packets are sent") { statuses in
+          statuses.contains {
+            $0.counters.echoPacketsSent > 0 || $0.counters.controlPacketsSent >= 150
+          }
+        }
+        let status = try #require(node.daemon.statuses.first)
+        #expect(status.counters.echoPacketsSent > 0)
+      }
+    }
+  }
 }
 
 struct BFDDaemonTests {
