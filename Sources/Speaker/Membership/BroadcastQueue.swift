@@ -58,7 +58,9 @@ struct BroadcastQueue: Sendable {
     var free = limit
     var taken: [Broadcast] = []
     var index = 0
-    while index < broadcasts.count, free > overhead {
+    // Reserve one part for the message on which the broadcasts are piggybacked.
+    let maximumCount = CompoundMessage.maximumPartCount - 1
+    while index < broadcasts.count, free > overhead, taken.count < maximumCount {
       guard broadcasts[index].message.count + overhead <= free else {
         index += 1
         continue

@@ -126,6 +126,7 @@ enum CompoundMessage {
   /// The overhead in bytes per part and per compound message.
   static let partOverhead = 2
   static let headerOverhead = 2
+  static let maximumPartCount = Int(UInt8.max)
 
   /// Encodes at most 255 parts of at most 65,535 bytes each.
   static func encode(_ parts: [[UInt8]]) -> [UInt8] {

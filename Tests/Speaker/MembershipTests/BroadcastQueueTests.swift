@@ -130,4 +130,14 @@ struct BroadcastQueueTests {
     #expect(table.randomRecords(0, using: &generator) { _ in true }.isEmpty)
     #expect(table.randomRecords(3, using: &generator) { _ in false }.isEmpty)
   }
+
+  @Test func `The broadcasts for a large datagram fit in one compound message with a ping`() throws
+  {
+    var queue = BroadcastQueue()
+    for index in 0..<300 { queue.add(makeMessage(repeating: "a", length: 30), about: "\(index)") }
+    let taken = queue.take(limit: 65_000, overhead: 2, transmitLimit: 1)
+    let encoded = CompoundMessage.encode([makeMessage(repeating: "p", length: 30)] + taken)
+    #expect(try CompoundMessage.decode(encoded.dropFirst()).count == taken.count + 1)
+    #expect(queue.count == 300 - 254)
+  }
 }
