@@ -53,9 +53,8 @@ extension FRRReconciler {
     switch outcome {
     case .applied:
       state.withLock { [window = frr.rejectionWindow] state in
-        (state.appliedConfiguration, state.unresponsiveSince, state.reportedError) = (
-          configuration, nil, nil
-        )
+        if state.resyncCount == snapshot.resyncCount { state.appliedConfiguration = configuration }
+        (state.unresponsiveSince, state.reportedError) = (nil, nil)
         state.appliedRoutes.apply(routes, now: now, rejectionWindow: window)
       }
       // frr-k8s validates a configuration later, so its result is not known yet.

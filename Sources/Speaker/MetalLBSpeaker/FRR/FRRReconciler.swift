@@ -40,6 +40,8 @@ final class FRRReconciler: Reconciler, BGPBackend {
 
     /// The last configuration that FRR accepted. Nil when FRR may have lost it.
     var appliedConfiguration: IntegratedConfiguration?
+    /// The number of resyncs so far, used to detect a resync that arrives while a configuration is being applied.
+    var resyncCount = 0
     var appliedRoutes = AppliedRoutes()
     /// The time of the last attempt to apply a configuration.
     var lastApplyTime: ContinuousClock.Instant?
@@ -97,7 +99,10 @@ final class FRRReconciler: Reconciler, BGPBackend {
     switch key {
     case .configuration: return try await reconcileConfiguration()
     case .resync:
-      updateStateAndEnqueue { $0.appliedConfiguration = nil }
+      updateStateAndEnqueue { state in
+        state.appliedConfiguration = nil
+        state.resyncCount += 1
+      }
       return .done
     case .sessions:
       let sessions = try await frr.readSessions()
