@@ -49,7 +49,7 @@ func quantile(_ share: Double) -> String {
   times.isEmpty ? "-" : "\(times[min(times.count - 1, Int(Double(times.count) * share))])"
 }
 print(
-  "\(count) lives from seed \(first) in \(clock.now - begin): \(outcome.violations.count) violations,",
+  "\(count) clusters from seed \(first) in \(clock.now - begin): \(outcome.violations.count) violations,",
   "\(outcome.moveCount) moves, owners after p50 \(quantile(0.5)), p99 \(quantile(0.99)), at most \(quantile(1))"
 )
 exit(outcome.violations.isEmpty ? 0 : 1)
