@@ -5,12 +5,12 @@ package enum AESGCM {
   package static let nonceLength = 12
   package static let tagLength = 16
 
-  /// Returns the ciphertext, which is as long as the plaintext, followed by the tag. Returns `nil` if the key or nonce
-  /// has an invalid length.
+  /// Encrypts and authenticates a message. Returns the ciphertext followed by the tag, or `nil` if the key or
+  /// nonce has an invalid length. The ciphertext has the same length as the plaintext.
   ///
   /// - Parameters:
   ///   - key: 16, 24 or 32 bytes.
-  ///   - nonce: Must never be reused with the same key, because that reveals the authentication key.
+  ///   - nonce: Must never be reused with the same key, because reuse reveals the authentication key.
   package static func seal(
     _ plaintext: [UInt8], key: [UInt8], nonce: [UInt8], authenticating header: [UInt8]
   ) -> [UInt8]? {
@@ -35,7 +35,8 @@ package enum AESGCM {
     }
   }
 
-  /// Returns the plaintext, or `nil` if the key, nonce, header or message differs from what was sealed.
+  /// Decrypts a message and returns the plaintext. Returns `nil` if authentication fails because the key or nonce
+  /// is wrong, or the header or message was modified.
   ///
   /// - Parameter sealed: The ciphertext followed by the tag.
   package static func open(

@@ -102,7 +102,7 @@ extension Certificate {
     return (text ?? nil) ?? ""
   }
 
-  /// Whether the subject of `issuer` matches this certificate's issuer name, and its key verifies the signature.
+  /// Whether `issuer` signed this certificate. Checks both the issuer name and the signature.
   package func isSigned(by issuer: Certificate) -> Bool {
     defer { ERR_clear_error() }
     let isSigned = withX509 { certificate in

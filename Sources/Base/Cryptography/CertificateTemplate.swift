@@ -1,6 +1,6 @@
 import CLibCrypto
 
-/// The contents of a certificate that is to be issued.
+/// A template for issuing a certificate.
 package struct CertificateTemplate: Sendable {
   package enum Role: Sendable {
     /// A CA that can sign server and client certificates but not other CAs. It can also be used as a server
@@ -34,7 +34,7 @@ package struct CertificateTemplate: Sendable {
     try issue(for: key, issuer: nil, issuerKey: key)
   }
 
-  /// Issues a certificate for a key, signed by the CA `issuer`. If `issuer` is nil, the certificate is its own issuer.
+  /// Issues a certificate for `key`, signed by the CA `issuer`. If `issuer` is nil, the certificate is self-issued.
   package func issue(
     for key: PrivateKey, issuer: Certificate?, issuerKey signer: PrivateKey
   ) throws(CryptographyError) -> Certificate {
@@ -110,7 +110,8 @@ package struct CertificateTemplate: Sendable {
       && BN_to_ASN1_INTEGER(number, X509_get_serialNumber(certificate)) != nil
   }
 
-  /// Adds the subject as UTF8String, bypassing the X.520 limit of 64 characters, because account names can be longer.
+  /// Adds the subject attributes as UTF8String values. This bypasses the X.520 limit of 64 characters, which
+  /// account names can exceed.
   private func addSubject(to name: OpaquePointer?) -> Bool {
     let attributes =
       subject.organizations.map { (NID_organizationName, $0) }

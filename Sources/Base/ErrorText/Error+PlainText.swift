@@ -120,7 +120,7 @@ extension CocoaError {
 // MARK: Dependencies
 
 extension NIOConnectionError {
-  /// The distinct reasons why connecting to the host's addresses failed.
+  /// The errors from the individual connection attempts, without duplicates.
   fileprivate var connectionDescription: String {
     var reasons: [String] = []
     for failure in connectionErrors {

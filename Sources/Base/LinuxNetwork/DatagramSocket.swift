@@ -9,12 +9,12 @@ package struct DatagramSocket: ~Copyable, Sendable {
   /// Opens and binds a socket.
   ///
   /// - Parameters:
-  ///   - address: The local address. With port 0, the kernel chooses the port. With the unspecified address, the kernel
-  ///     chooses the source address for each packet.
+  ///   - address: The local address. If the port is 0, the kernel chooses a port. If the IP address is
+  ///     unspecified, the kernel chooses the source address for each packet.
   ///   - device: The interface or VRF to use for both sending and receiving.
-  ///   - others: The descriptors of sockets that are bound to the same port in other VRFs. The kernel allows this only
-  ///     while all of them have `SO_REUSEADDR`. The option is cleared again after binding, so that no other process can
-  ///     bind the port.
+  ///   - others: The descriptors of sockets bound to the same port in other VRFs. Sharing the port requires
+  ///     `SO_REUSEADDR` on every socket. The option is cleared after binding, so that no other process can bind
+  ///     the port.
   package init(
     on address: TransportAddress, device: String? = nil, sharingPortWith others: [Int32] = []
   ) throws(LinuxError) {
@@ -50,7 +50,7 @@ package struct DatagramSocket: ~Copyable, Sendable {
   }
 }
 
-/// Operations on raw descriptors that another component, such as an event loop, owns and reads from.
+/// Operations on raw file descriptors. Another component, such as an event loop, owns and reads the socket.
 extension DatagramSocket {
   /// Opens and binds a UDP socket with the kernel's default options. The caller must close it.
   package static func open(on address: TransportAddress) throws(LinuxError) -> Int32 {

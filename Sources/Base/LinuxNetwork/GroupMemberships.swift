@@ -1,11 +1,12 @@
 import CLinuxNetwork
 package import NetworkAddresses
 
-/// Manages this host's IPv6 multicast group memberships. Joining a group makes MLD-snooping switches (RFC 4541) and the
-/// interface's multicast filter pass the group's frames. Use from a single thread, in that thread's network namespace.
+/// Manages this host's IPv6 multicast group memberships. Joining a group lets its frames through MLD-snooping
+/// switches (RFC 4541) and the interface's multicast filter. Use this type from a single thread. It operates in
+/// that thread's network namespace.
 ///
 /// A socket's memory quota (net.core.optmem_max) allows a few hundred memberships, so more sockets are opened as
-/// needed. All groups are left when this value is destroyed.
+/// needed. Destroying this value drops all memberships.
 package struct GroupMemberships: ~Copyable {
   private final class Socket {
     let descriptor: OwnedDescriptor

@@ -78,7 +78,7 @@ package struct InterfaceMonitor: ~Copyable {
         messages = received
       } catch {
         guard error.isNoBufferSpace else { throw error }
-        // The dump itself is complete: the kernel writes it only when there is room.
+        // Only notifications were dropped. The kernel writes dump messages only when the socket buffer has room.
         isConsistent = false
         continue
       }

@@ -2,8 +2,8 @@ import NetworkAddresses
 
 /// The interfaces of a namespace, updated by route messages from ``InterfaceMonitor``.
 ///
-/// Call ``beginDump()`` before a dump and ``endDump()`` after it, which removes all interfaces that the dump did not
-/// contain. Notifications in between are applied as usual, so notifications and dumps can share a socket.
+/// Call ``beginDump()`` before a dump and ``endDump()`` after it. Ending a dump removes the interfaces that were
+/// missing from it. Notifications that arrive during a dump are applied as usual, so both can share a socket.
 package struct InterfaceTable: Sendable {
   /// A change to the table.
   package enum Change: Hashable, Sendable {

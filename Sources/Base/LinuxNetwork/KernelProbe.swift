@@ -1,11 +1,11 @@
 package import Glibc
 
-/// A TCP connection that only checks whether the kernel of another node responds.
+/// A TCP probe that checks whether another node's kernel responds.
 ///
 /// The connection is closed with a reset, so that it does not linger in that node's socket queues.
 ///
-/// The probe does not use a NIO channel, because a CPU-starved event loop may fire the timer before it connects or
-/// reads the result, which would cause a false timeout. Here, the SYN has been sent when the initializer returns, and
+/// The probe does not use a NIO channel. A CPU-starved event loop could fire the timer before connecting or
+/// reading the result, and report a false timeout. Instead, the initializer sends the SYN synchronously, and
 /// ``outcome`` polls the socket directly.
 package final class KernelProbe {
   package enum Outcome: Hashable, Sendable {
@@ -16,7 +16,8 @@ package final class KernelProbe {
     case refused
     /// The local kernel gave up, typically because ARP got no reply.
     case unreachable
-    /// The SYN was never sent, for example because of a missing route, no free descriptor or a local firewall.
+    /// The SYN was never sent. Possible causes include a missing route, file descriptor exhaustion and a local
+    /// firewall.
     case notSent
   }
 

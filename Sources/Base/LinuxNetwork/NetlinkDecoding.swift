@@ -19,7 +19,7 @@ extension RawSpan {
     withUnsafeBytes { Array($0) }
   }
 
-  /// The text up to the first NUL, or to the end.
+  /// The bytes decoded as a string, stopping at the first NUL if there is one.
   var nulTerminatedString: String {
     String(decoding: byteArray.prefix { $0 != 0 }, as: UTF8.self)
   }

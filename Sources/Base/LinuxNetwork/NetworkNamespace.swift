@@ -2,9 +2,9 @@ import CLinuxNetwork
 
 /// A network namespace, identified by the path of its namespace file.
 ///
-/// The current namespace is a property of a thread, so entering one on Swift's cooperative pool would affect later
-/// tasks. Therefore only ``NetworkThread`` enters namespaces, on dedicated threads. A socket stays in the namespace in
-/// which it was created, no matter which thread uses it.
+/// Each thread has its own current namespace. Entering a namespace on Swift's cooperative pool would affect
+/// later tasks on the same thread, so only ``NetworkThread`` enters namespaces, using dedicated threads. A socket
+/// stays in the namespace where it was created, no matter which thread uses it.
 package struct NetworkNamespace: Hashable, Sendable {
   package let path: String
 

@@ -1,14 +1,14 @@
 import CLinuxNetwork
 
-/// Runs work on a dedicated thread, which can block, wait in a ``Poller`` and enter another network namespace.
+/// Runs a synchronous closure on a dedicated thread. The closure may block, wait in a ``Poller`` and run in
+/// another network namespace.
 ///
-/// Use it for time-critical work, because tasks on Swift's cooperative pool cannot delay the thread. The closure is
-/// synchronous.
+/// Use it for time-critical work, because tasks on Swift's cooperative pool cannot delay the thread.
 package enum NetworkThread {
   /// Runs `body` on a new thread, and returns its result or rethrows its error.
   ///
-  /// Canceling the calling task does not stop the thread. To support cancellation, pass a ``ThreadSignal`` to the body
-  /// and stop it in a cancellation handler, as ``run(name:in:signal:_:)`` does.
+  /// Canceling the calling task does not stop the thread. To support cancellation, pass a ``ThreadSignal`` to the
+  /// body and stop the signal in a cancellation handler, as ``run(name:in:signal:_:)`` does.
   /// - Parameters:
   ///   - name: The thread name shown by `ps -L`. The kernel truncates it to 15 bytes.
   ///   - namespace: The namespace to enter before the body runs, or nil to stay in the process's namespace.

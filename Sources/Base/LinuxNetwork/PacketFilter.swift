@@ -1,16 +1,16 @@
 package import CLinuxNetwork
 package import NetworkAddresses
 
-/// A classic BPF program that the kernel runs on each frame for a packet socket, so that only frames that may need a
-/// reply wake the thread. Offsets are relative to the start of the Ethernet header.
+/// A classic BPF filter for a packet socket. Filtering in the kernel avoids waking the receiving thread for
+/// frames that need no reply. Offsets are relative to the start of the Ethernet header.
 ///
 /// The kernel strips the outer VLAN tag before a packet socket receives a frame. A frame for a configured VLAN is
-/// delivered to that VLAN's interface. A frame for any other VLAN arrives untagged on the parent interface, where a
-/// reply would go to the wrong network. ``arp`` and ``neighborDiscovery`` therefore drop frames with a nonzero VLAN ID
-/// (0 is a priority tag, IEEE 802.1Q §9.6).
+/// delivered to that VLAN's interface. A frame for any other VLAN arrives untagged on the parent interface, where
+/// a reply would go to the wrong network. ``arp`` and ``neighborDiscovery`` therefore drop frames with a nonzero
+/// VLAN ID (0 is a priority tag, IEEE 802.1Q §9.6).
 ///
-/// They also drop frames that the kernel classified as addressed to another host, which are received when the interface
-/// is in promiscuous mode.
+/// Both filters also drop frames addressed to another host (PACKET_OTHERHOST). Such frames arrive when the
+/// interface is in promiscuous mode.
 package struct PacketFilter: Sendable {
   /// The EtherType that the socket is bound to, in host byte order.
   package let etherType: UInt16

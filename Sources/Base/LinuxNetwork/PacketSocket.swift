@@ -1,9 +1,9 @@
 import CLinuxNetwork
 
-/// A packet socket on one interface that receives the Ethernet frames that pass a ``PacketFilter``.
+/// A packet socket bound to one interface. It receives Ethernet frames that match a ``PacketFilter``.
 ///
-/// Requires NET_RAW. Receiving and sending never block. The socket keeps working if the interface goes down and comes
-/// back up. If the interface is deleted, the socket receives nothing more.
+/// Requires NET_RAW. Receiving and sending never block. The socket keeps working if the interface goes down and
+/// comes back up. It stops receiving frames if the interface is deleted.
 package struct PacketSocket: ~Copyable, Sendable {
   private let socket: OwnedDescriptor
 
@@ -28,8 +28,8 @@ package struct PacketSocket: ~Copyable, Sendable {
     try batch.fill(from: descriptor)
   }
 
-  /// Sends frames in order and returns the number that the kernel accepted. It accepts fewer when the interface's queue
-  /// is full or the interface is down; the other frames are lost.
+  /// Sends frames in order and returns how many the kernel accepted. If the interface is down or its queue is full,
+  /// the remaining frames are dropped.
   package func send(_ frames: borrowing OutgoingFrames) throws(LinuxError) -> Int {
     try frames.write(to: socket.rawValue)
   }

@@ -8,8 +8,8 @@ package struct Poller: ~Copyable {
     epoll = try OwnedDescriptor(cln_poller_create(), "create poller")
   }
 
-  /// Reports `token` for as long as the descriptor is readable. The caller must remove the descriptor before closing
-  /// it.
+  /// Registers a descriptor. The poller reports `token` whenever the descriptor is readable. Remove the descriptor
+  /// before closing it.
   package func add(_ descriptor: Int32, token: UInt64) throws(LinuxError) {
     try LinuxError.check(cln_poller_add(epoll.rawValue, descriptor, token), "add to poller")
   }
@@ -18,9 +18,10 @@ package struct Poller: ~Copyable {
     _ = cln_poller_remove(epoll.rawValue, descriptor)
   }
 
-  /// Waits until a descriptor is readable or the timeout expires, and fills `tokens` with the tokens of up to 32
-  /// readable descriptors. A nil timeout waits forever. The timeout is rounded up to whole milliseconds, so that a
-  /// deadline has always passed when the wait times out.
+  /// Waits until a descriptor is readable or the timeout expires. Stores the tokens of up to 32 readable descriptors
+  /// in `tokens`.
+  ///
+  /// A nil timeout waits forever. The timeout is rounded up to whole milliseconds, so it never expires early.
   package func wait(timeout: Duration?, into tokens: inout [UInt64]) throws(LinuxError) {
     tokens.removeAll(keepingCapacity: true)
     var buffer = InlineArray<32, UInt64>(repeating: 0)

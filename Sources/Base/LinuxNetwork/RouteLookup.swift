@@ -3,7 +3,7 @@ package import NetworkAddresses
 
 /// The route to a destination in the kernel's current routing tables (`ip route get`).
 package struct RouteLookup: Hashable, Sendable {
-  /// The index of the interface on which packets leave.
+  /// The index of the egress interface.
   package var interfaceIndex: Int32
   /// Whether packets go through a gateway, which means that the destination is not on-link.
   package var hasGateway: Bool

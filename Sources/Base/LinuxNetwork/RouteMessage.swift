@@ -3,8 +3,8 @@ package import NetworkAddresses
 
 /// A message about links or addresses from a NETLINK_ROUTE socket (rtnetlink(7)).
 ///
-/// Decoding never fails, even on malformed input. Links and IPv4 and IPv6 addresses and neighbors are decoded;
-/// everything else becomes ``Body/other(type:)``.
+/// Decoding never fails, even on malformed input. The decoder supports links, addresses and neighbors, for both
+/// IPv4 and IPv6. Unsupported messages become ``Body/other(type:)``.
 package struct RouteMessage: Hashable, Sendable {
   /// The sequence number of the request that this message responds to, or 0 in notifications.
   package var sequence: UInt32

@@ -30,8 +30,8 @@ package final class RouterDiscoveryDaemon: Sendable {
   private let namespace: NetworkNamespace?
   let continuation: AsyncStream<[String: LinkState]>.Continuation
 
-  /// The latest state of all links, keyed by interface name, for a single consumer. The stream finishes when ``run()``
-  /// returns.
+  /// A single-consumer stream of the latest link states, keyed by interface name. The stream finishes when
+  /// ``run()`` returns.
   package let changes: AsyncStream<[String: LinkState]>
 
   package init(

@@ -59,7 +59,7 @@ final class RouterDiscoveryEventLoop {
     return due.min().map { $0 - ContinuousClock.now }
   }
 
-  /// Starts and stops searches, so that they run only on requested links that are up.
+  /// Starts router discovery on the requested links that are up, and stops it on all other links.
   private func reconcileInterfaces() {
     let requested = daemon.state.withLock { $0.requestedInterfaces }
     let usable = monitor.interfaces.filter { interface in

@@ -4,7 +4,7 @@ import NetworkAddresses
 /// ``RouterDiscoveryEventLoop``.
 struct RouterDiscoveryStateMachine: Hashable, Sendable {
   private(set) var router: IPv6Address?
-  /// Whether the router is only a guess, because it is the link's only neighbor but has not sent an advertisement.
+  /// Whether the link's only neighbor is assumed to be the router, even though it has not sent an advertisement.
   private var isRouterInferred = false
   /// The number of advertisements from other routers since the current router's last advertisement.
   private var otherRouterAdvertisementCount = 0
@@ -13,7 +13,8 @@ struct RouterDiscoveryStateMachine: Hashable, Sendable {
   private var lastAdvertisementTime: ContinuousClock.Instant?
   private var advertisementCount = 0
 
-  /// The first few advertisements use a short interval, because a router does not open a session until it receives one.
+  /// The interval between the first few advertisements. It is short because a router does not open a BGP session
+  /// until it receives an advertisement.
   private static let initialAdvertisementInterval = Duration.seconds(1)
   private static let initialAdvertisementCount = 3
   private static let advertisementInterval = Duration.seconds(10)

@@ -3,10 +3,11 @@ package import NetworkAddresses
 
 /// Manages TCP MD5 signature keys (RFC 2385) on a socket that another component owns; see ``TCPOptions``.
 ///
-/// A connecting socket needs its peer's key before it connects. A listening socket holds the keys of all peers. They
-/// can change at any time, and existing connections keep their keys. A listener with keys is useful even if no peer
-/// connects, because the kernel then signs its resets, which makes a peer drop its stale connection after this host
-/// crashes.
+/// A connecting socket needs its peer's key before it connects. A listening socket holds the keys of all peers.
+/// Changing a listener's keys does not affect existing connections.
+///
+/// A listener with keys is useful even if no peer connects, because it lets the kernel sign TCP resets. After this
+/// host crashes, a signed reset makes the peer drop its stale connection.
 package enum TCPMD5Signature {
   /// The maximum key length that the kernel accepts, in bytes.
   package static let maximumKeyLength = Int(CLN_TCP_KEY_LIMIT)
@@ -39,7 +40,8 @@ package enum TCPMD5Signature {
     try updateKey(bytes, for: peers, on: descriptor, operation: operation)
   }
 
-  /// Removes a key, so that unsigned connections from these peers are accepted again unless a larger block has a key.
+  /// Removes a key. The socket accepts unsigned connections from these peers again, unless a less specific CIDR
+  /// block has a key.
   package static func removeKey(for peers: Peers, on descriptor: Int32) throws(LinuxError) {
     try updateKey(
       [], for: peers, on: descriptor, operation: "remove TCP MD5 key for \(peers.block)")

@@ -1,6 +1,6 @@
 import CLinuxNetwork
 
-/// Options for a TCP socket that another component owns, such as SwiftNIO.
+/// Options for a TCP socket owned by another component, such as SwiftNIO.
 ///
 /// A SwiftNIO channel exposes its descriptor through `pipeline.syncOperations.withUnsafeTransportIfAvailable`. Apply
 /// the options in the channel initializer, before the socket connects or listens. An accepted connection inherits the
@@ -18,8 +18,8 @@ package struct TCPOptions: Hashable, Sendable {
     self.ttlSecurityHops = ttlSecurityHops
   }
 
-  /// Returns the interface or VRF that a socket is bound to, if any. An accepted connection is bound to its listener's
-  /// device, or otherwise to the VRF in which it arrived.
+  /// Returns the interface or VRF that a socket is bound to, if any. An accepted connection inherits its listener's
+  /// device. If the listener has no device, the connection is bound to the ingress VRF.
   package static func device(of descriptor: Int32) throws(LinuxError) -> String? {
     var name = [UInt8](repeating: 0, count: Int(CLN_INTERFACE_NAME_SIZE))
     try LinuxError.check(cln_get_bound_device(descriptor, &name), "read socket interface")

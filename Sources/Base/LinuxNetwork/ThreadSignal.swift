@@ -1,7 +1,7 @@
 import CLinuxNetwork
 import Synchronization
 
-/// Wakes a thread that waits in a ``Poller``, from any thread or task.
+/// Lets any thread or task wake a thread that is blocked in a ``Poller``.
 package final class ThreadSignal: Sendable {
   private let eventFD: OwnedDescriptor
   private let isStopRequested = Atomic<Bool>(false)
@@ -35,8 +35,8 @@ package final class ThreadSignal: Sendable {
   /// Resets the signal. The thread must call this before it checks for new work.
   package func clear() {
     _ = cln_event_clear(eventFD.rawValue)
-    // Reset the flag last. Otherwise, a concurrent `wake()` could set the flag and then have its eventfd signal
-    // cleared, so that later calls to `wake()` would do nothing.
+    // Reset the flag last. Otherwise, this method could consume the eventfd signal of a concurrent `wake()` while
+    // leaving the flag set. Later calls to `wake()` would then do nothing.
     isWakeUpPending.store(false, ordering: .sequentiallyConsistent)
   }
 }

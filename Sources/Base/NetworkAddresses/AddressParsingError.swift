@@ -1,4 +1,4 @@
-/// The reason why a string is not a valid CIDR block, range or address for a pool.
+/// An error from parsing a pool's CIDR block, address range or single address.
 package enum AddressParsingError: Error, Hashable {
   case malformedAddress(String)
   case malformedPrefixLength(String, AddressFamily)

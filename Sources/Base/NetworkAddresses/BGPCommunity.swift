@@ -8,7 +8,7 @@ package enum BGPCommunity: Sendable, Hashable, Comparable {
 }
 
 extension BGPCommunity {
-  /// The reason why a string is not a valid community.
+  /// An error from parsing a BGP community.
   package enum ParsingError: Error, Hashable {
     /// The string has neither two nor four sections. It may be the name of a community.
     case invalidFormat

@@ -15,7 +15,8 @@ package struct BGPExtendedCommunity: Sendable, Hashable, RawRepresentable {
 
   private static let kindsByName: [Substring: Kind] = ["rt": .routeTarget, "soo": .siteOfOrigin]
 
-  /// The type of the global administrator field, which determines the sizes of both fields.
+  /// The type of the global administrator field. It determines the sizes of the global and local administrator
+  /// fields.
   private enum AdministratorType: UInt8 {
     case asNumber = 0x00
     case ipv4Address = 0x01
@@ -32,8 +33,9 @@ extension BGPExtendedCommunity {
     }
   }
 
-  /// Parses `rt:64512:7`, `rt:4200000000:7`, `rt:192.0.2.1:7`, or the same forms with `soo`. The last number has 32
-  /// bits after an AS number up to 65535, and 16 bits otherwise.
+  /// Parses `rt:64512:7`, `rt:4200000000:7`, `rt:192.0.2.1:7`, or the same forms with `soo`.
+  ///
+  /// The last field is 32 bits wide if the middle field is an AS number up to 65535. Otherwise, it is 16 bits wide.
   package init(_ text: String) throws(ParsingError) {
     let sections = text.split(separator: ":", omittingEmptySubsequences: false)
     guard sections.count == 3, let kind = Self.kindsByName[sections[0]] else {

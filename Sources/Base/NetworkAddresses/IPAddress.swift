@@ -1,7 +1,7 @@
 /// An IPv4 or IPv6 address. IPv4 addresses sort before IPv6 addresses, and each family sorts numerically.
 ///
-/// `::ffff:10.0.0.5` and `10.0.0.5` are different values: an IPv4-mapped address stays IPv6 until a caller asks for
-/// ``unmapped``, so that nothing changes family by accident.
+/// IPv4-mapped addresses are never converted implicitly, so `::ffff:10.0.0.5` and `10.0.0.5` are different values.
+/// Use ``unmapped`` to get the IPv4 address.
 package enum IPAddress: Sendable, Hashable, Comparable {
   case v4(IPv4Address)
   case v6(IPv6Address)
@@ -63,7 +63,7 @@ package enum IPAddress: Sendable, Hashable, Comparable {
     }
   }
 
-  /// The embedded IPv4 address if this is an IPv4-mapped IPv6 address, or otherwise the address itself.
+  /// The IPv4 form of an IPv4-mapped IPv6 address. Any other address is returned unchanged.
   package var unmapped: IPAddress {
     guard case .v6(let address) = self, let mapped = address.mappedIPv4 else { return self }
     return .v4(mapped)
@@ -92,7 +92,7 @@ package enum IPAddress: Sendable, Hashable, Comparable {
   /// Whether the address is `0.0.0.0` or `::`.
   package var isUnspecified: Bool { number == 0 }
 
-  /// Returns the address `distance` positions later, or nil if that is past the end of the address space.
+  /// Returns this address plus `distance`, or nil if the result overflows the address space.
   package func advanced(by distance: UInt128) -> IPAddress? {
     let (sum, overflow) = number.addingReportingOverflow(distance)
     return overflow ? nil : IPAddress(family: family, number: sum)

@@ -68,7 +68,7 @@ func parseDecimal(_ digits: ArraySlice<UInt8>, maximum limit: Int) -> Int? {
   return value <= limit ? value : nil
 }
 
-/// Parses hexadecimal digits in either case. Returns nil if they are invalid or their count is not in `digits`.
+/// Parses a hexadecimal number, ignoring case. Returns nil if it is malformed or its length is outside `digits`.
 func parseHexadecimal(_ text: ArraySlice<UInt8>, digits: ClosedRange<Int>) -> UInt16? {
   guard digits.contains(text.count) else { return nil }
   var value: UInt16 = 0

@@ -9,8 +9,8 @@ package struct IPv6Address: Sendable, Hashable, RawRepresentable {
     self.rawValue = rawValue
   }
 
-  /// Parses the forms in RFC 4291 §2.2: eight groups, optionally with one `::` that replaces one or more groups, and
-  /// optionally with an IPv4 address as the last 32 bits.
+  /// Parses an address in RFC 4291 §2.2 notation, which has eight hexadecimal groups. A single `::` may replace one
+  /// or more zero groups, and the last 32 bits may be written as an IPv4 address.
   package init?(_ text: some StringProtocol) {
     self.init(utf8: Array(text.utf8)[...])
   }

@@ -1,13 +1,14 @@
 /// A 48-bit IEEE 802 address.
 package struct MACAddress: Sendable, Hashable {
-  /// The address as a number in transmission order, below 2⁴⁸.
+  /// The address as a 48-bit integer whose most significant byte is the first octet.
   package let number: UInt64
 
   private init(_ number: UInt64) {
     self.number = number
   }
 
-  /// Creates an address from an integer in transmission order. Returns nil if it does not fit in 48 bits.
+  /// Creates an address from a 48-bit integer whose most significant byte is the first octet. Returns nil if the
+  /// value is too large.
   package init?(number: UInt64) {
     guard number >> 48 == 0 else { return nil }
     self.number = number
@@ -38,7 +39,7 @@ package struct MACAddress: Sendable, Hashable {
   /// `00:00:00:00:00:00`
   package static let zero = MACAddress(0)
 
-  /// Whether the group bit is set, as in every multicast and the broadcast address.
+  /// Whether the group bit is set. This is true for multicast addresses and for the broadcast address.
   package var isMulticast: Bool { number >> 40 & 1 == 1 }
 
   /// Whether this is the address of a VRRP virtual router, which all routers of a group share: `00:00:5e:00:01:xx` for

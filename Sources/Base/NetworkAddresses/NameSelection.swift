@@ -21,7 +21,7 @@ package enum NameSelection: Hashable, Sendable {
     }
   }
 
-  /// Returns the union of two selections, which is how several advertisements for one address are combined.
+  /// Returns the union of two selections. Use it to combine multiple advertisements for the same address.
   package func union(_ other: NameSelection) -> NameSelection {
     let names = self.names.union(other.names)
     if case (.named, .named) = (self, other) { return .named(names) }

@@ -1,9 +1,10 @@
 extension StringProtocol {
-  /// A hint to append to an invalid-address error. It describes the first non-ASCII character, newline or tab, which is
-  /// easy to overlook, and is empty if there is none. For example,
+  /// A hint that points out the first non-ASCII character, newline or tab, or an empty string if there is none.
+  /// Append it to an invalid-address error. For example:
   /// `: "–" (U+2013) is not allowed in an address: use - instead`.
   ///
-  /// Word processors and web pages often replace hyphens with dashes and spaces with non-breaking spaces.
+  /// These characters are easy to overlook. Word processors and web pages often replace hyphens with dashes and
+  /// spaces with non-breaking spaces.
   package var strayCharacterHint: String {
     guard let character = first(where: { !$0.isASCII || $0.isNewline || $0 == "\t" }) else {
       return ""

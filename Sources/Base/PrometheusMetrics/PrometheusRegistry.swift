@@ -1,13 +1,14 @@
 package import CoreMetrics
 import Synchronization
 
-/// Holds every series of the process and renders them as Prometheus text.
+/// Stores all of the process's metrics and renders them in the Prometheus text format.
 ///
-/// The registry is the `MetricsFactory` that is passed to every component that records metrics. Names and labels appear
-/// as given, without added suffixes, except that invalid characters in names become `_`. Counters, meters and
-/// non-aggregating recorders are single values. Aggregating recorders and timers are histograms, and timers are
-/// exported in seconds. Requesting the same series twice returns the same handler, and destroying a handler immediately
-/// removes its series from the output.
+/// Components use the registry as their `MetricsFactory`. It replaces invalid characters in names with `_`.
+/// Otherwise, it exports names and labels unchanged and adds no suffixes.
+///
+/// Counters, meters and non-aggregating recorders are exported as single values. Aggregating recorders and timers
+/// are exported as histograms, with timers in seconds. Requesting the same series twice returns the same handler.
+/// Destroying a handler immediately removes its series from the output.
 package final class PrometheusRegistry: Sendable {
   enum Kind: String {
     case counter
@@ -70,7 +71,7 @@ package final class PrometheusRegistry: Sendable {
   ) -> Series {
     let key = SeriesKey(name: sanitized(label, allowingColons: true), labels: LabelSet(dimensions))
     return families.withLock { families in
-      // Avoid holding a copy of the family here. Otherwise, adding a series would copy all of its other series.
+      // Avoid holding a copy of the family here. Adding a series would then trigger copy-on-write of the whole family.
       let knownKind = families[key.name]?.kind
       let buckets = families[key.name]?.buckets ?? Self.defaultBuckets
       guard knownKind == nil || knownKind == kind else { return make(key, buckets) }

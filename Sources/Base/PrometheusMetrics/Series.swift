@@ -47,7 +47,7 @@ extension ScalarSeries: CounterHandler, FloatingPointCounterHandler {
 }
 
 extension ScalarSeries: MeterHandler, RecorderHandler {
-  /// Adds a positive amount and ignores any other. Used by both floating-point counters and meters.
+  /// Adds `amount` if it is positive. Both floating-point counters and meters use this method.
   func increment(by amount: Double) { if amount > 0 { add(amount) } }
   func decrement(by amount: Double) { if amount > 0 { add(-amount) } }
   func set(_ value: Int64) { set(Double(value)) }

@@ -8,7 +8,7 @@ final class DeadlineScheduler: Sendable {
   private struct State {
     var lastID: UInt64 = 0
     var entries: [UInt64: (deadline: ContinuousClock.Instant, expire: @Sendable () -> Void)] = [:]
-    /// The time when the next sleeping task wakes up, or nil if no task is sleeping.
+    /// The earliest scheduled wake-up time, or nil if no task is sleeping.
     var nextWakeUpTime: ContinuousClock.Instant?
   }
 

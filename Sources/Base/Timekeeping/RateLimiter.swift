@@ -5,7 +5,7 @@ package struct RateLimiter: Sendable {
   private let interval: Duration
   /// The burst tolerance: how much earlier an event may occur than the steady rate would allow.
   private let tolerance: Duration
-  /// The time at which the bucket is full again, or nil before the first event.
+  /// When the bucket will be full again, or nil before the first event.
   private var refillTime: ContinuousClock.Instant?
 
   /// - Parameters:
@@ -29,7 +29,7 @@ package struct RateLimiter: Sendable {
     refillTime = max(refillTime ?? now, now) + interval
   }
 
-  /// Records an event if it is allowed, and returns whether it was.
+  /// Records an event and returns `true` if the rate limit allows it. Otherwise, returns `false`.
   package mutating func tryAcquire(at now: ContinuousClock.Instant) -> Bool {
     guard allows(at: now) else { return false }
     record(at: now)
@@ -37,7 +37,8 @@ package struct RateLimiter: Sendable {
   }
 }
 
-/// Allows a burst of events, and then doubles the interval with each event until the events stop for a while.
+/// A rate limiter that allows an initial burst and then doubles the minimum interval after each event. It resets
+/// after an idle period.
 package struct BackoffLimiter: Sendable {
   /// A limiter for reverting another writer's changes to an API object. It keeps the two writers from overwriting each
   /// other in a tight loop.
@@ -55,9 +56,9 @@ package struct BackoffLimiter: Sendable {
 
   /// - Parameters:
   ///   - burstSize: The number of events before the backoff starts.
-  ///   - burstInterval: The minimum time between the events of the burst.
-  ///   - backoffRange: The first and the longest interval after the burst.
-  ///   - resetAfter: The time without an event after which a new burst is allowed.
+  ///   - burstInterval: The minimum interval between events during the burst.
+  ///   - backoffRange: The initial and maximum intervals after the burst.
+  ///   - resetAfter: How long the limiter must be idle before it allows a new burst.
   package init(
     burstSize: Int, burstInterval: Duration, backoffRange: ClosedRange<Duration>,
     resetAfter: Duration

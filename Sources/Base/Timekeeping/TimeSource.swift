@@ -49,8 +49,8 @@ package struct TimeSource: Sendable {
     try await withAlarm(after: duration) { try await $0.run(body) }
   }
 
-  /// Runs `body` in the calling task with an alarm that interrupts its steps. Returns `nil` if `body` throws after the
-  /// alarm has fired.
+  /// Runs `body` in the calling task and passes it an alarm. When the alarm fires, it interrupts the current step.
+  /// Returns `nil` if `body` throws after the alarm has fired.
   package func withAlarm<Value>(
     after duration: Duration, _ body: (Alarm) async throws -> Value
   ) async throws -> Value? {

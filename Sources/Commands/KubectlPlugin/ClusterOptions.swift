@@ -61,7 +61,7 @@ package struct ClusterOptions: ParsableArguments {
     return "\(configuration.server): \(error.plainText)"
   }
 
-  /// Returns the MetalLB namespace that the user specified, or otherwise the detected namespace.
+  /// Returns the MetalLB namespace that the user specified. Falls back to detecting the namespace in the cluster.
   ///
   /// - Parameter name: A namespace that takes precedence, such as the value of the command's `--namespace` option.
   func resolveNamespace(_ client: APIClient, preferring name: String?) async throws -> String {
@@ -155,7 +155,7 @@ struct WaitDuration: ExpressibleByArgument, Sendable {
   }
 }
 
-/// The kubectl-style options that select the namespace of Services.
+/// The kubectl-style options that filter Services by namespace.
 struct ServiceScope: ParsableArguments {
   @Option(
     name: .shortAndLong,

@@ -91,7 +91,7 @@ package struct ConfigMapToCRsCommand: ParsableCommand {
     abstract: "Convert a ConfigMap in /var/input. Compatible with upstream's configmaptocrs tool.",
     shouldDisplay: false)
 
-  /// The directory in which upstream's tool expects its files inside the container.
+  /// The input directory of upstream's tool inside its container.
   static let directory = URL(filePath: "/var/input", directoryHint: .isDirectory)
 
   // Like Go's flag parser, accept each option with one dash or two.
@@ -154,9 +154,9 @@ func parseFile<Value>(_ path: String, _ parse: (String) throws -> Value) throws 
 }
 
 extension ConversionInput {
-  /// Converts the input, and writes the messages to standard error.
+  /// Converts the input and writes any diagnostics to standard error.
   ///
-  /// - Parameter file: The file to replace atomically with the resources, or nil for standard output.
+  /// - Parameter file: The output file, or nil for standard output. An existing file is replaced atomically.
   fileprivate func writeConverted(
     namespace: String? = nil, createsSecrets: Bool = false, to file: URL?
   ) throws {

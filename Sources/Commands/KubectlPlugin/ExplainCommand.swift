@@ -119,8 +119,8 @@ package struct ExplainCommand: AsyncParsableCommand {
 }
 
 extension InspectionOutput {
-  /// Adds each Service's history of moves between nodes. If `path` is set, also saves the first available packet
-  /// capture, which covers that Service's last move.
+  /// Adds each Service's move history to the output. If `path` is set, also saves a packet capture from the first
+  /// Service that has one. The capture covers that Service's last move between nodes.
   fileprivate func adding(
     history includesHistory: Bool, save path: String?, of services: [NamespacedName],
     _ style: TerminalStyle, _ inspector: Inspector

@@ -2,8 +2,8 @@ package import ArgumentParser
 import ErrorText
 import OperatorRendering
 
-/// The user-facing commands, shared by the kubectl plugin and the `metallb` binary. Nothing here depends on Linux, so
-/// that the plugin can be built for users' workstations.
+/// The user-facing commands, shared by the kubectl plugin and the `metallb` binary. They must not depend on Linux,
+/// because the plugin also runs on users' workstations.
 package struct PluginCommand: AsyncParsableCommand {
   package static let subcommands: [any ParsableCommand.Type] = [
     StatusCommand.self, ExplainCommand.self, PeersCommand.self, PlanCommand.self,
@@ -27,10 +27,10 @@ package struct PluginCommand: AsyncParsableCommand {
 
   package init() {}
 
-  /// Runs the plugin with the arguments that follow `kubectl metallb`, or prints completions if kubectl started the
-  /// binary under its completion name.
+  /// Runs the plugin with the arguments that follow `kubectl metallb`. If the binary was invoked as
+  /// `kubectl_complete-metallb`, prints shell completions instead.
   ///
-  /// - Parameter programName: The name under which the process was started.
+  /// - Parameter programName: The name used to invoke the binary.
   package static func run(programName: String, arguments: [String]) async {
     if programName == PluginCompletion.programName {
       print(await PluginCompletion(arguments).text, terminator: "")

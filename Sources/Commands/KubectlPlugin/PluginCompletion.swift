@@ -11,8 +11,8 @@ import MetalLBAPI
 /// is reported.
 struct PluginCompletion {
   static let programName = "kubectl_complete-metallb"
-  /// The Cobra directive: `ShellCompDirectiveDefault` if a file name is expected, or else
-  /// `ShellCompDirectiveNoFileComp`.
+  /// The Cobra directive: `ShellCompDirectiveDefault` if a file name is expected, and
+  /// `ShellCompDirectiveNoFileComp` otherwise.
   private var cobraDirective: String {
     Self.fileOptions.contains(precedingWords.last ?? "") ? ":0" : ":4"
   }

@@ -22,12 +22,12 @@ extension InspectionOptions {
 
   var isWide: Bool { output == .wide }
 
-  /// Prints the result of `inspect`: once by default, as soon as everything works with `--wait`, or after every change
-  /// with `--watch`.
+  /// Runs `inspect` and prints its report. With `--wait`, retries until the report is healthy or the timeout expires.
+  /// With `--watch`, prints a new report after every change.
   ///
   /// - Parameters:
-  ///   - changes: The watcher whose changes trigger a new inspection with `--watch`.
-  ///   - preview: A faster inspection that is shown first with `--watch`, because `inspect` may take seconds.
+  ///   - changes: The watcher that triggers each new inspection in `--watch` mode.
+  ///   - preview: A faster inspection to show first in `--watch` mode, because `inspect` may take seconds.
   /// - Throws: `ExitCode` if the exit status is not 0.
   func present(
     _ activity: String, changes: ClusterWatcher, preview: InspectionStep? = nil,
@@ -98,7 +98,7 @@ extension InspectionOptions {
   }
 }
 
-/// Shows progress on standard error if a command takes noticeably long.
+/// Shows progress on standard error while a slow command runs.
 enum ProgressIndicator {
   private static let delay = Duration.milliseconds(500)
 

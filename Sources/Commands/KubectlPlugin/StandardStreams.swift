@@ -12,7 +12,7 @@ package func writeToStandardError(_ text: String, terminator: String = "\n") {
   writeAll(Array((text + terminator).utf8), to: STDERR_FILENO)
 }
 
-/// Writes all bytes to a file descriptor, and discards the rest after an error.
+/// Writes all bytes to a file descriptor. If a write fails, the remaining bytes are discarded.
 package func writeAll(_ bytes: [UInt8], to descriptor: Int32) {
   var rest = bytes[...]
   while !rest.isEmpty {
@@ -22,9 +22,9 @@ package func writeAll(_ bytes: [UInt8], to descriptor: Int32) {
   }
 }
 
-/// Reads standard input to its end.
+/// Reads standard input until EOF.
 ///
-/// - Throws: The error of the `read` system call.
+/// - Throws: An error if the `read` system call fails.
 func readStandardInput() throws(StandardInputError) -> String {
   var contents: [UInt8] = []
   var chunk = [UInt8](repeating: 0, count: 64 << 10)

@@ -1,6 +1,6 @@
 import ArgumentParser
 
-/// Help texts for options that several commands share.
+/// Help text for options shared by several commands.
 extension ArgumentHelp {
   static var logLevel: Self { Self("Minimum severity of log messages.", valueName: "level") }
 

@@ -14,7 +14,7 @@ struct BackendOptions: ParsableArguments {
   @Flag(name: .customLong("frrk8s-secret-passthrough"))
   var passesSecretsThrough = false
 
-  /// The value of `--host`, which is ignored, as it is in recent upstream versions.
+  /// The value of `--host`. It is ignored, matching recent upstream versions.
   @Option var host = environment("METALLB_HOST")
 
   var bgpType: SpeakerOptions.BGPType {
@@ -30,7 +30,7 @@ struct BackendOptions: ParsableArguments {
 
   /// Returns the speaker's FRR settings.
   ///
-  /// - Parameter level: The log level of this process, from which FRR's default log level is derived.
+  /// - Parameter level: This process's log level. It determines FRR's default log level.
   func frrOptions(logLevel level: LogLevel) throws -> FRROptions {
     var options = FRROptions()
     let (file, reloader) = (environment("FRR_CONFIG_FILE"), environment("FRR_RELOADER_PID_FILE"))

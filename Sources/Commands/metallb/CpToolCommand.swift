@@ -3,8 +3,8 @@ import ErrorText
 import FoundationEssentials
 import Glibc
 
-/// Copies a file from the image into a volume. In FRR mode, init containers use this command to provide binaries that
-/// the FRR container's image lacks.
+/// Copies a file from the image into a volume. In FRR mode, init containers use this command to provide binaries
+/// that are missing from the FRR image.
 struct CpToolCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "cp-tool", abstract: "Copy a binary from the image to a shared volume.",

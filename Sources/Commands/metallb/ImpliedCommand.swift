@@ -1,5 +1,5 @@
-/// Determines the subcommand when a container starts this binary with only flags. Upstream has one binary per image, so
-/// its manifests specify a command for only some Pods. In this project all images have the same entry point.
+/// Infers the subcommand when a container passes only flags to this binary. Upstream has one binary per image, so
+/// its manifests often omit the command. In this project, all images share the same entry point.
 enum ImpliedCommand {
   /// The environment variables that identify a component. The first match wins. Manifests pass the Node name to
   /// speakers, the Deployment or Pod name to controllers, and the namespace to operators.

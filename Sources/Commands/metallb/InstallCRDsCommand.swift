@@ -27,9 +27,9 @@ struct InstallCRDsCommand: AsyncParsableCommand {
   var namespace = ""
   @Option(help: .kubeconfig) var kubeconfig: String?
 
-  /// The field manager name of Helm 4, which applies the files in `crds/` during every installation. If this command
-  /// used a different name, Helm would fail with a conflict after a later version, or an installation in another
-  /// namespace, had changed a CRD.
+  /// The field manager name used by Helm 4, which applies the files in `crds/` on every install. This command must
+  /// use the same name. Otherwise, Helm would fail with a conflict on any CRD changed by a newer version or by an
+  /// installation in another namespace.
   private static let fieldManager = "helm"
 
   /// The path of Helm's resource policy annotation. Unless it is set to `keep`, an upgrade deletes objects that are no

@@ -16,7 +16,7 @@ enum LogLevel: String, ExpressibleByArgument, CaseIterable {
     }
   }
 
-  /// Makes this process log JSON lines to standard output.
+  /// Configures this process to log JSON lines to standard output.
   func startLogging(label: String) -> Logger {
     let (level, isSilent) = (loggerLevel, self == .none)
     LoggingSystem.bootstrap { _ in

@@ -45,7 +45,7 @@ struct MetalLBCommand: AsyncParsableCommand {
     "frr-metrics": "frr-metrics", "frr-reloader.sh": "frr-reload",
   ]
 
-  /// Runs the command that the binary name and the arguments select.
+  /// Selects a command based on the binary name and the arguments, and runs it.
   fileprivate static func run() async {
     let programName = CommandLine.arguments.first?.split(separator: "/").last.map(String.init) ?? ""
     var arguments = Array(CommandLine.arguments.dropFirst())

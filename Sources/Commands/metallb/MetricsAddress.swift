@@ -26,8 +26,8 @@ enum MetricsAddress: ExpressibleByArgument {
 
   var defaultValueDescription: String { "0" }
 
-  /// Returns an HTTPS endpoint with a self-signed certificate. It serves clients that the API server
-  /// authorizes to read metrics.
+  /// Returns an HTTPS endpoint with a self-signed certificate. Clients must be authorized by the API server to read
+  /// metrics.
   func makeEndpoints(
     registry: PrometheusRegistry, tlsOptions: ServerTLSOptions, client: APIClient, logger: Logger
   ) throws -> [any Service] {

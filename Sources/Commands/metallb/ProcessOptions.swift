@@ -12,7 +12,7 @@ import UnixSignals
 /// Returns the value of an environment variable, or an empty string if it is not set.
 func environment(_ name: String) -> String { processEnvironment()[name] ?? "" }
 
-/// Returns the namespace from the flag or, if the flag is empty, the namespace of the Pod or the kubeconfig.
+/// Returns the namespace from the flag. If the flag is empty, falls back to the Pod's or the kubeconfig's namespace.
 func effectiveNamespace(_ flag: String, client: APIClient) -> String {
   flag.isEmpty ? client.namespace : flag
 }
@@ -70,8 +70,8 @@ struct ProcessOptions: ParsableArguments {
     }
   }
 
-  /// The TLS options, and the environment settings that were ignored. An invalid flag makes the process exit. An
-  /// invalid variable is only ignored, because it may come from a ConfigMap that is intended for other software.
+  /// The TLS options, and the errors for any ignored environment variables. An invalid flag is fatal. An invalid
+  /// variable is ignored instead, because it may come from a ConfigMap intended for other software.
   var parsedTLSSettings: (options: ServerTLSOptions, ignored: [TLSOptionsError]) {
     get throws(TLSOptionsError) {
       var problems: [TLSOptionsError] = []
@@ -115,7 +115,7 @@ struct ProcessOptions: ParsableArguments {
 }
 
 extension Readiness {
-  /// Makes the process unready while the API server keeps rejecting the client's credentials.
+  /// Registers a readiness check that fails while the API server keeps rejecting the client's credentials.
   func registerAuthenticationCheck(for client: APIClient) {
     register("authentication") { client.authenticationFailure }
   }
@@ -158,8 +158,8 @@ func runUntilSignaled(_ services: [any Service], gracePeriod: Duration, logger: 
   }
 }
 
-/// Records why the container exits. The kubelet copies the message into the Pod's status, where `kubectl describe pod`
-/// and `metallb status` find it. Outside a container, the file does not exist and nothing is written.
+/// Writes the container's termination message. The kubelet copies it into the Pod's status, which
+/// `kubectl describe pod` and `metallb status` read. Does nothing outside a container, where the file does not exist.
 private func writeTerminationMessage(_ message: String) {
   let descriptor = open("/dev/termination-log", O_WRONLY | O_TRUNC | O_CLOEXEC)
   guard descriptor >= 0 else { return }
@@ -169,7 +169,7 @@ private func writeTerminationMessage(_ message: String) {
 
 /// Raises the limit on open file descriptors from the default of 1,024, as far as the hard limit allows.
 private func raiseDescriptorLimit() {
-  // A higher limit has no benefit, and some child processes would try to close that many descriptors.
+  // A higher limit has no benefit, and some child processes try to close every descriptor up to the limit.
   let targetLimit: rlim_t = 65_536
   var limit = rlimit()
   guard getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0,

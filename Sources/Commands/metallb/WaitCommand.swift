@@ -1,8 +1,7 @@
 import ArgumentParser
 import UnixSignals
 
-/// Does nothing until SIGTERM. A Pod that runs this command pre-pulls the image onto a node before the speaker restarts
-/// with that image.
+/// Sleeps until SIGTERM. Pods run this command to pre-pull a new image onto a node before the speaker restarts.
 struct WaitCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "wait", abstract: "Sleep until SIGTERM or SIGINT is received.",

@@ -34,7 +34,7 @@ struct WebhookFlags: ParsableArguments {
   @Flag(name: .customLong("webhook-http2"), help: "Enable HTTP/2 for the webhook server.")
   var webhookHTTP2 = false
 
-  /// - Parameter secret: Overrides the Secret name in `names` unless it is empty.
+  /// - Parameter secret: The Secret name, or an empty string to use the name in `names`.
   func options(
     _ names: WebhookServerNames, secret: String = "", namespace: String,
     tlsOptions: ServerTLSOptions

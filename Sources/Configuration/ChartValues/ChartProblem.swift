@@ -5,7 +5,7 @@ package struct ChartProblem: Error, Sendable, Hashable {
     case unknown
     /// The chart defines the value, but this implementation has no equivalent.
     case withoutEffect
-    /// The value is incomplete, so a chart default was assumed, such as the tag for an image repository.
+    /// The value is incomplete, such as an image repository without a tag. The chart's default fills in the rest.
     case assumed
     /// The value is invalid.
     case invalid

@@ -19,7 +19,7 @@ package struct ChartValues: Sendable, Hashable {
   package var options = InstallOptions()
   package var problems: [ChartProblem] = []
 
-  /// The operator installation options, which the MetalLB resource cannot express.
+  /// The operator installation options that have no equivalent in the MetalLB resource.
   package struct InstallOptions: Sendable, Hashable {
     /// The installation namespace from the values file, or nil to let the caller choose.
     package var namespace: String?

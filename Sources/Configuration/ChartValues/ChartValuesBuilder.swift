@@ -53,7 +53,7 @@ struct ChartValuesBuilder {
   struct ImageParts: Hashable {
     var repository: String?
     var tag: String?
-    /// The path of the value that was read last, for problem reports.
+    /// The path of the most recently read value, used when reporting problems.
     var path = ""
   }
 
@@ -70,7 +70,7 @@ struct ChartValuesBuilder {
   func buildSpec() -> MetalLB.Spec {
     var spec = spec
     spec.bgpBackend = backend
-    // Use the more verbose of the two levels, so that no requested log line is missing.
+    // Use the more verbose of the two levels, so that neither component logs less than requested.
     let order = ["all", "debug", "info", "warn", "error", "none"]
     let levels = logLevels.values.compactMap(order.firstIndex)
     if let level = levels.min(), order[level] != "info" { spec.logLevel = order[level] }
@@ -80,7 +80,7 @@ struct ChartValuesBuilder {
   /// The BGP backend, or nil to let the operator choose. When the operator takes over an installation, it keeps the
   /// existing backend.
   ///
-  /// The chart uses the native backend when its default, frr-k8s, is disabled. `speaker.frr` is disabled by default.
+  /// The chart defaults to frr-k8s, with `speaker.frr` disabled. If both are disabled, it uses the native backend.
   private var backend: String? {
     if isFRRK8sExternal { return "frr-k8s-external" }
     if isFRREnabled == true { return "frr" }
@@ -129,7 +129,8 @@ struct ChartValuesBuilder {
     return tag.hasPrefix("sha256:") ? "\(name)@\(tag)" : "\(name):\(tag)"
   }
 
-  /// Returns whether the values set an image tag but no repository for a component that this project replaces.
+  /// Returns whether the values set an image tag without a repository. Applies only to components that have a
+  /// replacement image in this project.
   private func hasOnlyUpstreamTag(_ component: ImageComponent) -> Bool {
     guard component.hasReplacementImage, let parts = images[component] else { return false }
     return parts.repository == nil && parts.tag != nil
@@ -146,8 +147,8 @@ struct ChartValuesBuilder {
     }
   }
 
-  /// The problems for images that have a repository but no tag. The chart would use its own version as the tag, but the
-  /// values do not include that version.
+  /// A warning for each image that has a custom repository but no tag. The chart would use its own version as the
+  /// tag, but the values do not include that version.
   private var missingTagProblems: [ChartProblem] {
     ImageComponent.allCases.compactMap { component in
       guard let parts = images[component], let repository = parts.repository, parts.tag == nil,

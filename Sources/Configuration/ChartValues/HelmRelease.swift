@@ -1,13 +1,13 @@
 import KubernetesAPI
 import KubernetesYAML
 
-/// A Helm release that is described by a resource of a deployment tool such as Flux or Argo CD.
+/// A Helm release, as declared in a deployment tool such as Flux or Argo CD.
 struct HelmRelease {
   private(set) var name: String
   private(set) var values: JSONValue = .object([:])
   private(set) var namespace: String?
   private(set) var problems: [ChartProblem] = []
-  /// The ConfigMaps and Secrets that values were read from, in the form `ConfigMap values`.
+  /// The ConfigMaps and Secrets that supplied values, each formatted as `<kind> <name>`.
   private(set) var valueSources: Set<String> = []
   /// The chart's name or location.
   private var chart = ""
@@ -209,7 +209,8 @@ struct HelmRelease {
     merge(chart["valuesInline"] ?? .null)
   }
 
-  /// Returns the only chart, or otherwise the only chart whose name contains `metallb`.
+  /// Picks the MetalLB chart. If there are several charts, exactly one must have `metallb` in its name. Otherwise,
+  /// the result is nil.
   private static func metalLBChart(among charts: [JSONValue], nameKeys: [String]) -> JSONValue? {
     guard charts.count > 1 else { return charts.first }
     let matching = charts.filter { chart in

@@ -133,7 +133,7 @@ enum UpstreamChart {
     .ignored(
       "networkpolicies.defaultDeny", default: false,
       "the NetworkPolicies select only MetalLB's own Pods"),
-    // The chart's default may be wrong for this cluster, so it is not passed on and the operator detects the port.
+    // The chart's default port may be wrong for this cluster. Omit the default and let the operator detect the port.
     .port("networkpolicies.apiPort", "KUBERNETES_API_PORT", defaultValue: 6443),
   ]
 

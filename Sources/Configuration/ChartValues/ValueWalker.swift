@@ -8,7 +8,7 @@ struct ChartValueRule: Sendable {
 
   enum Effect: Sendable {
     case read(Reader)
-    /// The value has no effect. If it differs from the default, it is reported with the associated message.
+    /// The value has no effect. Setting it to anything but the default produces a warning with the associated message.
     case ignored(default: JSONValue, String)
   }
 
@@ -34,9 +34,9 @@ struct ValueWalker {
   private let rules: [[String]: ChartValueRule.Effect]
   /// All prefixes of the rules' paths, such as `speaker.frr`. They are not reported as unknown values.
   private let knownPrefixes: Set<[String]>
-  /// Groups of values that have no effect unless their `enabled` member is true.
+  /// Groups of values that have no effect unless their `enabled` key is true.
   private let toggledGroups: Set<[String]>
-  /// The subcharts, each with the message to report for values that have no rule.
+  /// The message to report for a subchart's unsupported values, keyed by subchart name.
   private let subcharts: [String: String]
 
   init(

@@ -3,14 +3,14 @@ import KubernetesYAML
 
 /// The Helm values in a file, either as plain values or embedded in the resource of a deployment tool.
 ///
-/// | Tool | Object | Where the values are |
+/// | Tool | Object | Location of the values |
 /// |---|---|---|
-/// | Flux | `HelmRelease` | `spec.values`, and before them `spec.valuesFrom` |
+/// | Flux | `HelmRelease` | `spec.valuesFrom`, overridden by `spec.values` |
 /// | K3s, RKE2 | `HelmChart`, `HelmChartConfig` | `spec.valuesContent`, `spec.set`, `spec.valuesSecrets` |
-/// | Argo CD | `Application` | `helm.valuesObject` or `helm.values`, and `helm.parameters`, of a source |
+/// | Argo CD | `Application` | a source's `helm.valuesObject` or `helm.values`, plus `helm.parameters` |
 /// | kustomize | `Kustomization` | `helmCharts[].valuesInline` |
-/// | Fleet | none, the key `helm` | `helm.values` |
-/// | none | `ConfigMap`, `Secret` | the key `values.yaml` |
+/// | Fleet | none (detected by the `helm` key) | `helm.values` |
+/// | none | `ConfigMap`, `Secret` | the `values.yaml` key |
 ///
 /// An object of any other kind is rejected, because its values would have no effect.
 struct ValuesFile {
@@ -21,7 +21,7 @@ struct ValuesFile {
   private(set) var namespace: String?
   private(set) var problems: [ChartProblem] = []
 
-  /// - Throws: `YAMLError`; `ChartProblem` for a file without values, or if the file refers to external values.
+  /// - Throws: `YAMLError`, or `ChartProblem` if the file has no values or refers to external values.
   init(yaml text: String) throws {
     let documents = try JSONValue.objects(manifest: text)
     guard documents.contains(where: \.isKubernetesObject) else {
@@ -72,7 +72,7 @@ struct ValuesFile {
     (values, namespace, problems) = (release.values, release.namespace, release.problems)
   }
 
-  /// Selects the MetalLB release. A file for a whole cluster also contains releases of other charts.
+  /// Selects the MetalLB release from a file that may also contain releases of other charts.
   private static func selectRelease(
     _ releases: [HelmRelease], _ documents: [JSONValue]
   ) throws(ChartProblem) -> HelmRelease {
@@ -105,8 +105,8 @@ struct ValuesFile {
     )
   }
 
-  /// Adds an object that accompanies the release if it is a MetalLB configuration resource. Other objects are reported
-  /// as having no effect.
+  /// Handles another object in the same file as the release. MetalLB configuration resources are kept. Other objects
+  /// are reported as having no effect.
   private mutating func addCompanionObject(_ document: JSONValue, _ release: HelmRelease) {
     let kind = document["kind"]?.stringValue ?? ""
     let group = (document["apiVersion"]?.stringValue ?? "").prefix { $0 != "/" }

@@ -30,7 +30,7 @@ extension ChartValuesBuilder {
     UpstreamChart.walker.walk(rest, prefix: [], into: &self)
   }
 
-  /// Rejects a file that has no known key, because it belongs to another chart or tool.
+  /// Rejects a file that has no known keys. Such a file probably belongs to another chart or tool.
   private mutating func rejectUnrelatedFile(_ document: JSONValue, _ initialProblemCount: Int) {
     let keys = document.objectValue?.keys ?? []
     let unknown = Set(problems[initialProblemCount...].filter { $0.reason == .unknown }.map(\.path))

@@ -3,12 +3,12 @@ package import LegacyConfiguration
 package import MetalLBAPI
 import NetworkAddresses
 
-/// Decides which `AddressPool` objects become entries of the ConfigMap `config`.
+/// Decides which `AddressPool` objects become entries in the `config` ConfigMap.
 ///
-/// Pools that already work take priority: first the unchanged entries of the ConfigMap, then the IPAddressPools, and
-/// then new or changed objects, oldest first. An invalid or conflicting object is excluded and reported. Its previous
-/// entry stays in the ConfigMap unless that entry also conflicts. As a result, neither a bad edit nor a restart of the
-/// operator removes addresses.
+/// Pools that already work take priority: first the unchanged ConfigMap entries, then the IPAddressPools, and then
+/// new or changed objects, oldest first. An invalid or conflicting object is excluded and reported. Its previous
+/// entry stays in the ConfigMap unless that entry also conflicts. As a result, neither a bad edit nor an operator
+/// restart removes addresses.
 package struct AddressPoolAdmission: Sendable {
   package struct Decision: Sendable, Hashable {
     package var pool: AddressPool
@@ -141,7 +141,7 @@ package struct AddressPoolAdmission: Sendable {
 }
 
 extension LegacyPool {
-  /// The pool in a normal form, so that pools that render to the same ConfigMap text are equal.
+  /// The pool in canonical form. In this form, pools compare equal if they render to the same ConfigMap text.
   fileprivate var normalized: LegacyPool {
     guard case .listed(var entries) = advertisements else { return self }
     for index in entries.indices where entries[index].localPref == 0 {

@@ -8,17 +8,17 @@ package enum ConfigurationConsumer: Sendable, Hashable {
   case speaker(nodeLabels: [String: String])
 }
 
-/// The components that an error in one object affects.
+/// The components affected by an error in one object.
 ///
 /// | Object | Controller | Speakers |
 /// |---|---|---|
 /// | a pool, or the whole ConfigMap | yes | all |
-/// | a peer or a BGPAdvertisement | no | those on the nodes that the object selects |
+/// | a peer or a BGPAdvertisement | no | those on the selected nodes |
 /// | an L2Advertisement | if it has a `floatingIPHook` | all, because every speaker computes the same election |
 /// | a BFD profile or a community | no | all |
 ///
-/// A component is affected if either the invalid version of the object or the version that is still in effect applies
-/// to it.
+/// Two versions of the object are considered: the invalid version and the version still in effect. A component is
+/// affected if either version applies to it.
 struct AffectedComponents: Sendable, Hashable {
   var includesController: Bool
   /// The node selectors of each version of the object, or nil if all speakers are affected.

@@ -39,8 +39,8 @@ extension Candidate {
 /// The last accepted version of each source of one kind.
 struct LastValidVersions<Version: Sendable & Hashable>: Sendable {
   private(set) var versionsByKey: [CandidateKey: Version] = [:]
-  /// The entries left over from a ConfigMap that a user deleted or the operator adopted. Each stays in effect until an
-  /// object replaces it.
+  /// The entries left over after a ConfigMap was deleted by a user or adopted by the operator. Each entry stays in
+  /// effect until an object replaces it.
   private(set) var orphanedEntries: [OrphanedEntry] = []
 
   struct OrphanedEntry: Sendable {
@@ -53,8 +53,8 @@ struct LastValidVersions<Version: Sendable & Hashable>: Sendable {
   /// invalid candidate falls back to its last valid version.
   ///
   /// - Parameters:
-  ///   - affectsPools: Whether excluding a candidate can cause addresses to be missing.
-  ///   - admit: Accepts a version, or returns its conflict with an accepted version.
+  ///   - affectsPools: Whether excluding a candidate can remove pool addresses from the configuration.
+  ///   - admit: Accepts a version, or returns an error if it conflicts with a previously accepted version.
   /// - Returns: A problem for each candidate whose current version was not accepted.
   mutating func accept(
     _ candidates: [Candidate<Version>], affectsPools: Bool = false,
@@ -94,10 +94,9 @@ struct LastValidVersions<Version: Sendable & Hashable>: Sendable {
     return problems
   }
 
-  /// Moves the entries of a ConfigMap that was deleted, or that the operator took over, to `orphanedEntries`, so that
-  /// they stay in effect.
+  /// Moves the entries of a deleted or adopted ConfigMap to `orphanedEntries`, where they stay in effect.
   ///
-  /// - Parameter present: The names of the entries to skip, because the current ConfigMap still defines them.
+  /// - Parameter present: The names of the entries that the current ConfigMap still defines. These are skipped.
   mutating func markOrphaned(
     _ kind: CandidateKey.Kind, except present: Set<String> = [],
     _ object: (CandidateKey, Version) -> ConfigurationObject

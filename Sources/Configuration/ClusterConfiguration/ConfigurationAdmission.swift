@@ -3,8 +3,8 @@ package import KubernetesAPI
 /// Decides whether to admit a configuration change, taking the rest of the configuration into account.
 ///
 /// A change is denied if the object itself is invalid or if it causes a new error in another object. A missing
-/// reference is only a warning, because objects can be created in any order. When an object is created, warnings that a
-/// subsequently created object could resolve are omitted. They are reported later if they persist.
+/// reference is only a warning, because objects can be created in any order. For a new object, a warning is
+/// suppressed if creating another object could resolve it. Such warnings are reported later if they persist.
 package struct ConfigurationAdmission: Sendable {
   /// The reason for denying the change, as one line with the object, the field and the fix. Nil if the change is
   /// allowed.

@@ -106,8 +106,7 @@ extension ConfigurationAssembler {
     var conflictChecker = PeerConflictChecker(backend: sources.backend)
     var warnings: [ConfigurationWarning] = []
     var overlaps: [ConfigurationProblem] = []
-    // Maps the name of a ConfigMap entry to the name of the BGPPeer that was rejected because it conflicts with the
-    // entry.
+    // The names of the BGPPeers that lost a conflict with a ConfigMap entry, keyed by entry name.
     var displaced: [String: String] = [:]
     assessment.problems += peers.accept(candidates) { peer, object in
       var peer = peer
@@ -157,8 +156,8 @@ extension ConfigurationAssembler {
       accepted.append(peer)
       return nil
     }
-    // If a BGPPeer was rejected in favor of a ConfigMap entry, give the entry the BGPPeer's name, so that
-    // advertisements that refer to the BGPPeer still reach the router.
+    // If a BGPPeer was rejected in favor of a ConfigMap entry, give the entry the BGPPeer's name. Advertisements that
+    // refer to the BGPPeer then still reach the router.
     let referenced = Set(sources.bgpAdvertisements.flatMap { $0.spec?.peers ?? [] })
     for index in accepted.indices where !referenced.contains(accepted[index].name) {
       guard let name = displaced[accepted[index].name], referenced.contains(name),
@@ -190,7 +189,7 @@ struct AcceptedCommunities {
     _ names: CommunityNames, _ object: ConfigurationObject
   ) -> FieldError? {
     if object.isConfigMap {
-      // Names that Community objects define supersede the names from a deleted ConfigMap.
+      // Names defined by Community objects supersede the names from a deleted ConfigMap.
       let rest = names.names.filter { sourcesByName[$0] == nil }
       guard !rest.isEmpty else {
         return CommunityNames.duplicateNameError(

@@ -26,7 +26,7 @@ extension ConfigurationAssembler {
     return accepted.pools
   }
 
-  /// Adds to each legacy pool the advertisements that its `protocol` implies.
+  /// Attaches the advertisements implied by each legacy pool's `protocol` field.
   func attachLegacyAdvertisements(
     to pools: inout [String: AcceptedPool], communities: [String: BGPCommunity],
     _ assessment: inout ConfigurationAssessment
@@ -36,8 +36,8 @@ extension ConfigurationAssembler {
     }
   }
 
-  /// Attaches the advertisements of a deleted ConfigMap entry to the pool that replaced the entry. They apply until an
-  /// advertisement selects the pool, because the advertisement may be created after the pool.
+  /// Carries over the advertisements of a deleted ConfigMap entry to the pool that replaced it. This keeps the pool
+  /// announced until an L2Advertisement or BGPAdvertisement selects it, since those may be created after the pool.
   mutating func attachDeletedConfigMapAdvertisements(
     to pools: inout [String: AcceptedPool], communities: [String: BGPCommunity],
     _ assessment: inout ConfigurationAssessment
@@ -54,8 +54,7 @@ extension ConfigurationAssembler {
 
 /// A pool that passed validation and the conflict checks.
 struct AcceptedPool {
-  /// The pool's definition. If several sources define the same pool, it comes from the source with the lowest
-  /// precedence.
+  /// The pool's definition. If several sources define the same pool, the lowest-precedence definition is stored.
   var version: PoolVersion
   var configured: ConfiguredPool
   /// The ConfigMap entry that announces the pool, and its source. Nil if only advertisements announce it.
@@ -142,7 +141,7 @@ private struct AcceptedPools {
     return nil
   }
 
-  /// Attaches an entry from a deleted ConfigMap to the equal IPAddressPool, or returns an error if the two differ.
+  /// Attaches an entry from a deleted ConfigMap to the matching IPAddressPool. Returns an error if the two differ.
   private mutating func addOrphanedEntry(
     _ version: PoolVersion, _ object: ConfigurationObject, for other: AcceptedPool
   ) -> FieldError? {

@@ -3,7 +3,7 @@ import LegacyConfiguration
 import MetalLBAPI
 
 extension ConfigurationAssembler {
-  /// Returns the entries that exist only in the ConfigMap, each with the reason why no object replaces it.
+  /// Returns the entries that exist only in the ConfigMap, and explains why each has not been migrated.
   func unmigratedEntries(
     _ legacy: LegacySource, pools: [String: AcceptedPool], peers: [ConfiguredPeer],
     profiles: [String: ConfiguredBFDProfile], communities: AcceptedCommunities,

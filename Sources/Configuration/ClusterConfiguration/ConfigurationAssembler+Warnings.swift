@@ -93,7 +93,7 @@ extension AcceptedPool {
 }
 
 extension ConfiguredL2Advertisement {
-  /// Describes the consequence if both advertisements apply to the same Services with different ownership settings.
+  /// Describes what happens when two advertisements with different ownership settings apply to the same Services.
   fileprivate func ownershipConflict(with other: Self) -> String? {
     guard source != other.source, overlaps(other) else { return nil }
     if isBalanced != other.isBalanced { return "ownership: Upstream applies" }
@@ -167,12 +167,12 @@ extension NodeSelection {
 }
 
 extension ValidatedConfiguration {
-  /// Returns warnings for advertisements that list interfaces that are missing or unusable on a selected node.
+  /// Returns warnings if an advertisement lists interfaces that are missing or unusable on a selected node.
   ///
   /// - Parameters:
-  ///   - node: The name of the node, used in the message.
-  ///   - labels: The labels of the node.
-  ///   - interfaces: All interfaces of the node that are not excluded.
+  ///   - node: The node's name, used in the message.
+  ///   - labels: The node's labels.
+  ///   - interfaces: All of the node's interfaces, except the excluded ones.
   ///   - unusable: The unusable interfaces, each with the reason.
   package func interfaceWarnings(
     node: String, labels: [String: String], interfaces: Set<String>,

@@ -1,7 +1,7 @@
 package import KubernetesAPI
 package import MetalLBAPI
 
-/// A kind of object that configures MetalLB, and where ``ConfigurationSources`` stores its objects.
+/// A MetalLB configuration kind, paired with the property of ``ConfigurationSources`` that stores its objects.
 package struct ConfigurationKind<Object: KubernetesResource>: AnyConfigurationKind {
   package let objects: any WritableKeyPath<ConfigurationSources, [Object]> & Sendable
 

@@ -1,8 +1,8 @@
 package import KubernetesAPI
 
-/// A source of configuration: an object, or an entry of the ConfigMap `config`.
+/// A source of configuration: either an API object or an entry in the `config` ConfigMap.
 package struct ConfigurationObject: Sendable, Hashable {
-  /// The API object on which events are recorded.
+  /// The API object to record events on.
   package var reference: ObjectReference
   /// The entry within a ConfigMap, such as `pool "gold"`.
   package var entry: String?
@@ -26,7 +26,7 @@ extension ConfigurationObject: CustomStringConvertible {
   }
 }
 
-/// An error in one object, either on its own or in combination with other objects.
+/// A validation error in one object, or a conflict between that object and another.
 package struct FieldError: Error, Hashable {
   /// The fixed set of reasons used in events, conditions and metrics.
   package enum Reason: String, Sendable, Hashable, CaseIterable {
@@ -58,7 +58,7 @@ package struct FieldError: Error, Hashable {
     case invalidSecret = "InvalidSecret"
     case invalidBFDProfile = "InvalidBFDProfile"
     case unknownBFDProfile = "UnknownBFDProfile"
-    /// BFD echo mode is enabled for a peer that receives IPv6 routes, which FRR does not support.
+    /// BFD echo mode is enabled for a peer that receives IPv6 routes. FRR does not support this combination.
     case echoWithIPv6 = "EchoWithIPv6"
     /// Two peers cannot coexist on one node, either in general or with this backend.
     case conflictingPeers = "ConflictingPeers"
@@ -107,8 +107,8 @@ package struct ConfigurationProblem: Sendable, Hashable {
   package enum Consequence: Sendable, Hashable {
     /// The object's last valid version stays in effect.
     case lastValidVersion
-    /// Nothing stays in effect, because there is no valid version or that version also conflicts with a source that
-    /// takes precedence.
+    /// Nothing stays in effect. Either the object has no valid version, or its last valid version also conflicts with
+    /// a higher-precedence source.
     case excluded
     /// The object applies to all of its pools except this one.
     case exceptPool(String)
@@ -119,7 +119,7 @@ package struct ConfigurationProblem: Sendable, Hashable {
   package var object: ConfigurationObject
   package var error: FieldError
   package var consequence: Consequence
-  /// Whether the problem can cause addresses to be missing from the configuration.
+  /// Whether the problem can remove pool addresses from the configuration.
   package var affectsPools: Bool
 
   package init(
@@ -155,7 +155,7 @@ package struct ConfigurationWarning: Sendable, Hashable {
   package enum Reason: String, Sendable, Hashable, CaseIterable {
     /// An advertisement names a pool that does not exist.
     case unknownPool = "UnknownPool"
-    /// An advertisement names a legacy pool, which specifies its own protocol.
+    /// An advertisement names a legacy pool. Legacy pools specify their own protocol and cannot be selected.
     case selfAnnouncedPool = "SelfAnnouncedPool"
     /// An advertisement names a peer that does not exist.
     case unknownPeer = "UnknownPeer"
@@ -165,7 +165,7 @@ package struct ConfigurationWarning: Sendable, Hashable {
     case familyNotCarried = "FamilyNotCarried"
     /// A node has some, but not all, of the interfaces that an advertisement lists.
     case unknownInterface = "UnknownInterface"
-    /// An advertisement selects a node that has none of the interfaces that it names.
+    /// A selected node has none of the interfaces listed in the advertisement.
     case noInterface = "NoInterface"
     /// An advertisement's pool selectors match no pool.
     case noPoolSelected = "NoPoolSelected"
@@ -187,7 +187,7 @@ package struct ConfigurationWarning: Sendable, Hashable {
     case emptyPassword = "EmptyPassword"
     /// Another process on a node uses a port that a peer needs.
     case portTaken = "PortTaken"
-    /// Nodes do not answer ARP or NDP for the addresses, and no hook moves the addresses.
+    /// ARP and NDP replies are disabled for the addresses, and no floating IP hook is configured to move them.
     case nothingMovesAddresses = "NothingMovesAddresses"
     /// `hostRules` is enabled, but its nftables rules cannot be installed on a node or would be unsafe there.
     case noHostRules = "NoHostRules"

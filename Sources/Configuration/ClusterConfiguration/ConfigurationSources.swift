@@ -22,12 +22,13 @@ package struct ConfigurationSources: Sendable {
   package var secrets: [String: Secret]?
   /// The labels of all nodes. If nil, the nodes are unknown and checks that depend on them pass.
   package var nodes: [[String: String]]?
-  /// The addresses that pools should not contain. Empty if they are unknown or another component reports them.
+  /// The addresses already in use by the cluster, which pools should not contain. Empty if they are unknown or if
+  /// another component reports the overlaps.
   package var occupiedAddresses = OccupiedAddresses()
   /// The recorded Service addresses from pools that set `retainFor`. Only components that allocate or predict addresses
   /// read them.
   package var retainedAddresses: [RetainedAddresses] = []
-  /// The BGP implementation, which determines what is supported.
+  /// The BGP implementation. It determines which settings are supported.
   package var backend: Backend
 
   package enum Backend: Sendable, Hashable {
@@ -60,7 +61,7 @@ package struct ConfigurationSources: Sendable {
   }
 }
 
-/// The result of assembling all sources.
+/// The configuration assembled from all sources, along with any problems and warnings.
 package struct ConfigurationAssessment: Sendable, Hashable {
   package var configuration: ValidatedConfiguration
   /// The problems, ordered by the precedence of their sources.
@@ -86,7 +87,7 @@ package struct ConfigurationAssessment: Sendable, Hashable {
 
   package var isValid: Bool { problems.isEmpty }
 
-  /// Whether addresses may be missing because of an error. If so, callers must not assume that a user removed those
-  /// addresses on purpose.
+  /// Whether an error may have removed addresses from the configuration. If so, callers must not assume that a user
+  /// removed the missing addresses on purpose.
   package var mayBeMissingAddresses: Bool { problems.contains { $0.affectsPools } }
 }

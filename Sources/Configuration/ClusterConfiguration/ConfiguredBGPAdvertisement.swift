@@ -5,9 +5,9 @@ package import NetworkAddresses
 package struct ConfiguredBGPAdvertisement: Sendable, Hashable {
   /// The object or ConfigMap entry that defines the advertisement.
   package var source: ConfigurationObject
-  /// The length of the prefix that is announced for an IPv4 address, from 1 to 32.
+  /// The prefix length to announce for IPv4 addresses, from 1 to 32.
   package var aggregationLength: Int
-  /// The length of the prefix that is announced for an IPv6 address, from 1 to 128.
+  /// The prefix length to announce for IPv6 addresses, from 1 to 128.
   package var aggregationLengthV6: Int
   package var attributes: RouteAttributes
   /// The communities, sorted and without duplicates.
@@ -20,9 +20,9 @@ package struct ConfiguredBGPAdvertisement: Sendable, Hashable {
   package var peers: [String]
   /// A Service must match at least one of these selectors. An empty list selects all Services.
   package var serviceSelectors: [LabelSelector]
-  /// The largest number of nodes that announce a Service; nil for no limit.
+  /// The maximum number of nodes that announce a Service, or nil for no limit.
   package var maxNextHops: Int?
-  /// The states in which a node is considered to be draining and hands its Services over to other nodes.
+  /// The node states that trigger a drain. A draining node hands its Services over to other nodes.
   package var drainTriggers: Set<DrainTrigger> = []
 
   package init(
@@ -58,8 +58,11 @@ package struct ConfiguredBGPAdvertisement: Sendable, Hashable {
 
   package func selectsPeer(_ name: String) -> Bool { peers.isEmpty || peers.contains(name) }
 
-  /// Returns whether two advertisements of one pool can coexist. They can if their attributes are equal, or if they
-  /// announce different prefixes in every family of the pool, to different peers, or from different nodes.
+  /// Returns whether two advertisements of one pool can coexist. This is true if any of the following holds:
+  /// - Their attributes are equal.
+  /// - Their aggregation lengths differ in every address family of the pool.
+  /// - They have no peer in common.
+  /// - They have no node in common.
   ///
   /// - Parameter nodesAreDisjoint: Returns whether the advertisements have no node in common. It is called last,
   ///   because it is expensive.

@@ -16,15 +16,13 @@ package struct ConfiguredL2Advertisement: Sendable, Hashable {
   package var detectsDuplicateAddresses = true
   /// The interval between gratuitous announcements, or nil if they are not repeated.
   package var refreshInterval: Duration?
-  /// The states in which a node is considered to be draining and hands its addresses over to other nodes.
+  /// The node states that trigger a drain. A draining node hands its addresses over to other nodes.
   package var drainTriggers: Set<DrainTrigger> = []
-  /// Whether addresses are distributed evenly and stay with their nodes, instead of following upstream's election
-  /// order.
+  /// Whether address ownership is evenly balanced and sticky, instead of following upstream's election order.
   package var isBalanced = false
-  /// Whether `ownership` is spelled `Balanced` rather than `balanced`. Older speakers treat that spelling as
-  /// `Upstream`.
+  /// Whether `ownership` is spelled `Balanced` rather than `balanced`. Older speakers treat `Balanced` as `Upstream`.
   package var needsCamelCaseSupport = false
-  /// Whether addresses stay with their node while its speaker restarts.
+  /// Whether a node keeps its addresses while its speaker restarts.
   package var staysOnRestart = true
   /// Whether nodes answer ARP and NDP for the addresses.
   package var respondsToAddressResolution = true
@@ -63,7 +61,7 @@ package struct ConfiguredL2Advertisement: Sendable, Hashable {
     serviceSelectors.matches(labels)
   }
 
-  /// The sum of the weights of all preferences that the node matches; 0 for a node that may not announce.
+  /// Returns the total weight of the preferences that match the node, or 0 if the node is not eligible to announce.
   package func preferenceWeight(nodeLabels labels: [String: String]) -> Int {
     guard selectsNode(labels: labels) else { return 0 }
     return preferredNodes.reduce(0) { $0 + ($1.selector.matches(labels) ? $1.weight : 0) }

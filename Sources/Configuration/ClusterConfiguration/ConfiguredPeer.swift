@@ -17,7 +17,7 @@ package struct ConfiguredPeer: Sendable, Hashable {
     case interface(String)
   }
 
-  /// The name by which advertisements refer to the peer.
+  /// The name that advertisements use to refer to the peer.
   package var name: String
   package var source: ConfigurationObject
   package var myASN: UInt32
@@ -35,7 +35,7 @@ package struct ConfiguredPeer: Sendable, Hashable {
   package var nodeSelectors: [LabelSelector]
   /// The TCP MD5 password. Nil if the peer has none or this component does not read Secrets.
   package var password: BGPPassword?
-  /// The Secret, in MetalLB's namespace, that the password comes from.
+  /// The name of the password Secret in MetalLB's namespace.
   package var passwordSecret: String?
   /// The name of the peer's Secret if the password in that Secret is empty. The session then uses no password.
   var emptyPasswordSecret: String?
@@ -50,15 +50,14 @@ package struct ConfiguredPeer: Sendable, Hashable {
   package var ttlSecurityHops: Int?
   /// Whether the peer may also initiate the connection. Only the native backend listens.
   package var acceptsConnections: Bool
-  /// The node selectors of other peers for the same router that take precedence. This peer is not used on the nodes
-  /// that they select.
+  /// The node selectors of higher-precedence peers for the same router. This peer is not used on matching nodes.
   var excludedNodeSelectors: [[LabelSelector]] = []
 
-  /// The time for which routers retain the routes of a node whose BGP process is restarting (RFC 4724 §3).
+  /// How long routers retain a node's routes while its BGP process restarts (RFC 4724 §3).
   ///
-  /// After the second and third crash of a container, the kubelet backs off for 10 s and 20 s, and it may take another
-  /// 15 s to notice that the back-off has expired. The restart time covers only that delay, because if a node never
-  /// comes back, routers keep sending traffic to it until the time expires.
+  /// After a container's second and third crash, the kubelet backs off for 10 s and 20 s. It may take another 15 s
+  /// to notice that the back-off has expired. The restart time is just long enough to cover that delay: if a node
+  /// never comes back, routers keep sending traffic to it until the time expires.
   package static let gracefulRestartTime = Duration.seconds(45)
 
   /// The restart time that the native backend advertises, or nil if graceful restart is disabled.
@@ -89,7 +88,7 @@ package struct ConfiguredPeer: Sendable, Hashable {
     return [address.family]
   }
 
-  /// A warning that the session is not authenticated although the peer refers to a Secret, or nil otherwise.
+  /// A warning that the session is unauthenticated because the peer's Secret has an empty password. Nil otherwise.
   package var emptyPasswordWarning: ConfigurationWarning? {
     emptyPasswordSecret.map { name in
       ConfigurationWarning(

@@ -7,7 +7,7 @@ package struct ConfiguredPool: Sendable, Hashable {
   package var name: String
   /// The object that configures the pool.
   package var source: ConfigurationObject
-  /// The ranges, in the order written. They overlap neither each other nor the ranges of another pool.
+  /// The address ranges, in the order written. They never overlap, either within a pool or across pools.
   package var ranges: [AddressRange]
   /// Whether the pool is used for Services that do not request a specific pool or address.
   package var autoAssign: Bool
@@ -28,7 +28,7 @@ package struct ConfiguredPool: Sendable, Hashable {
     /// The retention period for the addresses of a deleted Service. Nil if they are released immediately.
     package var retainFor: Duration?
     package var externalIPs = IPAddressPool.ExternalIPsPolicy.ignore
-    /// The load balancer classes that other controllers handle, but whose Services the speakers announce.
+    /// Additional load balancer classes to announce. Other controllers assign the addresses for these classes.
     package var announceForClasses: Set<String> = []
   }
 

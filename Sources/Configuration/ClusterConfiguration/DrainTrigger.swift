@@ -1,6 +1,6 @@
 package import KubernetesAPI
 
-/// A value of `drainOn`: a state in which a Node stops announcing addresses, provided that other nodes can take over.
+/// A value of `drainOn`. A Node in this state stops announcing addresses if other nodes can take over.
 package enum DrainTrigger: String, Sendable, Hashable, CaseIterable {
   /// The Node has `spec.unschedulable` set, for example by `kubectl cordon`.
   case cordoned = "Cordoned"
@@ -13,7 +13,7 @@ package enum DrainTrigger: String, Sendable, Hashable, CaseIterable {
   case maintenanceInProgress = "MaintenanceInProgress"
   case gracefulNodeShutdownInProgress = "GracefulNodeShutdownInProgress"
 
-  /// The triggers that are conditions of the Node.
+  /// The triggers that correspond to Node conditions.
   package static let conditions: Set<DrainTrigger> = [
     .maintenancePlanned, .drainInProgress, .drained, .maintenanceInProgress,
     .gracefulNodeShutdownInProgress,
@@ -31,7 +31,7 @@ package enum DrainTrigger: String, Sendable, Hashable, CaseIterable {
     return triggers
   }
 
-  /// Parses `drainOn`. The schema allows no other values, and values added by a newer version are ignored.
+  /// Parses `drainOn`. Unknown values are ignored, because only a newer version's schema could have allowed them.
   static func parse(_ values: [String]?) -> Set<DrainTrigger> {
     Set((values ?? []).compactMap(DrainTrigger.init))
   }

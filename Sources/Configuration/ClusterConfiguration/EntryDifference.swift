@@ -1,14 +1,14 @@
 import KubernetesAPI
 import NetworkAddresses
 
-/// A field in which an object differs from a ConfigMap entry.
+/// A field that differs between an object and a ConfigMap entry.
 ///
-/// If there is no difference, the two are treated as the same definition and either can be deleted. This type is the
-/// only place where that comparison is made.
+/// If no field differs, the two are treated as the same definition and either can be deleted. All such comparisons
+/// go through this type.
 struct EntryDifference: Sendable, Hashable {
   /// The path of the object's field, such as `spec.addresses`.
   var field: String
-  /// The entry's value of the field.
+  /// The field's value in the ConfigMap entry.
   var entryValue: Value
 
   enum Value: Sendable, Hashable {
@@ -43,7 +43,7 @@ struct EntryDifference: Sendable, Hashable {
 private struct EntryComparison {
   private(set) var difference: EntryDifference?
 
-  /// Records the field as the difference, unless it matches or an earlier field differs.
+  /// Compares one field. Only the first mismatch is recorded.
   ///
   /// - Parameter value: The value in the ConfigMap entry.
   mutating func compare(
@@ -139,8 +139,8 @@ extension ConfiguredPeer {
     return comparison.difference
   }
 
-  /// Returns whether this peer sets no timers, and so uses the backend's defaults, while the entry has the default
-  /// timers of the ConfigMap.
+  /// Returns whether both peers use default timers: this peer leaves them unset, and the entry has the ConfigMap's
+  /// defaults.
   private func usesDefaultTimers(like entry: ConfiguredPeer) -> Bool {
     timers.hold == nil && timers.keepalive == nil && entry.timers.hold == .seconds(90)
       && entry.timers.keepalive == .seconds(30)
@@ -181,7 +181,7 @@ extension ConfiguredPeer.PeerASN {
 }
 
 extension [LabelSelector] {
-  /// The selectors in a normal form, for comparison; empty for all nodes.
+  /// The selectors in canonical form, for comparison. An empty set selects all nodes.
   fileprivate var normalizedSet: Set<LabelSelector> {
     if contains(where: \.isEmpty) { return [] }
     return Set(

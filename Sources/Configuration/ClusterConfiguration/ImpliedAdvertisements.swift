@@ -1,7 +1,7 @@
 import LegacyConfiguration
 import NetworkAddresses
 
-/// The advertisements implied by a pool that specifies its own protocol: a ConfigMap entry or an AddressPool.
+/// The implicit advertisements of a ConfigMap entry or an AddressPool, derived from its `protocol` field.
 struct ImpliedAdvertisements {
   private(set) var l2: [ConfiguredL2Advertisement] = []
   private(set) var bgp: [ConfiguredBGPAdvertisement] = []

@@ -2,7 +2,7 @@ import KubernetesAPI
 import LegacyConfiguration
 import MetalLBAPI
 
-/// The current ConfigMap `config`, or the last one that the operator rendered.
+/// The current `config` ConfigMap. If an operator-rendered ConfigMap was deleted, this is its last version.
 struct LegacySource {
   var configMap: ConfigMap
   var document: LegacyDocument
@@ -26,8 +26,8 @@ struct LegacySource {
       problems = result.problems
       rendered = configMap.isRendered ? configMap : nil
     } else if let rendered {
-      // The operator never deletes the ConfigMap; it writes an empty document instead. So either another client deleted
-      // it and it will be restored, or the whole installation is being removed.
+      // The operator never deletes the ConfigMap; it writes an empty document instead. Either the operator will restore
+      // the ConfigMap that another client deleted, or the whole installation is being removed.
       self.configMap = rendered
       document = LegacyDocument()
       problems = [.missingConfigMap]
@@ -39,8 +39,7 @@ struct LegacySource {
     profileNames = LegacyDocument.objectNames(document.bfdProfiles.map(\.name))
   }
 
-  /// Returns the name by which advertisements refer to the peer at a zero-based index. The converter uses the same
-  /// names.
+  /// Returns the name of the peer at a zero-based index. Advertisements and the converter both use this name.
   static func peerName(_ index: Int) -> String { "peer\(index + 1)" }
 
   func configurationObject(forEntry entry: String) -> ConfigurationObject {

@@ -39,10 +39,10 @@ package struct NodeInterfaceAddresses: Sendable, Hashable {
 
   private func nodeExists(_ node: String) -> Bool { nodes.isEmpty || nodes.contains(node) }
 
-  /// Returns the nodes on which the address is configured.
+  /// Returns the nodes that have the address configured on an interface.
   ///
-  /// A speaker's report is deleted together with the speaker's Pod, but the node keeps its addresses. A node without a
-  /// report is therefore assumed to still have the address, unless another node reports it.
+  /// Deleting a speaker's Pod also deletes its report, but the node keeps its addresses. A node without a report is
+  /// therefore assumed to still have the address, unless another node reports that address.
   ///
   /// - Parameter previous: The nodes that were last known to have the address.
   package func nodeNames(with address: IPAddress, previous: Set<String>) -> Set<String> {
@@ -52,7 +52,7 @@ package struct NodeInterfaceAddresses: Sendable, Hashable {
 
 /// The value of the annotation `metallb.io/ip-configured-on-nodes`, such as `192.0.2.10=worker-1,192.0.2.10=worker-2`.
 package struct ConfiguredOnNodesAnnotation: Sendable, Hashable, CustomStringConvertible {
-  /// The nodes on which each address is configured. Addresses that are configured on no node are omitted.
+  /// The nodes that have each address configured. Addresses without any nodes are omitted.
   package var nodesByAddress: [IPAddress: Set<String>] = [:]
 
   package init() {}

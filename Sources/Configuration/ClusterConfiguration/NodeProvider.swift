@@ -15,13 +15,13 @@ package enum NodeProvider: String, Sendable, Hashable, CaseIterable {
   case vultr = "Vultr"
   /// On-premises machines, or a cluster that runs in containers on such a machine.
   case onPremises = "on-premises hardware"
-  /// A provider that is not in the table.
+  /// A provider that is not listed in MetalLB's cloud compatibility table.
   case unlisted = "an unrecognized provider"
 
   /// Whether addresses can be announced on a provider's network.
   package enum Support: Sendable, Hashable {
     case supported
-    /// Announcements work under the condition that the message describes.
+    /// Announcements work only with a specific setup, described in the message.
     case conditional(String)
     /// Announcements do not work. The message gives the reason and an alternative.
     case unsupported(String)
@@ -62,8 +62,8 @@ package enum NodeProvider: String, Sendable, Hashable, CaseIterable {
     )
   }
 
-  /// Detects the provider from the scheme of `spec.providerID` or, if that is empty, from provider-specific labels. A
-  /// node with neither is considered on premises.
+  /// Detects the provider from the scheme of `spec.providerID`. If that field is empty, falls back to
+  /// provider-specific labels. A node with neither is treated as on-premises.
   package init(_ node: Node) {
     let labels = node.metadata.labels.keys
     // Check for OVH first, because its managed clusters run on OpenStack and have OpenStack provider IDs.
@@ -83,7 +83,8 @@ package enum NodeProvider: String, Sendable, Hashable, CaseIterable {
     return providersByScheme[identifier[..<end.lowerBound].lowercased()] ?? .unlisted
   }
 
-  /// The part before `://` in the provider IDs of cloud controllers and Cluster API providers.
+  /// The providers, keyed by provider ID scheme (the part before `://`). Cloud controllers and Cluster API providers
+  /// set these IDs.
   private static let providersByScheme: [String: NodeProvider] = [
     "aws": .aws, "azure": .azure, "digitalocean": .digitalOcean, "equinixmetal": .equinixMetal,
     "packet": .equinixMetal, "gce": .googleCloud, "hcloud": .hetzner, "hrobot": .hetzner,

@@ -1,6 +1,6 @@
 import KubernetesAPI
 
-/// Evaluates lists of node selectors and caches the results, in order to compare the nodes that two objects select.
+/// Compares the sets of nodes selected by two objects. Selector results are cached.
 struct NodeSelection {
   /// The labels of every node; nil when nodes are not known.
   private let nodes: [[String: String]]?

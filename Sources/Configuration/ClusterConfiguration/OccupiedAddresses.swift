@@ -1,11 +1,11 @@
 package import KubernetesAPI
 package import NetworkAddresses
 
-/// The addresses that belong to exactly one Node. If another host answered for such an address, that Node would become
-/// unreachable.
+/// The addresses that belong to exactly one Node. If another host answered for such an address, that Node would
+/// become unreachable.
 ///
-/// Addresses that several Nodes report are ignored, because some clouds report addresses that kube-proxy adds to every
-/// node.
+/// Addresses listed by several Nodes are ignored. kube-proxy adds some addresses to every node, and some clouds
+/// report those as node addresses.
 package struct NodeAddresses: Sendable, Hashable {
   /// The Node names, keyed by address.
   package private(set) var nodeByAddress: [IPAddress: String] = [:]
@@ -45,9 +45,9 @@ package struct OccupiedAddresses: Sendable, Hashable {
   package var podNetworks: [CIDRBlock] = []
   /// The cluster IPs of Services.
   package var clusterIPs: Set<IPAddress> = []
-  /// The networks from which cluster IPs are allocated, sorted. Empty before Kubernetes 1.33.
+  /// The Service CIDRs, sorted. Empty before Kubernetes 1.33.
   package var serviceNetworks: [CIDRBlock] = []
-  /// The addresses at which nodes reach the API server.
+  /// The addresses that nodes use to reach the API server.
   package var apiServers: Set<IPAddress> = []
 
   package init() {}

@@ -5,13 +5,13 @@ import NetworkAddresses
 ///
 /// | | native | FRR |
 /// |---|---|---|
-/// | one session for each | VRF, address, port, and address of this node | VRF and address |
-/// | one router ID for each | session | node |
-/// | one local AS number for each | session | VRF of a node |
+/// | one session per | VRF, peer address, port and source address | VRF and peer address |
+/// | one router ID per | session | node |
+/// | one local ASN per | session | VRF on a node |
 ///
-/// A router keeps one session per node address. Each new connection closes the previous one, so two peers with the same
-/// router and source address would keep resetting each other's sessions. A peer without a `sourceAddress` may end up
-/// using the same address as the other peer.
+/// A router keeps one session per node address. Each new connection closes the previous one, so two peers with the
+/// same router and source address would keep resetting each other's sessions. A peer without a `sourceAddress` may
+/// end up using the same address as the other peer.
 struct PeerConflictChecker {
   enum Decision {
     /// Another peer already defines the session on all selected nodes, or the backend does not support the peer.
@@ -19,8 +19,8 @@ struct PeerConflictChecker {
     /// The peer is accepted.
     ///
     /// - Parameters:
-    ///   - excludedNodeSelectors: The selectors of other peers that define the session on the nodes they select.
-    ///   - error: The error that applies to those nodes, if there are any.
+    ///   - excludedNodeSelectors: Selectors for the nodes where another peer already defines the session.
+    ///   - error: The error to report for the excluded nodes, if any.
     case accepted(excludedNodeSelectors: [[LabelSelector]], FieldError?)
   }
 
@@ -84,7 +84,7 @@ struct PeerConflictChecker {
     case .address: field = "spec.peerAddress"
     case .interface: field = "spec.interface"
     }
-    // The message starts with upstream's wording, which scripts and tests match.
+    // The message starts with upstream's wording, because scripts and tests match on it.
     return FieldError(
       .conflictingPeers, field: field,
       "peer \(peer.endpoint.text) already exists: \(other.source) connects to the same router and selects some of the same nodes, but a router accepts only one session per node: \(remedy)"

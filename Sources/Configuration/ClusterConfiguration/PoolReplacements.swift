@@ -27,7 +27,7 @@ struct PoolReplacements {
     }
   }
 
-  /// Returns the names that refer to the pool in addition to its own, sorted.
+  /// Returns the pool's aliases, sorted.
   func formerNames(of pool: String) -> [String] {
     aliases.filter { $0.value == pool }.keys.sorted()
   }

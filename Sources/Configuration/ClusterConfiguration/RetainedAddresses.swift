@@ -2,19 +2,19 @@ package import KubernetesAPI
 import MetalLBAPI
 package import NetworkAddresses
 
-/// An entry of the ConfigMap in which the controller records the addresses of pools that set `retainFor`.
+/// An entry in the retention ConfigMap, where the controller records addresses from pools that set `retainFor`.
 ///
-/// The key is `NAMESPACE.NAME`. The value is a comma-separated list of addresses, followed by a space and an RFC 3339
-/// time once the Service is deleted. Existing Services are recorded too, so that the controller can retain the
-/// addresses of a Service that is deleted while the controller is not running.
+/// The key is `NAMESPACE.NAME`. The value is a comma-separated list of addresses. Once the Service is deleted, a
+/// space and an RFC 3339 timestamp are appended. Existing Services are recorded too, so a Service's addresses are
+/// retained even if it is deleted while the controller is down.
 package struct RetainedAddresses: Sendable, Hashable {
   /// The name of the ConfigMap, in MetalLB's namespace.
   package static let configMapName = IPAddressPool.retentionConfigMapName
 
   package var service: NamespacedName
   package var addresses: [IPAddress]
-  /// The time at which the controller detected the Service's deletion, or `nil` if the Service still existed when the
-  /// entry was written.
+  /// When the controller detected the Service's deletion, or `nil` if the Service still existed when the entry was
+  /// written.
   package var retainedSince: Timestamp?
 
   package init(service: NamespacedName, addresses: [IPAddress], retainedSince: Timestamp?) {
@@ -53,7 +53,7 @@ package struct RetainedAddresses: Sendable, Hashable {
 }
 
 extension [IPAddress] {
-  /// Parses distinct addresses that are separated by commas. Returns `nil` if any of them is invalid.
+  /// Parses a comma-separated list of distinct addresses. Returns `nil` if any address is invalid.
   package init?(commaSeparated: some StringProtocol) {
     let texts = commaSeparated.split(separator: ",", omittingEmptySubsequences: false)
     self = texts.compactMap { IPAddress($0) }

@@ -1,7 +1,7 @@
 /// The single-valued path attributes of a route. Advertisements that announce the same prefix to the same peer must
 /// agree on them.
 package struct RouteAttributes: Sendable, Hashable {
-  /// The LOCAL_PREF for iBGP sessions, or nil to set none.
+  /// The LOCAL_PREF for iBGP sessions, or nil to leave it unset.
   package var localPref: UInt32?
   /// The MULTI_EXIT_DISC, or nil to omit the attribute.
   package var med: UInt32?

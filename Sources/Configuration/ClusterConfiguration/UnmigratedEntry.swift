@@ -1,9 +1,10 @@
-/// An entry in a user-written ConfigMap that has no equivalent object, so deleting the ConfigMap would lose it.
+/// An entry in a user-written ConfigMap that has no equivalent object. The entry would be lost if the ConfigMap
+/// were deleted.
 package struct UnmigratedEntry: Sendable, Hashable {
   /// A description of the entry, such as `pool "gold"` or `peer 192.0.2.1 (AS 64513)`.
   package var entry: String
-  /// The reason why the entry has not been migrated: either the field in which the corresponding object differs, or the
-  /// entry's own error.
+  /// Why the entry has not been migrated: either a mismatched field in the corresponding object, or an error in the
+  /// entry itself.
   package var reason: String?
 }
 

@@ -51,8 +51,8 @@ package struct ValidatedConfiguration: Sendable, Hashable {
     return pools[ranges[next - 1].pool]
   }
 
-  /// Returns whether an address in the Service's status belongs to a pool whose `announceForClasses` applies to the
-  /// Service.
+  /// Returns whether speakers announce a Service of another load balancer class. This requires an address in the
+  /// Service's status from a pool with a matching `announceForClasses`.
   package func announcesOtherClassService(_ service: Service) -> Bool {
     guard let name = service.spec?.loadBalancerClass else { return false }
     return service.ingressIPs.compactMap { IPAddress($0) }.contains { address in

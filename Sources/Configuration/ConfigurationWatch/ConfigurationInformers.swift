@@ -30,7 +30,7 @@ package struct ConfigurationInformers: Sendable {
   package static let frrExtrasName = "bgpextras"
 
   package let customResources: CustomResourceInformers
-  /// Watches all ConfigMaps in the namespace, but caches the data only of those that may contain configuration.
+  /// Watches all ConfigMaps in the namespace. Their data is cached only if it may contain configuration.
   private let configMaps: Informer<ConfigMap>
   private let configMapName: String
   private let namespaces: Informer<Namespace>
@@ -97,9 +97,10 @@ package struct ConfigurationInformers: Sendable {
     try await verifyConfigMapAccess()
   }
 
-  /// Waits until the ConfigMap informer works or a direct request confirms that access is forbidden. An unreadable
-  /// ConfigMap is treated as absent, so without this check, an RBAC role that takes effect late would remove all pools
-  /// that the ConfigMap defines.
+  /// Waits until the ConfigMap informer is available or a direct request confirms that access is forbidden.
+  ///
+  /// An unreadable ConfigMap is treated as absent. Without this check, slow RBAC propagation would remove all pools
+  /// defined in the ConfigMap.
   private func verifyConfigMapAccess() async throws {
     while configMaps.unavailableError != nil {
       do {
@@ -111,13 +112,13 @@ package struct ConfigurationInformers: Sendable {
     }
   }
 
-  /// Reports each relevant change of the sources, and waits for them to sync.
+  /// A watch that waits for the sources to sync and fires on every relevant change.
   package var watch: Watch<Void> {
     Watch(
       waitForSync: { try await waitForSync() }, subscribe: { enqueue in onChange { enqueue(()) } })
   }
 
-  /// Calls the handler after each relevant change of the sources. Status writes do not count.
+  /// Calls the handler after each relevant change to the sources. Status updates are ignored.
   package func onChange(_ handler: @escaping @Sendable () -> Void) {
     customResources.onSpecChange(handler)
     configMaps.onChange { change in

@@ -8,16 +8,16 @@ extension ConfigurationSources {
   /// A handler that is called for each kind that could not be read.
   package typealias ReadFailureHandler = @Sendable (ResourceKind, KubernetesError) -> Void
 
-  /// Reads the cluster's current configuration. Missing and forbidden kinds are treated as empty, except for pools,
-  /// without which a check would be meaningless.
+  /// Reads the cluster's current configuration. Missing and forbidden kinds are treated as empty. Pools are the
+  /// exception, because the configuration cannot be checked without them.
   ///
   /// - Parameters:
   ///   - namespace: MetalLB's namespace.
   ///   - bgpType: The BGP backend to use if no MetalLB resource specifies one. If empty, the backend of the running
   ///     speakers is used.
   ///   - readsNodes: Whether to also read nodes.
-  ///   - onReadFailure: Called for each kind whose request is forbidden, fails or times out. If set, all such kinds are
-  ///     treated as empty, including pools.
+  ///   - onReadFailure: Called for each kind whose request is forbidden, fails or times out. If set, all such kinds
+  ///     are treated as empty, including pools.
   package init(
     reading client: APIClient, namespace: String,
     configMapName: String = LegacyDocument.configMapName, bgpType: String = "",

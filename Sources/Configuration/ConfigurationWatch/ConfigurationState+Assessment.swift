@@ -3,7 +3,7 @@ import KubernetesAPI
 import MetalLBAPI
 
 extension ConfigurationState.Status {
-  /// The API's limit for the message of a condition.
+  /// The maximum length of a condition message in the Kubernetes API.
   private static let maximumMessageLength = 32_768
 
   /// Creates the status for an assessment, or an `Unknown` status if there is no assessment yet. A condition keeps its

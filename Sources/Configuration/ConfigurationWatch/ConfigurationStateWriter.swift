@@ -10,9 +10,8 @@ package import Timekeeping
 /// Maintains a component's `ConfigurationState` object, which shows whether the component accepts the current
 /// configuration and which objects it rejects.
 ///
-/// A reconciler drives the writer: it watches ``assessmentUpdates`` and the informer of the object, and calls
-/// ``reconcile()``. The object is therefore written whenever the state changes, and after another client modifies or
-/// deletes it.
+/// A reconciler watches ``assessmentUpdates`` and the object's informer, and calls ``reconcile()``. The object is
+/// therefore updated whenever the state changes, and restored if another client modifies or deletes it.
 package final class ConfigurationStateWriter: Sendable {
   /// The component that the `ConfigurationState` describes.
   package struct Component: Sendable {
@@ -82,7 +81,7 @@ package final class ConfigurationStateWriter: Sendable {
     assessmentUpdates.send(())
   }
 
-  /// Creates the object if it is missing, and updates its status if that differs from the last report.
+  /// Creates the object if it is missing, and updates its status to match the latest assessment.
   package func reconcile() async throws -> ReconcileResult {
     let (assessment, isForbidden) = state.withLock { ($0.assessment, $0.isForbidden) }
     guard !isForbidden else { return .done }

@@ -7,7 +7,7 @@ package import Timekeeping
 ///
 /// Sources are assembled outside the lock that guards ``current``, so readers never wait for a large configuration.
 package final class ConfigurationTracker: Sendable {
-  /// The result of reassembling the configuration.
+  /// The new assessment after a reassembly, and what changed since the previous one.
   package struct Update: Sendable {
     package var assessment: ConfigurationAssessment
     /// Whether the effective configuration changed.
@@ -35,9 +35,8 @@ package final class ConfigurationTracker: Sendable {
   ///   - nodes: Returns the labels of all nodes, or nil while they are unknown.
   ///   - occupiedAddresses: Returns the addresses that pools should not contain. Only the controller passes this
   ///     parameter.
-  ///   - retainedAddresses: Returns the recorded Service addresses from pools that set `retainFor`, for the component
-  ///     that allocates addresses. Only the first assessment includes them, because the allocator keeps track of them
-  ///     from then on.
+  ///   - retainedAddresses: Returns the recorded Service addresses from pools that set `retainFor`. They seed the
+  ///     allocator, which tracks them from then on, so only the first assessment includes them.
   ///   - bgpType: The value of `METALLB_BGP_TYPE`, or empty for the native backend.
   package convenience init(
     _ informers: ConfigurationInformers, nodes: @escaping @Sendable () -> [[String: String]]?,

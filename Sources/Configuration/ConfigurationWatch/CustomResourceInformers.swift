@@ -6,7 +6,7 @@ package import Logging
 package import MetalLBAPI
 package import Timekeeping
 
-/// Watches the objects of all current kinds (`ConfigurationSources.currentKinds`) in one namespace.
+/// Watches all non-legacy configuration kinds (`ConfigurationSources.currentKinds`) in one namespace.
 package struct CustomResourceInformers: Sendable {
   /// The informer of one kind.
   private struct Entry: Sendable {

@@ -10,7 +10,7 @@ package typealias DelayedProblems = DelayedReports<ConfigurationProblem>
 package struct DelayedReports<Report: Hashable & Sendable>: Sendable {
   package static var delay: Duration { .seconds(10) }
 
-  /// The time at which each current condition was first seen, or nil once it has been reported.
+  /// When each active condition was first seen. The value becomes nil once the condition has been reported.
   private var firstSeenTimes: [Report: ContinuousClock.Instant?] = [:]
 
   package init() {}

@@ -25,8 +25,7 @@ extension ConfigMap {
 }
 
 extension Sequence<ConfigMap> {
-  /// Returns the ConfigMap that configures MetalLB: the one with the given name, or otherwise the oldest one from a
-  /// legacy chart.
+  /// Returns the ConfigMap with the given name. Falls back to the oldest ConfigMap from a legacy Helm chart.
   package func legacyConfiguration(named name: String) -> ConfigMap? {
     if let named = first(where: { $0.metadata.name == name }) { return named }
     return filter(\.isFromLegacyChart).min {

@@ -11,7 +11,7 @@ package struct LegacyConversion: Sendable {
   package struct Options: Sendable, Hashable {
     /// The namespace of all objects.
     package var namespace = "metallb-system"
-    /// Whether to put passwords into Secrets instead of the peers.
+    /// Whether to store passwords in Secrets instead of inline in the BGPPeers.
     package var createsSecrets = false
 
     package init() {}
@@ -25,7 +25,7 @@ package struct LegacyConversion: Sendable {
   package private(set) var bfdProfiles: [BFDProfile] = []
   /// The Community that holds all community names. Empty if the document defines none.
   package private(set) var communities: [Community] = []
-  /// The new names of renamed pools. Services that request them by name have to be changed.
+  /// The new name of each renamed pool. Services that request a pool by its old name must be updated.
   package private(set) var renamedPools: [String: String] = [:]
   /// Notes about what was changed and what the user should check.
   package private(set) var notes: [String] = []
@@ -33,9 +33,9 @@ package struct LegacyConversion: Sendable {
   private let options: Options
 
   /// - Parameters:
-  ///   - document: A document in any version of the format. Peers are numbered by their position in it.
+  ///   - document: A document in any version of the format. Peers are numbered in document order.
   ///   - addressPools: Additional objects to convert.
-  /// - Throws: An error for a name without a letter, or for an AddressPool that a document cannot express.
+  /// - Throws: An error if a name contains no letters, or if an AddressPool cannot be represented in the legacy format.
   package init(
     _ document: LegacyDocument, addressPools: [AddressPool] = [], options: Options = Options()
   ) throws(LegacyProblem) {
@@ -67,7 +67,7 @@ package struct LegacyConversion: Sendable {
       + objects().yamlDocuments()
   }
 
-  /// Returns all objects in the order in which they are printed.
+  /// Returns all objects in output order.
   package func objects() throws -> [JSONValue] {
     let kinds: [[any KubernetesResource]] = [
       secrets, peers, pools, bgpAdvertisements, l2Advertisements, bfdProfiles, communities,
@@ -149,7 +149,7 @@ package struct LegacyConversion: Sendable {
 }
 
 extension LegacyDocument {
-  /// Maps the names of entries of one kind to their object names.
+  /// Maps entry names to object names. All entries must be of the same kind.
   package static func objectNames(_ names: [String]) -> [String: String] {
     var result = ObjectNameGenerator("entry")
     // Skip duplicate entries and entries whose name cannot be converted.
@@ -175,7 +175,7 @@ private struct ObjectNameGenerator {
   ///
   /// A valid name is left unchanged. It has at most 63 lowercase characters, starts with a letter, ends with a letter
   /// or digit, and may contain `-` and `.` in between.
-  /// - Throws: An error for a name without a letter or a duplicate name.
+  /// - Throws: An error if the name is a duplicate or contains no letters.
   mutating func name(
     for old: String, entry: LegacyProblem.Entry
   ) throws(LegacyProblem) -> String {

@@ -22,7 +22,7 @@ package struct LegacyParseResult: Sendable, Hashable {
 extension LegacyDocument {
   /// Reads a document in any version of the format. Invalid entries are excluded and reported, and the rest are kept.
   ///
-  /// - Parameter skipsUnknownKeys: Whether to skip only an unknown key instead of the whole entry that contains it.
+  /// - Parameter skipsUnknownKeys: Whether to ignore unknown keys. If false, an unknown key invalidates its entry.
   package static func read(_ text: String, skipsUnknownKeys: Bool = false) -> LegacyParseResult {
     let unknownKeys = skipsUnknownKeys ? UnknownKeyCollector() : nil
     var reader = LegacyReader(unknownKeys: unknownKeys)
@@ -134,7 +134,7 @@ private struct LegacyReader {
 }
 
 extension YAMLNode {
-  /// The value of the key `name`.
+  /// The value of the `name` key.
   fileprivate var name: String? {
     guard case .mapping(let members) = content else { return nil }
     return members.first { $0.key.text == "name" }?.value.text.flatMap { $0.isEmpty ? nil : $0 }

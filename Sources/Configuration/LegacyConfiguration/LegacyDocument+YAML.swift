@@ -5,7 +5,7 @@ import KubernetesYAML
 
 extension LegacyDocument {
   /// Returns the document that the operator renders from `AddressPool` objects: pools only, sorted by name.
-  /// - Throws: An error for the first object, in name order, that a document cannot express.
+  /// - Throws: An error if a pool cannot be represented in the legacy format. Pools are checked in name order.
   package static func addressPools(
     _ objects: some Sequence<AddressPool>
   ) throws(LegacyProblem) -> LegacyDocument {

@@ -32,7 +32,7 @@ package struct LegacyDocument: Sendable, Hashable {
   package static let configMapName = "config"
   /// The ConfigMap's data key that holds the document.
   package static let dataKey = "config"
-  /// The label on a ConfigMap that the operator renders. A ConfigMap without it belongs to a user.
+  /// The label that marks a ConfigMap as rendered by the operator. A ConfigMap without it is user-managed.
   package static let renderedByLabel = "metallb.io/rendered-by"
   package static let renderedByOperator = "metallb-operator"
 }

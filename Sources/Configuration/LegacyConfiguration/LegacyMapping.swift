@@ -1,7 +1,7 @@
 import KubernetesAPI
 import KubernetesYAML
 
-/// Provides typed access to one mapping of a document, and reports each key that was not read with its line and path.
+/// Provides typed access to one YAML mapping. Unread keys are reported as unknown, with their line and path.
 ///
 /// Every `read…` method returns nil if the key is absent, null or an empty string, because tools write unset values
 /// that way (`hold-time: ""`). It throws ``LegacyProblem`` if the value has the wrong type.
@@ -189,7 +189,7 @@ struct LegacyMapping {
   }
 }
 
-/// Collects the keys in a document that no version of the format defines.
+/// Collects the keys that are not defined in any version of the format.
 final class UnknownKeyCollector {
   var problems: [LegacyProblem] = []
 }

@@ -45,7 +45,7 @@ extension LegacyAdvertisement {
       localPref: localPref ?? 0, communities: communities)
   }
 
-  /// Returns the aggregation length for a family, which defaults to that of a host route.
+  /// Returns the aggregation length for an address family. Defaults to a host route (/32 or /128).
   package func effectiveAggregationLength(for family: AddressFamily) -> Int32 {
     switch family {
     case .ipv4: aggregationLength ?? 32

@@ -46,7 +46,7 @@ extension LegacyPool {
       name: name, protocol: announcement, addresses: addresses, autoAssign: autoAssign ?? true,
       avoidBuggyIPs: avoidBuggyIPs ?? false,
       advertisements: entries.isEmpty ? .implicit : .listed(entries))
-    // Only versions 0.3 and 0.4 honored `arp-network`. A pool that uses `addresses` is from 0.5, which ignored it.
+    // Only versions 0.3 and 0.4 honored `arp-network`. The `addresses` key implies 0.5, which ignored `arp-network`.
     if protocolName == "arp", usesCIDR {
       reservedAddresses = try Self.reservedAddresses(
         of: arpNetwork, around: addresses, in: mapping)
@@ -88,8 +88,8 @@ extension LegacyPool {
     return entries
   }
 
-  /// Returns the first and last address of the network for which versions 0.3 and 0.4 answered ARP requests. This is
-  /// `arp-network`, or otherwise the /24 that contains the first CIDR. All CIDRs had to be inside that network.
+  /// Returns the first and last address of the ARP network used by versions 0.3 and 0.4. The network is set by
+  /// `arp-network` and defaults to the /24 that contains the first CIDR. All CIDRs had to be inside that network.
   private static func reservedAddresses(
     of arpNetwork: String?, around addresses: [String], in mapping: LegacyMapping
   ) throws(LegacyProblem) -> [IPAddress] {

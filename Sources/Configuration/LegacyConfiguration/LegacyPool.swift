@@ -28,7 +28,7 @@ package struct LegacyPool: Sendable, Hashable {
     case implicit
     /// One or more entries.
     case listed([LegacyAdvertisement])
-    /// Addresses are assigned but not announced, as in versions 0.1 and 0.2 if `advertisements` is absent.
+    /// Addresses are assigned but not announced. Versions 0.1 and 0.2 did this when `advertisements` was absent.
     case none
   }
 }
@@ -96,7 +96,7 @@ extension LegacyPool {
 }
 
 extension AddressRange {
-  /// Returns what remains of the range after an address is removed, as at most two ranges.
+  /// Removes an address from the range and returns the remaining subranges (at most two).
   fileprivate func removing(_ address: IPAddress) -> [AddressRange] {
     guard contains(address) else { return [self] }
     let before = IPAddress(family: family, number: address.number &- 1)

@@ -19,7 +19,7 @@ package enum MoveCause: String, CamelCaseValue {
 extension SpeakerResponse {
   /// The Services that have moved to the speaker's node since the speaker started.
   package struct RecordedMoves: Codable, Sendable, Hashable {
-    /// The time at which recording started.
+    /// The time when recording started.
     package var since: MicroTime
     /// The moves, in chronological order.
     package var moves: [Move]
@@ -40,7 +40,7 @@ extension SpeakerResponse {
     /// A ``MoveCause`` in lowercase, as in the `cause` label of the takeover metric.
     package var cause: String
     package var at: MicroTime
-    /// An upper bound on the time without an owner, as in ``ServiceL2Status/PreviousOwner``.
+    /// An upper bound on how long the addresses had no owner. See ``ServiceL2Status/PreviousOwner``.
     package var gapMilliseconds: Int64?
 
     package init(

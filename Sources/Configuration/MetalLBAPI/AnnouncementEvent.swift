@@ -1,6 +1,6 @@
 package import KubernetesAPI
 
-/// An event in which a speaker reports that its node announces a Service, or cannot announce it.
+/// A speaker event that reports a successful or failed announcement of a Service.
 package struct AnnouncementEvent: Sendable, Hashable {
   package var node: String
   /// The announcement protocol: `layer2` or `bgp`.

@@ -13,7 +13,7 @@ package struct BFDProfile: KubernetesResource {
     package var receiveInterval: UInt32?
     /// The minimum transmit interval in milliseconds, from 10 to 60000. Defaults to 300.
     package var transmitInterval: UInt32?
-    /// The number of missed packets after which the session goes down, from 2 to 255. Defaults to 3.
+    /// The number of missed packets before the session is declared down, from 2 to 255. Defaults to 3.
     package var detectMultiplier: UInt32?
     /// The echo interval in milliseconds, from 10 to 60000. Defaults to 50.
     package var echoInterval: UInt32?

@@ -16,7 +16,7 @@ package struct BGPAdvertisement: KubernetesResource {
     package var aggregationLengthV6: Int32?
     /// The LOCAL_PREF. If omitted or 0, none is set.
     package var localPref: UInt32?
-    /// Community literals, or names that a `Community` defines.
+    /// Community literals, or names defined in a `Community` object.
     package var communities: [String]?
     package var ipAddressPools: [String]?
     package var ipAddressPoolSelectors: [LabelSelector]?
@@ -39,8 +39,8 @@ package struct BGPAdvertisement: KubernetesResource {
     package var linkBandwidth: String?
     /// The maximum number of nodes that announce a Service, at least 1. If omitted, there is no limit.
     package var maxNextHops: Int32?
-    /// The states in which a node is considered to be draining and hands its Services over to other nodes. The values
-    /// are the same as in ``L2Advertisement``.
+    /// The node states that trigger a drain. A draining node hands its Services over to other nodes. The values are
+    /// the same as in ``L2Advertisement``.
     package var drainOn: [String]?
     /// Route target and site of origin communities (RFC 4360), such as `rt:64512:7` and `soo:192.0.2.1:7`.
     package var extendedCommunities: [String]?

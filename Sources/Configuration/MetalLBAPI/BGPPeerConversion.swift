@@ -4,8 +4,8 @@ package import KubernetesAPI
 ///
 /// v1beta1 has fewer fields than v1beta2, requires some fields that are optional in v1beta2, and lacks the `Exists`
 /// operator. The parts of a v1beta2 spec that v1beta1 cannot express are stored in ``annotation``, as a JSON object
-/// keyed by field. When converting back, the stored value of a field that also exists in v1beta1 is used only if the
-/// v1beta1 value is unchanged, so that edits by v1beta1 clients take effect.
+/// keyed by field. Converting back restores them. If a v1beta1 client has edited a field in the meantime, the edit
+/// takes precedence over the stored value.
 ///
 /// The conversion operates on JSON, so all other fields of the object are preserved.
 package enum BGPPeerConversion {

@@ -48,13 +48,13 @@ package struct BGPSessionState: KubernetesResource {
 
   /// Fields that upstream does not have.
   package struct Extensions: Codable, Sendable, Hashable {
-    /// The time at which `bgpStatus` last changed.
+    /// The last time `bgpStatus` changed.
     package var since: Timestamp?
-    /// The error that ended the last session, including the configuration field to correct.
+    /// The error that closed the last session. The message names the configuration field to fix.
     package var lastError: String?
     /// The error on this node that prevents BFD from working.
     package var bfdError: String?
-    /// The time at which the peer started to refuse every connection. Absent while it accepts connections.
+    /// When the peer started refusing all connections. Absent while it accepts connections.
     package var refusedSince: Timestamp?
     /// Settings that have changed and take effect with the next session, such as `password`.
     package var pendingSettings: [String]?

@@ -16,12 +16,12 @@ extension CamelCaseValue {
 
   /// The lowercase spelling, which every version accepts.
   ///
-  /// The operator uses it in environment variables, so that changing the spelling in a resource does
-  /// not restart any Pod, and so that older images keep working.
+  /// The operator uses this spelling in environment variables. That keeps older images working, and avoids
+  /// restarting Pods when a user changes only the spelling in a resource.
   package var lowercaseValue: String { rawValue.lowercased() }
 }
 
-/// A field that holds a ``CamelCaseValue`` in the spelling that the user chose.
+/// A field that holds a ``CamelCaseValue`` and preserves the user's spelling.
 package struct AnySpelling<Value: CamelCaseValue>: OpenEnum {
   package let rawValue: String
   package init(rawValue: String) { self.rawValue = rawValue }

@@ -11,7 +11,7 @@ package enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
   case noNodeSelected = "NoNodeSelected"
   /// The API server rejects the Pods of a workload.
   case podsRejected = "PodsRejected"
-  /// The cluster is OpenShift, but the operator was installed with the permissions for Kubernetes.
+  /// The cluster runs OpenShift, but the operator was installed with the RBAC permissions for plain Kubernetes.
   case openShiftManifestRequired = "OpenShiftManifestRequired"
   /// The workloads cannot be rendered because the spec is invalid.
   case invalidSpec = "InvalidSpec"
@@ -39,7 +39,7 @@ package enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
   /// FRR rejects the speakers' configuration, so routers receive no updates.
   case refusedByFRR = "ConfigurationRefusedByFRR"
   case supported = "Supported"
-  /// The platform is supported if the steps in the condition's message are followed.
+  /// The platform is supported but needs extra setup, described in the condition's message.
   case supportedWithAdvice = "SupportedWithAdvice"
   case cloudUnsupported = "CloudUnsupported"
   case cloudUnknown = "CloudUnknown"
@@ -58,13 +58,13 @@ package enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
 /// A reason for the `Accepted` condition of an AddressPool. The condition can also have a `FieldError` reason.
 package enum AddressPoolReason: String, Sendable, Hashable, CaseIterable {
   case accepted = "Accepted"
-  /// The ConfigMap `config` was written by a user.
+  /// The `config` ConfigMap was written by a user, not by the operator.
   case configMapNotOwned = "ConfigMapNotOwned"
   case incorrectNamespace = "IncorrectAddressPoolNamespace"
 }
 
 extension MetalLB {
-  /// The condition types of the MetalLB resource, in the order in which the operator writes them.
+  /// The condition types of the MetalLB resource. The operator writes them in this order.
   package enum ConditionType: String, Sendable, CaseIterable {
     case available = "Available"
     case upgradeable = "Upgradeable"
@@ -83,6 +83,6 @@ extension MetalLB {
 }
 
 extension Condition {
-  /// The reason of a condition of the MetalLB resource, or nil if this version does not define the reason.
+  /// The condition's reason as a `MetalLBReason`, or nil if this version does not recognize it.
   package var metalLBReason: MetalLBReason? { MetalLBReason(rawValue: reason) }
 }

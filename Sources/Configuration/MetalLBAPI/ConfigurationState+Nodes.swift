@@ -2,17 +2,17 @@ import KubernetesAPI
 
 /// Conditions that speakers report about their nodes. Each is present only while it applies.
 extension ConfigurationState {
-  /// The node of the speaker that this object describes, or nil for other components.
+  /// The speaker's node name, or nil if this object does not describe a speaker.
   package var speakerNode: String? {
     let prefix = "speaker-"
     return metadata.name.hasPrefix(prefix) ? String(metadata.name.dropFirst(prefix.count)) : nil
   }
 
-  /// The type of the condition that a speaker adds while FRR rejects its configuration.
+  /// The condition type that a speaker sets while FRR rejects its configuration.
   package static let rejectedByFRRCondition = "refusedByFRR"
-  /// The type of the condition that a speaker adds while `hostRules` is enabled but the node has no host rules.
+  /// The condition type that a speaker sets while `hostRules` is enabled but the rules are not installed on its node.
   package static let withoutHostRulesCondition = "withoutHostRules"
-  /// The type of the condition that a speaker adds to indicate that it responds to a ``SpeakerQuery``.
+  /// The condition type that a speaker sets to advertise support for ``SpeakerQuery``.
   package static let acceptsQueriesCondition = "acceptsQueries"
 
   /// Whether the component responds to queries. The controller and upstream's speakers do not.
@@ -21,7 +21,7 @@ extension ConfigurationState {
       || metadata.annotations[SpeakerResponse.legacySupportAnnotation] != nil
   }
 
-  /// The message with which FRR rejected the configuration on the speaker's node, if it did.
+  /// FRR's error message if it rejected the configuration on the speaker's node, or nil otherwise.
   package var frrRejection: String? { conditionMessage(ofType: Self.rejectedByFRRCondition) }
 
   /// The reason why the speaker's node has no host rules. Nil if the rules are installed or not enabled.

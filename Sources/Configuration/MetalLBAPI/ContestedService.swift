@@ -1,5 +1,5 @@
 extension ConfigurationState {
-  /// A Service whose load balancer status another client keeps overwriting.
+  /// A Service whose load balancer status is repeatedly overwritten by another client.
   package struct ContestedService: Codable, Sendable, Hashable {
     /// The Service, as `namespace/name`.
     package var service: String
@@ -25,6 +25,6 @@ extension ConfigurationState {
     }
   }
 
-  /// The Services whose status another client keeps overwriting, as reported by the controller.
+  /// The Services whose status is repeatedly overwritten by another client, as reported by the controller.
   package var contestedServices: [ContestedService] { status?.extensions?.contestedServices ?? [] }
 }

@@ -7,7 +7,7 @@ package enum CustomResourceDefinitions {
     group: "apiextensions.k8s.io", version: "v1", kind: "CustomResourceDefinition",
     plural: "customresourcedefinitions", isNamespaced: false)
 
-  /// One YAML document per CRD, with the plural name of its kind, sorted by that name.
+  /// The plural name and YAML document of each CRD, sorted by plural name.
   package static let yaml: [(plural: String, text: String)] = {
     var definitions: [(plural: String, text: String)] = []
     var file = embedded_crds()
@@ -18,8 +18,8 @@ package enum CustomResourceDefinitions {
     return definitions
   }()
 
-  /// Returns the CRDs that an installation in the given namespace contains. The Service of the BGPPeer conversion
-  /// webhook is in that namespace.
+  /// Returns the CRDs to package with an installation. The BGPPeer conversion webhook points to a Service in
+  /// `namespace`.
   ///
   /// The ``frrK8s`` CRDs are not included, so that removing the installation does not delete them.
   package static func packaged(namespace: String) -> [(plural: String, text: String)] {
@@ -31,7 +31,7 @@ package enum CustomResourceDefinitions {
     }
   }
 
-  /// The CRDs of frr-k8s, which a separate frr-k8s installation may own. The operator creates those that are missing.
+  /// The frr-k8s CRDs. A separate frr-k8s installation may own them. The operator creates any that are missing.
   package static var frrK8s: [(plural: String, text: String)] { yaml.filter { isFRRK8s($0.text) } }
 
   private static func isFRRK8s(_ text: String) -> Bool {

@@ -1,7 +1,8 @@
-/// The reasons for Kubernetes events, except events about address assignment, configuration validation or conditions.
+/// The reasons for Kubernetes events.
 ///
-/// Those events have their own enums. The event reference in `docs/` is generated from all of them,
-/// so add a case here instead of passing a string literal to the event recorder.
+/// Events about address assignment, configuration validation and conditions have their own enums. The event
+/// reference in `docs/` is generated from all of these enums, so add a case here instead of passing a string
+/// literal to the event recorder.
 package enum EventReason: String, Sendable, Hashable, CaseIterable {
   // Events recorded on a Service.
   case nodeAssigned

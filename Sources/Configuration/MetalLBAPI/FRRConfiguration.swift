@@ -3,9 +3,10 @@ package import KubernetesAPI
 /// The API group of frr-k8s.
 package let frrK8sGroup = "frrk8s.metallb.io"
 
-/// `frrk8s.metallb.io/v1beta1 FRRConfiguration`: the FRR configuration that frr-k8s applies on the selected nodes. The
-/// speaker writes one for its node in the frr-k8s modes. The fields are those of the schema in `crds/`; a newer frr-k8s
-/// may have more, which the schema preserves and this type never writes.
+/// `frrk8s.metallb.io/v1beta1 FRRConfiguration`: the FRR configuration that frr-k8s applies on the selected nodes.
+///
+/// In the frr-k8s modes, each speaker writes one for its node. The fields match the schema in `crds/`. A newer
+/// frr-k8s may add fields. The schema preserves those fields, but this type never writes them.
 package struct FRRConfiguration: KubernetesResource {
   package static let resource = ResourceKind(
     group: frrK8sGroup, version: "v1beta1", kind: "FRRConfiguration", plural: "frrconfigurations")

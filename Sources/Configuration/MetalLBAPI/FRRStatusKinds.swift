@@ -1,6 +1,6 @@
 package import KubernetesAPI
 
-/// `frrk8s.metallb.io/v1beta1 FRRNodeState`: the state of FRR on the node with the same name as the object.
+/// `frrk8s.metallb.io/v1beta1 FRRNodeState`: the state of FRR on one node. The object is named after the node.
 package struct FRRNodeState: KubernetesResource {
   package static let resource = ResourceKind(
     group: frrK8sGroup, version: "v1beta1", kind: "FRRNodeState", plural: "frrnodestates",

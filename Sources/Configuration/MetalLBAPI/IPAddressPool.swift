@@ -4,7 +4,7 @@ package import KubernetesAPI
 package struct IPAddressPool: KubernetesResource {
   package static let resource = ResourceKind(
     group: metalLBGroup, version: "v1beta1", kind: "IPAddressPool", plural: "ipaddresspools")
-  /// The ConfigMap in which the controller stores the addresses of pools that set `retainFor`.
+  /// The name of the ConfigMap where the controller records addresses from pools that set `retainFor`.
   package static let retentionConfigMapName = "metallb-retained-addresses"
 
   package var metadata: ObjectMeta
@@ -38,7 +38,7 @@ package struct IPAddressPool: KubernetesResource {
     package var retainFor: String?
     /// A raw value of ``ExternalIPsPolicy``. Defaults to `Ignore`.
     package var externalIPs: String?
-    /// The load balancer classes that other controllers handle, but whose Services the speakers announce.
+    /// Additional load balancer classes to announce. Other controllers assign the addresses for these classes.
     package var announceForClasses: [String]?
     /// The name of the IPAddressPool that this pool replaces.
     package var replaces: String?
@@ -70,7 +70,7 @@ package struct IPAddressPool: KubernetesResource {
     }
   }
 
-  /// The numbers of assigned and free addresses. A shared address is counted once.
+  /// The counts of assigned and free addresses. A shared address is counted once.
   package struct Status: Codable, Sendable, Hashable {
     package var assignedIPv4: Int64
     package var assignedIPv6: Int64

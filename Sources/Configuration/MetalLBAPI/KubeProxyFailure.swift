@@ -2,7 +2,7 @@
 package enum KubeProxyFailure: String, Sendable, Hashable, CaseIterable {
   /// kube-proxy's health port has stopped responding. Its existing rules still work.
   case notResponding = "NotResponding"
-  /// kube-proxy is not responding, and a Service that has changed since then fails on the node.
+  /// kube-proxy has stopped responding, and a Service that changed afterward does not work on the node.
   case rulesOutdated = "RulesOutdated"
   /// The node cannot reach the API server through its cluster IP, but can reach it directly.
   case rulesMissing = "RulesMissing"
@@ -33,10 +33,10 @@ extension ConfigurationState {
     }
   }
 
-  /// Returns the kube-proxy failures that any speaker reports, keyed by node name.
+  /// Returns the kube-proxy failures reported by all speakers, keyed by node name.
   ///
-  /// Pass the objects of all speakers. A node without kube-proxy's rules usually cannot reach the API server, so
-  /// another speaker reports the failure.
+  /// Pass the `ConfigurationState` of every speaker. A node without kube-proxy's rules usually cannot reach the API
+  /// server, so a speaker on another node reports the failure.
   package static func kubeProxyFailures(in states: [ConfigurationState]) -> [String:
     KubeProxyFailure]
   {

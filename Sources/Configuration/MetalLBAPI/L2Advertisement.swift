@@ -24,14 +24,15 @@ package struct L2Advertisement: KubernetesResource {
   }
 
   package struct Extensions: Codable, Sendable, Hashable {
-    /// Whether to check that no other host on the link uses a newly assigned address before announcing it: `Enabled`
-    /// (the default) or `Disabled`.
+    /// Whether to probe the link for address conflicts before announcing a newly assigned address: `Enabled` (the
+    /// default) or `Disabled`.
     package var duplicateAddressDetection: FeatureState?
     /// The interval between gratuitous ARP and NDP messages after the initial burst, from 10 to 86400 seconds. If
     /// omitted, they are not repeated.
     package var gratuitousRefreshSeconds: Int32?
-    /// The states in which a node is considered to be draining and hands its addresses over to other nodes: `Cordoned`,
-    /// `OutOfService`, or a Node condition such as `DrainInProgress`. Takes effect once all speakers support it.
+    /// The states that mark a node as draining: `Cordoned`, `OutOfService`, or a Node condition such as
+    /// `DrainInProgress`. A draining node hands its addresses over to other nodes. Takes effect once all speakers
+    /// support this field.
     package var drainOn: [String]?
     /// `Upstream` (the default) or `Balanced`. With `Balanced`, addresses are spread evenly across the nodes and move
     /// only when necessary. Takes effect once all speakers support it.
@@ -101,7 +102,7 @@ package struct L2Advertisement: KubernetesResource {
 
   package struct FloatingIP: Codable, Sendable, Hashable {
     package var address: String
-    /// The node to which the address has to move.
+    /// The target node of the move.
     package var node: String
     /// The target node of the last move that the hook endpoint accepted.
     package var previousNode: String?

@@ -51,8 +51,8 @@ package struct MetalLB: KubernetesResource {
     /// `Normal` (the default) or `Realtime`, which gives BFD priority over all ordinary processes on a node. Requires
     /// the `native` backend.
     package var bfdScheduling: AnySpelling<BFDScheduling>?
-    /// With `Fast`, Services stop using the Pods of a dead node immediately. If omitted, they stop when Kubernetes
-    /// detects the failure, up to 50 seconds later.
+    /// With `Fast`, Services stop sending traffic to a node's Pods as soon as the node is declared dead. If omitted,
+    /// traffic continues until Kubernetes detects the failure, up to 50 seconds later.
     package var nodeFailure: AnySpelling<NodeFailureMode>?
     /// `Disabled` (the default) or `Enabled`, which makes announced addresses reply to ping and reject connections to
     /// closed ports.
@@ -60,8 +60,8 @@ package struct MetalLB: KubernetesResource {
     /// `Disabled` (the default) or `Enabled`, which keeps TCP connections open when their traffic moves to another
     /// node.
     package var connectionHandover: FeatureState?
-    /// Whether speakers announce from nodes that are labeled as excluded from external load balancers. If omitted, the
-    /// operator's `IGNORE_EXCLUDE_LB` variable decides.
+    /// Whether speakers announce from nodes that are labeled as excluded from external load balancers. Falls back to
+    /// the operator's `IGNORE_EXCLUDE_LB` environment variable.
     package var exclusionLabelPolicy: ExclusionLabelPolicy?
     /// Regular expressions for interfaces that speakers do not use in layer 2 mode, in addition to the defaults.
     package var excludedInterfaces: [String]?

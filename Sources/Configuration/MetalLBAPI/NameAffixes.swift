@@ -7,6 +7,8 @@ package struct NameAffixes: Sendable, Hashable {
   /// Creates a value with no prefix or suffix.
   package init() {}
 
+  /// Derives the prefix and suffix from the name of a service account.
+  ///
   /// - Parameters:
   ///   - account: The name of this Pod's service account, or empty if it is unknown.
   ///   - original: The name of the service account without a prefix or suffix.
@@ -16,7 +18,7 @@ package struct NameAffixes: Sendable, Hashable {
     suffix = String(account[range.upperBound...])
   }
 
-  /// Returns the actual name of the object whose original name is `name`.
+  /// Returns `name` with the prefix and suffix applied.
   package func callAsFunction(_ name: String) -> String { prefix + name + suffix }
 }
 

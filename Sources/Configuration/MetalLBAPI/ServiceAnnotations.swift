@@ -16,9 +16,10 @@ package enum ServiceAnnotation: String, Sendable, Hashable, CaseIterable {
   case allocatedFromPool = "ip-allocated-from-pool"
   /// Requests a number of addresses per family, each announced from a different node. Not supported by upstream.
   case addressCount = "addresses"
-  /// Written by the controller: the nodes on which the Service's addresses are configured. Not supported by upstream.
+  /// Written by the controller: the nodes that have one of the Service's addresses configured on an interface. Not
+  /// supported by upstream.
   case configuredOnNodes = "ip-configured-on-nodes"
-  /// Written by the controller: the most recent addresses, which it prefers when it has to allocate again.
+  /// Written by the controller: the Service's most recent addresses. The controller prefers them when it reallocates.
   case lastAddresses = "last-addresses"
 
   /// Whether the annotation has a deprecated key, and whether speakers need it. Speakers cache only the annotations

@@ -1,8 +1,8 @@
 import KubernetesAPI
 
 /// Determines the owner of each address from the status objects of all nodes. A term is a counter that increases
-/// whenever an address changes owner. A status object without terms is always considered current, because only the
-/// current owner has such an object.
+/// whenever an address changes owner. When terms are not in use, only the current owner has a status object, so an
+/// object without terms is always considered current.
 extension [ServiceL2Status] {
   /// The status objects of the nodes that still own at least one address and are currently announcing.
   package var effective: [ServiceL2Status] {
@@ -37,8 +37,8 @@ extension [ServiceL2Status] {
     return false
   }
 
-  /// Returns the owner of an address. All objects must be for the same Service. During a takeover, the highest term
-  /// wins, followed by the most recently created object.
+  /// Returns the node that owns an address. All objects must be for the same Service. During a takeover, the highest
+  /// term wins. Ties go to the most recently created object.
   package func owner(of address: String) -> String? {
     compactMap { object -> (term: Int64, since: Int64, node: String)? in
       guard let node = object.status?.node, object.status?.extensions?.announced != false else {

@@ -11,24 +11,24 @@ package struct SpeakerQuery: Codable, Sendable, Hashable {
   package enum Topic: String, Sendable, Hashable, CaseIterable {
     /// The speaker's decision about the Service, and its reason.
     case state
-    /// The hosts that answer for the Service's addresses with ARP or NDP.
+    /// The hosts that reply to ARP or NDP requests for the Service's addresses.
     case answer
     /// Whether the Service's TCP ports accept connections.
     case connection
     /// The speaker's BGP sessions and announced routes. Not specific to a Service.
     case peers
-    /// The recorded moves of the Service's addresses to this node, or those of all Services if the query names none.
+    /// The history of address moves to this node. Covers all Services unless the query names one.
     case moves
     /// The ARP and NDP frames captured around the most recent move.
     case frames
     /// The node's nftables rules. Not specific to a Service.
     case rules
-    /// Whether connection handover covers the Service or, if the query names none, the number of connections that the
-    /// node holds.
+    /// Whether connection handover covers the Service. If the query does not name a Service, the speaker reports the
+    /// node's connection count instead.
     case handover
   }
 
-  /// The identifier of the query, which the response repeats.
+  /// The query ID, which is echoed in the response.
   package var id: String
   /// The Service as `namespace/name`, or empty if the query is not about a Service.
   package var about: String

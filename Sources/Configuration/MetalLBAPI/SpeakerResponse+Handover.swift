@@ -7,8 +7,9 @@ extension SpeakerResponse {
 
     /// Whether connection handover covers the queried Service. Absent if the query does not name a Service.
     package var coverage: Coverage?
-    /// The number of open TCP connections from external clients to load balancer addresses that pass through this
-    /// node, for all Services. Absent if the query names a Service or the conntrack table cannot be read.
+    /// The number of open TCP connections through this node, across all Services. Counts only connections from
+    /// external clients to load balancer addresses. Absent if the query names a Service or the conntrack table cannot
+    /// be read.
     package var connections: Int?
 
     package init(coverage: Coverage? = nil, connections: Int? = nil) {
@@ -37,13 +38,14 @@ package enum HandoverLimitation: String, Error, Codable, Sendable, Hashable, Cas
   case permissionDenied = "PermissionDenied"
   /// The kernel rejected the nftables rules.
   case kernelUnsupported = "KernelUnsupported"
-  /// Gossip is disabled or has no key, so the speakers cannot share the addresses that they hold.
+  /// Gossip is disabled or has no key, so the speakers cannot report to each other which addresses they hold.
   case noGossip = "NoGossip"
   /// At least one speaker is from another MetalLB implementation.
   case upstreamSpeakers = "UpstreamSpeakers"
   /// Connection handover is disabled or unavailable on another node that may announce the Service.
   case inactiveOnOtherNodes = "InactiveOnOtherNodes"
-  /// The nodes that may announce the Service do not share a subnet in each of its address families.
+  /// In at least one of the Service's address families, the nodes that may announce the Service have no subnet in
+  /// common.
   case differentSubnets = "DifferentSubnets"
   /// More than 64 nodes announce the Service or hold its connections.
   case tooManyNodes = "TooManyNodes"

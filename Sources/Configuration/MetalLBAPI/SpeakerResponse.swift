@@ -5,7 +5,7 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
   package static let annotation = "metallb.io/answer"
   /// The annotation that 1.0.0 speakers set on their `ConfigurationState` instead of the `acceptsQueries` condition.
   package static let legacySupportAnnotation = "metallb.io/answers"
-  /// The largest size of the annotation in bytes.
+  /// The maximum size of the response annotation in bytes.
   package static let maximumSize = 32 << 10
 
   package enum Failure: String, Sendable, Hashable, CaseIterable {
@@ -25,7 +25,7 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
   package var peers: [Session]?
   package var moves: RecordedMoves?
   package var frames: [Frame]?
-  /// UDP flows to the Service to which this node does not apply DNAT. Returned along with ``state``.
+  /// The Service's UDP flows that bypass DNAT on this node. Returned along with ``state``.
   package var untranslated: [Flow]?
   /// Filters that may drop packets to the Service on this node. Returned along with ``state`` if `hostRules` is
   /// enabled.
@@ -79,7 +79,7 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
   package struct Link: Codable, Sendable, Hashable {
     package var name: String
     package var hardwareAddress: String
-    /// The networks that the interface is in, as CIDR blocks.
+    /// The subnets of the interface, in CIDR notation.
     package var networks: [String]
 
     package init(name: String, macAddress: String, networks: [String] = []) {
@@ -89,8 +89,8 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
     }
   }
 
-  /// A UDP flow from a client to a Service address that began before kube-proxy had rules for the address. As long as
-  /// its packets keep arriving, the kernel does not forward them to the Service.
+  /// A client's UDP flow that started before kube-proxy had rules for the Service address. The kernel does not
+  /// forward the flow to the Service, and the flow does not expire while packets keep arriving.
   package struct Flow: Codable, Sendable, Hashable {
     package var from: String
     package var fromPort: Int
@@ -109,8 +109,7 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
   package struct Filter: Codable, Sendable, Hashable {
     /// The family, table and name of the chain, such as `ip filter FORWARD`.
     package var chain: String
-    /// The destination address for which a rule in the chain drops packets. Absent if the chain drops everything that
-    /// no rule accepts.
+    /// The destination address matched by a drop rule in the chain. Absent if the chain drops packets by default.
     package var address: String?
 
     package init(chain: String, address: String? = nil) {
@@ -119,12 +118,12 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
     }
   }
 
-  /// The host that replied for an address on one interface. If `from` is absent, no host replied.
+  /// The host that replied to an ARP or NDP probe on one interface. If `from` is absent, no host replied.
   package struct Neighbor: Codable, Sendable, Hashable {
     package var address: String
     package var interface: String
     package var from: String?
-    /// The node that has this MAC address, if known.
+    /// The node that owns the MAC address in `from`, if known.
     package var node: String?
     package var microseconds: Int64?
 
@@ -192,11 +191,11 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
     package var bfd: BFDState?
     /// The error on this node that prevents BFD from monitoring the path.
     package var bfdError: String?
-    /// An object with display-only fields, under the keys of `SessionDetail`.
+    /// A JSON object of display-only fields. `SessionDetail` defines the keys.
     package var details: JSONValue?
     package var error: SessionError?
     package var routes: [Route]?
-    /// Settings that have changed and take effect with the next session, such as `password`.
+    /// The changed settings, such as `password`, that take effect when the session is next established.
     package var pendingSettings: [String]?
 
     package init(peer: String, state: BGPSessionState.BGPStatus, since: Timestamp? = nil) {
@@ -263,7 +262,9 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
     }
   }
 
-  /// - Returns: Whether anything could be removed.
+  /// Shrinks the response by dropping about half of its routes, moves, rules or frames.
+  ///
+  /// - Returns: Whether anything was removed.
   private mutating func truncate() -> Bool {
     if let sessions = peers, sessions.contains(where: { $0.routes?.isEmpty == false }) {
       peers = sessions.map { session in

@@ -50,8 +50,8 @@ package struct ServiceL2Status: KubernetesResource {
     package var conflicts: [Conflict]?
     /// The node that previously announced the Service, if any.
     package var previous: PreviousOwner?
-    /// The addresses that the node owns, if ownership is recorded: with `ownership: Balanced`, or for a Service with
-    /// several addresses. If absent, the node owns all addresses of the Service.
+    /// The addresses that the node owns. Set only with `ownership: Balanced` or for a Service with several addresses.
+    /// If absent, the node owns all of the Service's addresses.
     package var addresses: [OwnedAddress]?
     /// False if the node still owns the addresses but is not currently announcing them.
     package var announced: Bool?
@@ -86,7 +86,7 @@ package struct ServiceL2Status: KubernetesResource {
     package var at: Timestamp
     /// The raw value of a ``MoveCause``.
     package var cause: String
-    /// An upper bound on the time without an owner, measured from when the previous node was last known to be alive.
+    /// An upper bound on how long the Service had no owner, measured from when the previous owner was last seen alive.
     package var gapMilliseconds: Int64?
 
     package init(node: String, at: Timestamp, cause: MoveCause, gapMilliseconds: Int64? = nil) {

@@ -6,8 +6,8 @@ package enum WebhookFailurePolicy: String, Sendable, Hashable {
   case ignore = "Ignore"
 }
 
-/// The registration of one admission webhook. Names and paths are upstream's, so that either implementation can serve
-/// the registrations of the other.
+/// The registration of one admission webhook. The names and paths match upstream, so either implementation can
+/// serve webhooks that the other registered.
 package struct ValidatingWebhookDescriptor: Sendable, Hashable {
   /// The name of the webhook, such as `ipaddresspoolvalidationwebhook.metallb.io`.
   package var name: String
@@ -76,7 +76,8 @@ package struct ValidatingWebhookDescriptor: Sendable, Hashable {
 package struct WebhookServerNames: Sendable, Hashable {
   /// The name of the `ValidatingWebhookConfiguration`.
   package var configuration: String
-  /// The Service, whose port 443 targets ``port`` on the Pods. The certificate is issued for `SERVICE.NAMESPACE.svc`.
+  /// The name of the Service. Its port 443 targets ``port`` on the Pods. The certificate is issued for
+  /// `SERVICE.NAMESPACE.svc`.
   package var service: String
   /// The name of the certificate Secret. It is installed empty, and the server fills in `ca.crt`, `ca.key`, `tls.crt`
   /// and `tls.key`.
@@ -88,8 +89,8 @@ package struct WebhookServerNames: Sendable, Hashable {
   package static let port = 9443
   package static let conversionPath = "/convert"
 
-  /// The names for the controller's webhook server, which runs either in the controller's process or, when installed by
-  /// the operator, in a separate process.
+  /// The object names for the controller's webhook server. The server runs in the controller process, except in
+  /// operator-managed installations, where it runs separately.
   package static let controller = WebhookServerNames(
     configuration: "metallb-webhook-configuration", service: "metallb-webhook-service",
     secret: "metallb-webhook-cert",
@@ -105,6 +106,6 @@ package struct WebhookServerNames: Sendable, Hashable {
     service: "metallb-operator-webhook-service", secret: "metallb-operator-webhook-server-cert",
     webhooks: [.metalLB, .addressPool], convertedCRDs: [])
 
-  /// The Deployment in which the operator runs the controller binary only to serve webhooks.
+  /// The name of the operator-managed Deployment that runs the controller binary in webhook-only mode.
   package static let controllerDeployment = "metallb-operator-webhook-server"
 }

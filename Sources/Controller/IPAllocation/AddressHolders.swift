@@ -8,7 +8,7 @@ struct Claim: Sendable, Equatable {
   var sharing: SharingIdentity?
 }
 
-/// Tracks which Services hold each address, and which addresses each sharing identity holds.
+/// Tracks which Services hold each address, and indexes the held addresses by `SharingIdentity`.
 struct AddressHolders: Sendable {
   private struct SharedAddress {
     var sharing: SharingIdentity
@@ -66,7 +66,7 @@ extension AddressHolders {
     }
   }
 
-  /// Returns the pools in which a sharing identity holds addresses of a family, in order of preference.
+  /// Returns the pools that contain addresses of `family` held under this sharing identity, in order of preference.
   func pools(sharedBy sharing: SharingIdentity, _ family: AddressFamily) -> [Int] {
     sharingGroups[sharing]?.keys.filter { $0.family == family }.map(\.pool).sorted() ?? []
   }
@@ -78,7 +78,7 @@ extension AddressHolders {
     sharingGroups[sharing]?[PoolFamily(pool: pool, family: family)]?.slots.first
   }
 
-  /// Returns the pool's most preferred address that the Service can share with Services of the same sharing identity.
+  /// Returns the pool's first address, in order of preference, that the Service can share with its current holders.
   func firstShareableSlot(
     in pool: Int, _ family: AddressFamily, for request: ServiceRequest, table: PoolTable
   ) -> PoolSlot? {

@@ -6,10 +6,10 @@ package enum AllocationError: Error, Hashable {
   case notInAnyPool(IPAddress)
   case avoidedAddress(IPAddress, pool: String)
   case quarantined(IPAddress)
-  /// All free addresses belong to the cluster and are allocated only on request. The associated value is one such
-  /// address.
+  /// All free addresses are reserved because the cluster itself uses them, so they must be requested explicitly. The
+  /// associated value is one such address.
   case onlyReservedLeft(IPAddress)
-  /// The address is kept for a deleted Service.
+  /// The address is retained in case a deleted Service is recreated.
   case retained(IPAddress, for: ServiceKey)
   /// Another Service lists the address in its `externalIPs`, or received it from another controller.
   case usedExternally(IPAddress, by: ServiceKey)

@@ -1,7 +1,7 @@
 import Algorithms
 package import NetworkAddresses
 
-/// The addresses of a deleted Service, which are kept for a new Service with the same namespace and name.
+/// The addresses of a deleted Service, retained in case it is recreated with the same namespace and name.
 package struct Retention: Sendable, Hashable {
   package var service: ServiceKey
   package var addresses: [IPAddress]
@@ -36,7 +36,7 @@ struct AddressIndex: Sendable {
 // MARK: - Retained addresses
 
 extension Allocator {
-  /// The time for which addresses outside all pools are retained, in case their pool is restored.
+  /// The retention period for addresses that are no longer in any pool. They are kept in case the pool is restored.
   private static let retentionPeriodWithoutPool = Duration.seconds(30 * 86_400)
 
   /// Reserves addresses for a Service that currently has none. The retention ends when the Service gets any address.
@@ -60,8 +60,8 @@ extension Allocator {
     return retention
   }
 
-  /// Returns how long the pool of these addresses retains them, or `nil` if they are not in a pool that retains
-  /// addresses.
+  /// Returns the retention period of the pool that contains these addresses, or `nil` if there is no such pool or
+  /// the pool does not retain addresses.
   package func retentionPeriod(of addresses: [IPAddress]) -> Duration? {
     addresses.first.flatMap { table.slot(of: $0) }.flatMap {
       table.pool(table.pool(of: $0)).retainFor
@@ -122,16 +122,17 @@ extension Allocator {
 // MARK: - Addresses that other controllers assign
 
 extension Allocator {
-  /// The addresses that a Service uses without a claim, and the Service's labels for matching pool selectors.
+  /// The addresses that a Service uses without an allocation, such as its `externalIPs`. Includes the Service's labels
+  /// for matching pool selectors.
   struct ExternalUse: Sendable, Equatable {
     var addresses: [IPAddress]
     var labels: [String: String]
   }
 
-  /// Records the addresses that a Service uses without having them allocated, such as its `externalIPs`.
+  /// Records the addresses that a Service uses without an allocation, such as its `externalIPs`.
   ///
-  /// They are not allocated to other Services, provided that this Service may use their pool. Existing claims are not
-  /// affected.
+  /// If this Service is allowed to use an address's pool, the address is not allocated to other Services. Existing
+  /// claims are not affected.
   package mutating func setExternalUse(
     _ addresses: [IPAddress], by service: ServiceKey, labels: [String: String] = [:]
   ) {

@@ -20,8 +20,8 @@ extension Allocator {
     }
   }
 
-  /// Chooses the Service's retained addresses, or otherwise its preferred addresses, if they are available. A missing
-  /// IP family is added from the same pool.
+  /// Chooses the Service's retained addresses if they are available. Falls back to its preferred addresses. If an IP
+  /// family is still missing, adds an address of that family from the same pool.
   func preferredPlacement(_ request: ServiceRequest, held: [IPAddress] = []) -> Placement? {
     let candidates = (retentions[request.service]?.addresses ?? []) + request.preferredAddresses
     var slots: [PoolSlot] = []
@@ -42,8 +42,8 @@ extension Allocator {
     return Placement(slots).flatMap { hasRequiredFamilies($0, for: request) ? $0 : nil }
   }
 
-  /// Returns the slot of an address if automatic allocation may assign the address to the Service. Retentions and
-  /// external uses are not checked.
+  /// Returns the slot of an address that can be allocated to the Service automatically, or `nil` for any other
+  /// address. Retentions and external uses are not checked.
   func selectableSlot(of address: IPAddress, for request: ServiceRequest) -> PoolSlot? {
     guard request.families.families.contains(address.family), !reservedAddresses.contains(address),
       let placement = try? placement(of: [address], requestedPool: request.requestedPool),
@@ -60,8 +60,8 @@ extension Allocator {
     return Set(table.addresses(at: placement).map(\.family)).count == 2
   }
 
-  /// Returns a pool's preferred addresses for a Service that requests no specific addresses, or throws the reason why
-  /// there are none.
+  /// Returns a pool's first available addresses for a Service that does not request specific addresses. If none are
+  /// available, throws an error that explains why.
   func firstPlacement(
     for request: ServiceRequest, in pool: Int
   ) throws(AllocationError) -> Placement {
@@ -129,7 +129,7 @@ extension Allocator {
     return available.flatMap { placement(for: request, in: $0, choice) }
   }
 
-  /// Returns a pool's most preferred free or shareable addresses for the chosen families.
+  /// Returns a pool's first free or shareable addresses for the chosen families.
   private func placement(
     for request: ServiceRequest, in pool: Int, _ choice: FamilyChoice
   ) -> Placement? {
@@ -156,7 +156,7 @@ extension Allocator {
     return min(free, shareable)
   }
 
-  /// Returns a pool's most preferred addresses, or throws the reason why there are none.
+  /// Returns a pool's first available addresses. If none are available, throws an error that explains why.
   func firstPlacement(
     for request: ServiceRequest, in pool: Int, _ choice: FamilyChoice
   ) throws(AllocationError) -> Placement {
@@ -168,9 +168,10 @@ extension Allocator {
     throw conflict(of: request, in: pool, exhausted) ?? .poolExhausted(pool: name, exhausted)
   }
 
-  /// Returns a more specific error than "pool exhausted", if there is one. This checks the pool's only address, or
-  /// otherwise its first address with the Service's sharing key, and then the addresses that automatic allocation
-  /// skips.
+  /// Returns a more specific error than "pool exhausted", if there is one.
+  ///
+  /// First checks one address per family for a conflict: the pool's only address or, in a larger pool, the first
+  /// address with the Service's sharing key. Then checks the addresses that automatic allocation skips.
   private func conflict(
     of request: ServiceRequest, in pool: Int, _ families: [AddressFamily]
   ) -> AllocationError? {

@@ -40,7 +40,7 @@ package struct Allocator: Sendable {
   /// The addresses that are kept for deleted Services.
   package internal(set) var retentions: [ServiceKey: Retention] = [:]
   var retainingServices = AddressIndex()
-  /// The retentions that each Service's last allocation canceled. ``clearDisplacedRetentions(for:)`` removes them.
+  /// The retentions canceled by each Service's last allocation. ``clearDisplacedRetentions(for:)`` removes them.
   package private(set) var displacedRetentions: [ServiceKey: [Retention]] = [:]
   var externalUses: [ServiceKey: ExternalUse] = [:]
   /// An index of ``externalUses``, limited to Services that are allowed to use the address's pool.
@@ -124,13 +124,13 @@ package struct Allocator: Sendable {
     return commit(request.service, claim, at: placement)
   }
 
-  /// Allocates addresses to the Service: the requested addresses, or addresses from the requested or an automatically
-  /// selected pool.
+  /// Allocates the addresses that the Service requests. If it requests none, allocates from the requested pool or
+  /// selects a pool automatically.
   ///
   /// The Service's previous addresses are treated as free. On success, the new claim replaces the previous one. On
   /// failure, the previous claim is kept.
   ///
-  /// A request for a quarantined address ends the quarantine, because the other host may have released the address.
+  /// Requesting a quarantined address ends the quarantine, because the conflicting host may have released it.
   @discardableResult
   package mutating func allocate(
     _ request: ServiceRequest
@@ -197,7 +197,7 @@ package struct Allocator: Sendable {
 
   /// Appends one address from the current pool for a Service that requests multiple addresses.
   ///
-  /// - Throws: `AllocationError` if no address is available in any family that the Service needs more of.
+  /// - Throws: `AllocationError` if none of the families that still need addresses has one available.
   @discardableResult
   package mutating func addAddress(_ request: ServiceRequest) throws(AllocationError) -> Assignment
   {
@@ -236,11 +236,12 @@ package struct Allocator: Sendable {
     unblock(address)
   }
 
-  /// Replaces the addresses that are allocated only on explicit request. Current holders keep them.
+  /// Sets the reserved addresses and networks, which automatic allocation skips. A Service that already holds a
+  /// reserved address keeps it.
   ///
   /// - Parameters:
-  ///   - addresses: Addresses that a Service gets only if it requests the address.
-  ///   - networks: Networks whose addresses a Service gets only if it requests the address or the pool.
+  ///   - addresses: The reserved addresses. A Service must request them explicitly.
+  ///   - networks: The reserved networks. To get an address in one, a Service must request the address or its pool.
   package mutating func reserve(_ addresses: Set<IPAddress>, networks: [CIDRBlock] = []) {
     if networks != table.reservedNetworks {
       // The pools stay the same, so no claim is lost.
@@ -281,8 +282,8 @@ package struct Allocator: Sendable {
     table.markUsed(slot)
   }
 
-  /// Returns the reason why automatic allocation skips one of the pool's unassigned addresses, or `nil` if none of them
-  /// is reserved or used externally.
+  /// Returns an error that names an unassigned address in the pool that is reserved or used externally. Returns `nil`
+  /// if there is no such address.
   func exclusionError(in pool: Int, _ families: [AddressFamily]) -> AllocationError? {
     if let address = firstUnassignedAddress(of: externalUsers.addresses, in: pool, families),
       let user = externalUsers[address].min()
@@ -324,7 +325,7 @@ package struct Allocator: Sendable {
 // MARK: - Rules
 
 extension Allocator {
-  /// Returns the slots of the addresses. Throws unless they all belong to one pool that may assign them.
+  /// Returns the slots of the addresses. Throws unless all addresses are assignable and belong to the same pool.
   func placement(
     of addresses: [IPAddress], requestedPool: String? = nil
   ) throws(AllocationError) -> Placement {
@@ -362,7 +363,7 @@ extension Allocator {
     }
   }
 
-  /// Throws unless the pool is available to the Service's namespace and labels.
+  /// Throws unless the pool's `serviceAllocation` matches the Service's namespace and labels.
   func checkCompatibility(_ request: ServiceRequest, pool: Int) throws(AllocationError) {
     let pool = table.pool(pool)
     guard let allocation = pool.serviceAllocation else { return }

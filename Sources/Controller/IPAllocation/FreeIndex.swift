@@ -124,8 +124,8 @@ struct FreeIndex: Sendable {
     Int(truncatingIfNeeded: position >> UInt128(6 * level)) & 63
   }
 
-  /// Returns a node's initial bitmap, with bits set for positions beyond `last` and for excluded addresses. `prefix` is
-  /// the common prefix of all positions under the node, shifted right.
+  /// Returns a node's initial bitmap, with bits set for positions beyond `last` and for excluded addresses. `prefix`
+  /// holds the high-order bits that all positions under the node share, right-aligned.
   private func initialBitmap(level: Int, prefix: UInt128) -> UInt64 {
     var taken: UInt64 = 0
     if prefix == last >> UInt128(6 * (level + 1)) {

@@ -11,8 +11,8 @@ struct PoolSlot: Hashable, Comparable {
   }
 }
 
-/// The slots of a Service's addresses, in the order of its status. There are one or two, or more if the Service has
-/// several addresses per family.
+/// The slots of a Service's addresses, in the same order as in the Service's status. There is one slot per family,
+/// unless the Service has several addresses per family.
 struct Placement {
   var first: PoolSlot
   var additionalSlots: [PoolSlot] = []

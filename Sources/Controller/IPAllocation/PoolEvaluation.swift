@@ -1,11 +1,11 @@
 import Algorithms
 package import NetworkAddresses
 
-/// The result of trying to allocate an address for a Service from one pool.
+/// The addresses that one pool would allocate to a Service, or the reason why it cannot allocate any.
 package struct PoolEvaluation: Sendable, Hashable {
   package enum Outcome: Sendable, Hashable {
-    /// The addresses that the Service would get. A Service that prefers dual-stack gets one if only one family is
-    /// available.
+    /// The addresses that the Service would get. A `PreferDualStack` Service gets a single address if only one family
+    /// is available.
     case available([IPAddress])
     case rejected(PoolRejection)
   }
@@ -22,7 +22,7 @@ package struct PoolEvaluation: Sendable, Hashable {
 /// The reason why a pool has no address for a Service.
 package enum PoolRejection: Sendable, Hashable {
   case autoAssignDisabled
-  /// The pool is restricted to these namespaces, which are sorted.
+  /// The pool is restricted to other namespaces. The associated value lists them in sorted order.
   case namespaceMismatch([String])
   case labelMismatch
   case missingFamilies([AddressFamily])
@@ -30,8 +30,8 @@ package enum PoolRejection: Sendable, Hashable {
   case onlyAvoidedLeft
   case onlyQuarantinedLeft
   case onlyReservedLeft
-  /// All free addresses are used by Services that did not get them from this controller. The associated values are one
-  /// such address and its Service.
+  /// All unallocated addresses are in use by Services that did not get them from this controller. The associated
+  /// values are one such address and the Service that uses it.
   case usedExternally(IPAddress, by: ServiceKey)
   /// Another Service holds the only candidate address and cannot share it.
   case held(IPAddress, by: ServiceKey, SharingConflict)
@@ -39,7 +39,7 @@ package enum PoolRejection: Sendable, Hashable {
   /// The change that would let the Service get an address from the pool.
   package enum Remedy: Sendable { case addAddresses, requestPool, editPool }
 
-  /// The machine-readable reason, a human-readable description of the pool, and the fix.
+  /// The machine-readable reason for the rejection, a human-readable explanation, and the suggested fix.
   package var details: (reason: String, message: String, remedy: Remedy) {
     switch self {
     case .autoAssignDisabled:
@@ -82,11 +82,11 @@ package enum PoolRejection: Sendable, Hashable {
 }
 
 extension Allocator {
-  /// Evaluates each pool by the rules of ``allocate(_:)``, for a Service that holds no address and requests no specific
-  /// address.
+  /// Evaluates each pool as ``allocate(_:)`` would. Assumes that the Service has no address and does not request a
+  /// specific one.
   ///
-  /// Eligible pools come first, in the order in which the allocator tries them, followed by the ineligible pools. If
-  /// the Service requests a pool, only that pool is evaluated.
+  /// Eligible pools come first, in allocation order, followed by the ineligible pools. If the Service requests a
+  /// pool, only that pool is evaluated.
   package func evaluatePools(for request: ServiceRequest) -> [PoolEvaluation] {
     if let name = request.requestedPool {
       return table.index(ofPool: name).map { [evaluate(pool: $0, for: request)] } ?? []
@@ -112,6 +112,8 @@ extension Allocator {
     }
   }
 
+  /// Converts an allocation error to a pool rejection.
+  ///
   /// - Parameter error: The error that ``firstPlacement(for:in:)`` threw for the pool.
   private func rejection(
     _ error: AllocationError, pool: Int, _ request: ServiceRequest

@@ -34,14 +34,14 @@ struct PoolTable: Sendable {
 
   private var poolStates: [State] = []
   private var blocks: [Block] = []
-  /// The sorted first addresses of each family's blocks, for finding the block that contains an address.
+  /// The start address of each block, sorted within each family. Used to find the block that contains an address.
   private var blockStarts = PerFamily<[UInt128]>(ipv4: [], ipv6: [])
   private var blocksByStart = PerFamily<[Int]>(ipv4: [], ipv6: [])
   private var poolsByName: [String: Int] = [:]
 
   /// The auto-assign pools whose `serviceAllocation` does not restrict namespaces, in order.
   private var pinnedToAllNamespaces: [Int] = []
-  /// For each namespace, the auto-assign pools whose `serviceAllocation` includes it, in order.
+  /// The auto-assign pools that are pinned to each namespace, in allocation order.
   private var pinnedByNamespace: [String: [Int]] = [:]
   /// The auto-assign pools without a `serviceAllocation`.
   private(set) var unpinnedPools: Range<Int> = 0..<0
@@ -159,7 +159,7 @@ struct PoolTable: Sendable {
     return splitAtReservedNetworks(lower) + splitAtReservedNetworks(upper)
   }
 
-  /// The number of addresses of an IPv4 block that end in `.0` or `.255`.
+  /// Returns how many addresses in an IPv4 block end in `.0` or `.255`.
   private static func avoidedCount(in range: CIDRBlock) -> UInt128 {
     // Count the .0 and .255 addresses below `end`: two for each full run of 256, plus the .0 of a partial run.
     let upTo = { (end: UInt128) in end / 256 * 2 + (end % 256 == 0 ? 0 : 1) }

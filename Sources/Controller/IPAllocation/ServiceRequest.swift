@@ -1,6 +1,6 @@
 package import NetworkAddresses
 
-/// The name of a Service.
+/// The namespace and name of a Service.
 package struct ServiceKey: Sendable, Hashable {
   package var namespace: String
   package var name: String
@@ -20,8 +20,8 @@ extension ServiceKey: Comparable, CustomStringConvertible {
   package var description: String { "\(namespace)/\(name)" }
 }
 
-/// A protocol and port that a Service listens on. Two Services may share an address only if they have none in common.
-/// Node ports and target ports are irrelevant.
+/// A protocol and port that a Service listens on. Two Services may share an address only if their ports do not
+/// conflict. Node ports and target ports are ignored.
 package struct ServicePort: Sendable, Hashable {
   package enum Transport: String, Sendable, Hashable, CaseIterable {
     case tcp = "TCP"

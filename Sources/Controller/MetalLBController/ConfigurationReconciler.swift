@@ -85,7 +85,7 @@ final class ConfigurationReconciler: SingletonReconciler {
     return hasPendingReports ? .requeue(after: DelayedWarnings.delay) : .done
   }
 
-  /// Logs and records new problems. Returns whether any problems are delayed and may have to be reported later.
+  /// Logs new problems and records events for them. Returns whether any delayed reports are still pending.
   private func reportProblems(_ update: ConfigurationTracker.Update) -> Bool {
     let (due, hasPendingReports) = delayedWarnings.withLock { warnings in
       (warnings.takeDue(update.assessment.warnings, now: time.now), warnings.hasPendingReports)

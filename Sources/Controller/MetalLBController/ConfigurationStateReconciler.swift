@@ -9,8 +9,9 @@ import NetworkAddresses
 import Synchronization
 import Timekeeping
 
-/// Maintains `ConfigurationState/controller`, which shows users and the operator whether the configuration is valid,
-/// which addresses are quarantined, and which Services are contested (another client keeps overwriting their status).
+/// Maintains `ConfigurationState/controller` for users and the operator. It shows whether the configuration is
+/// valid, and lists quarantined addresses and contested Services. A Service is contested if another client keeps
+/// overwriting its status.
 final class ConfigurationStateReconciler: Reconciler {
   /// The independently written parts of the ConfigurationState.
   enum Key: Hashable {

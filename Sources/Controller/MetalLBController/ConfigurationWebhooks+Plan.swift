@@ -35,8 +35,8 @@ extension ConfigurationWebhooks {
     }
   }
 
-  /// Returns one warning for each Service whose address an update would disrupt. As with upstream, the update is still
-  /// allowed. The result is empty without RBAC permission to list Services, as in upstream installations.
+  /// Returns one warning for each Service whose address would be disrupted by an update. As in upstream, the update is
+  /// still allowed. Returns no warnings if RBAC forbids listing Services, as it does in upstream installations.
   func disruptionWarnings(
     from before: ConfigurationSources, to after: ConfigurationSources
   ) async throws -> [String] {
@@ -46,7 +46,7 @@ extension ConfigurationWebhooks {
     guard let namespaces = try await allNamespaces else { return [] }
     var (before, after) = (before, after)
     (before.namespaces, after.namespaces) = (namespaces, namespaces)
-    // Assemble the old and then the new configuration with one assembler, as the running controller would.
+    // Pass the old and then the new configuration through the same assembler, as the running controller would.
     var assembler = ConfigurationAssembler()
     let old = assembler.assemble(before)
     let new = assembler.assemble(after)

@@ -107,7 +107,7 @@ struct ControllerInformers: Sendable {
       bgpType: bgpType, time: time)
   }
 
-  /// Waits until ``occupiedAddresses`` is known, with a short timeout so that address assignment is not held up.
+  /// Waits for the caches behind ``occupiedAddresses`` to sync. A short timeout avoids holding up address assignment.
   func waitForOccupiedAddresses(_ time: TimeSource) async throws {
     _ = try await time.withTimeout(.seconds(5)) {
       [nodes, speakerStates, serviceCIDRs, apiServerSlices] in
@@ -118,7 +118,7 @@ struct ControllerInformers: Sendable {
     }
   }
 
-  /// The addresses that the cluster itself uses, taken from the resources that the controller may read.
+  /// The addresses that the cluster itself uses. Resources that the controller has no permission to read are skipped.
   private var occupiedAddresses: OccupiedAddresses {
     let nodes = nodes.unavailableError == nil ? nodes.store.values : []
     var occupied = OccupiedAddresses(

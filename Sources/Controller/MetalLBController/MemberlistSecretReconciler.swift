@@ -3,11 +3,11 @@ import KubernetesAPI
 import KubernetesClient
 import Logging
 
-/// Creates the Secret with the key that encrypts the speakers' gossip, if it is missing. The key is never changed.
+/// Creates the Secret for the gossip encryption key if the Secret does not exist. The key is never changed.
 ///
-/// The Secret is owned by both the controller's Deployment and the Deployment's owner, the MetalLB object. It therefore
-/// survives replacement of the Deployment, which matters because a new key would partition new speakers from those with
-/// the old key. Deleting the MetalLB object also deletes the Secret.
+/// The Secret has two owners: the controller's Deployment and the MetalLB object that owns the Deployment. The Secret
+/// therefore survives if the Deployment is replaced. Otherwise, new speakers would get a new key and could not gossip
+/// with the running speakers. Deleting the MetalLB object also deletes the Secret.
 struct MemberlistSecretReconciler: SingletonReconciler {
   /// The data key that speakers mount as a file.
   static let dataKey = "secretkey"

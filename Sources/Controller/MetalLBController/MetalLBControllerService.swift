@@ -35,8 +35,8 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
   /// Creates the controller service.
   ///
   /// - Parameters:
-  ///   - onReadinessChange: Called with the reason why the process is not ready, or with `nil` once it is. It is ready
-  ///     when it is the leader and its informers have synced, or when another replica is the leader.
+  ///   - onReadinessChange: Called with `nil` when the process is ready, or with a reason when it is not. The leader is
+  ///     ready once its informers have synced. A standby replica is ready once another replica is the leader.
   package init(
     options: ControllerOptions, client: APIClient, metrics factory: any MetricsFactory,
     time: TimeSource = .system, leaseTiming: LeaseTiming = LeaseTiming(), logger: Logger,
@@ -51,7 +51,7 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
     metrics = ControllerMetrics(factory: factory)
   }
 
-  /// Runs until graceful shutdown, which finishes in-flight work and then releases the lease.
+  /// Runs the controller. On graceful shutdown, finishes in-flight work and then releases the Lease.
   ///
   /// Throws if access to Leases is forbidden and the Deployment has multiple replicas.
   package func run() async throws {
@@ -107,8 +107,8 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
       ? "controller_\(String(UInt64.random(in: .min ... .max), radix: 16))" : options.podName
   }
 
-  /// Returns the Deployment as the lease's owner, so that uninstalling removes the lease, or `nil` if the Deployment
-  /// cannot be read.
+  /// Returns an owner reference to the Deployment, or `nil` if the Deployment cannot be read. The reference ensures
+  /// that the Lease is garbage collected on uninstall.
   @Sendable private func fetchLeaseOwner() async -> OwnerReference? {
     guard !options.deploymentName.isEmpty,
       let deployment = try? await client.withTimeout(.seconds(4)).find(
@@ -117,8 +117,8 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
     return deployment.ownerReference(controller: false, blockOwnerDeletion: false)
   }
 
-  /// Returns whether the Deployment has a single replica. Only then may the controller run without leader election when
-  /// access to Leases is forbidden, as in upstream installations.
+  /// Returns whether the controller may run without leader election, which requires a single-replica Deployment.
+  /// Called when access to Leases is forbidden, as in upstream installations.
   @Sendable private func mayRunUnelected() async throws -> Bool {
     guard !options.deploymentName.isEmpty else { return false }
     let deployment = try await client.find(

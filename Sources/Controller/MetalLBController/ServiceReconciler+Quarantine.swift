@@ -11,12 +11,12 @@ import Timekeeping
 
 /// Replaces newly assigned addresses that turn out to be in use by another host or by a node.
 extension ServiceReconciler {
-  /// The time for which an address stays quarantined after a conflict with another host. If the host still uses the
-  /// address afterward, a speaker detects the conflict again when the address is next assigned.
+  /// How long to quarantine an address after a conflict with another host. If the host still uses the address
+  /// afterward, a speaker detects the conflict again the next time the address is assigned.
   static let quarantineDuration = Duration.seconds(600)
 
-  /// Handles a speaker's status report. If another host uses an address that was never announced, the Service is
-  /// assigned a different address if possible. An address that has been announced stays with its Service.
+  /// Handles a speaker's status report. If another host uses an address that has not been announced yet, tries to
+  /// assign the Service a different address. Once announced, an address is not replaced.
   func handleLayer2Status(_ status: ServiceL2Status?) {
     guard let status, let service = status.announcedService else { return }
     let (key, now) = (ServiceKey(service), time.now)

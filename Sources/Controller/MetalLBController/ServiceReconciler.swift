@@ -18,7 +18,7 @@ final class ServiceReconciler: Reconciler {
   /// A key in the Service work queue.
   enum Key: Hashable, Sendable, CustomStringConvertible {
     case service(NamespacedName)
-    /// Addresses became available, so the pending Services are retried.
+    /// Retries the pending Services after addresses become available.
     case pendingServices
     /// An address's quarantine has expired.
     case quarantineExpiry(IPAddress)
@@ -39,7 +39,7 @@ final class ServiceReconciler: Reconciler {
   private static let maximumConcurrentWrites = 16
   /// The delay between releasing an address and retrying the pending Services.
   private static let pendingRetryDelay = Duration.milliseconds(5)
-  /// The interval at which to check whether another client is still overwriting the status of Services.
+  /// The interval between checks for whether another client is still overwriting Service statuses.
   private static let contentionCheckInterval = Duration.seconds(15)
   /// The delay before a conflicting write is retried, unless a watch event triggers the retry sooner.
   private static let conflictRetryDelay = Duration.milliseconds(100)
@@ -146,7 +146,8 @@ final class ServiceReconciler: Reconciler {
     allocationChanges.send(())
   }
 
-  /// Queues a changed Service. Changes are ignored until the first configuration is applied, which queues all Services.
+  /// Queues a changed Service. Changes are ignored until the first configuration arrives, because applying a
+  /// configuration queues all Services anyway.
   private func handleChange(_ change: Change<Service>) {
     let needsReconcile = state.withLock { state in
       guard state.convergence.isConfigured else { return false }
@@ -223,7 +224,8 @@ final class ServiceReconciler: Reconciler {
     }
   }
 
-  /// Reports ended quarantines, schedules a retry of pending Services and notifies other reconcilers after a reconcile.
+  /// Runs after a reconcile to report lifted quarantines, schedule a retry of pending Services and notify other
+  /// reconcilers.
   private func propagateAllocationChanges() {
     let (ended, hasCapacity) = state.withLock { state in
       // A quarantine also ends when a Service requests the address.
@@ -267,7 +269,8 @@ final class ServiceReconciler: Reconciler {
     return decision.retryAfter.map { .requeue(after: $0) } ?? .done
   }
 
-  /// Returns the latest version of a Service and the decision about it, or `nil` if the Service was deleted.
+  /// Decides which addresses a Service gets. Returns the latest version of the Service along with the decision, or
+  /// `nil` if the Service was deleted.
   private func decide(_ name: NamespacedName, in state: inout State) -> (Service, ServiceDecision)?
   {
     let key = ServiceKey(name)
@@ -328,7 +331,8 @@ final class ServiceReconciler: Reconciler {
 }
 
 extension Service {
-  /// The Service reduced to what a status write needs. The server keeps its own spec and creation timestamp.
+  /// A copy of the Service with only the fields needed for a status write. The API server preserves the stored spec
+  /// and creation timestamp.
   fileprivate var trimmedForStatusWrite: Service {
     // Keep the type: the server defaults `ipMode` only for `LoadBalancer`, and rejects an address without `ipMode`.
     var write = Service(metadata: metadata, spec: Spec(type: spec?.type), status: status)

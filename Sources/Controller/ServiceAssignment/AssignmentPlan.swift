@@ -23,7 +23,7 @@ package struct AssignmentPlan: Sendable, Hashable {
     package var kind: Kind
     package var before: [String]
     package var after: [String]
-    /// The pools that the addresses belong to.
+    /// The pools that contain the Service's addresses before the change.
     package var poolsBefore: [String]
     package var poolsAfter: [String]
     /// The reason for the change, or an empty string if there is none.
@@ -40,8 +40,8 @@ package struct AssignmentPlan: Sendable, Hashable {
   ///   - loadBalancerClass: The class that the controller handles, or empty for Services without a class.
   ///   - newLoadBalancerClass: The class that the controller would handle after the change, or `nil` if the class does
   ///     not change.
-  ///   - unannouncedReason: Returns the reason why a configuration does not announce a Service even though its pool has
-  ///     an advertisement, or nil if there is none.
+  ///   - unannouncedReason: Called for Services whose pool has an advertisement. Returns why the Service would still
+  ///     not be announced under a configuration, or `nil` if it would be announced.
   package init(
     services: [Service], before: ConfigurationAssessment, after: ConfigurationAssessment,
     loadBalancerClass: String = "", newLoadBalancerClass: String? = nil,
@@ -125,6 +125,8 @@ package struct AssignmentPlan: Sendable, Hashable {
 }
 
 extension AssignmentPlan.Change {
+  /// Compares a Service before and after a configuration change. Returns `nil` if there is no effect to report.
+  ///
   /// - Parameter after: The new configuration, or `nil` if the controller would no longer handle the Service.
   fileprivate init?(
     _ old: Service, _ new: Service, reason: String, before: ValidatedConfiguration,
@@ -191,7 +193,7 @@ private struct AssignmentSimulation {
     self.convergence = convergence
   }
 
-  /// Applies the configuration and converges the Services until nothing changes.
+  /// Applies the configuration and reconciles the Services until nothing changes.
   mutating func runToConvergence(_ assessment: ConfigurationAssessment) {
     changeReasons = [:]
     _ = convergence.configure(assessment)
@@ -207,7 +209,7 @@ private struct AssignmentSimulation {
     }
   }
 
-  /// Converges one Service, and returns the Services that lost their address to it.
+  /// Reconciles one Service and returns the Services whose addresses it took.
   private mutating func converge(_ name: NamespacedName) -> [NamespacedName] {
     guard let service = services[name] else { return [] }
     let decision = convergence.converge(service)

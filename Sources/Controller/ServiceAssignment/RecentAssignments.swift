@@ -7,13 +7,13 @@ package import NetworkAddresses
 /// an attacker can do by forging such reports with a stolen speaker token. Addresses that have been announced, or that
 /// an earlier process assigned, are never replaced.
 package struct RecentAssignments: Sendable {
-  /// The time for which an address counts as new. Speakers probe an address within ten minutes of its assignment, and a
+  /// How long an assignment counts as recent. Speakers probe an address within ten minutes of its assignment, and a
   /// probe takes up to 30 s.
   private static let lifetime = Duration.seconds(640)
-  /// The time for which conflict reports are still accepted after a speaker reports that it owns an address. If owners
-  /// are recorded in the status, a speaker reports ownership before it has probed the address.
+  /// The grace period for conflict reports after a speaker reports ownership of an address. It is needed when owners
+  /// are recorded in the status, because the speaker then reports ownership before it probes the address.
   private static let probeGracePeriod = Duration.seconds(5)
-  /// The maximum number of times that one Service's address is replaced within ``lifetime``.
+  /// The maximum number of address replacements per Service within ``lifetime``.
   package static let maximumReplacements = 8
 
   private struct Entry {
@@ -45,7 +45,7 @@ package struct RecentAssignments: Sendable {
     for address in addresses { entries[address] = Entry(service: service, assignedAt: now) }
   }
 
-  /// Records that a speaker is announcing a Service or, if `isConfirmed` is `false`, is about to.
+  /// Records that a speaker is announcing a Service. If `isConfirmed` is `false`, the announcement is still pending.
   package mutating func recordAnnouncement(
     of service: ServiceKey, _ addresses: some Sequence<IPAddress>, isConfirmed: Bool,
     now: ContinuousClock.Instant

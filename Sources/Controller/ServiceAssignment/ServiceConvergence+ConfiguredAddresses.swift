@@ -20,8 +20,8 @@ extension ServiceConvergence {
     }.sorted()
   }
 
-  /// Returns the annotation that lists the nodes on which a Service's addresses are configured. Only those nodes may
-  /// announce the addresses.
+  /// Returns the annotation that lists which nodes have the Service's addresses configured on an interface. Only those
+  /// nodes may announce the addresses.
   mutating func configuredOnNodesAnnotation(
     for addresses: [IPAddress], _ intent: ServiceIntent
   ) -> ConfiguredOnNodesAnnotation {
@@ -39,12 +39,13 @@ extension ServiceConvergence {
     return annotation
   }
 
-  /// Whether any speaker reports an address that is configured on its node.
+  /// Whether any speaker has reported interface addresses for its node.
   package var hasNodeInterfaceAddresses: Bool {
     !occupiedAddresses.interfaceAddresses.nodesByAddress.isEmpty
   }
 
-  /// Returns the Service's addresses that are configured on a node, unless they are shared or were requested.
+  /// Returns the Service's automatically assigned addresses that are also configured on a node interface. Shared
+  /// addresses are omitted.
   package func unrequestedNodeAddresses(of service: Service) -> [IPAddress] {
     let key = ServiceKey(service.namespacedName)
     return (allocator.assignment(of: key)?.addresses ?? []).filter { address in

@@ -24,8 +24,11 @@ extension ServiceConvergence {
       texts.compactMap { IPAddress($0) }, by: key, labels: service.metadata.labels)
   }
 
-  /// Returns the request with the Service's `externalIPs` as the requested addresses, if their pool allows that and the
-  /// Service requests nothing else. If they cover only one of two IP families, the other family is added afterwards.
+  /// Returns a copy of `request` that requests the Service's `externalIPs`.
+  ///
+  /// The request is unchanged if it already specifies addresses, a pool or several addresses per family, or if the
+  /// pool does not accept `externalIPs` as requests. If the `externalIPs` cover only one of two IP families, the other
+  /// family is added later.
   func requestingExternalIPs(of service: Service, _ request: ServiceRequest) -> ServiceRequest {
     guard let texts = service.spec?.externalIPs, request.requestedAddresses.isEmpty,
       request.requestedPool == nil, request.addressesPerFamily == 1
@@ -45,8 +48,7 @@ extension ServiceConvergence {
     return request
   }
 
-  /// Returns a warning for each of the Service's `externalIPs` that is not announced although the user probably expects
-  /// it to be.
+  /// Returns warnings for the `externalIPs` that appear to be meant for MetalLB but are not announced.
   func externalIPWarnings(for service: Service, assigned: [IPAddress]) -> [ServiceEvent] {
     let unassigned = (service.spec?.externalIPs ?? []).compactMap { IPAddress($0) }
       .filter { !assigned.contains($0) }
@@ -71,7 +73,7 @@ extension ServiceConvergence {
     }
   }
 
-  /// Returns a warning for each address in the Service's status that is not announced even though a pool lists the
+  /// Returns a warning for each unannounced address in the Service's status. Applies only if a pool lists the
   /// Service's class in `announceForClasses`.
   func otherClassWarnings(for service: Service) -> [ServiceEvent] {
     guard let name = service.spec?.loadBalancerClass,

@@ -56,8 +56,8 @@ extension ServiceConvergence {
     allocator.retain(Retention(service: key, addresses: addresses, deletionTime: timeSinceEpoch))
   }
 
-  /// Retains the addresses that were assigned from a deleted pool with `retainFor`, because backup and GitOps tools may
-  /// delete a pool before its Services. The retention ends as soon as the Service gets any address.
+  /// Retains the addresses that Services lost when a pool with `retainFor` was deleted. Backup and GitOps tools may
+  /// delete a pool before its Services. A retention ends as soon as its Service gets any address.
   mutating func retain(_ lostClaims: [Allocator.LostClaim], from before: Allocator) {
     for loss in lostClaims where before.retentionPeriod(of: loss.addresses) != nil {
       guard case .notInAnyPool = loss.cause else { continue }

@@ -4,10 +4,10 @@ package import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
 
-/// The steps that converge one Service, in the same order as upstream: type, pools, cluster IPs, current addresses,
+/// The steps of reconciling one Service, in the same order as upstream: type, pools, cluster IPs, current addresses,
 /// requested pool, requested addresses, second family, allocation.
 extension ServiceConvergence {
-  /// Computes the decision for the current version of a Service.
+  /// Decides which addresses a Service gets and updates the allocator. Pass the latest version of the Service.
   package mutating func converge(_ service: Service) -> ServiceDecision {
     guard isConfigured else { return ServiceDecision(outcome: .ignored) }
     let key = ServiceKey(service.namespacedName)
@@ -90,7 +90,7 @@ extension ServiceConvergence {
     return ServiceDecision(outcome: .ignored, events: new.filter { !old.contains($0) })
   }
 
-  /// Records a warning for the first address that belongs to the cluster itself.
+  /// Records a warning for the first address that the cluster itself uses, such as a node or API server address.
   private mutating func warnIfOccupied(
     _ addresses: [IPAddress], _ configured: ConfiguredOnNodesAnnotation,
     _ context: inout DecisionContext
@@ -153,7 +153,7 @@ extension ServiceConvergence {
     let statusView: ServiceStatusView
     var events: [ServiceEvent] = []
     var evictedServices: [ServiceKey] = []
-    /// Whether the Service's status is left unchanged if the decision is a failure.
+    /// Whether to leave the Service's status unchanged on failure.
     var keepsStatus = false
     /// The addresses that the Service keeps despite a failure.
     var keptAssignment: Allocator.Assignment?
@@ -235,7 +235,7 @@ extension ServiceConvergence {
     return addMissingAddresses(request, isNew: false, &context)
   }
 
-  /// The time for which a Service waits for its previous pool to reappear. Backup tools restore pools one at a time.
+  /// How long a Service waits for its previous pool to reappear. Backup tools restore pools one at a time.
   private static let poolGracePeriod = Duration.seconds(10)
 
   /// Returns the missing pool that the Service should wait for, and the remaining time. A Service waits only if it is
@@ -283,9 +283,10 @@ extension ServiceConvergence {
     return addresses.filter { families.families.contains($0.family) }
   }
 
-  /// Claims the Service's current addresses. If two Services are found to have the same address, the older one keeps
-  /// it. However, a Service that already has a claim or a pending update loses the address even if it is older, because
-  /// a change to that Service caused the conflict.
+  /// Claims the Service's current addresses.
+  ///
+  /// If two Services have the same address, the older Service keeps it. However, if this Service already has a claim or
+  /// a pending update, its own change caused the conflict. It then loses the address regardless of age.
   private mutating func claimCurrentAddresses(
     _ addresses: [IPAddress], _ request: ServiceRequest, _ context: inout DecisionContext
   ) -> Result<Allocator.Assignment, AllocationError> {
@@ -430,7 +431,7 @@ extension ServiceConvergence {
     context.events.append(ServiceEvent(reason, message))
   }
 
-  /// Returns a `kubectl` command that removes all addresses that MetalLB did not assign from the status.
+  /// Returns a `kubectl` command that resets the Service's status to the addresses that MetalLB assigned.
   private func statusCleanupCommand(_ key: ServiceKey, _ addresses: [IPAddress]) -> String {
     let entries = addresses.map { "{\"ip\":\"\($0)\"}" }.joined(separator: ",")
     return """

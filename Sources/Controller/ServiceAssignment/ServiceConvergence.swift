@@ -55,7 +55,7 @@ package struct ServiceConvergence: Sendable {
     var reportedEvent: String?
     /// The failure or warning from the current decision, which becomes `reportedEvent` when the decision is confirmed.
     var pendingEvent: String?
-    /// Warnings about settings that have no effect: those already reported, and those from the current decision.
+    /// The warnings already reported about settings that have no effect.
     var reportedWarnings: [ServiceEvent] = []
     var pendingWarnings: [ServiceEvent] = []
     /// Whether the Service kept its addresses because no pool existed.
@@ -64,7 +64,7 @@ package struct ServiceConvergence: Sendable {
     var waitingForPoolSince: Timestamp?
   }
 
-  /// A sort key that orders Services by creation time, which breaks ties when two Services have the same address.
+  /// A sort key that orders Services by creation time. It is the tiebreaker when two Services have the same address.
   struct CreationOrder: Comparable {
     /// The creation time in microseconds. A Service that has not been stored yet has the maximum value, and sorts last.
     var creationTime: Int64
@@ -82,7 +82,7 @@ package struct ServiceConvergence: Sendable {
   // MARK: Cluster-wide inputs
 
   /// Replaces the pools. The caller must then pass all Services to `adopt(_:)` and `converge(_:)`.
-  /// - Returns: The claims that no pool covers anymore.
+  /// - Returns: The claims that were dropped because they are not valid in the new pools.
   package mutating func configure(_ assessment: ConfigurationAssessment) -> [Allocator.LostClaim] {
     if !isConfigured { restoreRetentions(assessment.retainedAddresses) }
     isConfigured = true
@@ -158,8 +158,8 @@ package struct ServiceConvergence: Sendable {
   }
 
   /// Replaces the set of addresses that the cluster itself uses. Services that hold such an address keep it.
-  /// - Returns: The Services that must be converged because they hold a newly added address, or because one of their
-  ///   addresses is now configured on a different set of nodes.
+  /// - Returns: The Services to reconcile. Each holds an address that is newly occupied or is now configured on a
+  ///   different set of nodes.
   package mutating func setOccupiedAddresses(_ new: OccupiedAddresses) -> [ServiceKey] {
     guard new != occupiedAddresses else { return [] }
     let moved = updateInterfaceAddresses(new.interfaceAddresses)
@@ -171,8 +171,8 @@ package struct ServiceConvergence: Sendable {
     return added.flatMap { allocator.services(on: $0) }
   }
 
-  /// Returns whether the Service would get another address if it released this one. This is `false` if it requests this
-  /// address explicitly.
+  /// Returns whether the Service could get a replacement for `address`. Returns `false` if the Service requests
+  /// `address` explicitly.
   package func hasAlternative(to address: IPAddress, for service: Service) -> Bool {
     guard var request = request(of: service), !request.requestedAddresses.contains(address) else {
       return false
@@ -181,8 +181,8 @@ package struct ServiceConvergence: Sendable {
     return (try? allocator.checkCanAllocate(request)) != nil
   }
 
-  /// Quarantines an address that another host uses. The Services that hold it need a new address.
-  /// - Returns: The Services that must be converged.
+  /// Quarantines an address that another host uses.
+  /// - Returns: The Services that held the address. They must be reconciled to get a new one.
   package mutating func quarantine(_ address: IPAddress) -> [ServiceKey] {
     allocator.quarantine(address)
   }
@@ -210,7 +210,7 @@ package struct ServiceConvergence: Sendable {
 
   /// Assigns free addresses to pending Services. Explicit requests are served first, then Services whose previous
   /// addresses are free, then all others. Within each group, the oldest Service goes first.
-  /// - Returns: The Services that received an address and must be converged.
+  /// - Returns: The Services that received an address and must be reconciled.
   package mutating func retryPending() -> [ServiceKey] {
     let order = pendingRequests.keys.compactMap { records[$0]?.creationOrder }.sorted()
     var allocated = allocateSpecificAddresses(
@@ -251,9 +251,10 @@ package struct ServiceConvergence: Sendable {
       of: service, intent.allocatorRequest(families, addresses: addresses))
   }
 
-  /// Returns what a Service requests, with the pool name resolved. A ConfigMap pool may have a name that is not a valid
-  /// object name; a request for that name is mapped to the pool's converted name. A request for a replaced pool is
-  /// mapped to its replacement.
+  /// Returns a Service's address requirements, with the requested pool name resolved.
+  ///
+  /// If a ConfigMap pool's name is not a valid object name, it resolves to the converted name. The name of a replaced
+  /// pool resolves to the replacement pool.
   func intent(of service: Service) -> ServiceIntent {
     var intent = ServiceIntent(service)
     if let name = intent.requestedPool, configuration.pool(named: name) == nil {

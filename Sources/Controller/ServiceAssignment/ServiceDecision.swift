@@ -2,7 +2,7 @@ package import IPAllocation
 package import KubernetesAPI
 package import NetworkAddresses
 
-/// The result of converging one Service.
+/// The outcome of reconciling one Service, including the update to write and the events to record.
 package struct ServiceDecision: Sendable, Equatable {
   package enum Outcome: Sendable, Hashable {
     /// This controller does not handle the Service.
@@ -10,7 +10,7 @@ package struct ServiceDecision: Sendable, Equatable {
     /// The Service does not need an address. Its previous addresses, if any, are released.
     case released
     case assigned(Allocator.Assignment)
-    /// The addresses are not in any known pool, but they are kept because a pool is invalid.
+    /// The addresses are not in any known pool. They are kept because they may belong to a pool that failed validation.
     case kept([IPAddress])
     /// Allocation failed. The Service has no address, or keeps its current one, until something changes.
     case failed(Failure)
@@ -32,9 +32,9 @@ package struct ServiceDecision: Sendable, Equatable {
   package var update: Service?
   /// The events to record once `update` is written.
   package var events: [ServiceEvent] = []
-  /// The Services that lost their address to this Service and must be converged again.
+  /// The Services that lost their address to this Service and must be reconciled again.
   package var evictedServices: [ServiceKey] = []
-  /// The time after which the Service has to be converged again even if nothing changes.
+  /// The delay before the Service must be reconciled again, even if nothing changes.
   package var retryAfter: Duration?
 }
 
@@ -63,7 +63,7 @@ package struct ServiceEvent: Sendable, Hashable {
     case addressInServiceNetwork = "AddressInServiceNetwork"
     /// Another client keeps overwriting the status.
     case statusOverwritten = "StatusOverwritten"
-    /// An address that a user or another controller wrote into the Service is not announced.
+    /// A user or another controller set an address on the Service, but MetalLB does not announce it.
     case addressNotAnnounced = "AddressNotAnnounced"
     /// The Service received an address that was retained for a deleted Service.
     case retentionOverridden = "RetentionOverridden"

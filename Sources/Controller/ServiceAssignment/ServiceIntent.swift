@@ -32,7 +32,7 @@ package struct ServiceIntent: Sendable, Hashable {
   let annotations: ServiceAnnotations
   var families: Result<FamilyRequirement, FamilyError>
   var requestedAddresses: Result<[IPAddress], RequestError>
-  /// The base request, which ``allocatorRequest(_:addresses:)`` completes with families and requested addresses.
+  /// The partial allocator request. ``allocatorRequest(_:addresses:)`` adds the families and requested addresses.
   private var baseRequest: ServiceRequest
 
   init(_ service: Service) {

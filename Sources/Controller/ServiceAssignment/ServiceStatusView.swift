@@ -2,15 +2,15 @@ import KubernetesAPI
 import MetalLBAPI
 package import NetworkAddresses
 
-/// The load balancer status of a Service, split into MetalLB's ingress entries ("ours") and those of other controllers.
+/// The load balancer status of a Service, split into MetalLB's ingress entries and those of other controllers.
 ///
-/// Entries without `ip` are never ours. An address is ours if the allocator holds it for the Service or it belongs to a
-/// pool. An address outside all pools is assumed to come from a deleted pool, and is ours, if the Service has the pool
-/// annotation and no other address is a better match. While pools may be missing, every plausible address is treated as
-/// ours.
+/// MetalLB manages an entry if its address is allocated to the Service or belongs to a pool. It never manages entries
+/// without `ip`. If the Service has the pool annotation and no other address is a better match, MetalLB also manages
+/// an address outside all pools, on the assumption that the pool was deleted. If pools may be missing, every
+/// plausible address is treated as managed.
 ///
-/// MetalLB before 0.13.9 did not write the annotation. If such a version assigned an address from a pool that has since
-/// been deleted, the address is considered stale, and is kept only until the Service gets another address.
+/// MetalLB before 0.13.9 did not write the annotation. If such a version assigned an address from a pool that has
+/// since been deleted, the address is considered stale. It is kept only until the Service gets another address.
 package struct ServiceStatusView: Sendable {
   package enum Addresses: Sendable, Hashable {
     case none
@@ -18,7 +18,7 @@ package struct ServiceStatusView: Sendable {
     case held([IPAddress])
     /// The entries contain text that is not an IP address.
     case invalid([String])
-    /// MetalLB assigned some of these addresses, but it is impossible to determine which while pools are missing.
+    /// MetalLB assigned some of these addresses, but cannot determine which ones until the missing pools are restored.
     case ambiguous([String])
   }
 
@@ -99,8 +99,8 @@ package struct ServiceStatusView: Sendable {
   /// The addresses from a deleted pool, which are removed as soon as the Service gets a new address.
   var staleAddresses: [String] { staleIngress.compactMap(\.ip) }
 
-  /// Returns the Service with these addresses and the annotations that record them, or `nil` if it is already up to
-  /// date.
+  /// Returns a copy of the Service with these addresses in its status and with matching annotations. Returns `nil` if
+  /// the Service is already up to date.
   func assigning(_ addresses: [IPAddress], pool: String) -> Service? {
     let entries = addresses.map { address in
       managedIngress.first { $0.address == address }

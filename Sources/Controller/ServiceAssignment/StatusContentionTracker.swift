@@ -11,16 +11,16 @@ package struct StatusContentionTracker: Sendable {
   package struct WriteDecision: Sendable, Hashable {
     /// The delay before the write. Zero means that the controller writes now.
     package var delay = Duration.zero
-    /// Whether the Service has just become contested, so that the conflict should be reported.
+    /// Whether the Service has just become contested. If so, the caller should report the conflict.
     package var isNewConflict = false
   }
 
-  /// The time for which a write must remain in place before the Service is no longer contested.
+  /// How long a written status must remain unchanged before the Service stops counting as contested.
   package static let contentionWindow = Duration.seconds(300)
   /// The number of consecutive overwrites after which a Service counts as contested.
   private static let overwriteThreshold = 3
-  /// An overwrite within this time after a write indicates that another client reacts to every write. This is also the
-  /// initial backoff delay.
+  /// The window for detecting a competing client. If a status is overwritten within this window, another client is
+  /// probably reacting to every write. This is also the initial backoff delay.
   private static let quickOverwriteWindow = Duration.seconds(5)
 
   private struct Record {
@@ -56,7 +56,7 @@ package struct StatusContentionTracker: Sendable {
     records[service.namespacedName] = record
   }
 
-  /// Decides when the status of a Service may be written. `service` is the version that needs the write.
+  /// Decides when the status of a Service may be written. Pass the current Service, without the pending update.
   package mutating func decideWrite(for service: Service, now: ContinuousClock.Instant)
     -> WriteDecision
   {

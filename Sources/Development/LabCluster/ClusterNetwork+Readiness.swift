@@ -30,10 +30,10 @@ extension ClusterNetwork {
     }
   }
 
-  /// Returns whether the client host can open a TCP connection to a port, but this machine cannot.
+  /// Returns whether a TCP port is reachable from the lab's client host but not from this machine.
   ///
-  /// The client host connects first, which proves that the server is listening. A subsequent failure from this machine
-  /// therefore cannot be caused by a server that is still starting.
+  /// The client host connects first, which proves that the server is listening. If this machine then fails to connect,
+  /// slow server startup is ruled out as the cause.
   private func isBlockedFromMachine(_ address: IPAddress, port: Int) async throws -> Bool {
     let connect = ["timeout", "5", "bash", "-c", "exec 3<>/dev/tcp/\(address)/\(port)"]
     guard try await client.runUnchecked(connect).status.isSuccess else { return false }

@@ -11,15 +11,16 @@ extension ClusterTopology {
     LabAddress(network.first.advanced(by: 3) ?? network.first, prefixLength: network.prefixLength)
   }
 
-  /// Load balancer addresses that are reachable only through the router, because they are not on any link. The block
-  /// lies in the Pod network, above all per-node Pod CIDRs.
+  /// Load balancer addresses outside all directly connected subnets, which makes them reachable only through the
+  /// router. The block is in the Pod network, above all per-node Pod CIDRs.
   package var routedLoadBalancerCIDR: CIDRBlock? {
     podNetwork.first.advanced(by: 200 << 8).flatMap { CIDRBlock($0, prefixLength: 24) }
   }
 }
 
 extension ClusterNetwork {
-  /// Adds a router that has all nodes as BGP neighbors, and routes the client through it. The router is not started.
+  /// Adds a router that peers with every node over BGP, and routes the client's traffic through that router. Does not
+  /// start the router.
   ///
   ///     client .2 ── router .3 ── nodes .11 …      all on the same local network
   package func addRouter(_ software: RouterSoftware) async throws -> LabRouter {

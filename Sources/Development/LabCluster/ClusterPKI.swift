@@ -21,6 +21,8 @@ package struct ClusterPKI: Sendable {
   private let validity: Range<Int64>
   private let server: String
 
+  /// Generates the CA, the API server certificate and the service account signing key.
+  ///
   /// - Parameters:
   ///   - server: The URL of the API server. Its certificate includes the host names `kubernetes.default.svc` and
   ///     `localhost`.

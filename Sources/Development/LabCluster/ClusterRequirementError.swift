@@ -4,7 +4,7 @@ package enum ClusterRequirementError: Error, Sendable, Hashable, CustomStringCon
   case cgroupControllersMissing([String])
   /// This cgroup path is not writable, which is common in a container.
   case cgroupsNotWritable(String)
-  /// No directory is suitable for container storage. There is one reason for each directory that was tried.
+  /// No directory is suitable for container storage. The associated value explains why each candidate was rejected.
   case noSuitableStorage([String])
   /// The API server at this address accepts connections from inside the lab, but not from this machine.
   case blockedByFirewall(String)

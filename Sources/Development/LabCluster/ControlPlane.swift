@@ -10,7 +10,7 @@ struct ControlPlane: Sendable {
   let serviceCIDRs: String
   /// The working directory. Its `pki` subdirectory contains the certificates (``ClusterPKI``).
   let directory: String
-  /// The time without a heartbeat after which a Node becomes not ready, or nil for the Kubernetes default.
+  /// The heartbeat timeout before a Node is marked as not ready, or nil for the Kubernetes default.
   let nodeGracePeriod: Duration?
 
   private var commands: [[String]] {
@@ -27,7 +27,7 @@ struct ControlPlane: Sendable {
         "--kubelet-client-certificate=\(pki)/admin.crt", "--kubelet-client-key=\(pki)/admin.key",
         "--kubelet-preferred-address-types=InternalIP",
         "--enable-admission-plugins=NodeRestriction",
-        // This host has no kube-proxy to route requests to webhooks.
+        // Send webhook requests directly to endpoints, because this host has no kube-proxy to route cluster IPs.
         "--enable-aggregator-routing=true",
       ],
       ["kube-controller-manager"] + client("manager") + [

@@ -1,4 +1,4 @@
-/// The etcd and API server command lines that all test and lab control planes share.
+/// The etcd and API server command lines shared by all control planes in tests and labs.
 package struct ControlPlaneCommands: Sendable {
   /// The directory that contains the files written by ``ClusterPKI``.
   package var pkiDirectory: String
@@ -13,9 +13,11 @@ package struct ControlPlaneCommands: Sendable {
     self.serviceCIDRs = serviceCIDRs
   }
 
+  /// Returns the `etcd` command line.
+  ///
   /// - Parameters:
   ///   - directory: The data directory. The data does not need to survive a crash of the machine.
-  ///   - peers: The peer URL, which etcd listens on even though it has no peers.
+  ///   - peers: The peer URL. etcd listens on it even in a single-member cluster.
   package func etcd(directory: String, peers: String) -> [String] {
     [
       "etcd", "--data-dir=\(directory)", "--unsafe-no-fsync", "--listen-client-urls=\(etcdURL)",

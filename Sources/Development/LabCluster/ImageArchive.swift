@@ -106,8 +106,8 @@ package struct ImageArchive: Sendable {
     }
   }
 
-  /// Copies files and the libraries that `ldd` lists for them. Each input line contains a path and a source, separated
-  /// by a tab.
+  /// A script that copies files into a layer, along with the libraries that `ldd` lists for them. Each input line
+  /// contains a destination path and a source path, separated by a tab.
   private static let buildLayerScript = #"""
     set -eu
     root=$1/root layer=$1/layer base=$1/../0/root

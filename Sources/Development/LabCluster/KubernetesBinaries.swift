@@ -30,8 +30,10 @@ package struct KubernetesBinaries: Sendable, Hashable {
     }
   }
 
-  /// - Parameter directory: The directory, or nil for `.build/kubernetes/bin` in the checkout where this binary was
-  ///   built.
+  /// Checks that a directory contains all required binaries.
+  ///
+  /// - Parameter directory: The directory to check. If nil, defaults to `.build/kubernetes/bin` in the checkout where
+  ///   this executable was built.
   package init(directory: String?) throws(MissingBinariesError) {
     let directory = directory ?? Self.defaultDirectory
     let missing = LabRequirements.missingTools(

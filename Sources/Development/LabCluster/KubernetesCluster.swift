@@ -11,7 +11,7 @@ package final class KubernetesCluster: Sendable {
     /// The container images, in addition to the pause image.
     package var images: [ImageArchive]
     package var proxyMode = ProxyMode.nftables
-    /// The time without a heartbeat after which a Node becomes not ready, or nil for the Kubernetes default of 40 to 50
+    /// The heartbeat timeout before a Node is marked as not ready, or nil for the Kubernetes default of 40 to 50
     /// seconds.
     package var nodeGracePeriod: Duration?
 

@@ -32,6 +32,8 @@ final class KubernetesNode: Sendable {
     var isPoweredOn = true
   }
 
+  /// Creates a node in a network namespace.
+  ///
   /// - Parameter environment: The environment of ``NodeScript``, without the node-specific variables.
   init(
     _ spec: ClusterTopology.Node, in namespace: LabNamespace, directory: String,

@@ -8,7 +8,7 @@ internal import NetworkLab
 enum NodeDisk {
   private static let baseDirectory = "/var/lib/metallb-lab"
 
-  /// Returns the space in bytes that is needed for images and for the data that containers and etcd write.
+  /// Returns the required disk space in bytes, including images, container data and etcd data.
   static func requiredBytes(nodes: Int) -> UInt64 { 1_000_000_000 + UInt64(nodes) * 500_000_000 }
 
   /// Creates the directory, which is removed together with the lab.

@@ -15,7 +15,7 @@
 /// The files `address` and `proxy-mode` in `STATE` may change while the node runs. The kubelet and kube-proxy read them
 /// at startup.
 enum NodeScript {
-  /// The image of the container that holds the namespaces of a Pod.
+  /// The image of the pause container, which holds a Pod's Linux namespaces.
   static let pauseImage = "docker.io/lab/pause:1"
 
   static let text = #"""

@@ -7,9 +7,12 @@ struct CapturedSessions: Sendable, Hashable {
 
   /// The number of sessions that each node opened.
   private(set) var sessionCounts: [IPv4Address: Int] = [:]
-  /// The nodes that opened a session before their previous session was closed, which indicates two speakers.
+  /// The nodes that opened a new session while the previous one was still open. An overlap indicates that two speakers
+  /// were running on the node.
   private(set) var overlappingNodes: Set<IPv4Address> = []
 
+  /// Reconstructs the sessions from captured frames.
+  ///
   /// - Parameter router: The router's address. The other end of each session is a node.
   init(in frames: [CapturedFrame], with router: IPv4Address) {
     var open: [IPv4Address: Set<UInt16>] = [:]

@@ -92,7 +92,7 @@ struct ClientHost: Sendable {
     return MACAddress(after: "lladdr", in: output)
   }
 
-  /// Flushes an address from the client's neighbor table, as the kernel eventually does by itself.
+  /// Flushes an address from the client's neighbor table, as if the entry had expired.
   func flushNeighbor(_ address: String) async throws {
     try await namespace.ip(["neighbor flush to \(address) dev eth0"])
   }

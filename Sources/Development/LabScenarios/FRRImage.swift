@@ -2,7 +2,7 @@ internal import LabCluster
 internal import NetworkLab
 internal import OperatorRendering
 
-/// The parts of the official FRR image that Pods use, built from the FRR installation on this machine.
+/// A minimal substitute for the official FRR image, built from the FRR installation on this machine.
 enum FRRImage {
   /// The image name that the operator uses.
   static var name: String { OperatorEnvironment.defaultFRRImage }
@@ -62,8 +62,8 @@ enum FRRImage {
     return layer
   }
 
-  /// Returns the files that `ldd` does not list: the modules that FRR's reload tool imports, and the PAM module that
-  /// lets any user run vtysh.
+  /// Returns the runtime dependencies that `ldd` does not list. These are the modules imported by FRR's reload tool and
+  /// the PAM module that lets any user run vtysh.
   private static func runtimeModulePaths() async throws -> [String] {
     let script = """
       names = ["encodings", "glob", "os", "runpy", "sys"]

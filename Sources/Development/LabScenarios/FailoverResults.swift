@@ -20,14 +20,14 @@ package struct FailoverResults: Sendable, Hashable {
     case refusal
     /// Another node's speaker uses a gossip address from the other IP family.
     case otherFamily
-    /// An address is assigned before the interface for announcing it exists on the nodes.
+    /// An address is assigned before the nodes have the interface needed to announce it.
     case lateInterface
   }
 
   struct Trial: Sendable, Hashable {
     /// The time from the failure until another node sends its first gratuitous ARP for the address.
     var timeToAnnouncement: Duration
-    /// The time from the failure to the first subsequent response that the client received.
+    /// The time from the failure until the client receives its next response.
     var timeToResponse: Duration
     /// The requests that the client started while the address was moving.
     var failover: RequestCounts
@@ -94,8 +94,7 @@ package struct Distribution: Sendable, Hashable {
     self.durations = durations.sorted()
   }
 
-  /// Returns the shortest duration that the given fraction of the samples did not exceed, or nil if there are no
-  /// samples.
+  /// Returns the nearest-rank percentile, or nil if there are no samples. For example, pass 0.99 for p99.
   package func percentile(_ fraction: Double) -> Duration? {
     guard !durations.isEmpty else { return nil }
     let rank = Int((fraction * Double(durations.count)).rounded(.up))

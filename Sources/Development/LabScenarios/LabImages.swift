@@ -44,8 +44,8 @@ package enum LabImages {
     return archive
   }
 
-  /// Returns the name of an upstream image. The directory name becomes the tag, which the operator uses to determine
-  /// the release.
+  /// Returns the name of an upstream image, tagged with the directory name. The operator determines the release from
+  /// the tag.
   package static func name(of component: String, upstream directory: String) -> String {
     "localhost/\(component):\(directory.split(separator: "/").last ?? "main")"
   }

@@ -6,7 +6,8 @@ internal import NetworkAddresses
 internal import NetworkLab
 private import Synchronization
 
-/// Switches the BGP backend on one node after another, while a client sends requests and the router's link is captured.
+/// Switches the BGP backend one node at a time, while sending client requests and capturing packets on the router's
+/// link.
 extension LabScenario {
   /// Switches the BGP backend to FRR and back to native, and returns the results of both switches.
   func switchBackends(
@@ -38,7 +39,7 @@ extension LabScenario {
         try await setBackend(backend)
         _ = try await waitForNextHops(
           of: address, router, nodes: session.topology.nodes.map(\.name))
-        // With graceful restart, the router keeps a node's route before the node has reconnected.
+        // A route does not prove that a node has reconnected, because the router keeps routes during a graceful restart.
         try await poll(for: "a new BGP session from each node", every: .milliseconds(100)) {
           let count = CapturedSessions(in: capture.frames, with: router.configuration.address)
             .sessionCounts.count
@@ -82,7 +83,7 @@ extension LabScenario {
 
 /// Polls the router's route to an address.
 private final class RouteMonitor: Sendable {
-  /// The longest time without any next hop.
+  /// The longest period during which the router had no next hop for the address.
   var longestOutage: Duration { longestOutageStorage.withLock { $0 } }
   private let longestOutageStorage = Mutex(Duration.zero)
 

@@ -71,7 +71,7 @@ extension LabScenario {
     try await waitForSpeakers()
   }
 
-  /// Returns an ID that changes whenever a node's speaker restarts, and whether the speaker is ready.
+  /// Returns the instance ID and readiness of a node's speaker. The ID changes whenever the speaker restarts.
   private func speakerInstance(on node: String) async throws -> (id: String, isReady: Bool) {
     let speaker = try await speakerPods(on: node).first
     let runs = (speaker?.status?.containerStatuses ?? []).map { "\($0.name) \($0.restartCount)" }
@@ -100,7 +100,7 @@ extension LabScenario {
           "ARP requests for \(address) still get replies from "
             + responders.map(\.description).sorted().joined(separator: ", "))
       }
-      // The nodes would still forward traffic for a client that has one of them in its neighbor table.
+      // If the client kept a node's MAC address in its neighbor table, that node would still forward its traffic.
       try await clientHost.flushNeighbor(address)
       guard try await clientHost.fetch(address) == nil else {
         throw ScenarioError.failed("\(address) is still reachable")
@@ -115,8 +115,8 @@ extension LabScenario {
     }
   }
 
-  /// Waits until everything that was created after the MetalLB object is gone. Returns the objects that remain when the
-  /// timeout expires.
+  /// Waits for the deletion of all objects created since the MetalLB object was created. Returns any objects that
+  /// remain after the timeout.
   private func waitForCleanup(
     of metalLB: MetalLB, _ before: ObjectSnapshot
   ) async throws -> [ObjectSnapshot.Entry] {
@@ -139,7 +139,7 @@ extension LabScenario {
       || entry.kind == CustomResourceDefinitions.resource.kind
   }
 
-  /// Returns whether the object belongs to the user's echo application or pool, which are kept.
+  /// Returns whether the object belongs to the user's echo application or pool. Uninstalling leaves these in place.
   private func belongsToUser(_ entry: ObjectSnapshot.Entry) -> Bool {
     entry.name.namespace == ScenarioObjects.namespace
       || entry.name == NamespacedName(name: ScenarioObjects.namespace)

@@ -14,11 +14,11 @@ private import Synchronization
 /// client. Only a node crash moves the address. While a speaker is restarting or paused, another speaker responds on
 /// its behalf.
 extension LabScenario {
-  /// The time for which a speaker stays paused after another speaker has taken over.
+  /// How long to keep a speaker paused after another speaker has taken over.
   private static let pauseDuration = Duration.seconds(4)
 
-  /// Installs MetalLB, exposes a Service, and triggers `rounds` failovers for each cause. Then injects each of the
-  /// `faults`, which do not move the address, `rounds` times.
+  /// Installs MetalLB, exposes a Service, and triggers `rounds` failovers for each cause. Then injects each fault
+  /// `rounds` times. The faults do not move the address.
   package func measureFailovers(
     rounds: Int, causes: [FailoverResults.Cause], faults: [FailoverResults.Fault]
   ) async throws -> FailoverResults {
@@ -86,8 +86,8 @@ extension LabScenario {
         // Until its endpoint is removed, the dead echo Pod still receives requests, regardless of which node owns the
         // address.
         case .crash: try await waitForEndpoints { !$0.contains(owner) }
-        // Include the requests lost while the old speaker exits. Its Pod is replaced rather than restarted by the
-        // kubelet.
+        // Include the requests lost while the old speaker exits. Replace its Pod instead of letting the kubelet
+        // restart the container.
         case .termination:
           try await replaceSpeaker(on: owner)
           try await waitForExit(of: speaker)
@@ -142,7 +142,7 @@ extension LabScenario {
     }
   }
 
-  /// Waits until the set of nodes with endpoints of the Service satisfies the predicate.
+  /// Waits until `predicate` is true for the set of nodes that host the Service's endpoints.
   private func waitForEndpoints(_ predicate: (Set<String>) -> Bool) async throws {
     try await poll(for: "the endpoints of the Service to change", every: .milliseconds(100)) {
       let slices = try await client.list(EndpointSlice.self, namespace: ScenarioObjects.namespace)

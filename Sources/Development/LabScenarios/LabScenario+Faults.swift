@@ -5,7 +5,7 @@ internal import MetalLBAPI
 internal import NetworkAddresses
 internal import NetworkLab
 
-/// Injects network faults that must not make any speaker exit or any Service lose its address.
+/// Injects network faults and checks that no speaker exits and no Service loses its address.
 extension LabScenario {
   /// The delay between the end of a fault and the check that everything still works.
   private static let recoveryTime = Duration.seconds(5)
@@ -52,7 +52,7 @@ extension LabScenario {
 
   // MARK: Faults
 
-  /// Makes a node's kernel reject the packets that its speaker sends to other speakers, like a firewall.
+  /// Runs `body` while an nftables rule drops a node's outgoing gossip packets.
   private func withGossipBlocked(of node: String, _ body: () async throws -> Void) async throws {
     guard let namespace = session.network.nodes[node] else { return }
     try await namespace.nft(
@@ -69,7 +69,8 @@ extension LabScenario {
     try await namespace.nft("delete table inet lab-refusal\n")
   }
 
-  /// Restarts a node's speaker with an IPv6 address, and afterwards with its original address.
+  /// Restarts a node's speaker with an IPv6 address and runs `body`. Then restarts the speaker with its original
+  /// address.
   private func withIPv6Gossip(_ node: String, _ body: () async throws -> Void) async throws {
     guard let namespace = session.network.nodes[node], let ip = IPAddress("fd4c:4200::6") else {
       return

@@ -22,7 +22,7 @@ extension LabScenario {
     try await restartCrashedNode(owner, address)
   }
 
-  /// Waits until a node's proxy reports that it uses the mode, and the node's kernel has only that mode's rules.
+  /// Waits until a node's kube-proxy reports the given mode and no kernel rules from other modes remain.
   private func waitForProxy(of node: String, _ mode: ProxyMode) async throws {
     guard let namespace = session.network.nodes[node] else { return }
     let what = "kube-proxy on \(node) to switch to \(mode.rawValue) mode"

@@ -55,7 +55,7 @@ extension LabScenario {
     }
   }
 
-  /// Waits until the BFD sessions between the nodes and the router are up, which happens seconds after the BGP
+  /// Waits until the BFD sessions between the nodes and the router are up. They come up a few seconds after the BGP
   /// sessions.
   private func waitForBFD() async throws {
     try await poll(for: "BFD sessions to come up on all nodes", every: .milliseconds(100)) {

@@ -78,7 +78,8 @@ extension LabScenario {
     }.sorted().joined(separator: ", ")
   }
 
-  /// Returns the nodes that may be crashed. The operator and controller processes must survive until the end.
+  /// Returns the nodes that run neither the operator nor the controller. Only these nodes may be crashed, because both
+  /// processes must run for the whole test.
   private func nodesWithoutLeaders() async throws -> [String] {
     let pods = try await client.list(Pod.self, namespace: objects.operatorNamespace).items
     let leaders = pods.filter { pod in

@@ -136,8 +136,8 @@ package struct LabScenario: Sendable {
     }
   }
 
-  /// Creates an object that a webhook validates, retrying on server errors for up to a minute. The webhook's Pod may
-  /// have only just become ready, so its Service may not forward to it yet.
+  /// Creates an object that goes through a validating webhook, retrying on server errors for up to a minute. The
+  /// webhook can be unreachable through its Service for a short time after its Pod becomes ready.
   func create<R: KubernetesResource>(_ object: R) async throws -> R {
     let deadline = ContinuousClock.now + .seconds(60)
     while true {

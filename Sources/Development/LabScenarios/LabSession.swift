@@ -14,7 +14,7 @@ package struct LabSession: Sendable {
   /// A client with cluster administrator credentials.
   package let client: APIClient
   package let kubeconfigPath: String
-  /// The proxy mode with which the cluster started.
+  /// The cluster's initial kube-proxy mode.
   package let proxyMode: ProxyMode
 
   package var topology: ClusterTopology { network.topology }
@@ -26,7 +26,7 @@ package struct LabSession: Sendable {
     /// The path for the administrator's kubeconfig. If nil, it is kept in the lab's directory.
     package var kubeconfig: String?
     package var cluster: KubernetesCluster.Settings
-    /// The software of the router on the nodes' network, or nil for a cluster without a router.
+    /// The routing software to run on the lab's router, or nil for a cluster without a router.
     package var router: RouterSoftware?
 
     package init(cluster: KubernetesCluster.Settings) { self.cluster = cluster }

@@ -3,10 +3,10 @@ internal import KubernetesAPI
 /// The number of requests that a client started, and how many of them received no response.
 struct RequestCounts: Sendable, Hashable {
   var attempts: Int64 = 0
-  /// The requests whose connection no node accepted, because the address had no owner.
+  /// The number of requests that failed to connect because no node owned the address.
   var failedToConnect: Int64 = 0
-  /// The requests whose connection was open when the address moved. The connection state remains on the old node, so
-  /// the connection breaks no matter how fast the failover is.
+  /// The number of requests that were in flight when the address moved. Their connection state remains on the old
+  /// node, so they fail no matter how fast the failover is.
   var interrupted: Int64 = 0
 
   static func += (left: inout RequestCounts, right: RequestCounts) {

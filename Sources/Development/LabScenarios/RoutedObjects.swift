@@ -26,8 +26,8 @@ struct RoutedObjects: Sendable {
     return BGPPeer(metadata: metadata, spec: spec)
   }
 
-  /// A pool that assigns addresses only to Services that request it, because hosts on the local network cannot resolve
-  /// these addresses with ARP.
+  /// A pool that Services must request explicitly. Automatic assignment is disabled because hosts on the local network
+  /// cannot resolve the pool's addresses with ARP.
   var pool: IPAddressPool {
     IPAddressPool(
       metadata: metadata,
@@ -45,7 +45,7 @@ struct RoutedObjects: Sendable {
     return BGPAdvertisement(metadata: metadata, spec: spec)
   }
 
-  /// Returns a Service that selects the same Pods as another Service. Each node serves the connections that reach it.
+  /// Returns a Service with `externalTrafficPolicy: Local` that selects the same Pods as `other`.
   func service(like other: Service) -> Service {
     var service = other
     service.metadata = ObjectMeta(

@@ -11,7 +11,7 @@ package struct ScenarioSummary: Sendable, Hashable {
   package var timeToAddress: Duration?
   /// The time from address assignment until the client gets its first response.
   package var timeToReachable: Duration?
-  /// The time from the crash of the owner until the client gets a response again.
+  /// The time from the crash of the announcing node until the client gets a response again.
   package var failoverTime: Duration?
   /// The router results, or nil if the lab has no router.
   package var router: RouterResults?

@@ -41,7 +41,7 @@ package struct SoakResults: Sendable, Hashable {
   /// The nodes that the soak test never crashes.
   var stableNodes: Set<String> = []
   var samples: [[ProcessUsage]] = []
-  /// The requests made while only Services and endpoints were changing.
+  /// The requests made between disruptions, when the only changes were Service and endpoint churn.
   var requestsBetweenDisruptions = RequestCounts()
   var requestsDuringDisruptions: [Disruption: RequestCounts] = [:]
   var createdServiceCount = 0
@@ -67,7 +67,7 @@ package struct SoakResults: Sendable, Hashable {
     }
   }
 
-  /// A result that fails the soak test. `process` names the component and its node.
+  /// A reason why the soak test failed. `process` names the component and its node.
   package enum Failure: Sendable, Hashable, CustomStringConvertible {
     case exited(process: String)
     case memoryGrowth(process: String)
@@ -89,7 +89,7 @@ package struct SoakResults: Sendable, Hashable {
     }
   }
 
-  /// The results that fail the soak test. The array is empty if the test passed.
+  /// The reasons why the soak test failed, or an empty array if it passed.
   package var failures: [Failure] {
     var failures: [Failure] = []
     for usage in samples.first ?? []
@@ -167,7 +167,7 @@ package struct SoakResults: Sendable, Hashable {
 }
 
 extension Sequence<Int> {
-  /// The median, or the larger of the two middle values. Nil if there are no values.
+  /// The median, or nil if there are no values. For an even count, this is the larger of the two middle values.
   fileprivate var median: Int? {
     let sorted = sorted()
     return sorted.isEmpty ? nil : sorted[sorted.count / 2]

@@ -21,7 +21,7 @@ package enum ScenarioError: Error, Sendable, CustomStringConvertible {
 }
 
 extension APIClient {
-  /// Waits until an object satisfies `predicate`, and returns the object and the time at which it was observed.
+  /// Waits until an object satisfies `predicate`. Returns the object and the time it was observed.
   /// `predicate` receives nil while the object does not exist.
   @discardableResult
   func wait<R: KubernetesResource>(
@@ -51,7 +51,7 @@ extension APIClient {
     }
   }
 
-  /// Waits until a Service has an address, and returns the address and the time at which it was observed.
+  /// Waits until a Service has an address. Returns the address and the time it was observed.
   func waitForAddress(of service: Service) async throws -> (
     address: IPAddress, at: ContinuousClock.Instant
   ) {
@@ -90,8 +90,8 @@ func poll(for what: String, every interval: Duration, _ check: () async throws -
 
 typealias BackgroundTask = @Sendable () async throws -> Void
 
-/// Runs `body` concurrently with other tasks, and cancels those tasks when `body` returns. If any of them throws,
-/// `body` is canceled and the error is rethrown.
+/// Runs `tasks` in the background and cancels them when `body` returns. If a background task throws, `body` is
+/// canceled and the error is rethrown.
 func withBackgroundTasks<Value: Sendable>(
   _ tasks: [BackgroundTask], _ body: @escaping @Sendable () async throws -> Value
 ) async throws -> Value {
@@ -110,7 +110,7 @@ func withBackgroundTasks<Value: Sendable>(
 }
 
 extension Duration {
-  /// The timeout for a step, which allows for a heavily loaded machine. Steps return as soon as they are done.
+  /// The timeout for a step. It is long enough for a heavily loaded machine. Steps return as soon as they are done.
   static let stepTimeout = Duration.seconds(300)
 
   /// The duration in fractional seconds.

@@ -2,7 +2,8 @@ internal import Subprocess
 
 /// Runs a command to completion and captures its output.
 package enum CommandRunner {
-  /// The exit status and the output of a command. Running a command throws if its output exceeds one megabyte.
+  /// The exit status and output of a command. Running the command throws if its standard output exceeds 1 MiB or
+  /// its standard error exceeds 64 KiB.
   package struct Result: Sendable, Hashable {
     /// The termination status, such as `exited(0)` or `signaled(9)`.
     package var status: Status
@@ -36,12 +37,13 @@ package enum CommandRunner {
     return result.output
   }
 
-  /// Runs `command`, an executable followed by its arguments, and returns the result even if it fails. Throws only if
-  /// the command cannot be started. Canceling the task kills the process with SIGKILL.
+  /// Runs `command`, an executable followed by its arguments, and returns the result regardless of the exit status.
+  /// Throws if the command cannot be started or produces too much output. Canceling the task kills the process
+  /// with SIGKILL.
   package static func runUnchecked(_ command: [String], input: String = "") async throws -> Result {
     guard let name = command.first else { throw LabError.invalidName("") }
-    // `Subprocess` needs to be given either an executable name or a path, so run paths through `env`, which accepts
-    // both.
+    // `Subprocess` has separate APIs for executable names and paths. Running paths through `env` lets both use the
+    // name-based API.
     let isPath = name.contains("/")
     let result = try await Subprocess.run(
       .name(isPath ? "env" : name), arguments: .init(isPath ? command : Array(command.dropFirst())),

@@ -12,8 +12,8 @@ private import Subprocess
 /// Labs do not use VLAN, bond or VRF devices, or traffic shaping, because many kernels lack them. Packet loss is
 /// simulated with nftables.
 package actor Lab {
-  /// A name that is unique on this machine, such as `mlab-3f2a`. The lab's interfaces outside its namespaces are named
-  /// after it.
+  /// A name that is unique on this machine, such as `mlab-3f2a`. It is also the name prefix of the interfaces that
+  /// the lab creates on the host.
   package nonisolated let name: String
   /// The directory for the lab's files. Only root can list its contents.
   package nonisolated let directory: String
@@ -65,8 +65,8 @@ package actor Lab {
     try await right.waitForCarrier()
   }
 
-  /// Connects a namespace to this process's namespace, so that the machine joins the lab's network. Returns the name of
-  /// the interface on the machine's side.
+  /// Connects a lab namespace to this process's network namespace, so that the host can reach the lab network.
+  /// Returns the name of the host-side interface.
   package func connectHost(_ end: LinkEnd, address: LabAddress) async throws -> String {
     try end.validate()
     let interface = "\(name)-\(interfaceCount)"
@@ -93,10 +93,11 @@ package actor Lab {
     ])
   }
 
-  /// Reserves a machine-wide resource, such as a numbered network, for the lifetime of this lab. Returns false if
+  /// Reserves a machine-wide resource, such as a network number, for the lifetime of this lab. Returns false if
   /// another lab has reserved it.
   ///
-  /// A reservation is a symbolic link from the resource's name to the lab's name, which only one lab can create.
+  /// A reservation is a symbolic link that is named after the resource and points to the lab's name. Creating the
+  /// link is atomic, so only one lab can succeed.
   package func reserve(_ resource: String) throws(LabError) -> Bool {
     guard !resource.isEmpty, resource.utf8.allSatisfy(\.isNameByte) else {
       throw .invalidName(resource)
@@ -124,7 +125,7 @@ package struct LinkEnd: Sendable, Hashable {
   package var addresses: [LabAddress]
   /// The MAC address. If nil, the kernel chooses a random address.
   package var macAddress: MACAddress?
-  /// The bridge in the same namespace that the interface becomes a port of.
+  /// The bridge to attach the interface to. The bridge must be in the same namespace.
   package var bridge: String?
 
   package init(
@@ -144,8 +145,8 @@ package struct LinkEnd: Sendable, Hashable {
     }
   }
 
-  /// Waits for carrier. If links change often, the kernel can take up to a second to notify bridges and sockets of the
-  /// carrier, and frames sent before then are lost.
+  /// Waits until the interface has carrier. If links change often, the kernel can take up to a second to notify
+  /// bridges and sockets that the link is up. Frames sent before then are lost.
   func waitForCarrier() async throws {
     while try await !namespace.linkDescription(of: interface).contains("state UP") {
       try await Task.sleep(for: .milliseconds(5))
@@ -188,7 +189,7 @@ package func withLab<Value: Sendable>(
   let lab = try Lab(name: name, baseDirectory: LabJournal.defaultDirectory)
   var options = PlatformOptions()
   options.createSession = true
-  // When this task is canceled, the guardian ignores SIGTERM and exits together with the lab.
+  // Canceling this task sends SIGTERM to the guardian process, which ignores it and exits after the lab's teardown.
   options.teardownSequence = [.gracefulShutDown(allowedDurationToNextStep: .seconds(60))]
   // Ignore SIGPIPE, which would terminate this process if a child process exited before reading its input.
   signal(SIGPIPE, SIG_IGN)

@@ -2,7 +2,7 @@ private import Glibc
 
 /// An error that occurs while building or using a lab.
 package enum LabError: Error, Sendable, Equatable {
-  /// This process may not create network namespaces. `missing` lists the missing capabilities.
+  /// This process lacks the privileges to create network namespaces. `missing` lists the missing capabilities.
   case notPrivileged(missing: [String])
   /// Tools that are not on the PATH, each with the Debian package that provides it.
   case missingTools([RequiredTool])

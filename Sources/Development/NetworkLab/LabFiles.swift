@@ -1,6 +1,6 @@
 private import Glibc
 
-/// The few file operations that labs need, with errors that name the path.
+/// File system helpers for labs. Errors include the file path.
 package enum LabFiles {
   package static func read(_ path: String) throws(LabError) -> String {
     let descriptor = open(path, O_RDONLY | O_CLOEXEC)

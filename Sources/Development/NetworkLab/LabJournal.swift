@@ -92,11 +92,12 @@ package struct LabJournal: Sendable, Hashable {
 }
 
 extension LabJournal {
-  /// A script that removes everything in a journal: the processes in its namespaces, the namespaces, interfaces and
-  /// directories, and finally the journal itself. Its only argument is the journal's path.
+  /// A script that removes every resource listed in a journal. It kills the processes in the lab's namespaces,
+  /// then deletes the namespaces, interfaces and directories, and finally the journal. Its only argument is the
+  /// journal's path.
   ///
-  /// The cleanup is a shell script so that the lab's guardian process needs only a shell. Processes are found through
-  /// their namespaces, so only the lab's processes can be killed.
+  /// The cleanup is a shell script so that the lab's guardian process needs only a shell. The script finds
+  /// processes by namespace, so it cannot kill processes outside the lab.
   static let cleanUpScript = #"""
     export PATH="$PATH:/usr/sbin:/sbin:/usr/bin:/bin"
     journal=$1
@@ -150,7 +151,7 @@ extension LabJournal {
   static let guardianScript =
     "trap '' INT TERM HUP; read -r word; [ \"$word\" = done ] && exit 0\n" + cleanUpScript
 
-  /// Removes everything in the journal, without checking whether its owner is still running.
+  /// Removes every resource listed in the journal, even if the process that owns the lab is still running.
   package func cleanUp() async throws {
     let result = try await CommandRunner.runUnchecked(["sh", "-c", Self.cleanUpScript, "sh", path])
     guard result.status.isSuccess else {
@@ -160,9 +161,9 @@ extension LabJournal {
     }
   }
 
-  /// Stops the lab by signaling the process that runs it, if any, and then removing whatever is left.
+  /// Stops the lab. Sends SIGTERM to the process that owns the lab, if any, and then removes the remaining resources.
   ///
-  /// - Parameter limit: The time that the process may take to exit before it is killed.
+  /// - Parameter limit: How long to wait for the process to exit before sending SIGKILL.
   /// - Returns: Whether a process was running the lab.
   @discardableResult
   package func stop(within limit: Duration) async throws -> Bool {

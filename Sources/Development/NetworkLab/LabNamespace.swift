@@ -2,12 +2,12 @@ package import NetworkAddresses
 
 /// A network namespace that a lab created, identified by the name that `ip netns` shows.
 package struct LabNamespace: Sendable, Hashable, CustomStringConvertible {
-  /// The machine-wide unique name, which consists of the lab's name, a dash and the label.
+  /// The full name, in the form `<lab name>-<label>`. It is unique on this machine.
   package let name: String
   /// The namespace's name within its lab, such as `client` or `node-1`.
   package let label: String
 
-  /// The file that keeps the namespace alive, for `setns`.
+  /// The path of the bind mount that keeps the namespace alive. Open it to get a file descriptor for `setns`.
   package var path: String { "/run/netns/\(name)" }
   package var description: String { label }
 
@@ -27,8 +27,8 @@ package struct LabNamespace: Sendable, Hashable, CustomStringConvertible {
     try await CommandRunner.runUnchecked(commandPrefix + command, input: input)
   }
 
-  /// Runs `ip` commands in a batch, each without the word `ip`, for example `["link set eth0 up"]`. The batch stops at
-  /// the first failure.
+  /// Runs a batch of `ip` commands and stops at the first failure. Omit the leading `ip` from each command, as in
+  /// `["link set eth0 up"]`.
   package func ip(_ commands: [String]) async throws {
     try await CommandRunner.run(
       ["ip", "-n", name, "-batch", "-"], input: commands.map { "\($0)\n" }.joined())
@@ -105,7 +105,7 @@ package struct LabAddress: Sendable, Hashable, CustomStringConvertible {
 
   package var description: String { "\(address)/\(prefixLength)" }
 
-  /// The network that the address is in.
+  /// The subnet that contains the address.
   package var block: CIDRBlock? { CIDRBlock(address, prefixLength: prefixLength) }
 }
 

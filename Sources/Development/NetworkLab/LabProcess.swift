@@ -13,7 +13,7 @@ package struct LabCommand: Sendable, Hashable {
   package var workingDirectory: String?
   /// The sandbox. If nil, the command runs as root on the machine's own file system.
   package var sandbox: Sandbox?
-  /// The file to which output is appended, or nil to discard the output.
+  /// The path of the log file, or nil to discard the output. Output is appended to the file.
   package var logPath: String?
 
   package init(
@@ -27,7 +27,7 @@ package struct LabCommand: Sendable, Hashable {
     self.logPath = logPath
   }
 
-  /// The complete command line, in which each wrapper execs the next.
+  /// The full command line, including wrappers such as `nsenter`. Each wrapper execs the next command.
   var arguments: [String] {
     let redirect = logPath.map { ["sh", "-c", "exec >> \"$0\" 2>&1; exec \"$@\"", $0] } ?? []
     let changeDirectory = workingDirectory.map { ["env", "--chdir=\($0)"] } ?? []

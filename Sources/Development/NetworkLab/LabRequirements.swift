@@ -24,7 +24,7 @@ package enum LabRequirements {
     RequiredTool(name: "pivot_root", package: "util-linux"),
   ]
 
-  /// The effective capabilities that are required to create namespaces, mounts and links, with their bit numbers from
+  /// The effective capabilities required to create namespaces, mounts and links. The bit numbers come from
   /// `linux/capability.h`.
   static let requiredCapabilities = [
     (name: "CAP_NET_ADMIN", bit: 12), (name: "CAP_SYS_ADMIN", bit: 21),
@@ -49,7 +49,7 @@ package enum LabRequirements {
     return requiredCapabilities.filter { effective >> UInt64($0.bit) & 1 == 0 }.map(\.name)
   }
 
-  /// Returns the tools that are not executable files in any directory of the search path.
+  /// Returns the tools that have no executable on the search path.
   package static func missingTools(_ tools: [RequiredTool], path: [String]) -> [RequiredTool] {
     tools.filter { tool in !path.contains { access("\($0)/\(tool.name)", X_OK) == 0 } }
   }

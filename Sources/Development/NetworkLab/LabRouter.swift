@@ -1,12 +1,12 @@
 package import NetworkAddresses
 
-/// A lab router: FRR or BIRD in a namespace. It has its own file system, with configuration, sockets and PID files in
-/// the usual locations, so a router that runs on the machine itself is not affected.
+/// An FRR or BIRD router in a lab namespace. The router has its own root file system, so it can use the default
+/// paths for configuration, sockets and PID files without affecting a router on the host.
 package struct LabRouter: Sendable {
   package let software: RouterSoftware
   package let namespace: LabNamespace
   package let configuration: RouterConfiguration
-  /// The router's root file system. The log file is next to it.
+  /// The path of the router's root file system. The log file has the same path with a `.log` suffix.
   private let rootDirectory: String
 
   package init(

@@ -3,7 +3,8 @@ private import Synchronization
 
 /// A packet capture on one interface.
 ///
-/// The newest 100,000 frames are kept. Timestamps come from the kernel, not from the time of reading.
+/// The capture keeps the most recent 100,000 frames. Timestamps record when the kernel captured each frame, not
+/// when this process read it.
 package final class PacketCapture: Sendable {
   private struct State {
     var parser = PcapParser()
@@ -55,8 +56,8 @@ package final class PacketCapture: Sendable {
 }
 
 extension LabNamespace {
-  /// Captures on one interface for the duration of `body`, which starts once the capture is running. Throws
-  /// `LabError.commandFailed` if the capture ends before the body does.
+  /// Captures packets on one interface while `body` runs. The capture starts before `body` is called. Throws
+  /// `LabError.commandFailed` if the capture stops before `body` returns.
   ///
   /// - Parameter filter: A pcap-filter(7) expression, such as `arp`.
   package func withCapture<Value: Sendable>(

@@ -2,7 +2,7 @@ package import NetworkAddresses
 
 /// One frame from a capture.
 package struct CapturedFrame: Sendable, Hashable {
-  /// The kernel's timestamp, as the time since the Unix epoch on the machine's real-time clock.
+  /// The kernel's capture timestamp, in wall-clock time since the Unix epoch.
   package var time: Duration
   /// The captured bytes of the frame, starting with the destination MAC address.
   package var bytes: [UInt8]
@@ -24,8 +24,8 @@ package struct PcapParser: Sendable {
 
   package init() {}
 
-  /// Appends bytes and returns the frames that they complete. Throws `LabError.malformedCapture` if the data is not a
-  /// pcap stream, after which the parser is unusable.
+  /// Appends bytes and returns any frames that are now complete. Throws `LabError.malformedCapture` if the data is
+  /// not a pcap stream. The parser cannot be used after an error.
   package mutating func append(_ bytes: some Sequence<UInt8>) throws(LabError) -> [CapturedFrame] {
     buffer.append(contentsOf: bytes)
     if header == nil {
@@ -73,8 +73,8 @@ package struct PcapParser: Sendable {
   }
 }
 
-/// An ARP packet in an Ethernet frame (RFC 826). It is parsed independently of MetalLB's own parser, so that a shared
-/// bug cannot go unnoticed.
+/// An ARP packet in an Ethernet frame (RFC 826). This type does not use MetalLB's ARP parser, so a bug in that
+/// parser cannot hide a malformed packet from the tests.
 package struct ObservedARP: Sendable, Hashable {
   package enum Operation: Sendable, Hashable {
     case request, reply

@@ -121,6 +121,6 @@ package struct RouterConfiguration: Sendable, Hashable {
 }
 
 extension AddressFamily {
-  /// The name of the family in the configuration of FRR and BIRD.
+  /// The address family keyword in FRR and BIRD configuration files.
   fileprivate var keyword: String { description.lowercased() }
 }

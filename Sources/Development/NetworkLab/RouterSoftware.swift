@@ -10,7 +10,7 @@ package enum RouterSoftware: String, Sendable, Hashable, CaseIterable {
     }
   }
 
-  /// The tools that are required in addition to those that every lab needs.
+  /// The tools that this router needs in addition to the standard lab tools.
   package var tools: [RequiredTool] {
     switch self {
     case .frr:
@@ -48,8 +48,8 @@ package enum RouterSoftware: String, Sendable, Hashable, CaseIterable {
     return String((result.output + result.error).split(separator: "\n").first ?? "")
   }
 
-  /// Returns whether the router accepts a BGP session from a neighbor that does not run BFD even though BFD is
-  /// configured for it. FRR 10.2 and 10.3 reject such sessions.
+  /// Returns whether the router accepts a BGP session when BFD is configured but the neighbor does not run BFD.
+  /// FRR 10.2 and 10.3 reject such sessions.
   package func isBFDOptional() async throws -> Bool {
     let version = try await version()
     return !["bgpd version 10.2", "bgpd version 10.3"].contains { version.hasPrefix($0) }
@@ -57,8 +57,8 @@ package enum RouterSoftware: String, Sendable, Hashable, CaseIterable {
 
   static let frrDirectory = "/usr/lib/frr"
 
-  /// Files that let FRR run in a sandbox, keyed by path. FRR switches to its own user, and vtysh uses PAM. Here the
-  /// `frr` user is an alias of root, so it owns all files.
+  /// The user, group and PAM files that FRR needs in a sandbox, keyed by path. FRR switches to the `frr` user, and
+  /// vtysh uses PAM. The `frr` user gets UID 0, so it owns every file in the sandbox.
   package static let frrUserFiles = [
     "/etc/passwd": "root:x:0:0::/:/bin/sh\nfrr:x:0:0::/:/bin/sh\n",
     "/etc/group": "root:x:0:\nfrr:x:0:\nfrrvty:x:0:frr\n",

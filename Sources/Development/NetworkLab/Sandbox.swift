@@ -1,8 +1,8 @@
-/// A mount namespace with its own root, in which a router finds its configuration and sockets in the usual locations.
+/// A mount namespace with its own root file system. It lets a router use its default configuration and socket paths.
 ///
-/// The root is a tmpfs with read-only bind mounts of the machine's directories, so that binaries find their libraries.
+/// The root is a tmpfs with read-only bind mounts of host directories, so that binaries can load their libraries.
 package struct Sandbox: Sendable, Hashable {
-  /// An otherwise unused directory on the machine, on which the root is mounted.
+  /// The host directory to use as the mount point for the sandbox's root. It must not be used for anything else.
   package var root: String
   /// The contents of small text files, keyed by path, such as `/etc/hosts`.
   package var files: [String: String] = [:]
@@ -17,8 +17,8 @@ package struct Sandbox: Sendable, Hashable {
 
   package init(root: String) { self.root = root }
 
-  /// The command prefix that runs a command in the sandbox. It must be run as root in the right network namespace. The
-  /// process ID stays the same from the first wrapper to the command itself.
+  /// The command prefix that runs a command in the sandbox. Run it as root in the target network namespace. Each
+  /// wrapper execs the next command, so the process ID does not change.
   package var commandPrefix: [String] {
     ["unshare", "--mount", "--propagation", "private", "--", "sh", "-c", script, "sh"]
   }
@@ -26,7 +26,7 @@ package struct Sandbox: Sendable, Hashable {
   /// A marker file that is written once the root file system is set up, immediately before the command starts.
   var readyFile: String { "\(root).ready" }
 
-  /// A script that builds the root, switches to it, and runs its arguments.
+  /// A script that builds the root file system, switches to it, and runs the command given as arguments.
   var script: String {
     let root = Self.quoted(self.root)
     var lines = [

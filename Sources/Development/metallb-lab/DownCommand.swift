@@ -1,7 +1,7 @@
 import ArgumentParser
 import NetworkLab
 
-/// Stops running labs, and removes what killed labs left behind.
+/// Stops running labs and cleans up after labs that were killed.
 struct DownCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "down",

@@ -6,7 +6,7 @@ import LabScenarios
 import NetworkLab
 import OperatorRendering
 
-/// The options of all commands that start a cluster.
+/// The options shared by all commands that start a cluster.
 struct LabOptions: ParsableArguments {
   @Option(help: .init("The number of nodes.", valueName: "count"))
   var nodes = 3

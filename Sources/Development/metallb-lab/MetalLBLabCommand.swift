@@ -32,7 +32,7 @@ struct MetalLBLabCommand: AsyncParsableCommand {
       EchoCommand.self,
     ])
 
-  /// Runs the subcommand that the command line selects.
+  /// Parses the command line and runs the subcommand.
   fileprivate static func run() async {
     do {
       try await parseAndRun(Array(CommandLine.arguments.dropFirst()))
@@ -59,7 +59,7 @@ extension Timeline {
 
 /// Runs `body` until it returns, or until SIGINT or SIGTERM cancels it.
 ///
-/// - Throws: After a signal, the conventional exit status for that signal, once `body` has cleaned up.
+/// - Throws: An `ExitCode` of 130 for SIGINT or 143 for SIGTERM, after `body` has finished cleaning up.
 func runUntilSignal(_ body: @escaping @Sendable () async throws -> Void) async throws {
   try await withThrowingTaskGroup(of: UnixSignal?.self) { group in
     let signals = await UnixSignalsSequence(trapping: .sigint, .sigterm)

@@ -1,7 +1,8 @@
 import ArgumentParser
 import LabScenarios
 
-/// Runs MetalLB for hours while Services churn and nodes, BGP sessions and API server access are disrupted.
+/// Runs a soak test that lasts for hours. The test churns Services and disrupts nodes, BGP sessions and API
+/// server access.
 struct SoakCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "soak",

@@ -3,7 +3,7 @@ internal import KubernetesClient
 internal import Logging
 internal import ServiceLifecycle
 
-/// The workers of a ``Reconciler``, which take keys from its queue and reconcile them.
+/// The worker pool of a ``Reconciler``. Each worker takes keys from the work queue and reconciles them.
 ///
 /// An error is logged once and the key is retried with per-key backoff. A `CancellationError` is not retried.
 struct Controller<Key: Hashable & Sendable>: ServiceLifecycle.Service {
@@ -12,7 +12,7 @@ struct Controller<Key: Hashable & Sendable>: ServiceLifecycle.Service {
   let queue: WorkQueue<Key>
   var concurrency = ReconcileConcurrency()
   let logger: Logger
-  /// Returns when reconciliation may start.
+  /// Waits until reconciliation can start.
   var waitUntilReady: @Sendable () async throws -> Void = {}
   let reconcile: @Sendable (Key) async throws -> ReconcileResult
 

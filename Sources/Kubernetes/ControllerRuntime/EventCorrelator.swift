@@ -37,8 +37,8 @@ struct EventCorrelator {
     var lastUsed: Instant
   }
 
-  /// The idle time after which a repeat creates a new Event instead of incrementing the count. The API server deletes
-  /// events after an hour.
+  /// The idle timeout for deduplicating an event. After the timeout, a repeat creates a new Event instead of
+  /// incrementing the count. The API server deletes events after an hour.
   static let entryLifetime = Duration.seconds(10 * 60)
   static let burst = 25
   static let refillInterval = Duration.seconds(5 * 60)
@@ -93,8 +93,8 @@ struct EventCorrelator {
     return event
   }
 
-  /// Returns the object's name with a unique suffix: the time in nanoseconds, as in other Kubernetes components, with a
-  /// counter in the last digits.
+  /// Returns a name for a new Event: the involved object's name plus a unique suffix. As in other Kubernetes
+  /// components, the suffix is the time in nanoseconds. A counter fills in the sub-microsecond part.
   private mutating func nextName(_ content: EventContent, wallTime: Timestamp) -> String {
     nameCounter += 1
     let number = UInt64(bitPattern: wallTime.microseconds) &* 1000 &+ nameCounter % 1000

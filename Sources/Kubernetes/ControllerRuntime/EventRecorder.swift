@@ -21,12 +21,12 @@ package enum EventType: String, Sendable, Hashable {
 package final class EventRecorder: ServiceLifecycle.Service {
   /// The maximum number of attempts per event while the server is overloaded or unreachable.
   private static let maximumAttempts = 4
-  /// How long events are still sent after a graceful shutdown begins.
+  /// The timeout for flushing queued events during a graceful shutdown.
   private static let flushTimeout = Duration.seconds(2)
   /// The maximum time that an event is deferred in favor of more urgent requests.
   private static let maximumDeferral = Duration.seconds(5)
   private static let pollInterval = Duration.milliseconds(50)
-  /// How long events are suppressed after the server responds with 403 Forbidden.
+  /// How long to suppress events after a 403 Forbidden response.
   private static let suppressionPeriod = Duration.seconds(60)
 
   private struct State {
@@ -37,7 +37,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
     var wakeUp: AsyncStream<Void>.Continuation?
     /// Returns whether events should wait because more urgent requests to the API server are pending.
     var shouldDefer: (@Sendable (_ waiting: Int) -> Bool)?
-    /// The time until which events are suppressed because the server responded with 403 Forbidden.
+    /// The end of the suppression period that follows a 403 Forbidden response.
     var suppressedUntil: ContinuousClock.Instant?
     /// The deadline for sending queued events during a graceful shutdown.
     var flushDeadline: ContinuousClock.Instant?
@@ -106,7 +106,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
 
   /// Delays each event by up to a few seconds while more urgent requests to the API server are pending.
   ///
-  /// - Parameter shouldDefer: Receives the number of queued events and returns whether they should wait.
+  /// - Parameter isBusy: Receives the number of queued events and returns whether to defer them.
   package func deferEvents(while isBusy: @escaping @Sendable (_ waiting: Int) -> Bool) {
     state.withLock { $0.shouldDefer = isBusy }
   }

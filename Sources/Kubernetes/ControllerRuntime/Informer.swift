@@ -35,12 +35,13 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   private struct State {
     var handlers: [Handler] = []
     var ownWrites: OwnWriteCallbacks?
-    /// The error that currently prevents reading the kind.
+    /// The error that currently prevents the informer from listing or watching the resource.
     var unavailableError: KubernetesError?
     var filter: InformerFilter?
-    /// The length of the shortest filter that was rejected. Filters that are at least as long are ignored.
+    /// The length of the shortest filter that the API server or a proxy rejected. Filters of this length or longer
+    /// are ignored.
     var rejectedFilterLength = Int.max
-    /// Opens when the filter changes, to restart the reflector.
+    /// A latch that opens when the filter changes. Opening it restarts the reflector.
     var filterChanged = Latch()
 
     var usableFilter: InformerFilter? {
@@ -51,13 +52,13 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   /// Creates an informer.
   ///
   /// - Parameters:
-  ///   - kind: The resource to read, if it differs from the type's resource.
+  ///   - kind: The resource to watch. Defaults to the resource of `R`.
   ///   - namespace: The namespace to watch, or `nil` for all namespaces.
   ///   - indexes: Secondary indexes for the store.
-  ///   - isOptional: Whether the kind may be unknown (404) or forbidden (403). If so, the store is treated as synced
-  ///     and empty while the informer retries with backoff. A required kind stays unsynced instead. Either case is
-  ///     logged once, at info level for an unknown optional kind and as a warning otherwise.
-  ///   - startsAfter: A latch that must open before anything is read. Until then, ``waitForSync()`` returns immediately.
+  ///   - isOptional: Whether to tolerate a kind that is not found (404) or forbidden (403). If `true`, the store is
+  ///     treated as synced and empty while the informer retries with backoff. If `false`, the store stays unsynced.
+  ///     The error is logged once: at info level if an optional kind is not found, and as a warning otherwise.
+  ///   - startsAfter: A latch that delays the initial list. Until it opens, ``waitForSync()`` returns immediately.
   ///   - transform: Removes unused fields before an object is stored.
   package init(
     client: APIClient, _ type: R.Type = R.self, kind: ResourceKind = R.resource,
@@ -104,10 +105,10 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     }
   }
 
-  /// Restricts the informer to the objects that match the filter, or removes the restriction.
+  /// Restricts the informer to the objects that match the filter. Pass `nil` to remove the filter.
   ///
-  /// A running informer relists. The store keeps its objects until the new list is complete, and handlers see the
-  /// difference as additions and deletions, so no change is lost.
+  /// If the informer is running, it relists. The store keeps its objects until the new list is complete. Handlers
+  /// then receive the difference as additions and deletions, so no change is lost.
   package func setFilter(_ filter: InformerFilter?) {
     let changed = state.withLock { state -> Latch? in
       let old = state.usableFilter
@@ -120,10 +121,10 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   /// Whether the initial list has been loaded into the store.
   package var hasSynced: Bool { syncLatch.isOpen }
 
-  /// The error (403 or 404) that prevents reading the kind, or `nil` if the kind is readable.
+  /// The 403 or 404 error that prevents the informer from listing or watching the resource, if any.
   package var unavailableError: KubernetesError? { state.withLock { $0.unavailableError } }
 
-  /// Returns once the store has been filled; throws `CancellationError`.
+  /// Waits until the store has synced. Throws `CancellationError` if the task is canceled.
   package func waitForSync() async throws {
     if startLatch?.isOpen ?? true { try await syncLatch.wait() }
   }
@@ -144,12 +145,13 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     }
   }
 
-  /// Lists and watches with the current filter, and returns the last resource version that it has seen.
+  /// Lists and watches until the current filter changes or is rejected. Returns the last resource version seen.
   private func runUntilFilterChanges(from version: String?) async throws -> String? {
     let (filter, changed, ownWrites) = state.withLock {
       ($0.usableFilter, $0.filterChanged, $0.ownWrites)
     }
-    // A list from the watch cache is cheaper than a consistent read, but it is not paginated, so it needs a filter.
+    // Listing from the watch cache is cheaper than a consistent read, but the response is not paginated. Use the
+    // watch cache only when a filter limits the size of the response.
     let reflector = Reflector(
       client: client, selection: selection.adding(filter), policy: policy,
       inheritedVersion: filter == nil ? nil : version, ownWrites: ownWrites,
@@ -196,7 +198,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
 
 /// An ``Informer`` of any kind.
 package protocol AnyInformer: ServiceLifecycle.Service {
-  /// Returns once the store has been filled; throws `CancellationError`.
+  /// Waits until the store has synced. Throws `CancellationError` if the task is canceled.
   func waitForSync() async throws
 }
 

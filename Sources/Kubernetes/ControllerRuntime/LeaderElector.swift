@@ -29,8 +29,8 @@ package enum LeaderElectionError: Error, Sendable, Hashable, CustomStringConvert
 /// lasts until a deadline on the monotonic clock. Pass ``checkLeadership()`` to `APIClient.guardingWrites` so that no
 /// write is sent after the deadline, even if the process was paused.
 package final class LeaderElector: ServiceLifecycle.Service {
-  /// The role of this process in the election, in the order in which the roles occur. A process that wins immediately
-  /// skips `standby`.
+  /// The role of this process in the election. The cases are listed in chronological order. A process that wins
+  /// immediately skips `standby`.
   package enum Role: Sendable, Hashable {
     /// No leader is known yet.
     case candidate
@@ -55,7 +55,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
     var election: LeaseElection
     /// The Lease as it was last written.
     var lastWrittenLease: Lease?
-    /// Whether the server may have recorded this process as the holder, possibly by a request whose response was lost.
+    /// Whether the Lease may list this process as its holder. A write can succeed even if its response is lost.
     var mayHoldLease = false
     /// Whether this process runs without an election, because access to Leases is forbidden.
     var isUnelected = false
@@ -69,7 +69,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
   ///   - owner: Returns the owner reference to set on a lease that has none, so that the lease is garbage collected.
   ///   - mayRunUnelected: Called if the server forbids access to Leases. Return `true` to lead without a lease for the
   ///     lifetime of the process, or `false` to throw `LeaderElectionError.forbidden`.
-  ///   - onRoleChange: Called with each new role. The call for `leader` precedes the return of ``waitForLeadership()``.
+  ///   - onRoleChange: Called with each new role. It receives `leader` before ``waitForLeadership()`` returns.
   package init(
     client: APIClient, lease: NamespacedName, identity: String,
     timing: LeaseTiming = LeaseTiming(), time: TimeSource = .system, logger: Logger,
@@ -111,7 +111,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
     return holder.isEmpty ? nil : holder
   }
 
-  /// Returns once this process has become the leader; throws `CancellationError`.
+  /// Waits until this process becomes the leader. Throws `CancellationError` if the task is canceled.
   package func waitForLeadership() async throws { try await leadershipAcquired.wait() }
 
   /// Acquires the lease and keeps renewing it until graceful shutdown or cancellation, then releases it.

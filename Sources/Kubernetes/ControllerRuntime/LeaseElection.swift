@@ -3,9 +3,9 @@ internal import KubernetesClient
 
 /// The timing parameters of a lease. They must satisfy `duration` > `renewDeadline` > `retryPeriod`.
 package struct LeaseTiming: Sendable, Hashable {
-  /// The time after which another candidate may take a lease that is not renewed.
+  /// How long other candidates wait after the last renewal before they can take over the lease.
   package var duration: Duration
-  /// The time after which a leader that cannot renew the lease gives up.
+  /// How long the leader keeps trying to renew the lease before it gives up leadership.
   package var renewDeadline: Duration
   /// The interval between attempts to acquire or renew the lease.
   package var retryPeriod: Duration
@@ -19,17 +19,17 @@ package struct LeaseTiming: Sendable, Hashable {
     self.retryPeriod = retryPeriod
   }
 
-  /// The timeout of each lease request: 4 s with the default renew deadline of 10 s. This keeps a write that is sent
-  /// just before the deadline from arriving after the lease expires.
+  /// The timeout for each lease request: 4 s with the default renew deadline of 10 s. A write sent just before the
+  /// renew deadline therefore completes or times out before the lease expires.
   var requestTimeout: Duration { renewDeadline * 2 / 5 }
 }
 
 /// The leader election logic for a `Lease`. It never blocks or reads a clock.
 ///
-/// Clocks of different machines are never compared. A candidate records on its own monotonic clock when it last saw the
-/// lease change, and takes over once the record's `leaseDurationSeconds` have passed without another change. A leader
-/// measures from the time it sent the renewal, not from the response. It therefore stops leading at least
-/// `duration - renewDeadline` before another candidate may take over.
+/// The election never compares the clocks of different machines. A candidate uses its own monotonic clock, and
+/// takes over once the lease has been unchanged for `leaseDurationSeconds`. The leader measures its deadline from
+/// when it sent the renewal, not from when the response arrived. It therefore stops leading at least
+/// `duration - renewDeadline` before another candidate can take over.
 struct LeaseElection {
   typealias Instant = ContinuousClock.Instant
 
@@ -50,7 +50,7 @@ struct LeaseElection {
   let identity: String
   let timing: LeaseTiming
   private var observation: Observation?
-  /// The time at which this process stops being the leader.
+  /// The time when this process's leadership expires unless the lease is renewed.
   private(set) var leadershipDeadline: Instant?
 
   init(lease: NamespacedName, identity: String, timing: LeaseTiming) {
@@ -102,13 +102,14 @@ struct LeaseElection {
   /// The lease duration in whole seconds. The API requires at least one second.
   private var durationSeconds: Int { max(1, Int(timing.duration.components.seconds)) }
 
-  /// Records that the server stored the lease from a request that was sent at `sentAt`.
+  /// Records a successful write of the lease. `sentAt` is the time the request was sent.
   mutating func recordWrite(_ lease: Lease, sentAt: Instant) {
     observation = lease.spec.map { Observation(spec: $0, time: sentAt) }
     leadershipDeadline = sentAt.advanced(by: timing.renewDeadline)
   }
 
-  /// Gives up leadership. Returns the record that releases the lease, or `nil` if this process is not the holder.
+  /// Gives up leadership. Returns the released Lease for the caller to write, or `nil` if this process is not the
+  /// holder.
   mutating func release(_ current: Lease, wallTime: Timestamp) -> Lease? {
     leadershipDeadline = nil
     guard current.spec?.holderIdentity == identity else { return nil }

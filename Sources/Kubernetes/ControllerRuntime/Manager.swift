@@ -21,7 +21,7 @@ package final class Manager: Service {
   private let serialLock: AsyncLock?
   private let onReconcile: @Sendable (_ name: String, _ succeeded: Bool) -> Void
   private let services = Mutex<[any Service]>([])
-  /// One latch per reconciler, which opens when the caches of its watches have synced.
+  /// One latch per reconciler. Each latch opens when that reconciler's caches have synced.
   private let syncLatches = Mutex<[Latch]>([])
 
   /// Creates a manager without services or reconcilers.
@@ -64,7 +64,7 @@ package final class Manager: Service {
   ///
   /// - Parameters:
   ///   - maximumDelay: The upper limit of the backoff after errors.
-  ///   - debounce: The time from the first request to the reconciliation. Requests within this time are coalesced.
+  ///   - debounce: The delay between the first request and the reconcile. Requests during the delay are coalesced.
   package func makeTrigger(
     maximumDelay: Duration = .seconds(120), debounce: Duration = .zero
   ) -> Trigger {
@@ -122,9 +122,9 @@ package final class Manager: Service {
   /// The sync latches of all reconcilers if the manager is serial, or an empty array otherwise.
   private var sharedSyncLatches: [Latch] { serialLock == nil ? [] : syncLatches.withLock { $0 } }
 
-  /// Runs everything that was added until graceful shutdown or cancellation. Call this only once.
+  /// Runs all services and reconcilers until graceful shutdown or cancellation. Call this only once.
   ///
-  /// - Throws: `LeaderElectionError`, or the first error of a service.
+  /// - Throws: `LeaderElectionError`, or the first error thrown by a service.
   package func run() async throws {
     var all = services.withLock { exchange(&$0, with: []) }
     if let elector { all.insert(elector, at: 0) }
@@ -146,7 +146,7 @@ package final class Manager: Service {
   }
 }
 
-/// Runs services from the moment this process becomes the leader.
+/// Starts a group of services when this process becomes the leader.
 private struct LeaderServices: Service {
   let elector: LeaderElector
   let services: [any Service]
@@ -166,7 +166,7 @@ private struct LeaderServices: Service {
 private final class AsyncLock: Sendable {
   private let lastHolderLatch = Mutex<Latch?>(nil)
 
-  /// Waits for all earlier holders. Open the returned latch to unlock.
+  /// Acquires the lock, waiting in FIFO order. Open the returned latch to unlock.
   func lock() async throws -> Latch {
     let lockLatch = Latch()
     try await lastHolderLatch.withLock { exchange(&$0, with: lockLatch) }?.wait()

@@ -1,16 +1,17 @@
 package import KubernetesAPI
 
-/// The results of writes that an informer has not delivered yet. They let a reconcile that immediately follows a write
-/// compare against the written object instead of a stale one.
+/// Tracks writes that an informer has not delivered yet. A reconcile that runs right after a write can then use the
+/// written object instead of the stale cached copy.
 ///
-/// Register each write before sending it, because the informer may deliver the result, or even a later deletion, before
-/// the response arrives. Call ``observe(_:_:)`` from the informer's handler.
+/// Register each write before sending it, because the informer may deliver the result, or even a later deletion,
+/// before the response arrives. Call ``observe(_:_:)`` from the informer's handler.
 ///
-/// Read the informer's store while holding the lock that protects this value. Otherwise, the informer could deliver a
-/// write after the store is read but before this value is read, and neither would contain the write.
+/// Read the informer's store while holding the lock that protects this value. Otherwise, the informer could
+/// deliver a write after the store is read but before this value is read, and both reads would miss the write.
 package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResource>: Sendable {
   private enum State: Sendable {
-    /// The request is in flight. `seen` is the newest version that the informer has delivered since it began, or 0.
+    /// The request is in flight. `seen` is the newest resource version that the informer has delivered during the
+    /// request, or 0 if there is none.
     case writing(seen: UInt64)
     case written(Object)
     case deleted(uid: String?)
@@ -40,7 +41,7 @@ package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResourc
     states[key] = .deleted(uid: object.metadata.uid)
   }
 
-  /// Records the creation of an object with a server-generated name, which could not be registered in advance.
+  /// Records the creation of an object with a server-generated name. Such a write cannot be registered in advance.
   ///
   /// - Parameter cached: The informer's object with that name, if any.
   package mutating func add(_ key: Key, created object: Object, cached: Object?) {
@@ -59,8 +60,8 @@ package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResourc
 
   /// Records a change from the informer. `object` is `nil` for a deletion.
   ///
-  /// - Returns: Whether the change needs handling. This is `false` for the echo of our own write, and for a change that
-  ///   arrives while a request is in flight, which is reported when the request completes.
+  /// - Returns: Whether the caller must handle the change. The result is `false` if the change is this process's own
+  ///   write. It is also `false` while a write is in flight, because the change is reported when that write completes.
   @discardableResult
   package mutating func observe(_ key: Key, _ object: Object?) -> Bool {
     let version = object?.metadata.numericResourceVersion ?? .max
@@ -95,7 +96,7 @@ package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResourc
     return object
   }
 
-  /// The results of successful writes that the informer has not delivered yet, in no particular order.
+  /// The written objects that the informer has not delivered yet, in no particular order.
   package var writtenObjects: [Object] {
     states.values.compactMap { state in
       guard case .written(let object) = state else { return nil }

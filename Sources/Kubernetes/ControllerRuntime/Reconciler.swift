@@ -12,7 +12,7 @@ package protocol Reconciler: Sendable {
   /// The queue of keys to reconcile. Create it with ``Manager/makeQueue(maximumDelay:)``.
   var queue: WorkQueue<Key> { get }
 
-  /// The sources of keys. The manager subscribes to them once, and waits for their caches to sync.
+  /// The event sources that enqueue keys. The manager subscribes to them once, and waits for their caches to sync.
   ///
   /// Sources retain their handlers, so capture the reconciler weakly if it does not live as long as the process.
   var watches: [Watch<Key>] { get }
@@ -20,10 +20,10 @@ package protocol Reconciler: Sendable {
   /// How many keys are reconciled concurrently, and on which executor.
   var concurrency: ReconcileConcurrency { get }
 
-  /// Returns when reconciliation may start. Called once, after the caches of ``watches`` have synced.
+  /// Waits until reconciliation can start. Called once, after the caches of ``watches`` have synced.
   func waitUntilReady() async throws
 
-  /// Moves the state that the key identifies toward the desired state.
+  /// Moves the actual state for `key` toward the desired state.
   func reconcile(_ key: Key) async throws -> ReconcileResult
 }
 
@@ -42,7 +42,7 @@ package protocol SingletonReconciler: Sendable {
   /// sync.
   var watches: [Watch<Void>] { get }
 
-  /// Returns when reconciliation may start. Called once, after the caches of ``watches`` have synced.
+  /// Waits until reconciliation can start. Called once, after the caches of ``watches`` have synced.
   func waitUntilReady() async throws
 
   /// Moves the target toward the desired state.
@@ -57,7 +57,7 @@ extension SingletonReconciler {
 /// The next step after a successful reconcile.
 package enum ReconcileResult: Sendable, Hashable {
   case done
-  /// Reconcile the key again after this time, even without a change.
+  /// Reconcile the key again after the given delay, even if nothing changes.
   case requeue(after: Duration)
 }
 

@@ -40,9 +40,9 @@ actor Reflector<R: KubernetesResource> {
   /// A notification to the informer.
   enum Notification: Sendable {
     case changed(Change<R>)
-    /// The store holds a complete list, and the server permits reading the kind.
+    /// The store holds a complete list, and the server allows access to the resource.
     case available
-    /// The server does not serve the kind or forbids reading it.
+    /// The server does not serve the resource or denies access to it.
     case unavailable(KubernetesError)
   }
 
@@ -50,7 +50,7 @@ actor Reflector<R: KubernetesResource> {
   private static var batchInterval: Duration { .milliseconds(100) }
   /// The maximum label selector length, in bytes, that every proxy is assumed to accept.
   private static var safeSelectorLength: Int { 256 }
-  /// The number of consecutive connection resets after which a long filter is considered rejected.
+  /// The number of consecutive connection resets needed to treat a long filter as rejected.
   private static var maximumConnectionResets: Int { 3 }
 
   private let client: APIClient
@@ -63,14 +63,15 @@ actor Reflector<R: KubernetesResource> {
   private let notify: @Sendable (Notification) -> Void
   private let policy: ListPolicy
   private var stateMachine: WatchStateMachine<R>
-  /// The resource version at which a previous reflector left the store. Only the first list request uses it.
+  /// The last resource version seen by the previous reflector. Only the first list request uses it.
   private var inheritedVersion: String?
-  /// Whether the last list succeeded, so that the next one is a relist.
+  /// Whether the last list request succeeded. If so, the next list is a relist.
   private var hasListed = false
   /// Whether the next list is compressed. A truncated or oversized response is indistinguishable from a lost connection,
   /// so compression is toggled after either error.
   private var acceptsGzip: Bool
-  /// The number of connection resets since the last watch was opened. Only resets while the server is reachable count.
+  /// The number of connection resets since the last watch was opened. A reset counts only if the server is
+  /// otherwise reachable.
   private var connectionResetCount = 0
   private var generator = SystemRandomNumberGenerator()
   private let representation = Representation(of: R.self)
@@ -130,7 +131,8 @@ actor Reflector<R: KubernetesResource> {
     stateMachine.step(event, now: time.now, using: &generator)
   }
 
-  /// Performs the immediate actions and returns the next operation, or `nil` if the current watch continues.
+  /// Performs the synchronous actions, such as store updates. Returns the list, watch or wait action to run next, or
+  /// `nil` if the current watch continues.
   @discardableResult
   private func perform(_ actions: [Action]) -> Action? {
     var operation: Action?
@@ -231,9 +233,9 @@ actor Reflector<R: KubernetesResource> {
       perform(step(.watchOpened))
       // A watch that was temporarily forbidden resumes without a new list.
       if !stateMachine.isStreamingList { notify(.available) }
-      // Decode on the global executor so that long lists of different kinds are decoded in parallel. If this process
-      // writes the objects, decode them on the event loop that later replaces them, because malloc reuses freed memory
-      // only within a thread's arena.
+      // Decode on the global executor so that large lists of different kinds are decoded in parallel. If this process
+      // also writes the objects, decode them on the event loop instead. Their updated versions are allocated on that
+      // thread, and malloc reuses freed memory only within the same thread's arena.
       let executor: any TaskExecutor =
         ownWrites == nil ? globalConcurrentExecutor : EventLoopTaskExecutor.shared
       let (operation, rest) = try await withTaskExecutorPreference(executor) {

@@ -2,11 +2,12 @@ package import Logging
 package import ServiceLifecycle
 
 extension ServiceGroup {
-  /// Creates a group that identifies its services by type name in log messages. By default, ServiceLifecycle describes
-  /// each service with all its properties, which accounts for a third of the time from process start to the first
-  /// request.
+  /// Creates a group that identifies its services by type name in log messages. By default, ServiceLifecycle builds
+  /// a description of each service from all its properties. That work would take a third of the time between
+  /// process start and the first request.
   ///
-  /// - Parameter gracePeriod: How long a graceful shutdown may take before the services are canceled, or `nil` for no limit.
+  /// - Parameter gracePeriod: How long to wait for a graceful shutdown before canceling the services, or `nil` to
+  ///   wait indefinitely.
   package init(running services: [any Service], gracePeriod: Duration? = nil, logger: Logger) {
     var configuration = ServiceGroupConfiguration(
       services: services.map { .init(service: $0, serviceName: "\(type(of: $0))") },

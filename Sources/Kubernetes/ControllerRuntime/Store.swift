@@ -12,8 +12,8 @@ package struct StoreIndex<R: KubernetesResource>: Sendable {
   }
 }
 
-/// The objects of one kind, as last delivered by the API server. Reads are synchronous and see a consistent state; only
-/// the informer writes.
+/// An informer's cache of the objects of one kind. Reads are synchronous and see a consistent state. Only the
+/// informer writes to the store.
 package final class Store<R: KubernetesResource>: Sendable {
   private let contents: Mutex<StoreContents<R>>
 
@@ -31,7 +31,7 @@ package final class Store<R: KubernetesResource>: Sendable {
   package var keys: [NamespacedName] { Array(snapshot.keys) }
   package var count: Int { contents.withLock { $0.objects.count } }
 
-  /// Returns the objects for which the named index produced `key`. An undeclared index matches nothing.
+  /// Returns the objects stored under `key` in the named index. Returns an empty array if the index does not exist.
   package func values(index: String, key: String) -> [R] {
     contents.withLock { contents in
       (contents.keys(index: index, key: key)).compactMap { contents.objects[$0] }
@@ -41,7 +41,8 @@ package final class Store<R: KubernetesResource>: Sendable {
   func upsert(_ object: R) -> Change<R>? { contents.withLock { $0.upsert(object) } }
   func remove(_ key: NamespacedName) -> Change<R>? { contents.withLock { $0.remove(key) } }
 
-  /// Replaces the whole contents and returns the changes. Unreadable objects stay at their last readable version.
+  /// Replaces the store's contents and returns the changes. If an object could not be decoded, the store keeps its
+  /// previous version.
   func replace(_ snapshot: WatchSnapshot<R>) -> [Change<R>] {
     contents.withLock { $0.replace(snapshot.objects, keeping: snapshot.unreadableKeys) }
   }

@@ -16,8 +16,8 @@ package final class Trigger: Sendable {
     self.debounce = debounce
   }
 
-  /// Schedules a reconciliation after `delay`, or after the trigger's debounce interval if `delay` is zero. If one is
-  /// already scheduled for an earlier time, that time is kept.
+  /// Schedules a reconciliation after `delay`. If `delay` is zero, the debounce interval is used instead. This never
+  /// postpones a reconciliation that is already scheduled.
   package func schedule(after delay: Duration = .zero) {
     guard delay <= .zero, debounce > .zero else { return queue.add(Key(), after: delay) }
     if !isPending.exchange(true, ordering: .acquiringAndReleasing) {

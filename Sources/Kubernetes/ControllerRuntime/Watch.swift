@@ -1,7 +1,7 @@
 package import KubernetesAPI
 internal import Synchronization
 
-/// A source of events, together with the mapping from its events to the keys of a reconciler.
+/// Connects an event source to a reconciler by mapping each event to the keys to reconcile.
 package struct Watch<Key>: Sendable {
   package typealias Enqueue = @Sendable (Key) -> Void
 
@@ -34,7 +34,7 @@ package struct Watch<Key>: Sendable {
   /// Watches an informer.
   ///
   /// - Parameters:
-  ///   - waitsForSync: Whether the reconciler must not start before the informer's cache has synced.
+  ///   - waitsForSync: Whether the reconciler waits for the informer's cache to sync before starting.
   ///   - key: Returns the key that a change affects, or `nil` to ignore the change.
   package init<R: KubernetesResource>(
     _ informer: Informer<R>, waitsForSync: Bool = true,
@@ -47,10 +47,10 @@ package struct Watch<Key>: Sendable {
       })
   }
 
-  /// Watches an informer with a handler that updates the reconciler's state and queues keys itself, for example with a
-  /// priority or a delay.
+  /// Watches an informer with a custom handler. The handler updates the reconciler's state and adds keys to the
+  /// queue directly, for example with a priority or a delay.
   ///
-  /// - Parameter waitsForSync: Whether the reconciler must not start before the informer's cache has synced.
+  /// - Parameter waitsForSync: Whether the reconciler waits for the informer's cache to sync before starting.
   package static func handling<R: KubernetesResource>(
     _ informer: Informer<R>, waitsForSync: Bool = true, with handler: @escaping Informer<R>.Handler
   ) -> Watch {
@@ -60,14 +60,15 @@ package struct Watch<Key>: Sendable {
     }
   }
 
-  /// Watches an event source with a handler that updates the reconciler's state and queues keys itself.
+  /// Watches an event source with a custom handler. The handler updates the reconciler's state and adds keys to the
+  /// queue directly.
   package static func handling<Event>(
     _ source: EventSource<Event>, with handler: @escaping @Sendable (Event) -> Void
   ) -> Watch {
     Watch { _ in source.subscribe(handler) }
   }
 
-  /// Returns a watch that queues the transformed keys, and ignores those for which `transform` returns `nil`.
+  /// Returns a watch that transforms each key before queuing it. A key is dropped if `transform` returns `nil`.
   package func compactMap<New>(_ transform: @escaping @Sendable (Key) -> New?) -> Watch<New> {
     Watch<New>(waitForSync: waitForSync) { enqueue in
       self.subscribe { if let key = transform($0) { enqueue(key) } }
@@ -76,9 +77,9 @@ package struct Watch<Key>: Sendable {
 }
 
 extension Watch where Key == Void {
-  /// Watches an informer for the changes that satisfy a predicate.
+  /// Watches an informer for changes that satisfy a predicate.
   ///
-  /// - Parameter waitsForSync: Whether the reconciler must not start before the informer's cache has synced.
+  /// - Parameter waitsForSync: Whether the reconciler waits for the informer's cache to sync before starting.
   package static func changes<R: KubernetesResource>(
     of informer: Informer<R>, waitsForSync: Bool = true,
     where isRelevant: @escaping @Sendable (Change<R>) -> Bool = { _ in true }
@@ -103,6 +104,6 @@ package final class EventSource<Event>: Sendable {
     handlers.withLock { $0.append(handler) }
   }
 
-  /// A watch whose keys are the events.
+  /// A watch that queues each event as a key.
   package var watch: Watch<Event> { Watch { self.subscribe($0) } }
 }

@@ -81,8 +81,8 @@ struct WatchStateMachine<R: KubernetesResource> {
     var hasReceivedEvent = false
   }
 
-  /// A watch that closes sooner than this without an event is treated as failed. This avoids a busy loop when the
-  /// server accepts watches and immediately closes them.
+  /// The minimum lifetime of a healthy watch. A watch that closes sooner without delivering an event counts as a
+  /// failure. This avoids a busy loop when the server accepts watches and immediately closes them.
   static var minimumWatchDuration: Duration { .seconds(1) }
   /// How long a watch may stay open past its requested timeout before the client closes it.
   static var timeoutMargin: Duration { .seconds(15) }
@@ -117,7 +117,7 @@ struct WatchStateMachine<R: KubernetesResource> {
     self.backoff = backoff
   }
 
-  /// The resource version of the copy, or `nil` while a list is needed.
+  /// The resource version of the cached collection, or `nil` if the collection must be listed first.
   var resourceVersion: String? {
     switch state {
     case .watching(let watching): watching.version
@@ -338,8 +338,8 @@ struct WatchStateMachine<R: KubernetesResource> {
 }
 
 extension KubernetesError {
-  /// Whether the server has not reached the requested version, for example after a restore from backup. Without a
-  /// relist, the store would hold stale objects until the server catches up.
+  /// Whether the requested resource version is ahead of the server's, for example after a restore from backup.
+  /// Without a relist, the store would hold stale objects until the server catches up.
   var isVersionTooLarge: Bool {
     status?.details?.causes?.contains { $0.reason == "ResourceVersionTooLarge" } ?? false
   }

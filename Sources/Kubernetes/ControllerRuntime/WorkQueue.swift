@@ -60,7 +60,7 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
   /// Resets the backoff of a key after a success.
   func forget(_ key: Key) { state.withLock { $0.core.forget(key) } }
 
-  /// The number of failures of the key since it was last forgotten.
+  /// Returns how many times the key has failed since the last call to `forget(_:)`.
   func failureCount(_ key: Key) -> Int {
     state.withLock { $0.core.failureCount(key) }
   }

@@ -23,7 +23,7 @@ private struct DelayedEntry: Comparable {
 struct WorkQueueCore<Key: Hashable & Sendable> {
   typealias Instant = ContinuousClock.Instant
 
-  /// The keys of one priority, in the order in which they became ready.
+  /// A FIFO queue of ready keys that have the same priority.
   private struct PriorityBucket {
     var priority: Int
     var keys: Deque<(order: UInt64, key: Key)> = []
@@ -110,7 +110,7 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
     if !failureCounts.isEmpty { failureCounts[key] = nil }
   }
 
-  /// Queues every delayed key that is due, and returns the time of the next one.
+  /// Queues every delayed key that is due. Returns the next due time, or `nil` if no delayed keys remain.
   mutating func advance(to now: Instant) -> Instant? {
     while let first = delayHeap.min {
       guard let (key, priority) = delayedKeys[first.sequenceNumber] else {

@@ -6,7 +6,7 @@ package import NIOSSL
 import NIOPosix
 import Synchronization
 
-/// The source from which a server loads its certificate and private key.
+/// The source of a server's certificate and private key.
 package enum CertificateSource: Sendable {
   /// An in-memory certificate and key.
   case fixed(ServingCertificate)
@@ -52,7 +52,7 @@ extension CertificateSource {
 
 /// A failure to load a usable certificate and key.
 package struct CertificateError: Error, CustomStringConvertible {
-  /// The directory, or the path of the certificate file.
+  /// The path of the certificate directory or file.
   package var location: String
   package var cause: any Error
 

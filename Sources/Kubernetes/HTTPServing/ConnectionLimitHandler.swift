@@ -3,11 +3,12 @@ import Glibc
 package import Logging
 package import NIOCore
 
-/// Enforces ``ConnectionLimits`` on a listening socket, so that a host that opens many connections cannot exhaust the
-/// process's file descriptors. The speaker needs descriptors for its packet sockets. Swift's thread pool also needs
-/// them to read thread state, and aborts the process if none are left.
+/// Enforces ``ConnectionLimits`` on a listening socket, so that clients cannot exhaust the process's file
+/// descriptors. The speaker needs descriptors for its packet sockets. Swift's thread pool also needs them to read
+/// thread state, and aborts the process if none are left.
 ///
-/// It also catches per-connection errors, which the server would otherwise treat as a failure of the listening socket.
+/// Per-connection errors are caught as well. Otherwise, the server would treat them as a failure of the listening
+/// socket.
 package final class ConnectionLimitHandler: ChannelDuplexHandler {
   package typealias InboundIn = any Channel
   package typealias InboundOut = any Channel
@@ -17,7 +18,7 @@ package final class ConnectionLimitHandler: ChannelDuplexHandler {
   private var connectionTable: ConnectionTable
   /// All connections, including those that are being closed.
   private var channels: [UInt64: any Channel] = [:]
-  /// The number of open connections at which accepting pauses until a connection closes.
+  /// The maximum number of open connections. At this limit, the server stops accepting until a connection closes.
   private let maximumOpenChannels: Int
   private let logger: Logger
   private var hasLoggedEviction = false
@@ -36,7 +37,8 @@ package final class ConnectionLimitHandler: ChannelDuplexHandler {
     return Int(clamping: limit.rlim_cur)
   }
 
-  /// Installs this handler as the first handler of a listening socket, and an error handler after the accept handler.
+  /// Installs this handler at the head of a listening socket's pipeline. Also adds an error handler after SwiftNIO's
+  /// accept handler.
   package static func install(
     on channel: any Channel, _ limits: ConnectionLimits, logger: Logger
   ) async {

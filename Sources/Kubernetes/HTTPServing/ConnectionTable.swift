@@ -1,8 +1,8 @@
 /// The open connections of a server, grouped by client.
 ///
-/// A new connection is never rejected, because it may carry a kubelet probe or a webhook call. If the client exceeds
-/// its limit, its oldest connection is closed. If the total limit is exceeded, the oldest connection of the client with
-/// the most connections is closed.
+/// A new connection is never rejected, because it may carry a kubelet probe or a webhook call. Instead, a client
+/// that exceeds the per-client limit loses its oldest connection. If the total limit is exceeded, the client with
+/// the most connections loses its oldest one.
 struct ConnectionTable: Sendable {
   /// The network address of a client.
   typealias Client = String
@@ -15,7 +15,8 @@ struct ConnectionTable: Sendable {
 
   init(_ limits: ConnectionLimits) { self.limits = limits }
 
-  /// Adds a connection. Returns its ID and, if a connection was evicted, the ID of the connection to close.
+  /// Adds a connection and returns its ID. If another connection was evicted to make room, the caller must close
+  /// the connection identified by `evictedID`.
   mutating func add(from client: Client) -> (id: UInt64, evictedID: UInt64?) {
     lastConnectionID += 1
     connectionIDsByClient[client, default: []].append(lastConnectionID)
@@ -46,7 +47,7 @@ struct ConnectionTable: Sendable {
   }
 }
 
-/// The limits on the number and the idle time of a server's connections.
+/// A server's connection limits and idle timeout.
 package struct ConnectionLimits: Sendable, Hashable {
   package var total: Int
   /// The maximum number of connections from one IP address.

@@ -1,7 +1,7 @@
 import NIOCore
 
-/// Closes a connection that makes no progress within the idle timeout, including one whose client does not read the
-/// response.
+/// Closes a connection that makes no progress within the idle timeout. This also covers clients that stop reading
+/// the response.
 final class IdleTimeoutHandler: ChannelInboundHandler, RemovableChannelHandler {
   typealias InboundIn = Any
   typealias InboundOut = Any

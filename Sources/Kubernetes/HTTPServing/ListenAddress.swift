@@ -24,7 +24,7 @@ package struct ListenAddress: Sendable, Hashable {
     return ListenAddress(host: hasIPv6 ? "::" : "0.0.0.0", port: port)
   }
 
-  /// Calls `run`, which runs a server on this address, and converts `bind` failures to ``ListenError``.
+  /// Calls `run` to start a server on this address, and converts `bind` failures to ``ListenError``.
   /// - Throws: ``ListenError`` if the socket cannot be opened, or any other error that `run` throws.
   func mappingBindErrors(_ run: () async throws -> Void) async throws {
     do {

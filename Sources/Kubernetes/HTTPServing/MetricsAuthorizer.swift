@@ -4,11 +4,11 @@ package import KubernetesClient
 import Synchronization
 package import Timekeeping
 
-/// Authorizes metrics requests. The client needs a bearer token that the API server accepts, for a user with RBAC
-/// permission to `get` the path `/metrics`.
+/// Authorizes metrics requests. The client must present a bearer token that the API server accepts. The token's
+/// user must have RBAC permission to `get` the path `/metrics`.
 ///
-/// Decisions are cached so that a scrape does not cost two API requests: approvals for a minute and denials for ten
-/// seconds. Only digests of tokens are stored.
+/// Decisions are cached to avoid two API requests per scrape. Approvals are cached for a minute and denials for
+/// ten seconds. The cache stores token digests, never the tokens.
 package final class MetricsAuthorizer: Sendable {
   package enum Decision: Sendable {
     case allowed
@@ -31,7 +31,7 @@ package final class MetricsAuthorizer: Sendable {
   private let time: TimeSource
   private let cache = Mutex<[SHA256Digest: CacheEntry]>([:])
 
-  /// - Parameter reviewToken: Returns the decision for a token.
+  /// - Parameter reviewToken: Authenticates and authorizes a bearer token.
   package init(
     time: TimeSource = .system,
     reviewToken: @escaping @Sendable (_ token: String) async throws -> Decision

@@ -15,7 +15,7 @@ package struct MetricsEndpoint: Service {
   /// Whether metrics are served over plain HTTP or HTTPS.
   package enum Security: Sendable {
     case plain
-    /// HTTPS. The certificate is read again for each connection, so a renewed one needs no restart.
+    /// HTTPS. The certificate is reloaded for each connection, so certificate rotation does not require a restart.
     case tls(CertificateSource, ServerTLSOptions)
   }
 
@@ -27,7 +27,8 @@ package struct MetricsEndpoint: Service {
   private let logger: Logger
   private let onListening: @Sendable (Int) async -> Void
   var limits = ConnectionLimits.monitoring
-  /// An optional unauthenticated liveness path. `check` returns the reason why the process is unhealthy, or `nil`.
+  /// An optional liveness endpoint that requires no authentication. `check` returns the failure reason, or `nil` if
+  /// the process is healthy.
   package var liveness: (path: String, check: @Sendable () async throws -> String?)?
 
   /// Creates an endpoint that serves the text returned by `renderMetrics`.

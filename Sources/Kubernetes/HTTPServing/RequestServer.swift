@@ -76,8 +76,8 @@ package struct RequestServer: ServiceLifecycle.Service {
   }
 }
 
-/// A failure to deliver a response. The cause is wrapped because HummingbirdCore would react to a bare parser error by
-/// sending a second response.
+/// A failure to send a response. This type wraps the underlying error, because HummingbirdCore sends a second
+/// response if it catches an unwrapped parser error.
 private struct ResponseWriteError: Error {
   var cause: any Error
 }

@@ -13,9 +13,9 @@ package struct ServerTLSOptions: Sendable, Hashable {
 
   /// Parses the flag values. An empty string selects the default.
   ///
-  /// A cluster's TLS profile applies to many kinds of servers, so this server ignores valid values that it does not
-  /// support: versions before 1.2, suites without forward secrecy, and some curves. The server never offers a value
-  /// that the profile does not allow.
+  /// A cluster's TLS profile applies to many kinds of servers, so it can include valid values that this server does
+  /// not support: versions before 1.2, suites without forward secrecy, and some curves. These values are ignored.
+  /// The server offers only values that the profile allows.
   ///
   /// - Parameters:
   ///   - minimumVersion: `VersionTLS10` to `VersionTLS13`. Versions below 1.2 are treated as 1.2.
@@ -31,8 +31,8 @@ package struct ServerTLSOptions: Sendable, Hashable {
     if let first = problems.first { throw first }
   }
 
-  /// Parses the values leniently, for settings that several servers share, such as environment variables. Invalid
-  /// values are ignored, and the defaults apply instead: TLS 1.3 and the library's cipher suites and curves.
+  /// Parses the values leniently. Use this for settings shared by several servers, such as environment variables.
+  /// Invalid values fall back to the defaults: TLS 1.3 and the library's cipher suites and curves.
   ///
   /// - Parameter problems: Receives an error for each invalid value.
   package init(

@@ -156,7 +156,8 @@ package struct SubjectAccessReview: KubernetesResource {
     package var allowed: Bool
   }
 
-  /// Creates a review of whether `user` may use `verb` (such as `get`) on `path` (such as `/metrics`).
+  /// Creates a review that checks whether `user` can perform `verb` on a non-resource path, such as `get` on
+  /// `/metrics`.
   package init(user: TokenReview.UserInfo, path: String, verb: String) {
     metadata = ObjectMeta()
     spec = Spec(

@@ -20,9 +20,9 @@ package struct AdmissionRequest: Sendable, Hashable {
   package var name: String
   /// The object's namespace, or empty for a cluster-scoped object.
   package var namespace: String
-  /// The new object, or `nil` for a deletion.
+  /// The new object, or `nil` for a DELETE request.
   package var object: JSONValue?
-  /// The existing object, or `nil` for a creation.
+  /// The existing object, or `nil` for a CREATE request.
   package var oldObject: JSONValue?
 
   package init(
@@ -90,7 +90,7 @@ package struct AdmissionResponse: Sendable, Hashable {
   /// Warnings for the user, which are shown even if the request is denied. The API server truncates long warnings.
   package var warnings: [String] = []
 
-  /// The length, in characters, beyond which an API server may truncate a warning.
+  /// The maximum length of a warning, in characters. The API server may truncate longer warnings.
   static let maximumWarningLength = 256
 
   package static func allowed(warnings: [String] = []) -> AdmissionResponse {

@@ -140,7 +140,7 @@ package struct ObjectReference: Codable, Sendable, Hashable {
   package var resourceVersion: String?
   package var fieldPath: String?
 
-  /// The namespace and name of the referenced object. A missing part is empty.
+  /// The namespace and name of the referenced object. Missing fields become empty strings.
   package var namespacedName: NamespacedName {
     NamespacedName(namespace: namespace ?? "", name: name ?? "")
   }

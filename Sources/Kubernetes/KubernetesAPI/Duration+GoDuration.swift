@@ -27,8 +27,8 @@ extension Duration {
     self = .nanoseconds(negative ? -nanoseconds : nanoseconds)
   }
 
-  /// The duration as Go formats it: hours, minutes and seconds, or a single smaller unit below one second. Zero is
-  /// `0s`.
+  /// The duration in Go's format, such as `1h2m3s`. Durations under one second use a single smaller unit, such as
+  /// `150ms`. Zero is `0s`.
   package var goDurationString: String {
     let (seconds, attoseconds) = components
     let sign = seconds < 0 || attoseconds < 0 ? "-" : ""

@@ -22,8 +22,8 @@ extension String {
     return last[to.count]
   }
 
-  /// Returns the names that this string is most likely a misspelling of. These are the names with the smallest edit
-  /// distance, up to a distance of two. Case and punctuation are ignored.
+  /// Returns spelling suggestions for this string: the names with the smallest edit distance, up to a distance of
+  /// two. Case and punctuation are ignored.
   package func closestMatches(among names: some Sequence<String>) -> [String] {
     let normalized = normalizedForComparison
     let distances = Set(names).map {

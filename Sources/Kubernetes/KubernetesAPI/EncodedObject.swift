@@ -1,14 +1,14 @@
 /// An undecoded object or list from the API server.
 ///
-/// The server responds in Protobuf only if the request accepts it, and may still respond in JSON. Methods throw
-/// `DecodingError`, `JSONParsingError`, `ProtobufError` or ``ParsingError``.
+/// The server sends Protobuf only if the request accepts it. Even then, the server may send JSON instead. Methods
+/// throw `DecodingError`, `JSONParsingError`, `ProtobufError` or ``ParsingError``.
 package enum EncodedObject: Sendable {
   case json(JSONText)
   case protobuf(ProtobufMessage)
 
   package enum ParsingError: Error, Hashable, CustomStringConvertible {
     case unexpectedProtobuf
-    /// The named required field is missing.
+    /// A required field is missing. The associated value is the field name.
     case missing(String)
     case unknownEventType(String)
 
@@ -57,7 +57,7 @@ package enum EncodedObject: Sendable {
     throw ParsingError.missing("type or object")
   }
 
-  /// Returns the complete JSON value. Use this only for the response to a request that accepts nothing but JSON.
+  /// Returns the complete JSON value. Do not call this if the request also accepted Protobuf.
   package func value() throws -> JSONValue {
     guard case .json(let text) = self else { throw ParsingError.unexpectedProtobuf }
     return text.value
@@ -79,7 +79,8 @@ package enum EncodedObject: Sendable {
     }
   }
 
-  /// The key and resource version, which are available even if the object cannot be decoded. Missing parts are empty.
+  /// The object's key and resource version. They are available even if the object cannot be decoded. Missing fields
+  /// become empty strings.
   package var identity: (key: NamespacedName, version: String) {
     var namespace, name, version: String?
     switch self {

@@ -18,8 +18,8 @@ extension JSONValue: Encodable {
 
 /// Writes typed values directly as JSON text.
 ///
-/// A nested container is closed as soon as its parent is written to again, so containers must be filled in order, as
-/// synthesized conformances do.
+/// Writing to a parent container closes its nested containers, so finish each container before starting the next.
+/// Synthesized `Encodable` conformances already do this.
 final class JSONByteEncoder: Encoder {
   fileprivate var bytes: [UInt8] = []
   /// The brackets that close the open containers, outermost first.
@@ -69,7 +69,8 @@ final class JSONByteEncoder: Encoder {
     while closingBrackets.count > depth { bytes.append(closingBrackets.removeLast()) }
   }
 
-  /// Starts an array element or, if `name` is given, an object member, in the container at `depth`.
+  /// Starts a new element in the container at `depth`. Pass `name` for an object member, or `nil` for an array
+  /// element.
   fileprivate func beginElement(_ name: String? = nil, depth: Int) -> JSONByteEncoder {
     closeContainers(below: depth)
     let last = bytes.last

@@ -236,8 +236,8 @@ struct JSONParser: ~Escapable {
   /// Skips printable ASCII up to a quote or a backslash.
   private mutating func skipPlainCharacters() {
     var end = offset
-    // Scan eight bytes at a time. `special` has the top bit set in the first byte that is a quote, a backslash, a
-    // control character or non-ASCII. A borrow from a subtraction affects only later bytes.
+    // Scan eight bytes at a time. The lowest set bit of `special` marks the first byte that is a quote, a backslash,
+    // a control character or non-ASCII. Borrows from the subtractions can cause false matches, but only in later bytes.
     let ones: UInt64 = 0x0101_0101_0101_0101
     while end + 8 <= bytes.count {
       let word = bytes.bytes.unsafeLoadUnaligned(fromByteOffset: end, as: UInt64.self).littleEndian

@@ -37,7 +37,7 @@ private struct JSONCodingKey: CodingKey {
 
 private struct JSONTextDecoder: Decoder {
   let text: JSONText
-  /// The token index of the top-level value, to which coding paths are relative.
+  /// The token index of the top-level value. Coding paths are relative to that value.
   let rootIndex: Int32
 
   var userInfo: [CodingUserInfoKey: Any] { [:] }
@@ -137,8 +137,8 @@ extension JSONTextDecoder: SingleValueDecodingContainer {
     return try Value(from: self)
   }
 
-  /// Casts a collection to `Value`. It is never inlined, because the caller would then look up the type metadata of
-  /// `Value?` for every decoded value.
+  /// Casts a collection to `Value`. Inlining is disabled because it would make the caller look up the type metadata
+  /// of `Value?` for every decoded value.
   @inline(never)
   private func cast<Value: Decodable>(_ strings: some Any) throws -> Value {
     try strings as? Value ?? Value(from: self)
@@ -155,8 +155,8 @@ extension JSONTextDecoder: SingleValueDecodingContainer {
 
 /// Looks up the members of a JSON object by name.
 private struct JSONMembers {
-  /// The maximum number of members for which keys are looked up by linear search. Larger objects get a hash table,
-  /// because decoding a dictionary would otherwise take quadratic time.
+  /// The maximum object size, in members, for linear key search. Larger objects use a hash table, because decoding a
+  /// dictionary would otherwise take quadratic time.
   private static let linearSearchLimit = 64
 
   let object: JSONTextDecoder

@@ -1,8 +1,8 @@
-/// A value in a JSON text that has been validated but not yet decoded.
+/// A JSON value that has been validated but not yet decoded.
 ///
-/// Most of what an API server sends, such as `managedFields`, is never used, so the text is initially only indexed.
-/// Member lookups do not allocate, and ``decode(_:)`` builds a typed value directly from the bytes. Each `JSONText`
-/// value keeps the whole input in memory.
+/// Parsing only builds an index, because much of an API response, such as `managedFields`, is never used. Member
+/// lookups do not allocate, and ``decode(_:)`` builds a typed value directly from the bytes. Each `JSONText` value
+/// keeps the whole input in memory.
 package struct JSONText: Sendable {
   /// A value or a member name. Tokens are stored in source order, so a container's token is followed by its contents.
   struct Token {

@@ -33,7 +33,7 @@ package struct JSONObject: Sendable {
   package var count: Int { members.count }
   package var keys: [String] { members.keys.elements }
 
-  /// Reads, replaces or, with `nil`, removes one member.
+  /// Accesses the member with the given key. Assigning `nil` removes the member.
   package subscript(key: String) -> JSONValue? {
     get { members[key] }
     set { members[key] = newValue }
@@ -45,7 +45,7 @@ package struct JSONObject: Sendable {
     members.removeValue(forKey: key)
   }
 
-  /// Sorts the members by key, which is the order in which Go encodes maps.
+  /// Sorts the members by key, as Go does when it encodes a map.
   package mutating func sort() { members.sort { $0.key < $1.key } }
 }
 

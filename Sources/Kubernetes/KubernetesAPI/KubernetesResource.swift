@@ -60,7 +60,7 @@ extension KubernetesResource {
   /// Returns the object as JSON for an API request, starting with `apiVersion` and `kind`.
   package func jsonValue() throws -> JSONValue { try JSONText(parsing: jsonBytes()).value }
 
-  /// Returns ``jsonValue()`` in serialized form.
+  /// Returns the object as UTF-8 encoded JSON, with the same content as ``jsonValue()``.
   package func jsonBytes() throws -> [UInt8] {
     var bytes = try JSONByteEncoder.bytes(of: self)
     // Insert `apiVersion` and `kind` after the opening brace. The trailing comma is valid because every object also has

@@ -24,8 +24,8 @@ package struct LabelSelector: Codable, Sendable, Hashable {
     (matchLabels ?? [:]).isEmpty && (matchExpressions ?? []).isEmpty
   }
 
-  /// Returns whether the labels satisfy every requirement. A requirement with an unknown operator matches nothing;
-  /// validation rejects it earlier.
+  /// Returns whether the labels satisfy every requirement. A requirement with an unknown operator never matches,
+  /// although validation normally rejects such selectors first.
   package func matches(_ labels: [String: String]) -> Bool {
     for (key, value) in matchLabels ?? [:] where labels[key] != value { return false }
     for requirement in matchExpressions ?? [] where !requirement.matches(labels) { return false }

@@ -110,7 +110,7 @@ extension APIStatus.Cause: ProtobufDecodable {
 }
 
 extension ProtobufField {
-  /// The Unix times of the years 0 to 9999, which is the range that RFC 3339 can represent.
+  /// The range of Unix timestamps that RFC 3339 can represent: years 0 through 9999.
   private static let validSecondsRange: ClosedRange<Int64> = -62_167_219_200...253_402_300_799
 
   /// Decodes a `metav1.Time`, truncated to whole seconds. Returns `nil` for the zero time, which is encoded as an empty

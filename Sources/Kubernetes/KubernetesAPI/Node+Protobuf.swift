@@ -1,6 +1,6 @@
-// Nodes are read as Protobuf because every speaker reads all Nodes, and most of a Node is its image list, which the
-// decoder can skip. When you add a property, add a case here too. `ProtobufTests` compares both encodings against a
-// real server.
+// Every speaker reads all Nodes, and the image list makes up most of each Node. Reading Nodes as Protobuf lets the
+// decoder skip that list. When you add a property, add a case here too. `ProtobufTests` compares the Protobuf and
+// JSON responses of a real API server.
 
 extension Node: ProtobufDecodable {
   package static var protobufDecoder: ProtobufDecoder? { { try $0.decode() } }

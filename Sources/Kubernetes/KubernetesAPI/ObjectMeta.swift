@@ -125,7 +125,7 @@ package struct NamespacedName: Sendable, Hashable, Comparable, CustomStringConve
 }
 
 extension JSONValue {
-  /// The namespace and name in the `metadata` of a Kubernetes object. A missing part is empty.
+  /// The namespace and name from a Kubernetes object's `metadata`. Missing fields become empty strings.
   package var namespacedName: NamespacedName {
     NamespacedName(
       namespace: self["metadata"]?["namespace"]?.stringValue ?? "",

@@ -71,7 +71,7 @@ package struct Toleration: Codable, Sendable, Hashable {
     self.tolerationSeconds = tolerationSeconds
   }
 
-  /// Whether a Pod with this toleration may run despite the taint (core/v1 ToleratesTaint).
+  /// Returns whether this toleration matches the taint, like `ToleratesTaint` in core/v1.
   package func tolerates(_ taint: Taint) -> Bool {
     if let effect, !effect.rawValue.isEmpty, effect != taint.effect { return false }
     if let key, !key.isEmpty, key != taint.key { return false }

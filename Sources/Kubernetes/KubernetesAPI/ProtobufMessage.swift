@@ -19,10 +19,10 @@ package enum ProtobufError: Error, Hashable, Sendable, CustomStringConvertible {
 
 /// An unvalidated message in the Protocol Buffers wire format (protobuf.dev, "Encoding").
 ///
-/// For built-in kinds, this format costs the API server a third as much to encode as JSON. Fields are length-prefixed,
-/// so a reader can skip unused fields such as `managedFields`. Only decoding is implemented, into the same types that
-/// are used for JSON. Field numbers come from `generated.proto` in k8s.io/api and k8s.io/apimachinery. Groups and
-/// packed fields are not supported, because those files do not use them.
+/// The API server encodes built-in kinds as Protobuf at a third of the cost of JSON. Fields are length-prefixed,
+/// so a reader can skip unused fields such as `managedFields`. Only decoding is implemented. It produces the same
+/// Swift types as JSON decoding. Field numbers come from `generated.proto` in k8s.io/api and k8s.io/apimachinery.
+/// Groups and packed fields are not supported, because those files do not use them.
 package struct ProtobufMessage: Sendable {
   /// The remaining unread bytes.
   private(set) var bytes: ArraySlice<UInt8>
@@ -100,7 +100,7 @@ struct ProtobufField {
     return ProtobufMessage(payload)
   }
 
-  /// Returns the field as a string. Invalid UTF-8 is replaced, as it is when the API server encodes JSON.
+  /// Returns the field as a string. Invalid UTF-8 is replaced with U+FFFD, matching the API server's JSON encoder.
   func string() throws(ProtobufError) -> String {
     try message().bytes.withUnsafeBufferPointer { String(decoding: $0, as: UTF8.self) }
   }
@@ -138,14 +138,14 @@ extension [String: String] {
   }
 }
 
-/// Returns `nil` if `value` equals `zero`, and `value` otherwise. For a non-pointer Go field, the server writes the
-/// zero value in Protobuf but omits it in JSON, and both must decode the same way.
+/// Returns `nil` if `value` equals `zero`, and `value` otherwise. The API server includes the zero value of a
+/// non-pointer Go field in Protobuf but omits it from JSON. Mapping it to `nil` gives the same result for both.
 func nilIfEqual<Value: Equatable>(_ zero: Value, _ value: Value) -> Value? {
   value == zero ? nil : value
 }
 
 extension Optional {
-  /// Appends an element to a repeated field, which is `nil` while it is empty.
+  /// Appends an element to a repeated field, creating the array if it is `nil`.
   mutating func append<Element>(_ element: Element) where Wrapped == [Element] {
     if self?.append(element) == nil { self = [element] }
   }

@@ -1,4 +1,4 @@
-/// The reason why a request body is not a valid review of the expected kind and version.
+/// An error from parsing a webhook request body as an `AdmissionReview` or `ConversionReview`.
 package enum ReviewError: Error, Hashable, Sendable {
   case notJSON(JSONParsingError)
   /// The review has an unexpected `apiVersion` or `kind`.

@@ -1,4 +1,4 @@
-/// `networking.k8s.io/v1 ServiceCIDR`: the networks from which cluster IPs are allocated. Requires Kubernetes 1.33.
+/// `networking.k8s.io/v1 ServiceCIDR`, which defines the address ranges for cluster IPs. Requires Kubernetes 1.33.
 package struct ServiceCIDR: KubernetesResource {
   package static let resource = ResourceKind(
     group: "networking.k8s.io", version: "v1", kind: "ServiceCIDR", plural: "servicecidrs",

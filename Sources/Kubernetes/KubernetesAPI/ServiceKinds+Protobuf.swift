@@ -1,5 +1,6 @@
-// A cluster can have many thousands of Services and EndpointSlices, so these kinds are read as Protobuf. When you add
-// a property to them, add a case here too. `ProtobufTests` compares both encodings against a real server.
+// A cluster can have many thousands of Services and EndpointSlices, so these kinds are read as Protobuf. When you
+// add a property to either kind, add a case here too. `ProtobufTests` compares the Protobuf and JSON responses of
+// a real API server.
 
 extension Service: ProtobufDecodable {
   package static var protobufDecoder: ProtobufDecoder? { { try $0.decode() } }

@@ -50,7 +50,7 @@ package struct Service: KubernetesResource {
       self.nodePort = nodePort
     }
 
-    /// The protocol of the port, with the default applied.
+    /// The port's protocol, or TCP if none is set.
     package var effectiveProtocol: PortProtocol { self.protocol ?? .tcp }
   }
 
@@ -95,7 +95,7 @@ package struct Service: KubernetesResource {
 package struct EndpointSlice: KubernetesResource {
   package static let resource = ResourceKind(
     group: "discovery.k8s.io", version: "v1", kind: "EndpointSlice", plural: "endpointslices")
-  /// The label that identifies the Service to which a slice belongs.
+  /// The label that holds the name of the slice's Service.
   package static let serviceNameLabel = "kubernetes.io/service-name"
 
   package var metadata: ObjectMeta

@@ -179,8 +179,8 @@ extension APIRequest {
 }
 
 extension ResourceKind {
-  /// Returns the path of an object. Throws for names that would silently address a different resource, such as an empty
-  /// name or one that contains a slash.
+  /// Returns the URL path of an object. Throws if the name would make the path refer to a different resource, for
+  /// example if the name is empty or contains a slash.
   func objectPath(
     namespace: String?, name: String, subresource: String? = nil
   ) throws(KubernetesError) -> String {

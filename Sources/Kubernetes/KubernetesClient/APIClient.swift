@@ -6,15 +6,16 @@ package import Timekeeping
 
 /// A client for one Kubernetes API server.
 ///
-/// This is a value type. Copies share connections and credentials but have their own settings, so leader election can
-/// use `client.withTimeout(.seconds(4))` while other callers keep the 30 s default. Connections close when the last copy is
-/// released.
+/// This is a value type. Copies share connections and credentials but have their own settings, so leader election
+/// can use `client.withTimeout(.seconds(4))` while other callers keep the 30 s default. Connections close when the
+/// last copy is released.
 ///
 /// Requests are built as ``APIRequest`` values and return typed objects or `JSONValue`s. Every method throws
-/// `KubernetesError`, or `CancellationError` if its task is canceled. An idempotent request that receives 429 or 503
-/// with `Retry-After` is retried as long as its timeout allows. After a 401, the credentials are renewed and the
-/// request is retried once. A read is also retried if the server closes the connection, which load balancers may do to
-/// idle connections at any time (RFC 9112 §9.3.1).
+/// `KubernetesError`, or `CancellationError` if its task is canceled.
+///
+/// The client retries an idempotent request after a 429 or 503 response with `Retry-After`, if the timeout allows.
+/// After a 401, it renews the credentials and retries once. It also retries a read if the server closes the
+/// connection, because load balancers can close idle connections at any time (RFC 9112 §9.3.1).
 ///
 /// HTTP/2, Protobuf request bodies, proxies, and exec and port-forward streams are not supported.
 package struct APIClient: Sendable {
@@ -38,8 +39,8 @@ package struct APIClient: Sendable {
     namespace = configuration.namespace
   }
 
-  /// The failure message for readiness checks, or `nil` unless the API server has rejected the credentials of every
-  /// request for 30 seconds.
+  /// An error message for readiness checks if the API server has been rejecting this client's credentials
+  /// continuously for 30 seconds. Otherwise, `nil`.
   package var authenticationFailure: String? {
     guard transport.hasAuthenticationFailed else { return nil }
     return """
@@ -106,7 +107,8 @@ package struct APIClient: Sendable {
     }
   }
 
-  /// Runs `body` with an alarm that fires after ``requestTimeout``, and throws a `timeout` error if the alarm aborts it.
+  /// Runs `body` with a time limit of ``requestTimeout``. `body` receives an alarm that fires at the deadline. Throws
+  /// a `timeout` error if the alarm aborts the request.
   func withRequestTimeout<Value>(
     _ request: APIRequest, _ body: (Alarm) async throws -> Value
   ) async throws -> Value {

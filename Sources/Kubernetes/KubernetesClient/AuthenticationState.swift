@@ -3,7 +3,7 @@
 /// This happens when the ServiceAccount of a running Pod is deleted or recreated. Occasional 401 responses are normal,
 /// for example when a token is rotated.
 struct AuthenticationState: Sendable {
-  /// The time for which 401 responses must continue without interruption before the failure is reported.
+  /// How long 401 responses must persist before the client reports an authentication failure.
   static let gracePeriod = Duration.seconds(30)
 
   private var firstRejectionTime: ContinuousClock.Instant?

@@ -9,7 +9,7 @@ package struct ClientConfiguration: Sendable {
   package var credentials: Credentials
 
   package struct TLS: Sendable, Hashable {
-    /// The CA certificates that verify the server's certificate, or `nil` to use the system trust store.
+    /// The CA bundle used to verify the server's certificate, or `nil` to use the system trust store.
     package var certificateAuthority: Source?
     /// Whether to accept any server certificate. Use this only for development.
     package var insecureSkipVerify: Bool
@@ -37,7 +37,7 @@ package struct ClientConfiguration: Sendable {
     case token(SecretBytes)
     /// A bearer token in a file, which may be rotated.
     case tokenFile(String)
-    /// A client certificate, and the source of a bearer token to send with it, if any.
+    /// A client certificate, optionally combined with a bearer token.
     indirect case clientCertificate(certificate: Source, key: Source, token: Credentials = .none)
     case exec(ExecPlugin)
   }

@@ -27,7 +27,7 @@ extension NIOSSLError: PlainTextError {
 }
 
 extension BoringSSLError: PlainTextError {
-  /// BoringSSL's reason for the error in lowercase words, such as `certificate verify failed`.
+  /// BoringSSL's reason code as lowercase text, such as `certificate verify failed`.
   var plainDescription: String {
     switch self {
     case .sslError(let stack), .unknownError(let stack), .invalidSNIName(let stack),

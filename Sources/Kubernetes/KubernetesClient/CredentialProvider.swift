@@ -5,7 +5,7 @@ internal import NIOSSL
 internal import Synchronization
 internal import Timekeeping
 
-/// The credentials for a request, and the TLS configuration that verifies the server.
+/// The credentials and TLS configuration for a request.
 struct RequestCredentials: Sendable {
   var token: SecretBytes?
   var tls: TLSConfiguration?
@@ -16,8 +16,8 @@ struct RequestCredentials: Sendable {
 /// Caches and refreshes credentials. Token and certificate files are reloaded after a minute, exec plugins are rerun
 /// when their credentials expire, and all credentials are renewed after a 401 response.
 actor CredentialProvider {
-  /// The time for which file contents are cached. Projected service account tokens are valid for at least ten minutes
-  /// and are rotated at 80% of their lifetime, so one minute is short enough.
+  /// How long to cache the contents of credential files. Projected service account tokens are valid for at least ten
+  /// minutes and are rotated at 80% of their lifetime. That leaves at least two minutes to load the new token.
   static let fileCacheLifetime = Duration.seconds(60)
 
   private let configuration: ClientConfiguration
@@ -46,7 +46,8 @@ actor CredentialProvider {
     cache.withLock { $0.flatMap { isValid($0.validity) ? $0.credentials : nil } }
   }
 
-  /// Returns valid credentials, renewing them if necessary. Throws a `KubernetesError` with failure `credentials`.
+  /// Returns valid credentials, renewing them if necessary. Throws a `KubernetesError` whose `failure` is
+  /// `.credentials` if the renewal fails.
   func credentials() async throws -> RequestCredentials {
     if let cachedCredentials { return cachedCredentials }
     do {

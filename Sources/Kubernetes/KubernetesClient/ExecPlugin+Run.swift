@@ -29,7 +29,7 @@ extension ExecPlugin {
     variables["KUBERNETES_EXEC_INFO"] = try plugin.execInfo(for: configuration).jsonText
     do {
       let result = try await Subprocess.run(
-        // env(1) accepts both paths and names in PATH, and exits with 127 if it cannot find the command.
+        // env(1) accepts either a path or a command name to look up in PATH. It exits with 127 if the command is not found.
         .name("env"), arguments: Arguments([plugin.command] + plugin.arguments),
         environment: .inherit.updating(variables),
         output: .string(limit: maximumOutputSize), error: .discarded)

@@ -1,5 +1,5 @@
 extension ClientConfiguration {
-  /// The directory in which the kubelet mounts a Pod's service account.
+  /// The mount path of a Pod's service account volume.
   package static let serviceAccountRoot = "/var/run/secrets/kubernetes.io/serviceaccount"
 
   /// Returns the in-cluster configuration. The server comes from the environment; the token, CA and namespace come from
@@ -24,8 +24,8 @@ extension ClientConfiguration {
       credentials: .tokenFile(token))
   }
 
-  /// Returns the first available configuration from the given kubeconfig, `KUBECONFIG`, the Pod's service account and
-  /// `~/.kube/config`, in that order.
+  /// Returns the first available configuration. Tries the given kubeconfig, then `KUBECONFIG`, then the Pod's service
+  /// account, and finally `~/.kube/config`.
   package static func automatic(
     kubeconfig: String? = nil, context: String? = nil,
     environment: [String: String] = processEnvironment()
@@ -47,7 +47,7 @@ extension ClientConfiguration {
   }
 }
 
-/// Decodes bytes as UTF-8 without leading and trailing whitespace.
+/// Decodes bytes as UTF-8 and trims leading and trailing whitespace.
 func trimmedText(_ bytes: [UInt8]) -> String {
   let isSpace = { (byte: UInt8) in byte == 0x20 || (0x09...0x0D).contains(byte) }
   let start = bytes.firstIndex { !isSpace($0) } ?? bytes.endIndex

@@ -82,8 +82,8 @@ package struct KubernetesError: Error, Sendable {
   package var isConflict: Bool { failure == .conflict }
   package var isAlreadyExists: Bool { failure == .alreadyExists }
   package var isForbidden: Bool { failure == .forbidden }
-  /// Whether the request was denied for lack of an RBAC permission. This excludes 403 responses from webhooks and
-  /// quotas, which additional permissions would not fix.
+  /// Whether RBAC denied the request. This is `false` for 403 responses caused by webhooks or quotas, because
+  /// granting permissions would not fix them.
   package var isRBACDenied: Bool {
     let others = ["denied the request", "denied request", "exceeded quota", "is being terminated"]
     return isForbidden && !others.contains { message.contains($0) }
@@ -101,7 +101,7 @@ package struct KubernetesError: Error, Sendable {
     }
   }
 
-  /// Whether every other request would fail in the same way, because there is no connection or no valid credentials.
+  /// Whether this is a connection or authentication failure that would affect every other request too.
   package var affectsAllRequests: Bool {
     switch failure {
     case .connection, .credentials, .unauthorized: true
@@ -112,7 +112,7 @@ package struct KubernetesError: Error, Sendable {
     }
   }
 
-  /// The server's message or, if there is none, ``detail``.
+  /// The server's error message. Falls back to ``detail``.
   package var message: String { status?.message ?? detail }
 }
 
@@ -162,7 +162,7 @@ extension Error {
 
 extension KubernetesError {
   /// Whether the server's watch cache for the kind is still initializing. Kubernetes 1.31 and later reject lists and
-  /// watches during that time, and only the message distinguishes this from an overloaded server.
+  /// watches until the cache is ready. The response differs from an overload error only in its message.
   package var isWatchCacheInitializing: Bool {
     failure == .tooManyRequests && message.contains("storage is (re)initializing")
   }

@@ -1,16 +1,16 @@
 package import KubernetesAPI
 
-/// The form in which a list or watch delivers objects.
+/// The response format of a list or watch request.
 package enum Representation: Sendable, Hashable {
   case json
-  /// Protobuf, falling back to JSON if the server chooses. The response must be read as an `EncodedObject`.
+  /// Protobuf. The server may fall back to JSON, so read the response as an `EncodedObject`.
   case protobuf
   /// JSON that contains only the `metadata`, `kind` and `apiVersion` of each object.
   case metadata
 
   private static let protobufOrJSON = "\(APIRequest.protobufContentType),application/json"
 
-  /// Selects Protobuf if the type can decode it, and JSON otherwise.
+  /// Selects Protobuf if the type has a Protobuf decoder, and JSON otherwise.
   package init<R: KubernetesResource>(of type: R.Type) {
     self = R.protobufDecoder == nil ? .json : .protobuf
   }
@@ -84,7 +84,7 @@ package struct DeleteOptions: Sendable, Hashable {
   /// The propagation policy for dependents, or `nil` for the server's default.
   package var propagation: Propagation?
   package var gracePeriodSeconds: Int?
-  /// A UID precondition. A mismatch fails with 409.
+  /// The UID that the object must have. If the UID does not match, the request fails with 409.
   package var uid: String?
 
   package init(

@@ -39,8 +39,8 @@ final class ConnectionPool: Sendable {
   deinit { _ = httpClient.shutdown() }
 }
 
-/// Sends requests over HTTPS. It deliberately uses HTTP/1.1, with one request per connection at a time, so that a
-/// broken connection stalls only one request and a watch cannot block other requests.
+/// Sends requests over HTTPS. The transport deliberately uses HTTP/1.1, where each connection carries one request
+/// at a time. A broken connection therefore stalls only one request, and a watch cannot block other requests.
 final class Transport: Sendable {
   /// The maximum response size in bytes. It is large enough for a list page of 500 very large objects.
   static let maximumBodySize = 512 * 1024 * 1024
@@ -95,8 +95,8 @@ final class Transport: Sendable {
     authenticationState.withLock { $0.record(status: Int(status.code), at: time.now) }
   }
 
-  /// Enables TCP keepalive so that the kernel detects a dead connection within 30 seconds, which ends any watch on that
-  /// connection.
+  /// Enables TCP keepalive. The kernel then detects a dead connection within 30 seconds, so a watch on that
+  /// connection fails instead of hanging.
   private static func enableKeepalive(_ channel: any Channel) -> EventLoopFuture<Void> {
     #if canImport(Darwin)
       let idleTime = TCP_KEEPALIVE

@@ -10,7 +10,7 @@ internal import NIOCore
 /// even before it has fully arrived.
 struct WatchFramer {
   enum Framing {
-    /// One line for each event, as in JSON. Empty lines are skipped.
+    /// One event per line, as in JSON watches. Empty lines are skipped.
     case lines
     /// Each event is preceded by its length as a four-byte big-endian integer, as in Protobuf watches.
     case lengthPrefixed

@@ -9,9 +9,9 @@ internal import Timekeeping
 package struct WatchOptions: Sendable, Hashable {
   package var labelSelector: String?
   package var fieldSelector: String?
-  /// The resource version after which to start watching, or `nil` to start with the existing objects.
+  /// The resource version to resume from. If `nil`, the watch starts by sending the existing objects.
   package var resourceVersion: String?
-  /// The approximate number of seconds after which the server closes the watch.
+  /// The approximate server-side timeout for the watch, in seconds.
   package var timeoutSeconds: Int?
   /// Whether the watch starts with all existing objects, followed by a bookmark (Kubernetes 1.27 and later).
   package var sendsInitialEvents: Bool

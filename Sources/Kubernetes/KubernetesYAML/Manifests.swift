@@ -15,8 +15,8 @@ extension JSONValue {
     }
   }
 
-  /// The items of a list, or the object itself if it is not a list. Items without a kind derive their kind and API
-  /// version from the list.
+  /// The items of a list, or the object itself if it is not a list. If an item has no `kind`, its `kind` and
+  /// `apiVersion` are derived from the list.
   private var listItems: [JSONValue] {
     guard let kind = self["kind"]?.stringValue, kind.hasSuffix("List"),
       let items = self["items"]?.arrayValue

@@ -1,9 +1,9 @@
-/// Rejects YAML text whose aliases could expand to an excessive number of values.
+/// Rejects YAML whose aliases could expand to an excessive number of values.
 ///
-/// If each anchor refers to the previous anchor several times, a small text expands to more values than fit in memory
-/// ("billion laughs") before the reader can count them. Anchors and aliases are therefore counted in the raw text: `a`
-/// aliases of `l` anchors expand to at most `(a / l)^l` values. Text in comments and strings that looks like an anchor
-/// or alias is also counted, so a large amount of such text can cause a rejection.
+/// In a "billion laughs" attack, each anchor refers to the previous anchor several times. A small input can then
+/// exhaust memory before the parser has counted its values. This type therefore counts anchors and aliases in the
+/// raw text: `a` aliases spread over `l` levels of anchors expand to at most `(a / l)^l` values. The scan does not
+/// skip comments or strings, so many `&name` and `*name` sequences there can cause a false positive.
 struct YAMLAliasGuard {
   private var anchorCount = 0
   private var aliasCount = 0

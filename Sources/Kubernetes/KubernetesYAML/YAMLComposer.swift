@@ -2,11 +2,11 @@ internal import CLibYAML
 internal import KubernetesAPI
 
 extension YAMLNode {
-  /// Parses the documents of a YAML text. An empty document is returned as null.
+  /// Parses the documents in a YAML stream. An empty document is returned as null.
   ///
   /// - Parameter limit: The maximum number of documents to parse.
-  /// - Throws: ``YAMLError`` for invalid syntax, duplicate keys in a mapping, or aliases or nesting that would
-  ///   exhaust memory or the stack.
+  /// - Throws: ``YAMLError`` if the syntax is invalid, a mapping has duplicate keys, aliases would exhaust memory,
+  ///   or nesting would overflow the stack.
   package static func documents(
     in text: String, limit: Int = .max
   ) throws(YAMLError) -> [YAMLNode] {
@@ -45,8 +45,8 @@ private final class YAMLComposer {
 
   private let parser: UnsafeMutablePointer<yaml_parser_t>
   private var anchors: [String: ComposedNode] = [:]
-  /// The maximum number of values. It is based on the input size, because without aliases each value takes at least one
-  /// byte.
+  /// The maximum number of values after alias expansion. The limit grows with the input size. Input without aliases
+  /// cannot exceed it, because each value takes at least one byte.
   private let maximumNodeCount: Int
 
   /// - Parameter text: The UTF-8 input, which must outlive the composer.

@@ -1,5 +1,5 @@
-/// A syntax node of a YAML text, with the line on which it starts. Use `JSONValue` instead if only the parsed values
-/// are needed.
+/// A node in a YAML syntax tree, with its starting line number. Use `JSONValue` instead if you need only the
+/// parsed values.
 package struct YAMLNode: Sendable {
   package enum Content: Sendable {
     case scalar(YAMLScalar)
@@ -19,7 +19,7 @@ package struct YAMLNode: Sendable {
   }
 }
 
-/// An error that makes a YAML text invalid by Kubernetes' rules.
+/// An error in YAML input, according to the parsing rules that Kubernetes uses.
 package struct YAMLError: Error, Hashable, Sendable, CustomStringConvertible {
   /// The stage or check that rejected the text.
   package enum Kind: Hashable, Sendable {

@@ -1,7 +1,7 @@
 package import KubernetesAPI
 
 extension JSONValue {
-  /// Parses a single YAML document. An empty text yields `null`.
+  /// Parses a single YAML document. Empty input yields `null`.
   ///
   /// - Throws: `YAMLError` if the text is invalid or contains more than one document.
   package init(yaml text: String) throws {
@@ -12,9 +12,9 @@ extension JSONValue {
     self = documents.first ?? .null
   }
 
-  /// Parses all non-empty documents of a YAML text. See ``YAMLScalar/value`` for how plain scalars are resolved.
+  /// Parses all non-empty documents in a YAML stream. See ``YAMLScalar/value`` for how plain scalars are resolved.
   ///
-  /// - Throws: `YAMLError`, as ``YAMLNode/documents(in:limit:)`` does.
+  /// - Throws: `YAMLError` in the same cases as ``YAMLNode/documents(in:limit:)``.
   package static func documents(yaml text: String) throws -> [JSONValue] {
     try YAMLNode.documents(in: text).map { try JSONValue($0) }.filter { !$0.isNull }
   }

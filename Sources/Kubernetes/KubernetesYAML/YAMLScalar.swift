@@ -16,8 +16,8 @@ package struct YAMLScalar: Sendable, Hashable {
   package var tag: String?
 
   /// The resolved value. As in sigs.k8s.io/yaml, plain scalars follow the YAML 1.2 core schema plus the YAML 1.1
-  /// booleans that Kubernetes manifests use. Base-60 numbers exist only in YAML 1.1 and are treated as strings, because
-  /// `1234:1` is a BGP community.
+  /// booleans that Kubernetes manifests use. YAML 1.1 base-60 numbers are treated as strings. Otherwise, a BGP
+  /// community such as `1234:1` would be parsed as a number.
   package var value: Value {
     guard isPlain else { return .string }
     let plain = PlainScalar(text)
@@ -35,11 +35,11 @@ package struct YAMLScalar: Sendable, Hashable {
   static func isString(_ text: String) -> Bool { PlainScalar(text).isString }
 }
 
-/// The type resolution of an unquoted scalar, based on the YAML 1.1 type definitions (yaml.org/type).
+/// Resolves the type of an unquoted scalar, based on the YAML 1.1 type definitions (yaml.org/type).
 private struct PlainScalar {
   var value: YAMLScalar.Value = .string
-  /// Whether the scalar is unambiguously a string. This is `false` for dates, base-60 numbers, `=` and `<<`, even
-  /// though they resolve to strings here.
+  /// Whether the scalar is unambiguously a string. This is `false` for dates, base-60 numbers, `=` and `<<`. This
+  /// parser reads them as strings, but YAML 1.1 parsers may not.
   var isString = false
 
   init(_ text: String) {

@@ -12,7 +12,7 @@ extension JSONValue {
 }
 
 extension Sequence<JSONValue> {
-  /// Returns a multi-document YAML text with one document per value, separated by `---`.
+  /// Returns a YAML stream with one document per value. The documents are separated by `---`.
   package func yamlDocuments() throws -> String {
     try map { try $0.yamlText() }.joined(separator: "---\n")
   }

@@ -4,9 +4,8 @@ package import KubernetesAPI
 extension AdmissionRequest {
   /// Decodes the object and validates it with `validate`.
   ///
-  /// Deletions, terminating objects, and updates that change neither the spec nor relevant labels are allowed without
-  /// validation. Finalizers can therefore be removed from an object that was created before the validation rules
-  /// existed.
+  /// Validation is skipped for deletions, for terminating objects, and for updates that change neither the spec nor
+  /// relevant labels. This lets clients remove finalizers from an invalid object that predates the validation rules.
   ///
   /// - Parameter comparesLabels: Whether a label change also requires validation. Pass `true` if other objects select
   ///   this kind by label.

@@ -26,7 +26,8 @@ struct CertificatePlanner: Sendable {
   ///
   /// - Parameters:
   ///   - data: The Secret's Base64-encoded data, or `nil` if the Secret does not exist.
-  ///   - served: The certificates in use. If a new CA is generated, their CAs stay trusted for a while.
+  ///   - served: The certificates that the server currently uses. If a new CA is generated, the CAs of these
+  ///     certificates stay trusted during the policy's `trustOverlap` period.
   func plan(
     for data: [String: String]?, served: WebhookCertificates?, now: Timestamp
   ) throws -> CertificatePlan {
@@ -68,8 +69,8 @@ struct CertificatePlanner: Sendable {
     return validity.upperBound - min(policy.renewBefore, Int64(validity.count) / 3)
   }
 
-  /// Issues a new server certificate. The current CA signs it if its key is available and it is not due for renewal;
-  /// otherwise a new CA is generated.
+  /// Issues a new server certificate. Reuses the current CA if the CA's key is available and the CA is not due for
+  /// renewal. Otherwise, generates a new CA.
   private func renewCertificates(
     _ stored: StoredCertificates, served: WebhookCertificates?, now: Int64
   ) throws -> WebhookCertificates {

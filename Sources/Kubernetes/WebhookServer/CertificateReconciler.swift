@@ -37,11 +37,10 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
   private let state = Mutex(State())
 
   private struct State {
-    /// The CA that signed the Secret's certificate, and the time since which all targets have trusted it.
+    /// The CA that signed the Secret's certificate, and when it became trusted by all targets.
     var trustedAuthority: (authority: String, since: ContinuousClock.Instant)?
     var targetBackoffs: [InjectionTarget: BackoffLimiter] = [:]
-    /// The backoff that applies if an admission policy modifies the written Secret. Without it, the Secret could be
-    /// rewritten in a tight loop.
+    /// The backoff for rewriting the Secret. It prevents a tight loop if an admission policy mutates every write.
     var secretBackoff = BackoffLimiter.repairs
     var isReady = false
     /// Whether webhooks are disabled because reading the Secret is forbidden.
@@ -134,7 +133,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
       let delay = state.withLock { $0.secretBackoff.delay(at: time.now) }
       guard delay == .zero else { return .requeue(after: delay) }
       guard try await store(certificates, in: secret, because: reason) else {
-        // Another replica wrote the Secret first. The informer will deliver it shortly.
+        // Another replica wrote the Secret first. The informer will deliver that version shortly.
         return .requeue(after: .milliseconds(200))
       }
       // The informer will deliver the written Secret shortly, which triggers another reconcile.
@@ -300,9 +299,9 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
     return wait
   }
 
-  /// Reports the server as ready once every target trusts the served certificate. After that, it is reported as not
-  /// ready only while RBAC permissions are missing. Other problems are repaired automatically, and removing the server
-  /// from the Service in the meantime would not help.
+  /// Reports the server as ready once every target trusts the served certificate. After that, only missing RBAC
+  /// permissions make the server unready. Other problems are repaired automatically, and removing the server from
+  /// the Service in the meantime would not help.
   private func reportReadiness(pendingTargets waiting: [InjectionTarget], isServed: Bool) {
     if let message = checkTargetPermissions() {
       state.withLock { $0.isReady = false }

@@ -1,7 +1,7 @@
 package import KubernetesAPI
 import KubernetesClient
 
-/// An object into whose `caBundle` fields the webhook server's CA is injected, so that API servers trust the server.
+/// An object that needs the webhook server's CA in its `caBundle` fields, so that API servers trust the server.
 package struct InjectionTarget: Sendable, Hashable, CustomStringConvertible {
   package var resource: ResourceKind
   package var name: String

@@ -8,12 +8,11 @@ struct CertificatePolicy: Sendable, Hashable {
   // All durations are in seconds.
   var authorityLifetime = 3650 * day
   var serverLifetime = 365 * day
-  /// The remaining validity at which a certificate is renewed. The effective value is capped at a third of its
-  /// lifetime.
+  /// How long before expiration to renew a certificate. Capped at a third of the certificate's lifetime.
   var renewBefore = 90 * day
-  /// The time for which a previous CA stays trusted alongside its successor.
+  /// How long the previous CA stays trusted after a CA rotation.
   var trustOverlap = day
-  /// The amount by which the start of validity is backdated, to tolerate clients whose clocks are behind.
+  /// How far to backdate a certificate's `notBefore` time, to tolerate clients whose clocks are behind.
   static let clockSkewAllowance: Int64 = 3600
 }
 

@@ -94,7 +94,7 @@ struct StoredCertificates: Sendable {
     return (try? Certificate.all(inPEM: bytes)) ?? []
   }
 
-  /// Whether the first CA can sign, which requires its matching private key.
+  /// Whether the first CA has a matching private key and can therefore sign certificates.
   var canSign: Bool {
     guard let authority = authorities.first, let key = authorityKey,
       let parsed = try? PrivateKey(pem: key.bytes)
@@ -102,8 +102,8 @@ struct StoredCertificates: Sendable {
     return parsed.publicKey == authority.publicKey && authority.isCA
   }
 
-  /// Returns the certificates if a client that trusts the CAs would accept the server certificate for all `names` at
-  /// Unix time `now`. Otherwise, throws an error that explains why it would not.
+  /// Validates the server certificate against the CAs, as a client would, and returns the certificates. Throws if
+  /// the server certificate is not valid for all `names` at Unix time `now`.
   func validated(names: [String], at now: Int64) throws(UnusableCertificateError)
     -> WebhookCertificates
   {

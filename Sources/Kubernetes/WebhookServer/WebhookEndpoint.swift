@@ -31,8 +31,8 @@ struct WebhookEndpoint: ServiceLifecycle.Service {
   var usesHTTP2 = false
   /// The handlers, keyed by URL path.
   let handlers: [String: WebhookHandler]
-  /// The time to keep serving after a graceful shutdown begins, because API servers take a moment to notice that this
-  /// Pod has left its Service.
+  /// How long to keep serving after a graceful shutdown begins. API servers take a moment to detect that this Pod
+  /// is no longer an endpoint of the Service.
   var shutdownDelay = Duration.zero
   var time = TimeSource.system
   let logger: Logger
@@ -82,7 +82,7 @@ struct WebhookEndpoint: ServiceLifecycle.Service {
     }
   }
 
-  /// Runs the server, and delays its graceful shutdown until `shutdownDelay` after the process begins to shut down.
+  /// Runs the server. When the process begins a graceful shutdown, the server keeps running for `shutdownDelay`.
   private func serve(_ server: ServiceGroup) async throws {
     // Use a detached task, canceled below, because a child task would see the shutdown immediately.
     let serving = Task.detached { try await server.run() }

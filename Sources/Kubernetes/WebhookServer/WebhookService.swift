@@ -22,7 +22,7 @@ package struct WebhookOptions: Sendable {
   package var tlsOptions: ServerTLSOptions
   /// Whether API servers may choose HTTP/2.
   package var usesHTTP2: Bool
-  /// The time to keep serving after a graceful shutdown begins.
+  /// How long to keep serving after a graceful shutdown begins.
   package var shutdownDelay: Duration
 
   package init(

@@ -101,8 +101,8 @@ struct AddressPoolReconciler: SingletonReconciler {
 
   /// Writes or deletes the ConfigMap.
   ///
-  /// The ConfigMap is deleted if there is no MetalLB resource. Otherwise, it is kept as an empty document after the
-  /// last pool is deleted, because the controller and the speakers treat a missing ConfigMap as a temporary error.
+  /// The ConfigMap is deleted if there is no MetalLB resource. Deleting the last pool only empties the document,
+  /// because the controller and the speakers treat a missing ConfigMap as a temporary error.
   private func syncConfigMap(
     _ document: LegacyDocument, isEmpty: Bool, existing configMap: LiveObject?
   ) async throws {

@@ -3,9 +3,10 @@ import OperatorRendering
 
 /// The annotations that record what the operator applied to an object.
 ///
-/// Mutating admission can change any field of an object, so the stored object does not show what was applied. Admission
-/// runs after the API server has updated `managedFields`, and does not change the owner of a field. An object is
-/// therefore up to date if the same content was applied last and no other client has taken over a field since.
+/// Mutating admission can change any field of an object, so the stored object does not show what was applied.
+/// Admission runs after the API server has updated `managedFields`, and does not change the owner of a field. An
+/// object is therefore up to date if the last applied content matches the desired content and no other client has
+/// taken over a field since.
 enum AppliedAnnotations {
   private static let hashAnnotation = "metallb.io/applied-hash"
 
@@ -34,7 +35,7 @@ enum AppliedAnnotations {
     guard live.metadata.annotations[hashAnnotation].map({ $0 == hash }) ?? wasApplied else {
       return false
     }
-    // Compare only the ownership of the fields, by substituting the applied values for the stored values.
+    // Replace the stored values with the applied values, so that only field ownership is compared.
     var unmutated = applied
     let path = ["metadata", "managedFields"]
     unmutated[path: path] = live.value[path: path]

@@ -110,7 +110,7 @@ enum AppliedState {
             $0, value, isQuantity: isQuantity || key == "limits" || key == "requests")
         } ?? false
       }
-      // Any other member of the live object, such as a label that was removed from a selector, is a difference.
+      // An extra field in the live object counts as a difference, such as a label that was removed from a selector.
       return isComplete
         && (object.isEmpty
           || live.objectValue?.allSatisfy { object[$0] != nil || serverDefaults[$0] == $1 } ?? false)

@@ -55,9 +55,9 @@ struct ClusterInfo: Sendable, Hashable {
 
   /// Returns the owner of cluster-scoped objects.
   ///
-  /// If the manifest includes the Namespace, the Namespace is the owner, because uninstalling deletes it. Helm releases
-  /// and manifests without a Namespace leave the namespace in place. In that case, the owner is the operator's webhook
-  /// configuration, which is also cluster-scoped.
+  /// If the manifest includes the Namespace, the Namespace is the owner, because uninstalling deletes it.
+  /// Uninstalling a Helm release or a manifest without a Namespace leaves the namespace in place. In that case, the
+  /// owner is the operator's webhook configuration, which is also cluster-scoped.
   static func readClusterOwner(
     _ client: APIClient, _ environment: OperatorEnvironment
   ) async throws -> OwnerReference? {

@@ -25,8 +25,8 @@ final class ClusterOwner: Sendable {
   func refresh() async throws {
     guard let previous = reference, previous.kind != Namespace.resource.kind else { return }
     let owner = try await ClusterInfo.readClusterOwner(client, environment)
-    // During an uninstall, the webhook configuration is deleted first. Do not switch the owner to the namespace then,
-    // because the namespace is not deleted and the owned objects would be left behind.
+    // An uninstall deletes the webhook configuration first. Do not fall back to the Namespace as the owner: it
+    // survives the uninstall, so the owned objects would never be garbage collected.
     if owner?.kind == previous.kind { current.withLock { $0 = owner } }
   }
 }

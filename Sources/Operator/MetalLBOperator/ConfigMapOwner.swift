@@ -3,7 +3,7 @@ import KubernetesAPI
 import LegacyConfiguration
 import OperatorRendering
 
-/// The owner of the ConfigMap `config`.
+/// The ownership state of the ConfigMap `config`, which determines whether the operator may write it.
 enum ConfigMapOwner: Sendable, Hashable {
   /// The ConfigMap does not exist, or the operator rendered it.
   case ownedByOperator
@@ -11,8 +11,8 @@ enum ConfigMapOwner: Sendable, Hashable {
   case adopted
   /// A user wrote the ConfigMap, so the operator must not change it.
   case ownedByUser
-  /// The ConfigMap `config` does not exist, and the controller and the speakers read the given ConfigMap from a legacy
-  /// Helm chart instead.
+  /// The ConfigMap `config` does not exist. The controller and the speakers instead read the given ConfigMap, which
+  /// belongs to a legacy Helm chart.
   case ownedByChart(NamespacedName)
   /// The ConfigMap is eligible for adoption, but the listed entries have no equivalent resources yet and would be lost.
   case adoptionPending(missing: [String])
@@ -70,8 +70,8 @@ extension LiveObject {
     metadata.labels[LegacyConfigMap.renderedByLabel] == LegacyConfigMap.renderedByValue
   }
 
-  /// Whether upstream's legacy operator wrote the ConfigMap. This is recognized by its field manager or, for the last
-  /// versions of that operator, by an owner reference.
+  /// Whether upstream's legacy operator wrote the ConfigMap, based on the field manager or on the owner reference
+  /// that the operator's final versions set.
   fileprivate var isFromLegacyOperator: Bool {
     isOwnedByMetalLB || ManagedFields(value).hasOnlyLegacyManager
   }

@@ -6,13 +6,14 @@ import MetalLBAPI
 import OperatorRendering
 import Synchronization
 
-/// Deletes the speakers' `FRRConfiguration metallb-NODE` objects once a backend other than frr-k8s is in use.
+/// Deletes the speakers' `FRRConfiguration metallb-NODE` objects after a switch from frr-k8s to another backend.
 /// Otherwise, FRR would keep its BGP sessions open in addition to the speakers' sessions.
 ///
-/// Each of our speakers deletes the object for its own node before it starts its own sessions, so the other nodes keep
-/// announcing. This type deletes the remaining objects after the last speaker of the old backend has exited. Upstream's
-/// speakers never delete these objects, so if upstream's images are used, the cleanup also runs before the first
-/// speaker of the new backend starts. It also runs when there is no MetalLB resource.
+/// Each of our speakers deletes only its own node's object before starting its sessions, so the other nodes keep
+/// announcing. This type deletes the remaining objects after the last speaker of the old backend has exited.
+///
+/// Upstream's speakers never delete these objects. With upstream's images, the cleanup therefore also runs before
+/// the first speaker of the new backend starts. With any image, it runs when there is no MetalLB resource.
 final class FRRConfigurationCleaner: Sendable {
   private let client: APIClient
   /// The operator's namespace.

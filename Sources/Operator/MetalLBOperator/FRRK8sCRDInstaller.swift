@@ -43,8 +43,8 @@ final class FRRK8sCRDInstaller: Sendable {
     installationState.withLock { $0 = (true, backend) }
   }
 
-  /// Returns whether the Pods that the operator deploys write objects of this kind, and therefore need the bundled
-  /// schema.
+  /// Returns whether the backend needs the bundled schema for this kind. It does if operator-managed Pods write
+  /// objects of this kind.
   private static func needsSchema(of plural: String, _ backend: BGPBackend?) -> Bool {
     switch backend {
     case .frrK8s: true

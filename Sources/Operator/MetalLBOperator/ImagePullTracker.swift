@@ -4,8 +4,8 @@ import MetalLBAPI
 import OperatorRendering
 import Timekeeping
 
-/// Tracks the progress of pulling a new speaker image onto the nodes. The speakers keep running the old image
-/// meanwhile.
+/// Tracks the progress of pre-pulling a new speaker image onto the nodes while the speakers still run the old
+/// image.
 struct ImagePullTracker: Sendable {
   enum Progress: Sendable, Hashable {
     /// There is nothing to wait for: the speaker image is unchanged, the nodes have pulled it, or the wait has timed
@@ -20,7 +20,7 @@ struct ImagePullTracker: Sendable {
   let objects: OwnedObjects
   let client: APIClient
   let time: TimeSource
-  /// Called with a warning message if the wait times out, so that the speakers restart before every node has the image.
+  /// Called with a warning message if the wait times out. The speakers then restart before every node has the image.
   let onTimeout: @Sendable (String) -> Void
 
   /// Returns the progress of the image pull. It compares the images that the operator applied, because admission
@@ -68,7 +68,8 @@ struct ImagePullTracker: Sendable {
       """)
   }
 
-  /// The timeout after which the speakers restart even if some nodes lack the image, because those nodes may be down.
+  /// The timeout for the image pull. When it expires, the speakers restart even if some nodes lack the image,
+  /// because those nodes may be down.
   static let timeout = Duration.seconds(300)
 
   private static let pullErrorReasons: Set = [

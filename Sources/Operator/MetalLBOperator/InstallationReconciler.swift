@@ -21,7 +21,7 @@ final class InstallationReconciler: SingletonReconciler {
   private let frrConfigurationCleaner: FRRConfigurationCleaner
   private let frrK8sCRDInstaller: FRRK8sCRDInstaller
   private let webhookServerSettings: WebhookServerSettings
-  /// The Cluster Network Operator client, or `nil` unless the cluster is OpenShift.
+  /// The Cluster Network Operator client, or `nil` if the cluster is not OpenShift.
   private let networkOperator: NetworkOperatorClient?
   private let addressPoolReconciler: AddressPoolReconciler
   private let reporter: MetalLBStatusReporter
@@ -114,8 +114,8 @@ final class InstallationReconciler: SingletonReconciler {
       .changes(of: stalePodRestarter.serviceAccounts) {
         $0.old?.metadata.uid != $0.new?.metadata.uid
       },
-      // Watch L2Advertisements, because the network policies must allow the controller to reach their floating IP
-      // hooks.
+      // Watch L2Advertisements, because they define floating IP hooks. The network policies must allow the controller
+      // to reach these hooks.
       .changes(of: installer.l2Advertisements) { $0.isGenerationChange },
       addressPoolReconciler.failures.watch.compactMap { [weak self] failure in
         self?.configMapWriteFailure.withLock { exchange(&$0, with: failure) } == failure ? nil : ()

@@ -9,8 +9,8 @@ struct LiveWorkload: Sendable, Hashable {
   var template: PodTemplateSpec?
   /// The number of Pods that should exist.
   var desiredCount: Int
-  /// The number of Pods that exist. For a Deployment, only Pods of the current template count, because it creates the
-  /// new Pods before it deletes the old Pods.
+  /// The number of Pods that exist. A Deployment creates new Pods before it deletes old ones, so its count includes
+  /// only Pods with the current template.
   var createdCount: Int
   /// The number of Pods that have the current template.
   var updatedCount: Int

@@ -86,7 +86,8 @@ extension MetalLBConditions.Problem {
   static let openShiftManifestAdvice =
     "on OpenShift, install MetalLB with metallb-operator-openshift.yaml or the OpenShift OLM bundle"
 
-  /// The problem to report if the operator lacks permission to manage the speakers' SecurityContextConstraints.
+  /// Returns the problem to report if the operator lacks permission to manage the speakers'
+  /// SecurityContextConstraints.
   static func missingOpenShiftPermissions(_ message: String) -> Self {
     Self(
       reason: .openShiftManifestRequired,

@@ -36,7 +36,7 @@ struct OpenShiftSettings: Sendable {
     apiServers.onChange { handler($0.new.map { TLSProfile.options($0.value) }) }
   }
 
-  /// The ClusterOperator in which the network operator reports its version.
+  /// The ClusterOperator object that reports the network operator's version.
   var networkOperator: JSONValue? { clusterOperators.store.values.first?.value }
 
   /// The configuration of the network operator.

@@ -10,7 +10,7 @@ import Synchronization
 extension Operator {
   /// Creates the manager for one term of leadership. Its informers also run while another replica is the leader.
   func makeManager(_ clusterInfo: ClusterInfo, elector: LeaderElector?) -> Manager {
-    // The manager is serial because the reconcilers share the owned objects and the status writer.
+    // Run one reconcile at a time, because the reconcilers share the owned objects and the status writer.
     let manager = Manager(
       elector: elector, isSerial: true, time: time, logger: logger,
       onReconcile: { [metrics] in metrics.recordReconcile(of: $0, succeeded: $1) })

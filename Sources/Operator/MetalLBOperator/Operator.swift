@@ -71,7 +71,7 @@ package final class Operator: ServiceLifecycle.Service {
       ])
     publish(tls: clusterInfo.tls)
     try await Manager.runRejoiningElection {
-      // The operator enters every election as a candidate, including after it loses the Lease.
+      // Reset the leader metric before every election, because this replica may have just lost the Lease.
       metrics.recordLeadership(false)
       return makeManager(
         clusterInfo, elector: options.usesLeaderElection ? makeElector(clusterInfo) : nil)
@@ -108,8 +108,8 @@ package final class Operator: ServiceLifecycle.Service {
     }
   }
 
-  /// Creates the leader elector. Uninstalling removes the operator's permission to release the Lease, so the Lease is
-  /// owned by the operator's Deployment and is garbage collected with it.
+  /// Creates the leader elector. The Lease is owned by the operator's Deployment and is garbage collected with it,
+  /// because an uninstall removes the operator's permission to release the Lease.
   private func makeElector(_ clusterInfo: ClusterInfo) -> LeaderElector {
     LeaderElector(
       client: client,

@@ -11,11 +11,11 @@ package struct OperatorOptions: Sendable {
   package var restartsWebhookServers = false
   /// The interval between scans for platform problems.
   package var platformScanInterval = Duration.seconds(600)
-  /// The time for which Pods must be missing before the operator reports the cause. This is also the interval between
-  /// later checks.
+  /// How long Pods must be missing before the operator reports the cause. This is also the interval between later
+  /// checks.
   package var podDiagnosisInterval = Duration.seconds(10)
-  /// The time without progress after which the operator reports a rollout as stalled. The default matches that of a
-  /// Deployment's `progressDeadlineSeconds`.
+  /// How long a rollout can go without progress before the operator reports it as stalled. The default is the same
+  /// as for a Deployment's `progressDeadlineSeconds`.
   package var progressDeadline = Duration.seconds(600)
   /// The identity for leader election, made unique by adding a random suffix to the Pod's name.
   package var identity: String

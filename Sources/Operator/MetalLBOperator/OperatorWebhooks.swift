@@ -66,8 +66,8 @@ package struct OperatorWebhooks: Sendable {
     let (pools, ipAddressPools): ([AddressPool], [IPAddressPool])
     do {
       async let allPools = client.list(AddressPool.self).items
-      // Skip IPAddressPools if the AddressPool is in another namespace, where pools have no effect and the operator's
-      // ServiceAccount may lack read permission.
+      // List IPAddressPools only in the operator's namespace. Pools in other namespaces have no effect, and the
+      // operator's ServiceAccount may lack permission to read them.
       async let otherPools =
         isInOwnNamespace
         ? client.list(IPAddressPool.self, namespace: environment.namespace).items : []

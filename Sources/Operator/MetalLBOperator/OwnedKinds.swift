@@ -3,11 +3,11 @@ import OperatorRendering
 
 /// The kinds of the objects that the operator creates.
 enum OwnedKinds {
-  /// Returns the kinds that exist on a platform, in the order in which obsolete objects are deleted.
+  /// Returns the kinds that exist on a platform, in deletion order.
   ///
-  /// The webhook configuration comes first, because the API server would reject every change that the webhook validates
-  /// once the webhook server is gone. A role binding comes before the admission policy that restricts it, and workloads
-  /// come before the objects that they depend on.
+  /// The webhook configuration comes first. If it outlived the webhook server, the API server would reject every
+  /// request that needs the webhook. A role binding comes before the admission policy that restricts it, and
+  /// workloads come before their dependencies.
   static func all(on platform: Platform) -> [ResourceKind] {
     var kinds = [FRRK8sWebhook.resource, ClusterRoleBinding.resource] + Monitors.kinds
     kinds += [

@@ -14,7 +14,7 @@ import WebhookServer
 /// write, the API server's response is used as the live object. If another client keeps reverting an object, the
 /// repairs back off and the conflict is reported.
 final class OwnedObjects: Sendable {
-  /// The informers, in the order in which obsolete objects are deleted.
+  /// One informer per kind, in the order that pruning deletes the kinds.
   let informers: [Informer<LiveObject>]
   private let client: APIClient
   private let logger: Logger
@@ -32,7 +32,7 @@ final class OwnedObjects: Sendable {
     var conflict: (message: String, expiry: ContinuousClock.Instant)?
   }
 
-  /// The time for which a conflict is still reported after the last postponed repair.
+  /// How long to keep reporting a conflict after the last postponed repair.
   private static let conflictRetention = Duration.seconds(60)
 
   init(
@@ -58,8 +58,8 @@ final class OwnedObjects: Sendable {
 
   /// Watches all owned objects.
   ///
-  /// - Parameter handler: Called once ``object(_:)`` reflects a change. It is also called when the repair of an object is
-  ///   postponed, with the delay after which to apply the object again.
+  /// - Parameter handler: Called once ``object(_:)`` reflects a change. It is also called when a repair is
+  ///   postponed. In that case, `repairDelay` is how long to wait before reapplying the object.
   func watch(
     _ handler: @escaping @Sendable (ObjectKey, _ repairDelay: Duration?) -> Void
   ) -> Watch<Void> {
@@ -89,8 +89,8 @@ final class OwnedObjects: Sendable {
       .filter { now < $0.expiry }.map(\.message).sorted()
   }
 
-  /// Returns the image that the operator applied to a DaemonSet's main container. It can differ from the stored image
-  /// if an admission policy rewrote it.
+  /// Returns the image that the operator applied to a DaemonSet's main container. The stored image can differ,
+  /// because admission policies can rewrite images.
   func appliedImage(of daemonSet: DaemonSet) -> String? {
     let key = ObjectKey(DaemonSet.resource, daemonSet.namespacedName)
     // Fall back to the apply history and then to the stored image, in case an admission policy removed the annotation.

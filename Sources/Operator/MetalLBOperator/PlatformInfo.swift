@@ -3,8 +3,8 @@ import KubernetesAPI
 import KubernetesYAML
 import OperatorRendering
 
-/// The cluster facts from which the `PlatformSupported` condition is computed. Objects are added one at a time and only
-/// the findings are kept, so memory use stays low in large clusters.
+/// The cluster information that determines the `PlatformSupported` condition. Objects are added one at a time and
+/// only the findings are kept, so memory use stays low in large clusters.
 struct PlatformInfo: Sendable, Hashable {
   /// The Kubernetes version, or `nil` if it is unknown.
   var version: KubernetesVersion?
@@ -19,7 +19,8 @@ struct PlatformInfo: Sendable, Hashable {
   var ipFailoverWorkload: String?
   /// The speaker DaemonSet of another MetalLB installation.
   var otherSpeakerDaemonSet: String?
-  /// Whether kube-proxy runs in IPVS mode without strict ARP, so that every node replies to ARP requests for every Service.
+  /// Whether kube-proxy runs in IPVS mode without strict ARP. If so, every node replies to ARP requests for every
+  /// Service.
   var isStrictARPMissing = false
 
   mutating func add(_ node: Node) {

@@ -9,8 +9,8 @@ import Timekeeping
 
 /// Periodically scans the cluster for the problems that the `PlatformSupported` condition reports.
 ///
-/// It reads one page at a time and keeps only the findings. Kinds that it is forbidden to read are skipped, because the
-/// check is advisory and must not warn without evidence.
+/// The scanner reads one page at a time and keeps only the findings. It skips a kind if RBAC denies access,
+/// because the check is advisory and must not warn without evidence.
 final class PlatformScanner: ServiceLifecycle.Service {
   /// Sends an event when the findings change.
   let changes = EventSource<Void>()
@@ -24,7 +24,7 @@ final class PlatformScanner: ServiceLifecycle.Service {
 
   private struct State {
     var platformInfo: PlatformInfo
-    /// The resources that the last scan was forbidden to read.
+    /// The resources that the last scan skipped because access was forbidden.
     var forbiddenResources: Set<String> = []
   }
 
@@ -76,7 +76,7 @@ final class PlatformScanner: ServiceLifecycle.Service {
 
   private func scan() async throws -> PlatformInfo {
     var platformInfo = PlatformInfo(version: platformInfo.version)
-    // The version is read each time, as the cluster may be upgraded.
+    // Read the version on every scan, because the cluster may have been upgraded.
     try await skippingIfForbidden("version") {
       platformInfo.version =
         KubernetesVersion(try await client.getJSON("/version")) ?? platformInfo.version

@@ -7,9 +7,9 @@ import MetalLBAPI
 
 /// Determines why the Pods of a workload are missing or do not start.
 ///
-/// The API server accepts a workload even if it rejects the workload's Pods. A Deployment reports the rejection in its
-/// status. A DaemonSet reports it only in events, which are rate limited and remain after the cause has been fixed.
-/// This type therefore creates one of the Pods as a dry run instead.
+/// The API server can accept a workload but reject its Pods. A Deployment reports the rejection in its status. A
+/// DaemonSet reports it only in events, which are rate limited and remain after the cause has been fixed. Instead
+/// of relying on events, this type creates one of the Pods as a dry run.
 final class PodDiagnoser: Sendable {
   /// The annotation that the operator changes to make a workload's controller retry immediately.
   static let retryAnnotation = "metallb.io/retry"
@@ -70,7 +70,7 @@ final class PodDiagnoser: Sendable {
     return .init(reason: .podsRejected, message: messages.joined(separator: "; "))
   }
 
-  /// Returns, for each workload that is not ready, why one of its Pods cannot be scheduled or started.
+  /// Returns the reasons why Pods cannot be scheduled or started. Reports at most one Pod per unready workload.
   func pendingPodReasons(for backend: BGPBackend) async throws -> [String] {
     var messages: [String] = []
     for workload in try workloads(for: backend)
@@ -184,6 +184,6 @@ extension APIClient {
 }
 
 extension KubernetesError {
-  /// Whether RBAC forbids the client to create Pods, in which case the request did not reach admission.
+  /// Whether RBAC denied the request to create a Pod. Such a request never reaches admission control.
   var deniesPodCreation: Bool { isForbidden && message.contains("cannot create resource") }
 }

@@ -12,7 +12,7 @@ struct ProgressDeadline: Sendable {
 
   init(timeout: Duration) { self.timeout = timeout }
 
-  /// Records the state of the rollout of a MetalLB resource, and returns whether the deadline has passed.
+  /// Records the current rollout state, and returns whether the progress deadline has been exceeded.
   mutating func isExceeded(
     by rolloutState: RolloutState, generation: Int64?, now: ContinuousClock.Instant
   ) -> Bool {

@@ -40,7 +40,7 @@ final class StalePodRestarter: Sendable {
   private let client: APIClient
   private let time: TimeSource
   private let logger: Logger
-  /// For each workload, the UID of its ServiceAccount at the last check that found no stale Pods.
+  /// The ServiceAccount UID of each workload, as of the last check that found no stale Pods.
   private let checkedAccountUIDs = Mutex<[String: String]>([:])
 
   init(

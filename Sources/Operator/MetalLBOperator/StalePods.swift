@@ -2,11 +2,11 @@ import KubernetesAPI
 
 /// The Pods of one workload that are older than their ServiceAccount, and the next step in restarting them.
 ///
-/// A token is bound to the UID of its ServiceAccount, so these Pods get 401 responses. The API server admits a Pod only
-/// if its ServiceAccount exists. A Pod that is older than its ServiceAccount must therefore have started with a
-/// previous UID. Comparing creation times avoids storing that UID, which would be lost in a reinstallation.
+/// The API server admits a Pod only if its ServiceAccount exists. If the Pod is older, the ServiceAccount must
+/// have been recreated. The Pod's token is bound to the previous UID, so its requests get 401 responses. Comparing
+/// creation times avoids storing that UID, which would be lost in a reinstallation.
 struct StalePods: Sendable, Hashable {
-  /// The time that a Pod may take to exit or to become ready before it counts as stuck.
+  /// How long a Pod can take to exit or to become ready before it counts as stuck.
   static let timeout = Duration.seconds(120)
 
   /// The number of stale Pods that are not terminating yet.

@@ -11,8 +11,8 @@ final class StatusWriter: Sendable {
   private let time: TimeSource
   /// The pending writes, keyed by object UID.
   private let pendingWrites = Mutex(PendingWrites<String, LiveObject>())
-  /// The conditions that the last write sent and the conditions that the API server stored for it, keyed by object UID.
-  /// They differ if admission changes the status or another client adds conditions.
+  /// The conditions from the last write, both as sent and as stored by the API server, keyed by object UID. The two
+  /// differ if admission changes the status or another client adds conditions.
   private let lastWrites = Mutex<[String: (sent: [Condition], stored: [Condition])]>([:])
 
   init(client: APIClient, time: TimeSource) {

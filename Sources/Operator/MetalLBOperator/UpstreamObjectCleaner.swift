@@ -37,8 +37,8 @@ final class UpstreamObjectCleaner: Sendable {
     do {
       let object = try LiveObject(
         await client.get(key.resource, key.name.name, namespace: namespace))
-      // Upstream's operator sets no owner on its SecurityContextConstraints, but nothing else creates one with this
-      // name.
+      // Upstream's operator sets no owner on its SecurityContextConstraints. Deleting the object is still safe, because
+      // nothing else uses this name.
       let isManaged =
         object.isOwnedByMetalLB || key.resource == SecurityContextConstraints.resource
       guard isManaged, object.metadata.deletionTimestamp == nil else { return }
@@ -57,8 +57,8 @@ final class UpstreamObjectCleaner: Sendable {
 
   private static func upstreamObjectNames(on platform: Platform) -> [(ResourceKind, [String])] {
     var names: [(ResourceKind, [String])] = [
-      // The webhook configuration comes first, because the API server would reject every FRRConfiguration once the
-      // webhook server is gone.
+      // Delete the webhook configuration first. If it outlived the webhook server, the API server would reject every
+      // FRRConfiguration.
       (FRRK8sWebhook.resource, [ObjectName.frrK8sWebhookConfiguration]),
       (Monitors.serviceMonitor, ["controller-monitor", "speaker-monitor", "frr-k8s-monitor"]),
       (Monitors.podMonitor, ["controller", "speaker"]),

@@ -4,11 +4,10 @@ import Logging
 import OperatorRendering
 import Synchronization
 
-/// Passes the cluster's TLS settings to the webhook server, which is installed whether or not a MetalLB resource
-/// exists.
+/// Passes the cluster's TLS settings to the webhook server. The server runs even without a MetalLB resource.
 ///
-/// The webhook server reads the settings only at startup. Pods that predate the last change are therefore deleted, and
-/// their Deployment replaces them.
+/// The webhook server reads the settings only at startup. This type therefore deletes Pods that predate the last
+/// change, and their Deployment replaces them.
 final class WebhookServerSettings: Sendable {
   private let settings: OperatorSettings
   private let owner: OwnerReference?
@@ -17,7 +16,7 @@ final class WebhookServerSettings: Sendable {
   /// Whether to restart servers that have outdated settings.
   private let restartsServers: Bool
   private let logger: Logger
-  /// The time of the last settings change that has been handled by deleting the outdated Pods.
+  /// The time of the last handled settings change. Pods older than this have already been deleted.
   private let lastHandledChangeTime = Mutex<Timestamp?>(nil)
 
   /// - Parameter owner: The owner of the settings ConfigMap. The ConfigMap is garbage collected when its owner is
@@ -55,7 +54,7 @@ final class WebhookServerSettings: Sendable {
     guard isEmpty, let changed, let created = settings.metadata.creationTimestamp else {
       return changed
     }
-    // The API server records the apply time just before the creation time, so the two can be in different seconds.
+    // The API server sets the apply time just before the creation time, so the apply time can be a second earlier.
     return changed <= created ? nil : changed
   }
 

@@ -13,7 +13,7 @@ struct WorkloadInstaller: Sendable {
   let upstreamCleaner: UpstreamObjectCleaner
   let priorityClassResolver: PriorityClassResolver
   let clusterOwner: ClusterOwner
-  /// The advertisements whose floating IP hooks the network policies must allow.
+  /// The informer for L2Advertisements. The network policies must allow traffic to their floating IP hooks.
   let l2Advertisements: Informer<L2Advertisement>
 
   private var namespace: String { settings.namespace }
@@ -123,7 +123,7 @@ struct WorkloadInstaller: Sendable {
     return input
   }
 
-  /// Returns why the `nodeFailure` option cannot be enabled even though the resource sets it.
+  /// Returns the reason if the resource sets `nodeFailure` but the option cannot be enabled, or `nil` otherwise.
   func nodeFailureProblem(_ metalLB: MetalLB, _ backend: BGPBackend) -> String? {
     NodeFailure.unsupportedReason(renderingInput(metalLB, backend))
   }
@@ -151,8 +151,10 @@ struct WorkloadInstaller: Sendable {
     return !RolloutState([.daemonSet(ComponentName.frrK8s, frrK8s)]).isRolledOut
   }
 
-  /// Returns whether frr-k8s must keep announcing for nodes whose speaker does not use the new backend yet. Upstream
-  /// speakers do not stop frr-k8s from announcing, so frr-k8s must be removed first if upstream's images are used.
+  /// Returns whether frr-k8s must keep announcing for nodes whose speaker does not use the new backend yet.
+  ///
+  /// Always returns `false` with upstream's images. Upstream's speakers do not stop frr-k8s from announcing, so
+  /// frr-k8s must be removed first.
   ///
   /// - Parameter areRolledOut: Whether the speaker rollout has completed.
   private func speakersNeedFRRK8s(afterSwitchingTo backend: BGPBackend, areRolledOut: Bool) -> Bool

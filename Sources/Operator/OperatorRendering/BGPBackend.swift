@@ -21,8 +21,9 @@ package enum BGPBackend: String, Sendable, Hashable, CaseIterable {
     }
   }
 
-  /// Returns the backend that the resource specifies, falling back to the backend of the running speakers and then to
-  /// the platform's default. Keeping the running backend means that taking over a cluster does not reset any session.
+  /// Returns the backend that the resource specifies. Falls back to the backend of the running speakers, and then to
+  /// the platform's default. Keeping the running backend avoids resetting BGP sessions when the operator takes over
+  /// an existing installation.
   package static func effective(
     for metalLB: MetalLB, environment: OperatorEnvironment, speaker: DaemonSet?
   ) -> BGPBackend {
@@ -33,8 +34,8 @@ package enum BGPBackend: String, Sendable, Hashable, CaseIterable {
     return environment.usesNetworkOperatorFRRK8s ? .frrK8sExternal : .native
   }
 
-  /// Detects the backend of a speaker DaemonSet that this operator or upstream's created. Returns `nil` if the
-  /// DaemonSet has no container named `speaker`.
+  /// Detects the backend of a speaker DaemonSet created by this operator or by upstream's operator. Returns `nil` if
+  /// the DaemonSet has no container named `speaker`.
   package init?(speaker: DaemonSet) {
     let containers = speaker.spec?.template.spec.containers ?? []
     guard let container = containers.first(where: { $0.name == ComponentName.speaker }) else {

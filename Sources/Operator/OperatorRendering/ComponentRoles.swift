@@ -12,7 +12,7 @@ extension Roles {
         .allow(["create", "patch"], "events"),
         .allow(Verbs.readAndWrite, "configurationstates", group: metalLBGroup),
         .allow(Verbs.update, "configurationstates/status", group: metalLBGroup),
-        // The speakers report address conflicts in these objects.
+        // The speakers report address conflicts in ServiceL2Status objects.
         .allow(Verbs.read, "servicel2statuses", group: metalLBGroup),
       ] + PolicyRule.clusterAddressRules(verbs: Verbs.read))
       + role(
@@ -45,7 +45,7 @@ extension Roles {
   func speakerRoles() throws -> [RenderedObject] {
     let name = ComponentName.speaker
     var rules: [PolicyRule] = [
-      // A speaker reads its DaemonSet, because it withdraws its routes permanently if the DaemonSet is being deleted.
+      // A speaker checks whether its DaemonSet is being deleted. If so, the speaker withdraws its routes permanently.
       .allow(["get"], "daemonsets", group: "apps", named: [name]),
       .allow(
         ["create", "delete", "list", "update", "watch"], "bgpsessionstates",
@@ -94,7 +94,7 @@ extension Roles {
 }
 
 extension PolicyRule {
-  /// The rules for reading the Service network and the API server's addresses, which pools should not contain.
+  /// Returns the rules for reading the Service CIDRs and the API server's addresses. Pools should not overlap either.
   static func clusterAddressRules(verbs: [String]) -> [PolicyRule] {
     [
       .allow(verbs, "servicecidrs", group: "networking.k8s.io"),

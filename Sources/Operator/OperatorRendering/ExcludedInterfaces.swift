@@ -10,7 +10,8 @@ enum ExcludedInterfaces {
     "^tunl.*", "^flannel.*", "^kube-ipvs.*", "^cni.*", "^nodelocaldns.*", "^lxc.*",
   ]
 
-  /// The Pod annotation that restarts the speakers when the list changes, because they read it only at startup.
+  /// The Pod annotation that triggers a speaker restart when the list changes. Speakers read the list only at
+  /// startup.
   static let checksumAnnotation = "metallb.io/excluded-interfaces"
 
   private static let fileName = "excludel2.yaml"

@@ -52,7 +52,7 @@ struct FRRContainers {
     return container
   }
 
-  /// The capabilities that FRR needs for routes, raw sockets, network namespaces and low ports.
+  /// The capabilities that FRR needs for routes, raw sockets, network namespaces and privileged ports.
   static let capabilities = ["NET_ADMIN", "NET_RAW", "SYS_ADMIN", "NET_BIND_SERVICE"]
 
   /// Returns the container that applies each new configuration to FRR.

@@ -72,7 +72,7 @@ enum FRRK8sDaemonSet {
     return container
   }
 
-  /// Returns the flag that lists the prefixes that nodes must never accept from peers. The prefixes are sorted, so that
+  /// Returns the flag for prefixes that nodes must never accept from peers. The prefixes are sorted, so that
   /// reordering them does not cause a rollout.
   private static func alwaysBlockArguments(_ input: RenderingInput) -> [String] {
     let prefixes = (input.spec.frrk8sConfig?.alwaysBlock ?? []).map(\.trimmingSpaces).sorted()

@@ -62,8 +62,8 @@ package struct ImageReference: Sendable, Hashable, CustomStringConvertible {
       return isAlphanumeric(first) && isAlphanumeric(last)
         && component.allSatisfy { (isAlphanumeric($0) && !$0.isUppercase) || "_.-".contains($0) }
     }
-    // The first of several components may be a registry host, which can contain uppercase letters, a port or a
-    // bracketed IPv6 address.
+    // If there are several components, the first may be a registry host. A host can contain uppercase letters, a port
+    // or a bracketed IPv6 address.
     let isHostValid =
       components.count == 1
       || components[0].allSatisfy { isAlphanumeric($0) || "_.-:[]".contains($0) }

@@ -4,12 +4,13 @@ import MetalLBAPI
 
 /// Finds the objects that a previous MetalLB installation leaves behind after this installation replaces it.
 extension Installation {
-  /// Returns references, suitable for `kubectl delete -f`, to the objects in a manifest that this installation does not
-  /// use.
+  /// Finds the objects in `manifest` that this installation no longer needs. Returns references that can be passed
+  /// to `kubectl delete -f`.
   ///
-  /// Webhook configurations come first, because the API server rejects the changes that a webhook validates once the
-  /// webhook server is gone. Workloads come next, followed by the remaining objects in their original order. The result
-  /// never includes user configuration, the CRDs (whose deletion would remove that configuration), or namespaces.
+  /// Webhook configurations come first. If one outlived its server, the API server would reject every request that
+  /// needs the webhook. Workloads come next, followed by the remaining objects in their original order. The result
+  /// never includes namespaces or user configuration. It also omits CRDs, because deleting them would delete that
+  /// configuration.
   ///
   /// - Parameter manifest: The applied manifest, or the output of `helm get manifest` for a release.
   package func obsoleteObjects(in manifest: [JSONValue]) throws -> [JSONValue] {

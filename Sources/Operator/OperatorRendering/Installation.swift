@@ -30,14 +30,15 @@ package struct Installation: Sendable {
   package var namespaceLabels: [String: String] = [:]
   /// Whether the manifest contains the Namespace. Deleting such a manifest deletes everything in the namespace.
   package var createsNamespace = true
-  /// The spec of the MetalLB resource. The operator and the webhook server get the controller's placement and
-  /// resources.
+  /// The spec of the MetalLB resource. Its scheduling settings and resource requirements for the controller also
+  /// apply to the operator and the webhook server.
   package var metalLBSpec = MetalLB.Spec()
   /// The failure policy for the validating webhooks that default to `Fail`. All other webhooks always use `Ignore`.
   package var validationFailurePolicy = WebhookFailurePolicy.fail
-  /// The API server ports that network policies allow the operator and the webhook server to reach. If empty, all TCP
-  /// ports are allowed, because the API server's port is unknown before the operator runs and a network plugin may
-  /// match on that port instead of the Service's port.
+  /// The API server ports to allow in the network policies of the operator and the webhook server.
+  ///
+  /// If empty, all TCP ports are allowed. Allowing only the Service's port is not enough: a network plugin may match
+  /// on the API server's endpoint port, which is unknown until the operator runs.
   package var apiServerPorts: [Int] = []
 
   package struct ImageOverrides: Sendable, Hashable {

@@ -8,7 +8,7 @@ package enum LegacyConfigMap {
   package static let renderedByLabel = LegacyDocument.renderedByLabel
   package static let renderedByValue = LegacyDocument.renderedByOperator
 
-  /// The annotation that, when set to `true` on a user's ConfigMap, allows the operator to adopt it.
+  /// The annotation that lets the operator adopt a user's ConfigMap. Its value must be `true`.
   package static let adoptAnnotation = "metallb.io/adopt"
 
   /// Renders the ConfigMap, which the MetalLB resource owns. If that resource is recreated, the operator also recreates

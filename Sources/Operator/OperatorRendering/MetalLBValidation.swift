@@ -2,7 +2,7 @@ import KubernetesAPI
 package import MetalLBAPI
 import NetworkAddresses
 
-/// An error in a MetalLB resource that prevents rendering, with the field to change.
+/// An error in a MetalLB resource that prevents rendering. It identifies the invalid field.
 package struct MetalLBProblem: Error, Hashable, CustomStringConvertible {
   /// The path of the field, such as `spec.speakerTolerations[0].tolerationSeconds`.
   package var field: String

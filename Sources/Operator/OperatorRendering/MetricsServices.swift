@@ -1,9 +1,9 @@
 import KubernetesAPI
 
-/// The headless Services through which Prometheus discovers metrics endpoints.
+/// The headless Services that Prometheus uses to discover metrics endpoints.
 ///
-/// On OpenShift, these Services are always rendered, because an annotation on them makes OpenShift issue the serving
-/// certificates that the Pods mount.
+/// On OpenShift, these Services are always rendered, because the Pods need serving certificates. An annotation on
+/// each Service makes OpenShift issue them.
 enum MetricsServices {
   static func render(_ input: RenderingInput) -> [Service] {
     guard input.platform == .openshift || input.environment.monitors == .services else {
@@ -65,7 +65,7 @@ enum MetricsTarget: String, CaseIterable {
   /// The labels of the metrics Service, other than its `name` label.
   fileprivate var serviceLabels: [String: String] { self == .controller ? [:] : objectLabels }
 
-  /// The name of the Secret in which OpenShift stores the certificate for the metrics Service.
+  /// The name of the Secret that holds the OpenShift-issued certificate for the metrics Service.
   var certificateSecretName: String { "\(rawValue)-certs-secret" }
 
   /// Returns the URL scheme of `/metrics`. Older upstream images serve it over HTTP without authorization.

@@ -8,7 +8,7 @@ package enum Monitors {
   package static let prometheusRule = resource("PrometheusRule", "prometheusrules")
   package static let group = "monitoring.coreos.com"
 
-  /// The Prometheus Operator kinds, in the order in which their objects are applied.
+  /// The Prometheus Operator kinds, in apply order.
   package static let kinds = [podMonitor, serviceMonitor, prometheusRule]
 
   private static func resource(_ kind: String, _ plural: String) -> ResourceKind {
@@ -26,8 +26,8 @@ package enum Monitors {
     return objects
   }
 
-  /// Returns the Secret that holds the token with which PodMonitors authenticate. Kubernetes populates the Secret, and
-  /// the installation provides the service account.
+  /// Returns the Secret with the bearer token for PodMonitors. Kubernetes populates the Secret, and the installation
+  /// provides the service account.
   static func metricsTokenSecret(_ input: RenderingInput) -> Secret? {
     guard input.environment.monitors == .pods else { return nil }
     return Secret(

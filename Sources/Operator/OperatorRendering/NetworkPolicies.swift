@@ -18,8 +18,7 @@ enum EgressDestination: Sendable, Hashable {
     case .apiServer(let ports), .floatingIPEndpoints(let ports):
       return .init(ports: ports.isEmpty ? [.init()] : ports.map { .init(port: .int($0)) })
     case .dns(let platform):
-      // OpenShift's DNS servers listen on a different port than their Service, and some network plugins match on the
-      // servers' port.
+      // OpenShift's DNS Service maps port 53 to target port 5353, and some network plugins match on the target port.
       let ports = platform == .openshift ? [53, 5353] : [53]
       return .init(
         ports: ports.flatMap { port in
@@ -34,7 +33,8 @@ enum EgressDestination: Sendable, Hashable {
 /// only MetalLB's Pods, because the namespace may be shared. Speakers use the host's network, where policies have no
 /// effect.
 enum NetworkPolicies {
-  /// Returns the controller's policy, which allows all clients to reach its metrics. It is rendered with the workloads.
+  /// Returns the controller's network policy, which lets any client scrape the controller's metrics. The policy is
+  /// rendered together with the workloads.
   static func controllerPolicy(_ input: RenderingInput) -> NetworkPolicy {
     let endpoints = input.floatingIPPorts
     return policy(

@@ -1,14 +1,15 @@
 package import KubernetesAPI
 import MetalLBAPI
 
-/// The objects that `spec.extensions.nodeFailure: Fast` needs in addition to the workloads. The controller can update
-/// Pod status only while the option is enabled, and an admission policy restricts it to setting `Ready=False`.
+/// The objects that `spec.extensions.nodeFailure: Fast` needs in addition to the workloads. The controller can
+/// update Pod status only while the option is enabled, and an admission policy limits these updates to setting
+/// `Ready=False`.
 ///
-/// The ClusterRole is part of the installation and is initially unbound. The operator is allowed to bind this one role,
-/// so it needs neither the permission itself nor the ability to grant other permissions. The ClusterRole, the policy
-/// and their two bindings all have the same name.
+/// The ClusterRole is part of the installation and is initially unbound. The operator is allowed to bind this one
+/// role. It therefore needs no permission to update Pod status itself or to grant other roles. The ClusterRole,
+/// the policy and their two bindings all have the same name.
 package enum NodeFailure {
-  /// The ValidatingAdmissionPolicy kind, which is available as `admissionregistration.k8s.io/v1` since Kubernetes 1.30.
+  /// The ValidatingAdmissionPolicy kind. Kubernetes 1.30 and later serve it as `admissionregistration.k8s.io/v1`.
   package static let policy = ResourceKind(
     group: "admissionregistration.k8s.io", version: "v1", kind: "ValidatingAdmissionPolicy",
     plural: "validatingadmissionpolicies", isNamespaced: false)
@@ -63,8 +64,8 @@ package enum NodeFailure {
     ]
   }
 
-  /// Spreads the controller's Pods across nodes, because the leader may be on the node that fails. Nodes with taints
-  /// that the Pods do not tolerate are ignored, so in a cluster with a single usable node, both Pods run there.
+  /// Spreads the controller's Pods across nodes, so that a replica survives if the leader's node fails. The
+  /// constraint ignores nodes with untolerated taints. If only one node is usable, both Pods run there.
   static func addTopologySpread(_ pod: inout PodSpec, labels: [String: String]) {
     pod.topologySpreadConstraints = [
       [
@@ -144,8 +145,8 @@ extension RenderingInput {
     spec.extensions?.nodeFailure?.value == .fast
   }
 
-  /// Whether the Pods of dead nodes are removed from Services immediately. Upstream's controller does not support this
-  /// and cannot run with two replicas.
+  /// Whether Pods on failed nodes are removed from Service endpoints immediately. Upstream's controller does not
+  /// support this and cannot run with two replicas.
   var usesFastNodeFailure: Bool {
     requestsFastNodeFailure && supportsAdmissionPolicies
       && !environment.images.hasUpstreamController

@@ -12,7 +12,7 @@ package enum ComponentName {
 
 /// The names of Kubernetes objects that other components refer to.
 package enum ObjectName {
-  /// The ConfigMap that lists the interfaces that speakers must not announce on. The speakers mount it.
+  /// The ConfigMap that lists the interfaces excluded from layer 2 announcements. The speakers mount it.
   package static let excludedInterfacesConfigMap = "metallb-excludel2"
   /// The Secret with the gossip key. The controller creates it at startup, and the operator never renders it.
   package static let memberlistSecret = "metallb-memberlist"
@@ -49,8 +49,8 @@ package enum FieldManager {
   package static let legacyUpstream = "manager"
 }
 
-/// The label that the operator uses to find its objects, so that it can delete those that it no longer renders. The
-/// label is never part of a workload's immutable selector, so a later version can change it.
+/// The label that the operator uses to find its objects and prune obsolete ones. The label is never part of a
+/// workload's immutable selector, so a later version can change it.
 package enum Inventory {
   package static let label = "metallb.io/inventory"
 

@@ -3,13 +3,13 @@ import MetalLBAPI
 
 /// The operator's Deployment.
 ///
-/// In the manifest and the chart, the Deployment has upstream's name, so that applying one implementation replaces the
-/// other. Selectors are immutable, so it must also have upstream's selector, which matches the Pods of many other
-/// operators. Everything else therefore selects the Pods by ``podLabels``.
+/// In the manifest and the chart, the Deployment has upstream's name, so that installing either operator replaces
+/// the other. Selectors are immutable, so the Deployment must also keep upstream's selector. That selector matches
+/// the Pods of many other operators, so all other objects select the Pods by ``podLabels``.
 ///
-/// The Operator Lifecycle Manager (OLM) copies the Deployment's selector into the webhook Service. The bundle therefore
-/// needs a more specific selector. Because selectors are immutable, its Deployment also needs a different name. OLM
-/// deletes the previous Deployment after an upgrade.
+/// The Operator Lifecycle Manager (OLM) copies the Deployment's selector into the webhook Service. The bundle's
+/// Deployment therefore needs a more specific selector, which in turn requires a different name. OLM deletes the
+/// previous Deployment after an upgrade.
 package enum OperatorDeployment {
   package static let name = "metallb-operator-controller-manager"
   package static let bundleDeploymentName = "metallb-operator"
@@ -68,8 +68,8 @@ package enum OperatorDeployment {
 }
 
 extension EnvVar {
-  /// The environment variable that holds the Pod's service account name. A process derives the prefix and suffix of its
-  /// installation's object names from it. See `NameAffixes`.
+  /// The environment variable that holds the Pod's service account name. A process uses this name to detect any
+  /// prefix or suffix on the installation's object names. See `NameAffixes`.
   static let serviceAccount = EnvVar(
     name: "SERVICE_ACCOUNT_NAME", fieldPath: "spec.serviceAccountName")
 }

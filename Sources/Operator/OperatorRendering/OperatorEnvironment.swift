@@ -11,13 +11,13 @@ package struct OperatorEnvironment: Sendable, Hashable {
   package var images: Images
   package var ports: Ports
   package var monitors = Monitors.none
-  /// Whether the ServiceMonitors are skipped without an error if the cluster has no CRD for them.
+  /// Whether to skip the ServiceMonitors instead of reporting an error if their CRD is not installed.
   package var serviceMonitorsAreOptional = false
   /// Whether the operator creates Prometheus alerting rules.
   package var createsPrometheusRules = false
   /// Additional labels for the ServiceMonitors and PodMonitors, so that a Prometheus instance can select them.
   package var monitorLabels: [String: String] = [:]
-  /// Additional labels of the PrometheusRule.
+  /// Additional labels for the PrometheusRule.
   package var prometheusRuleLabels: [String: String] = [:]
   /// The URL of the runbooks page. Each alert links to its own section of that page.
   package var runbooksURL = Self.defaultRunbooksURL

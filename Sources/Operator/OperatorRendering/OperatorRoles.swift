@@ -81,7 +81,7 @@ extension Roles {
       .allow(Verbs.readAndWrite, "configmaps", "secrets", "services"),
       // The operator watches ServiceAccounts, because it restarts Pods whose ServiceAccount was recreated.
       .allow(["delete", "get", "list", "watch"], "serviceaccounts"),
-      // Pods are only created as a dry run, to find out which priority classes the namespace admits.
+      // The operator creates Pods only as dry runs, for example to check which priority classes the namespace admits.
       .allow(["create", "delete", "list"], "pods"),
       // The operator reads its Namespace, which is the owner of the cluster-scoped objects.
       .allow(["get"], "namespaces"),
@@ -90,10 +90,10 @@ extension Roles {
       .allow(
         Verbs.readAndWrite, "podmonitors", "prometheusrules", "servicemonitors",
         group: Monitors.group),
-      // The operator reads the configuration resources, because it may adopt a user's legacy ConfigMap once they
-      // replace all of its entries.
+      // Before it adopts a user's legacy ConfigMap, the operator checks that every entry has an equivalent custom
+      // resource.
       readConfigurationRule,
-      // Speakers use these objects to report that FRR has rejected their configuration.
+      // Speakers use ConfigurationState objects to report that FRR has rejected their configuration.
       .allow(Verbs.read, "configurationstates", group: metalLBGroup),
       .allow(Verbs.lease, "leases", group: "coordination.k8s.io"),
     ]

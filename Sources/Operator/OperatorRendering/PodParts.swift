@@ -56,8 +56,8 @@ extension RenderingInput {
     }
   }
 
-  /// Returns the volume for the certificate that OpenShift issues for a metrics Service, or an empty array on other
-  /// platforms. The volume is optional, because a speaker must announce even before it can serve metrics.
+  /// Returns the volume for the OpenShift-issued metrics certificate, or an empty array on other platforms. The
+  /// volume is optional, so that a missing certificate does not keep a speaker from starting and announcing.
   func metricsCertificateVolumes(for target: MetricsTarget) -> [Volume] {
     metricsCertificateMounts.map {
       Volume(name: $0.name, secret: .init(secretName: target.certificateSecretName, optional: true))
@@ -125,8 +125,8 @@ extension PodSecurityContext {
   /// The UID and GID of `nobody`.
   private static let nobody: Int64 = 65534
 
-  /// Returns a context that the Pod Security level `restricted` allows. On OpenShift, the SCC `restricted-v2` assigns a
-  /// user from the namespace's UID range and the seccomp profile.
+  /// Returns a security context that meets the `restricted` Pod Security level. On OpenShift, the `restricted-v2`
+  /// SCC sets the seccomp profile and assigns a user from the namespace's UID range.
   static func unprivileged(on platform: Platform) -> PodSecurityContext {
     guard platform == .kubernetes else { return PodSecurityContext(runAsNonRoot: true) }
     var context = PodSecurityContext(runAsUser: nobody, runAsNonRoot: true, fsGroup: nobody)
@@ -134,8 +134,10 @@ extension PodSecurityContext {
     return context
   }
 
-  /// Returns an unprivileged context for a Pod on the host network. On OpenShift, the SCCs that admit these Pods do not
-  /// assign a user, and with `runAsNonRoot` the kubelet does not start a container that would run as root.
+  /// Returns an unprivileged security context for a Pod on the host network.
+  ///
+  /// The user is always `nobody`, because the OpenShift SCCs that admit these Pods do not assign a user. The
+  /// container would otherwise default to root and fail the kubelet's `runAsNonRoot` check.
   static func unprivilegedWithHostNetwork(on platform: Platform) -> PodSecurityContext {
     var context = unprivileged(on: platform)
     context.runAsUser = nobody

@@ -3,10 +3,10 @@ import MetalLBAPI
 
 /// The built-in Kubernetes priority classes for Pods that are critical to a node or a cluster.
 ///
-/// By default, the speakers and the controller have such a class and a CPU request. Without the request, a busy Pod can
-/// starve a speaker of CPU time, so that the speaker stops replying to ARP and NDP requests without triggering a
-/// failover. Without the class, the request can leave a speaker pending on a full node. A Pod therefore never has the
-/// default request without the class.
+/// By default, the speakers and the controller have one of these classes and a CPU request. Without the request, a
+/// busy Pod can starve a speaker of CPU time. The speaker then stops replying to ARP and NDP requests, but no
+/// failover occurs. Without the class, the CPU request can leave a speaker pending on a full node. The default
+/// request is therefore only set together with the class.
 enum CriticalPriority: String {
   case node = "system-node-critical"
   case cluster = "system-cluster-critical"
@@ -20,17 +20,17 @@ package enum PriorityAdmission: Sendable, Hashable {
   case admitted
   /// Pods run with the class but without the default CPU request, typically because of a LimitRange.
   case requestRejected(String)
-  /// Pods run without the class and the request. The API server can be configured to reserve these classes for other
-  /// namespaces, and quotas can limit them.
+  /// Pods run with neither the priority class nor the CPU request. The API server can be configured to reserve the
+  /// critical classes for other namespaces, and quotas can limit their use.
   case classRejected(String)
-  /// The operator cannot determine whether the Pods would be admitted. Pods run without the class and the request,
-  /// which is better than not running at all.
+  /// The operator cannot determine whether the Pods would be admitted. To avoid a rejection, it omits both the
+  /// priority class and the CPU request.
   case unknown
 
-  /// The workload annotation that records why its Pods run without the class, so that the result survives a restart of
-  /// the operator.
+  /// The workload annotation that records why the priority class was rejected. It preserves the result across
+  /// operator restarts.
   package static let classRejectionAnnotation = "metallb.io/priority-class-refused"
-  /// The workload annotation that records why its Pods run without the default CPU request.
+  /// The workload annotation that records why the default CPU request was rejected.
   package static let requestRejectionAnnotation = "metallb.io/cpu-request-rejected"
 
   /// Recovers the admission result from a live workload's annotations and Pod template.
@@ -87,7 +87,8 @@ extension RenderingInput {
 }
 
 extension Workloads {
-  /// Returns a Pod for a dry run that shows whether the namespace admits a workload's priority class and resources.
+  /// Returns a sample Pod for a dry run. The dry run tests whether the namespace admits a workload's priority class
+  /// and resources.
   ///
   /// The Pod needs no privileges. The result of the dry run therefore does not depend on whether the namespace's Pod
   /// Security labels or the SecurityContextConstraints are already in place.

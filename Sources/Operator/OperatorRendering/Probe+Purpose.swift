@@ -10,9 +10,9 @@ extension Probe {
 
   /// Returns an HTTP probe with timeouts that distinguish a busy process from a dead one.
   ///
-  /// On a node that is short of CPU time, a response can take seconds. A short timeout would then restart healthy
-  /// processes, and a rolling update deletes all unready Pods simultaneously, regardless of `maxUnavailable`. A process
-  /// that has exited needs no probe, because the kubelet detects that directly.
+  /// On a node under CPU pressure, a response can take seconds. A short timeout would then restart healthy processes
+  /// or mark their Pods as unready. A rolling update deletes all unready Pods simultaneously, regardless of
+  /// `maxUnavailable`. Long timeouts do not delay crash detection, because the kubelet detects an exit directly.
   static func http(
     _ get: HTTPGet, _ purpose: Purpose, initialDelay: Int? = nil, period: Int
   ) -> Probe {

@@ -22,7 +22,8 @@ enum PrometheusRules {
     var name: String
     var expression: String
     var severity = "warning"
-    /// The time for which the condition must hold, as a Prometheus duration. If `nil`, the alert fires immediately.
+    /// How long the condition must hold before the alert fires, as a Prometheus duration. If `nil`, the alert fires
+    /// immediately.
     var duration: String? = "1m"
     var summary: String
     /// The alert's description, which includes a command to run for more information.
@@ -137,8 +138,8 @@ enum PrometheusRules {
         """),
   ]
 
-  /// Returns an expression for a counter's increase over ten minutes, by address. A newly created series is counted as
-  /// well, because `increase` misses the event that created it.
+  /// Returns a PromQL expression for a counter's increase over ten minutes, by address. The expression also counts
+  /// new series, because `increase` misses the first increment of a series.
   private static func increaseExpression(for counter: String) -> String {
     "sum by (ip) (increase(\(counter)[10m]) > 0 or (\(counter) unless \(counter) offset 10m))"
   }

@@ -9,14 +9,14 @@ package struct RenderingInput: Sendable, Hashable {
   package var backend: BGPBackend
   /// The API server ports that network policies must allow.
   package var apiServerPorts: [Int]
-  /// The owner of cluster-scoped objects, which are garbage-collected with it, or `nil` if the operator cannot read a
-  /// suitable owner.
+  /// The owner of cluster-scoped objects, or `nil` if the operator cannot read a suitable owner. The objects are
+  /// garbage collected when the owner is deleted.
   package var clusterScopedOwner: OwnerReference?
   /// Whether each workload may have its default priority class and CPU request, keyed by name. The default is
   /// ``PriorityAdmission/admitted``.
   package var priorityAdmissions: [String: PriorityAdmission] = [:]
-  /// The Linux capabilities of the speaker Pods that still use an earlier template. The SecurityContextConstraints keep
-  /// allowing them.
+  /// The Linux capabilities of the speaker Pods that still use an earlier template. The SecurityContextConstraints
+  /// continue to allow these capabilities.
   package var capabilitiesInUse: Set<String> = []
   /// Whether the cluster supports ``NodeFailure/policy``.
   package var supportsAdmissionPolicies = true
@@ -38,8 +38,8 @@ package struct RenderingInput: Sendable, Hashable {
     self.clusterScopedOwner = clusterScopedOwner
   }
 
-  /// The usual API server ports: the `kubernetes` Service port and the port that the servers listen on. Network plugins
-  /// differ in which of the two they match against a policy.
+  /// The usual API server ports: the `kubernetes` Service's port and its target port. Network policies may be
+  /// evaluated against either one, depending on the network plugin.
   package static let defaultAPIServerPorts = [443, 6443]
 
   var namespace: String { environment.namespace }

@@ -54,7 +54,7 @@ struct Roles {
     }
   }
 
-  /// Returns the role that OpenShift's Prometheus needs in the namespace to discover the targets of ServiceMonitors.
+  /// Returns the role that lets OpenShift's Prometheus discover ServiceMonitor targets in the namespace.
   private func prometheusRoles() throws -> [RenderedObject] {
     guard platform == .openshift else { return [] }
     return try role(

@@ -29,8 +29,7 @@ extension SpeakerDaemonSet {
     EnvVar(name: "FRR_RELOADER_PID_FILE", value: "/etc/frr_reloader/reloader.pid"),
   ]
 
-  /// Returns an init container that copies a tool from the speaker's image for use in the containers that run FRR's
-  /// image.
+  /// Returns an init container that copies a tool out of the speaker image, so that the FRR containers can run it.
   private static func copyToolContainer(
     _ name: String, _ file: String, to directory: FRRContainers.Directory, _ input: RenderingInput
   ) -> Container {

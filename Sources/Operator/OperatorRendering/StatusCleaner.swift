@@ -71,8 +71,8 @@ enum StatusCleaner {
     return container
   }
 
-  /// Returns the empty Secret in which the status cleaner stores its certificate, or `nil` on OpenShift, where the
-  /// platform creates the Secret.
+  /// Returns an empty Secret for the status cleaner's certificate. Returns `nil` on OpenShift, where the platform
+  /// creates the Secret.
   static func secret(_ input: RenderingInput) -> Secret? {
     guard input.platform == .kubernetes else { return nil }
     return Secret(
@@ -91,7 +91,7 @@ enum StatusCleaner {
 
 /// The annotations that request certificates on OpenShift.
 enum OpenShiftAnnotation {
-  /// The Service annotation that names the Secret in which OpenShift stores the serving certificate.
+  /// The Service annotation that makes OpenShift issue a serving certificate. Its value is the name of the Secret.
   static let servingCertificate = "service.beta.openshift.io/serving-cert-secret-name"
   static let injectCABundle = "service.beta.openshift.io/inject-cabundle"
 }

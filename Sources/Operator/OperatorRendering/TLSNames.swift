@@ -18,8 +18,8 @@ enum TLSNames {
   /// TLS Supported Groups: P-256, P-384, P-521, X25519, and the hybrids with ML-KEM.
   static let curves: Set<UInt16> = [23, 24, 25, 29, 4587, 4588, 4589]
 
-  /// Returns the IANA name of a cipher suite from an OpenShift TLS profile. Returns `nil` for suites that Go and
-  /// BoringSSL do not support, such as finite-field Diffie-Hellman, which profiles list for other servers.
+  /// Returns the IANA name of a cipher suite from an OpenShift TLS profile, or `nil` if Go and BoringSSL do not
+  /// support the suite. For example, profiles list finite-field Diffie-Hellman suites for use by other servers.
   static func ianaName(for name: String) -> String? {
     name.hasPrefix("TLS_") && cipherSuites.contains(name) ? name : ianaNames[name]
   }
@@ -47,9 +47,10 @@ enum TLSNames {
 }
 
 extension OperatorEnvironment.TLSOptions {
-  /// The options, restricted to values that the servers accept, because they fail to start otherwise. No server,
-  /// including upstream's, accepts a minimum version below TLS 1.2. Servers also reject a cipher suite list if only TLS
-  /// 1.3 is enabled, because its suites are fixed.
+  /// The options, adjusted to values that the servers support. An unsupported value keeps a server from starting.
+  ///
+  /// Neither our servers nor upstream's accept a minimum version below TLS 1.2. They also reject a cipher suite list
+  /// if only TLS 1.3 is enabled, because TLS 1.3 suites are not configurable.
   package var normalizedForServers: Self {
     var options = self
     switch minVersion {

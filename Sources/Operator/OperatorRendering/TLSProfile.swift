@@ -53,8 +53,8 @@ package enum TLSProfile {
     ]
 }
 
-/// The `metallb-tls-config` ConfigMap, from which the webhook server reads its TLS settings at startup. It is created
-/// even if no option is set, because upstream's webhook server does not start without it.
+/// The `metallb-tls-config` ConfigMap. The webhook server reads its TLS settings from it at startup. The ConfigMap
+/// is created even if no option is set, because upstream's webhook server does not start without it.
 package enum TLSSettings {
   /// Renders the ConfigMap, which belongs to the installation rather than to a MetalLB resource.
   ///

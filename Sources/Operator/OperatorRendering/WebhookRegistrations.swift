@@ -1,7 +1,7 @@
 import KubernetesAPI
 import MetalLBAPI
 
-/// The objects through which the API server reaches a webhook server: its Service, its certificate Secret, and its
+/// The objects that the API server needs to call a webhook server: the Service, the certificate Secret, and the
 /// webhook configuration. Conversion webhooks are configured in the CRDs.
 enum WebhookRegistrations {
   static let configurationResource = ResourceKind(
@@ -75,8 +75,10 @@ enum WebhookRegistrations {
   }
 
   /// Returns a webhook's admission rule. The API server converts other versions of the kind before it calls the
-  /// webhook. The default scope is set explicitly, because server-side apply treats the rule list as atomic, so
-  /// omitting the scope would cause a field manager conflict.
+  /// webhook.
+  ///
+  /// The rule sets the default scope explicitly. Server-side apply treats the rule list as atomic, so omitting the
+  /// scope would cause a field manager conflict.
   static func rule(for resource: ResourceKind, operations: [String]) -> JSONValue {
     [
       "apiGroups": [.string(resource.group)],

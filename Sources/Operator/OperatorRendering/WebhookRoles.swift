@@ -15,7 +15,7 @@ extension Roles {
           names.service, accounts: [account],
           [
             .allow(["get", "list", "update", "watch"], "secrets", named: [names.secret]),
-            // A deleted Secret is recreated. The create verb cannot be restricted to a name.
+            // The server recreates its Secret if it is deleted. RBAC cannot restrict `create` by resource name.
             .allow(["create"], "secrets"),
           ])
     }

@@ -2,14 +2,19 @@ import KubernetesAPI
 
 /// The objects that the operator applies for a MetalLB resource.
 ///
-/// Rendering is a pure function of the MetalLB resource, the operator's environment and the cluster's properties. The
-/// objects are returned as JSON in the order in which they must be applied: security constraints and network policies,
-/// then Secrets, ConfigMaps and Services, then workloads, and finally monitors and the webhook, which would block
-/// changes until its server is running. The MetalLB resource owns all namespaced objects, and an object of the
-/// installation owns the cluster-scoped objects. All of them have the inventory label.
+/// Rendering is a pure function of the MetalLB resource, the operator's environment and the cluster's properties.
+/// The objects are returned as JSON and must be applied in order:
 ///
-/// The following are not included: roles and service accounts, which are part of the installation; the gossip Secret,
-/// which the controller creates; and the ConfigMap `config`, which depends on pools and has its own renderer.
+/// 1. Security constraints and network policies.
+/// 2. Secrets, ConfigMaps and Services.
+/// 3. Workloads.
+/// 4. Monitors and the webhook configuration. The webhook blocks changes until its server is running.
+///
+/// The MetalLB resource owns all namespaced objects. Cluster-scoped objects are owned by an object that was
+/// installed with the operator. All rendered objects have the inventory label.
+///
+/// Roles and service accounts are not included, because they are part of the installation. The controller creates
+/// the gossip Secret. The ConfigMap `config` depends on pools and has its own renderer.
 package enum Workloads {
   package static func render(_ input: RenderingInput) throws -> [RenderedObject] {
     var objects: [RenderedObject] = []

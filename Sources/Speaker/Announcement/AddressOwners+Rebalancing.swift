@@ -2,9 +2,9 @@ package import KubernetesAPI
 package import NetworkAddresses
 
 extension AddressOwners {
-  /// An address that moves to another node although its current owner could keep it.
+  /// A planned move of an address to another node while its current owner is still eligible.
   package struct Move: Sendable, Hashable {
-    /// The Services that have the address.
+    /// The Services that share the address.
     package var services: [NamespacedName]
     /// The addresses that move together.
     package var addresses: [IPAddress]
@@ -12,8 +12,8 @@ extension AddressOwners {
     package var to: String
   }
 
-  /// Returns the moves that balance the addresses, so that the address counts of nodes with the same eligibility differ
-  /// by at most one. Only `metallb rebalance` performs these moves.
+  /// Returns the moves needed to balance the addresses. Afterward, the address counts of equally eligible nodes
+  /// differ by at most one. Only `metallb rebalance` performs these moves.
   package func rebalancingMoves(_ cluster: ClusterView, policy: Layer2Policy) -> [Move] {
     var cluster = cluster
     // The user explicitly requested the rebalance, so recently joined nodes receive addresses like any other node.

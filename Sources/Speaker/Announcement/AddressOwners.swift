@@ -4,31 +4,32 @@ package import NetworkAddresses
 
 /// Tracks the recorded owner of each address.
 ///
-/// Owners are recorded, rather than computed from node names, for `ownership: Balanced` and for Services with several
-/// addresses.
+/// For `ownership: Balanced` and for Services with several addresses, owners are recorded rather than computed
+/// from node names.
 ///
 /// ```
 ///  ServiceL2Status objects ─▶ records ─┐                 ┌─▶ an owner keeps its address as long as it can announce it
 ///  Services, EndpointSlices ───────────┼─▶ assignOwners ─┤
-///  members, Nodes, configuration ──────┘                 └─▶ an address without an owner goes to the node with the fewest
+///  members, Nodes, configuration ──────┘                 └─▶ an unowned address goes to the least loaded node
 /// ```
 ///
-/// The owner of an address records it in its `ServiceL2Status`, with a term that increases with each new owner. Among
-/// the nodes that may announce an address, the node with the highest term owns it. All speakers read the same objects
-/// and follow the same rules, so they agree without exchanging messages. If a speaker lags behind, two speakers may
-/// announce an address until both have read the higher term. The objects survive a restart of all speakers.
+/// Each node records its addresses in its `ServiceL2Status` objects, which survive a restart of all speakers. Each
+/// address has a term: a counter that increases with each new owner. The eligible node with the highest term owns
+/// the address. All speakers read the same objects and follow the same rules, so they agree without exchanging
+/// messages. If a speaker lags behind, two speakers may announce an address until both have read the higher term.
 ///
-/// The owner changes only if:
-/// - the node is no longer a candidate, because its speaker is gone, it is being drained, or it lost its interface or
-///   its last endpoint;
-/// - two addresses of one Service are on the same node, and another node that has not joined recently has none;
-/// - a user ran `metallb rebalance`, which annotates the owner's object.
+/// The owner changes only in these cases:
+/// - The node is no longer a candidate: it is being drained, or it lost its speaker, interface or last endpoint.
+/// - The node has two addresses of one Service while another node has none. Recently joined nodes do not count.
+/// - A user ran `metallb rebalance`, which annotates the owner's `ServiceL2Status`.
 package struct AddressOwners: Sendable {
   /// One node's ownership record for a Service.
   package struct Record: Sendable, Hashable {
     package var node: String
-    /// The term of each owned address, which is a counter that increases with each new owner. Nil if the speaker does
-    /// not record owners, in which case the node owns all addresses of the Service with term 0.
+    /// The term of each owned address. A term is a counter that increases with each new owner.
+    ///
+    /// This is nil if the speaker does not record owners. The node then owns all of the Service's addresses with
+    /// term 0.
     package var terms: [IPAddress: Int64]?
     /// The next owner of each address that a user has asked to move.
     package var successors: [IPAddress: String]
@@ -51,8 +52,8 @@ package struct AddressOwners: Sendable {
 
   /// The properties of a Service that determine which nodes may announce it.
   ///
-  /// Services with equal properties are decided together, so these are the only Service properties that
-  /// ``Layer2Policy/candidates(_:cluster:observedOwners:rejections:)`` receives.
+  /// Services with equal constraints share one set of candidate nodes.
+  /// ``Layer2Policy/candidates(_:cluster:observedOwners:rejections:)`` therefore receives no other Service properties.
   struct PlacementConstraints: Hashable {
     let pool: String
     let families: Set<AddressFamily>
@@ -77,7 +78,7 @@ package struct AddressOwners: Sendable {
   }
 
   struct ServiceEntry: Hashable {
-    /// The addresses, in groups that each have a single owner.
+    /// The Service's address groups. All addresses in a group have the same owner.
     var addressGroups: [[IPAddress]]
     var constraints: PlacementConstraints
 
@@ -97,7 +98,7 @@ package struct AddressOwners: Sendable {
   private var acquiredTerms: [IPAddress: Int64] = [:]
   /// The next owner of each address that is unowned or is moving away from its owner.
   private var pendingOwners: [IPAddress: String] = [:]
-  /// Addresses that are moving although their current owner could keep them.
+  /// The addresses that are moving even though their current owner is still eligible.
   private var movingAddresses: Set<IPAddress> = []
   /// The nodes that have been members at any time since this process started.
   private var seenMembers: Set<String> = []
@@ -212,8 +213,8 @@ package struct AddressOwners: Sendable {
     return best
   }
 
-  /// Makes this node the owner of the addresses. The term is chosen only once, because two partitioned nodes would
-  /// otherwise keep raising their terms to override each other.
+  /// Makes this node the owner of the addresses. An address that this node already claims keeps its term. Otherwise,
+  /// two partitioned nodes would keep raising their terms to override each other.
   mutating func acquire(_ addresses: some Sequence<IPAddress>) {
     for address in addresses
     where servicesByAddress[address] != nil && acquiredTerms[address] == nil {
@@ -228,7 +229,7 @@ package struct AddressOwners: Sendable {
     for address in addresses { acquiredTerms[address] = nil }
   }
 
-  /// Returns the terms of the Service's addresses that this node owns, whether or not it announces them.
+  /// Returns the term of each address that this node owns for the Service, including unannounced addresses.
   package func terms(of service: NamespacedName) -> [IPAddress: Int64] {
     var terms: [IPAddress: Int64] = [:]
     for group in entries[service]?.addressGroups ?? [] {
@@ -263,7 +264,7 @@ package struct AddressOwners: Sendable {
 
   // MARK: Assigning unowned addresses
 
-  /// Chooses nodes for addresses without an owner. Returns the Services whose decision may change.
+  /// Assigns owners to unowned addresses. Returns the Services whose announcements may need to change.
   package mutating func assignOwners(
     _ cluster: ClusterView, policy: Layer2Policy
   ) -> Set<NamespacedName> {
@@ -288,7 +289,7 @@ package struct AddressOwners: Sendable {
     var eligibleNodes: [PlacementConstraints: EligibleNodes] = [:]
     var loads: [String: Int] = [:]
     var unowned: [PlacementConstraints: [IPAddress]] = [:]
-    // For each Service with several addresses, the nodes that own any of them.
+    // The nodes that own at least one address of each multi-address Service.
     var siblingOwners: [NamespacedName: Set<String>] = [:]
     for (address, names) in servicesByAddress {
       guard let name = names.first, let entry = entries[name] else { continue }
@@ -331,10 +332,10 @@ package struct AddressOwners: Sendable {
     }
   }
 
-  /// Returns the addresses that should move because their owner has another address of the same Service.
+  /// Returns the addresses that should move because they share a node with another address of the same Service.
   ///
-  /// At most one address is returned for each node that has no address of the Service. Each owner keeps its address
-  /// with the lowest term.
+  /// The result has at most one address per available destination, which is a node with none of the Service's
+  /// addresses. Each owner keeps the address with the lowest term.
   private func colocatedAddresses(_ entry: ServiceEntry, _ eligible: EligibleNodes) -> [(
     IPAddress, holder: String
   )] {
@@ -350,8 +351,8 @@ package struct AddressOwners: Sendable {
     return extra.suffix(max(0, min(free, extra.count))).map { ($0.address, $0.node) }
   }
 
-  /// Whether to wait for the last owner of an address, because all speakers are starting and the owner's speaker may
-  /// not have joined yet. An owner that joined and then left is not awaited.
+  /// Returns whether to wait for an address's previous owner to join. This applies only while all speakers are
+  /// starting, and not if the owner has already joined and left.
   private func isWaitingForOwner(_ address: IPAddress, _ cluster: ClusterView) -> Bool {
     guard cluster.isStarting, let last = latestRecord(of: address)?.node else { return false }
     return cluster.nodes[last] != nil && !seenMembers.contains(last)
@@ -361,8 +362,8 @@ package struct AddressOwners: Sendable {
   struct EligibleNodes {
     /// The nodes that may keep an address.
     var all: Set<String>
-    /// The nodes that receive unowned addresses: those with the highest preference. Recently started nodes are excluded
-    /// unless no settled node has that preference.
+    /// The nodes with the highest preference, which receive the unowned addresses. Recently started nodes are excluded
+    /// unless that would leave the set empty.
     var preferredNodes: Set<String>
 
     init(_ constraints: PlacementConstraints, _ cluster: ClusterView, _ policy: Layer2Policy) {
@@ -389,10 +390,11 @@ extension EligibleService {
       }
   }
 
-  /// The addresses, in groups that each have a single owner. The first address of a group determines the owner.
+  /// The Service's address groups. All addresses in a group have the same owner, which is determined by the group's
+  /// first address.
   ///
-  /// With one address per family, all addresses form one group. With several, the first addresses of both families form
-  /// a group, then the second addresses, and so on.
+  /// Addresses are paired by position: the first IPv4 address with the first IPv6 address, the second with the
+  /// second, and so on. A Service with one address per family therefore has a single group.
   var addressGroups: [[IPAddress]] {
     guard info.hasMultipleAddresses else { return [addresses] }
     var addressGroups: [[IPAddress]] = []

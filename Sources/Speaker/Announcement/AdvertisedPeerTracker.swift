@@ -5,14 +5,14 @@ package import KubernetesAPI
 /// A peer whose session is down stays listed for ``sessionDownGracePeriod``. Otherwise, every router restart would
 /// cause two writes per Service per node.
 package struct AdvertisedPeerTracker: Sendable {
-  /// The time for which a peer stays listed after its session goes down.
+  /// How long a peer stays listed after its session goes down.
   package static let sessionDownGracePeriod = Duration.seconds(30)
 
   private var peersByService: [NamespacedName: Set<String>] = [:]
-  /// The peers whose session is down, with the time at which it went down.
+  /// When each disconnected peer's session went down.
   private var downSince: [String: ContinuousClock.Instant] = [:]
-  /// The time at which the sessions were started. A Service whose routes no peer has received is not reported until
-  /// ``sessionDownGracePeriod`` after this time.
+  /// When the sessions were started. For ``sessionDownGracePeriod`` after this time, a Service is reported only once
+  /// a peer has received its routes.
   private var start: ContinuousClock.Instant
 
   package init(start: ContinuousClock.Instant) {

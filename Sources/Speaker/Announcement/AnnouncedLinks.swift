@@ -1,12 +1,15 @@
 package import ClusterConfiguration
 package import NetworkAddresses
 
-/// The node's IP addresses on the links where it announces Services. The list is empty if gossip uses one of those
-/// links, because gossip then already shows whether clients can reach the node.
+/// The node's IP addresses on the links where it announces Services.
 ///
-/// Other speakers probe these addresses when gossip cannot reach the node, and leave its Service addresses in place if
-/// every probe gets a response. A response on an unrelated link, such as a storage network, must not prevent a
-/// failover. The list is therefore empty unless every link that clients use is known and can be probed.
+/// Other speakers probe these addresses when gossip cannot reach the node. If every probe gets a response, they do
+/// not take over the node's Service addresses.
+///
+/// The list is empty in two cases:
+/// - Gossip uses one of these links, so it already shows whether clients can reach the node.
+/// - A client-facing link is unknown or cannot be probed. A response on an unrelated link, such as a storage
+///   network, must not prevent a failover.
 package struct AnnouncedLinks: Sendable, Hashable {
 
   /// This node's address on each announced link.
@@ -14,8 +17,8 @@ package struct AnnouncedLinks: Sendable, Hashable {
 
   package init() {}
 
-  /// Determines the announced links. These are the interfaces that an advertisement names or, if it names none, the
-  /// interfaces whose subnet overlaps the pool.
+  /// Determines the links that this node announces on. Uses the interfaces that each advertisement lists. If an
+  /// advertisement lists none, falls back to the interfaces whose subnet overlaps the pool.
   ///
   /// - Parameters:
   ///   - interfaces: The primary addresses of each interface that can announce, by interface name.
@@ -45,8 +48,8 @@ package struct AnnouncedLinks: Sendable, Hashable {
   /// The addresses that this node publishes for other speakers to probe.
   package var addresses: [IPAddress] { linkAddresses.map(\.address) }
 
-  /// Returns the addresses of another node that are directly reachable from this node on an announced link. For any
-  /// other address, a firewall or the local kernel might respond in place of a dead node.
+  /// Filters another node's published addresses to those that share a subnet with one of these links. Probing any
+  /// other address is unreliable, because a firewall or the local kernel might respond in place of a dead node.
   package func probeTargets(among published: [IPAddress]) -> [IPAddress] {
     published.filter { target in
       linkAddresses.contains { $0.subnet.contains(target) && $0.address != target }

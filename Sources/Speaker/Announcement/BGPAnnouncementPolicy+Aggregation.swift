@@ -4,11 +4,11 @@ package import NetworkAddresses
 /// An aggregate that a BGPAdvertisement requests but that is not advertised. The node advertises host routes instead.
 package struct SuppressedAggregate: Sendable, Hashable {
   package enum Reason: Sendable, Hashable {
-    /// The Service has `externalTrafficPolicy: Local`, and routers would also send clients to nodes without an
+    /// The Service has `externalTrafficPolicy: Local`. The aggregate would attract its traffic to nodes without an
     /// endpoint.
     case localPolicy
-    /// The aggregate contains node addresses and is more specific than the prefix of their link. Routers would send the
-    /// traffic for those nodes to the node that advertises the aggregate.
+    /// The aggregate contains node addresses and is more specific than their subnet. Routers would send the traffic
+    /// for those nodes to the node that advertises the aggregate.
     case containsNodeAddresses
   }
 
@@ -37,7 +37,7 @@ extension BGPAnnouncementPolicy {
   /// Returns the prefix to advertise for an address. The prefix is nil if the aggregate is suppressed and another
   /// advertisement already provides a host route to the same peers.
   ///
-  /// - Parameter all: The advertisements through which this node announces the Service.
+  /// - Parameter all: All advertisements that this node uses for the Service.
   func prefix(
     of address: IPAddress, _ service: ServiceInfo, _ advertisement: ConfiguredBGPAdvertisement,
     among all: [ConfiguredBGPAdvertisement], _ cluster: ClusterView
@@ -47,7 +47,8 @@ extension BGPAnnouncementPolicy {
     guard length < width, let aggregate = CIDRBlock(address, prefixLength: length) else {
       return (CIDRBlock(address, prefixLength: length), nil)
     }
-    // With the `Local` policy, an aggregate is harmless if the same peers also receive a host route, which they prefer.
+    // With the `Local` policy, an aggregate is harmless if the same peers also receive a host route, because the
+    // longest prefix wins.
     let hasHostRoute = all.contains { other in
       other.aggregationLength(for: address.family) == width
         && (other.peers.isEmpty
@@ -76,7 +77,7 @@ extension BGPAnnouncementPolicy {
     return cluster.nodes.values.contains { other in
       other.addresses.contains { address in
         guard aggregate.contains(address) else { return false }
-        // The links of other nodes usually have the same prefix length as this node's link.
+        // Fall back to this node's subnet, because other nodes' subnets usually have the same prefix length.
         let link = linkPrefixLength(of: [address]) ?? linkPrefixLength(of: own)
         return aggregate.prefixLength > link ?? 0
       }

@@ -13,8 +13,8 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
   package var node: String
   /// Whether nodes that are excluded from external load balancers may still announce.
   package var ignoresExclusionLabel: Bool
-  /// The networks on the node's links, against which aggregates are checked. If nil, the networks are unknown, and
-  /// every aggregate that contains a node address is treated as more specific than the link.
+  /// The node's directly connected subnets, used to check aggregates. If nil, the subnets are unknown, and any
+  /// aggregate that contains a node address is assumed to be more specific than that node's subnet.
   package var localNetworks: [CIDRBlock]?
 
   package init(node: String, ignoresExclusionLabel: Bool = false) {
@@ -59,8 +59,8 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
         }
       }
       guard active.isEmpty, case let reason?? = drainReasons.first else {
-        // Only the routers can determine whether another node's route has arrived, so a node with terminating endpoints
-        // keeps a less preferred route for as long as it would announce without connection handover.
+        // During connection handover, a node with terminating endpoints lowers its route's preference instead of
+        // withdrawing the route. The node cannot detect whether routers have received another node's route yet.
         return .announce(snapshot.isDrained(node) ? announcement.draining : announcement)
       }
       return .drain(announcement, reason)
@@ -109,8 +109,8 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
     isAnnounced(byAnyOf: cluster.members.subtracting([node]), snapshot, cluster)
   }
 
-  /// Returns whether this node is the first announcer, which means that no node with a lower name announces the
-  /// Service. The first announcer reports conditions that apply to all announcers.
+  /// Returns whether this node's name sorts first among the nodes that announce the Service. The first announcer
+  /// reports conditions that apply to all announcers.
   package func isFirstAnnouncer(of snapshot: ServiceSnapshot, cluster: ClusterView) -> Bool {
     !isAnnounced(byAnyOf: cluster.members.filter { $0 < node }, snapshot, cluster)
   }
@@ -128,8 +128,8 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
 
   // MARK: Deferring to other nodes
 
-  /// Returns the reason this node must leave an advertisement's routes to other nodes, or nil if it announces them
-  /// itself.
+  /// Returns why this node must defer to other nodes for an advertisement, or nil if this node should announce the
+  /// routes itself.
   private func drainReason(
     _ advertisement: ConfiguredBGPAdvertisement, _ service: EligibleService,
     _ endpoints: UsableEndpoints, _ cluster: ClusterView

@@ -42,7 +42,7 @@ package struct BGPAnnouncementTracker: Sendable {
     package var isRouteChange: Bool { routes != previousOutcome?.announcement?.routes ?? [] }
   }
 
-  /// The time between asking routers to prefer other nodes and withdrawing a route. Direct peers converge in
+  /// The delay between lowering a route's preference and withdrawing the route. Direct peers converge in
   /// milliseconds, but the routers behind them may need seconds.
   package static let drainDuration = Duration.seconds(5)
 

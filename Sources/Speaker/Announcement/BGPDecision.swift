@@ -4,8 +4,8 @@ package import NetworkAddresses
 /// This node's decision on whether to announce a Service over BGP.
 package enum BGPDecision: Sendable, Hashable {
   case announce(BGPAnnouncement)
-  /// Other nodes announce the Service. If this node also announces it, the node drains the traffic before it withdraws
-  /// the route.
+  /// Only other nodes should announce the Service. If this node currently announces it, the node drains the traffic
+  /// and then withdraws the route.
   case drain(BGPAnnouncement, BGPWithholdReason)
   case withhold(BGPWithholdReason)
 }
@@ -36,7 +36,7 @@ package struct BGPAnnouncement: Sendable, Hashable {
   }
 }
 
-/// The reason why this node does not announce a Service over BGP, in the order in which the reasons are checked.
+/// The reason why this node does not announce a Service over BGP. The cases are listed in evaluation order.
 package enum BGPWithholdReason: Error, Hashable {
   /// The Service is not eligible for announcement over any protocol.
   case ineligible(Ineligibility)

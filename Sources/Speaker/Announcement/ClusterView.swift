@@ -61,11 +61,11 @@ package struct ClusterView: Sendable, Hashable {
   /// The extensions to upstream's election that all members support. Using any other extension would make speakers
   /// elect different owners.
   package var extensions: SpeakerMetadata.Capabilities
-  /// The interfaces on which each member can announce, keyed by node name and then by interface name, with their
-  /// address families. Former members keep their last known interfaces.
+  /// The address families that each member can announce on each interface, keyed by node name and then by
+  /// interface name. Former members keep their last known interfaces.
   package var interfaces: [String: [String: Set<AddressFamily>]]
   /// The nodes whose speaker is alive but partitioned from gossip (see ``MissingSpeakerTracker``). Such a node is a
-  /// candidate only for addresses that it is seen answering for on the link.
+  /// candidate for an address only if it has been observed responding for that address on the link.
   package var aliveNonMembers: Set<String> = []
   /// The members that gossip cannot reach, but whose kernels respond on the links that they announce on (see
   /// ``AnnouncedLinks``). They keep their addresses.
@@ -80,10 +80,12 @@ package struct ClusterView: Sendable, Hashable {
   /// The ``SpeakerMetadata/Tenure`` of each member that is starting or has recently joined, keyed by node name. Settled
   /// members are omitted.
   package var tenures: [String: SpeakerMetadata.Tenure] = [:]
-  /// The addresses at which each member with active connection handover receives forwarded packets, keyed by node name.
+  /// The addresses that receive forwarded packets, keyed by node name. Includes only members with active
+  /// connection handover.
   package var handoverLinks: [String: [LinkAddress]] = [:]
 
-  /// Applies `drainOn` for any protocol: removes the nodes that are being drained, unless all candidates are.
+  /// Returns the candidates that are not being drained, or all candidates if every one is being drained. This
+  /// implements `drainOn` for all protocols.
   ///
   /// - Parameter candidates: The nodes that could announce.
   func excludingDrained(
@@ -95,8 +97,10 @@ package struct ClusterView: Sendable, Hashable {
     return staying.isEmpty ? candidates : staying
   }
 
-  /// Returns, for each Service address that is also a Node address or is configured on an interface, the nodes that
-  /// have that address. Only a node that is in all sets may announce the Service. The result is usually empty.
+  /// Returns the nodes that already have a Service's addresses, either as a Node address or on an interface.
+  ///
+  /// The result has one set per such address and is usually empty. A node must be in every set to announce the
+  /// Service.
   func nodesWithAddresses(of service: EligibleService) -> [Set<String>] {
     service.addresses.compactMap { address in
       nodeAddresses[address].map { [$0] } ?? service.info.nodesByConfiguredAddress[address]
@@ -161,8 +165,8 @@ package struct ClusterView: Sendable, Hashable {
       kubeProxyFailedMembers = Set(serving.proxyFailures.filter(\.value.movesAddresses).keys)
     }
     for name in absentees.subtracting(serving.failedOwners) {
-      // Other nodes cannot answer for a node whose MAC addresses are unknown. A speaker that shuts down permanently
-      // publishes none.
+      // Other nodes cannot answer for a node whose MAC addresses are unknown. A speaker that shuts down
+      // permanently does not publish its MAC addresses.
       guard extensions.contains(.gracefulRestart), let links = decoded[name]?.interfaceMACAddresses,
         !links.interfaces.isEmpty, nodes[name]?.isShuttingDown == false
       else {

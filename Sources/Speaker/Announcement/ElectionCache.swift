@@ -43,10 +43,10 @@ package struct ElectionCache: Sendable {
 
   /// The maximum number of entries in a group's `changes` history.
   private static let maximumChanges = 16
-  /// The candidate count above which the election is approximated. Any node that ranks ahead of this node is then
-  /// provisionally treated as the leader.
+  /// The maximum number of candidates for an exact election. With more candidates, any node that ranks ahead of
+  /// this node is provisionally treated as the leader.
   private static let approximationThreshold = 100
-  /// The number of cached leaders at which the cache is emptied.
+  /// The maximum number of cached leaders. The cache is cleared when it reaches this limit.
   private static let maximumLeaders = 100_000
 
   private var lastClusterView = ClusterView()
@@ -93,7 +93,7 @@ package struct ElectionCache: Sendable {
     _ policy: Layer2Policy
   ) -> Bool { !group(for: service, endpoints, cluster, policy).candidates.isEmpty }
 
-  /// Returns whether this node follows the current owner in the election order.
+  /// Returns whether this node is next in line to take over from the current owner.
   mutating func isNext(
     after owner: String, for service: EligibleService, _ endpoints: UsableEndpoints,
     _ cluster: ClusterView, _ policy: Layer2Policy
@@ -115,7 +115,7 @@ package struct ElectionCache: Sendable {
     if cluster != self.lastClusterView {
       self.lastClusterView = cluster
       viewGeneration += 1
-      // With externalTrafficPolicy: Local, moving Pods keeps creating new groups, so evict the unused groups.
+      // Evict unused groups. With externalTrafficPolicy: Local, new groups accumulate as Pods move between nodes.
       if groups.count > Self.maximumLeaders / 10 {
         groups = groups.filter { $0.value.viewGeneration >= viewGeneration - 2 }
       }
@@ -142,8 +142,8 @@ package struct ElectionCache: Sendable {
 
   /// Returns the leader for an address, using the cache if possible.
   ///
-  /// - Parameter node: The name of the local node, which allows an approximate result: any node that ranks ahead of it.
-  ///   Pass nil to get the actual leader.
+  /// - Parameter node: The name of the local node. If set, the result may be any node that ranks ahead of the
+  ///   local node. Pass nil to get the actual leader.
   private mutating func leader(
     of address: IPAddress, in group: CandidateGroup, approximatingFor node: String?
   ) -> String? {

@@ -12,7 +12,8 @@ extension EligibleService {
 }
 
 extension [ConfiguredL2Advertisement] {
-  /// Whether nodes answer ARP and NDP requests. True if at least one advertisement enables this, or if there are none.
+  /// Whether nodes answer ARP and NDP requests. True if any advertisement enables this, or if there are no
+  /// advertisements.
   var respondsToAddressResolution: Bool {
     isEmpty || contains(where: \.respondsToAddressResolution)
   }

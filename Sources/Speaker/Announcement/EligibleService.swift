@@ -2,8 +2,10 @@ package import ClusterConfiguration
 import KubernetesAPI
 package import NetworkAddresses
 
-/// A Service that this installation may announce over any protocol: one pool contains its addresses, and MetalLB serves
-/// its class or the pool lists that class in `announceForClasses`.
+/// A Service that passes the announcement checks common to all protocols.
+///
+/// The Service's addresses belong to a single pool. Its load balancer class is either handled by this installation
+/// or listed in the pool's `announceForClasses`.
 package struct EligibleService: Sendable, Hashable {
   package var info: ServiceInfo
   package var pool: ConfiguredPool
@@ -88,7 +90,7 @@ extension ServiceInfo {
   fileprivate func isOlder(than other: ServiceInfo) -> Bool { creationOrder < other.creationOrder }
 }
 
-/// The reason why no protocol announces a Service, in the order in which the reasons are checked.
+/// The reason why a Service cannot be announced over any protocol. The cases are listed in evaluation order.
 package enum Ineligibility: Error, Hashable {
   case serviceDeleted
   case notLoadBalancer

@@ -11,8 +11,8 @@ package struct EndpointSliceWatchPolicy: Sendable {
     case names(Set<String>)
   }
 
-  /// The maximum number of Service names in a selector. It is limited because the API server evaluates every speaker's
-  /// selector for each change.
+  /// The maximum number of Service names in a selector. The limit exists because the API server evaluates every
+  /// speaker's selector whenever an EndpointSlice changes.
   package static let nameLimit = 1_000
   /// The interval between periodic reevaluations. After a burst, the selector is restored only once this much time has
   /// passed without another burst.

@@ -19,14 +19,14 @@ package import MetalLBAPI
 package struct KubeProxyHealth: Sendable {
   package static let probeInterval = Duration.seconds(5)
   package static let retryInterval = Duration.seconds(1)
-  /// The time for which kube-proxy may be down, for example during an update.
+  /// How long kube-proxy may be down, for example during an update, before the liveness check fails.
   package static let restartGracePeriod = Duration.seconds(30)
-  /// The time that kube-proxy may take to catch up after an API server has stopped or started. Its watches reconnect
-  /// with a backoff of up to a minute.
+  /// The time allowed for kube-proxy to catch up after an API server stops or starts. kube-proxy's watches
+  /// reconnect with a backoff of up to a minute.
   package static let catchUpGracePeriod = Duration.seconds(90)
-  /// The number of consecutive failed probes after which a check counts as failed.
+  /// The number of consecutive failed probes required to mark a check as failed.
   private static let failureThreshold = 5
-  /// The number of consecutive successful probes after which a failed check counts as healthy again.
+  /// The number of consecutive successful probes required to mark a failed check as healthy again.
   private static let successThreshold = 3
   /// The number of times that a changed Service is probed. One probe is not enough, because some connections succeed if
   /// only some of the endpoints are outdated.
@@ -47,7 +47,7 @@ package struct KubeProxyHealth: Sendable {
       if consecutiveSuccesses >= KubeProxyHealth.successThreshold { hasFailed = false }
     }
 
-    /// Returns how long the check has been failing.
+    /// Records a failed probe and returns how long the check has been failing.
     mutating func recordFailure(now: ContinuousClock.Instant) -> Duration {
       let first = firstFailureTime ?? now
       (consecutiveSuccesses, firstFailureTime) = (0, first)
@@ -61,7 +61,8 @@ package struct KubeProxyHealth: Sendable {
 
   private var rulesCheck = Check()
   private var livenessCheck = Check()
-  /// The time until which failed connections to the cluster IP are attributed to the API server.
+  /// The end of the catch-up grace period. Until then, failed connections to the cluster IP are attributed to the
+  /// API server.
   private var catchUpDeadline: ContinuousClock.Instant?
   /// The Services that have changed since kube-proxy last responded, with the number of probes since the change.
   private var probeCountsByChangedService: [NamespacedName: Int] = [:]
@@ -139,7 +140,7 @@ package struct KubeProxyHealth: Sendable {
     if livenessCheck.hasSucceeded { probeCountsByChangedService[service] = 0 }
   }
 
-  /// The Services whose rules may be outdated, in the order in which to probe them. Empty while kube-proxy responds.
+  /// The Services whose rules may be outdated, in probe order. Empty as long as kube-proxy is responding.
   package var servicesToProbe: [NamespacedName] {
     guard failure == .notResponding, livenessCheck.consecutiveFailures > 0 else { return [] }
     return probeCountsByChangedService.sorted { ($0.value, $0.key) < ($1.value, $1.key) }.map(\.key)

@@ -93,7 +93,8 @@ package struct KubeProxySyncGate: Sendable {
     return finished.keys.sorted()
   }
 
-  /// Computes when the last sync of a family started. A change that arrives during a sync is applied by the next sync.
+  /// Records the estimated start time of an address family's last sync. The start time matters because a change
+  /// that arrives during a sync is not applied until the next sync.
   private mutating func recordSync(
     _ rules: KubeProxySyncStatus.FamilyStatus, of family: AddressFamily
   ) {
@@ -102,7 +103,7 @@ package struct KubeProxySyncGate: Sendable {
     if let before = lastStatus?.statusByFamily[family], before.syncCount <= syncCount {
       syncCount -= before.syncCount
       syncDuration -= before.totalSyncDuration
-      // Wait until the sync count increases, because kube-proxy reports the duration only shortly after a sync ends.
+      // Wait until the sync count increases, because kube-proxy reports a sync's duration with a short delay.
       guard syncCount > 0 || rules.lastQueuedTime == nil else { return }
     }
     // After several syncs, their total duration is an upper bound for the duration of the last one.

@@ -21,7 +21,7 @@ package struct KubeProxySyncStatus: Sendable, Hashable {
     package var lastQueuedTime: Duration?
     /// The time at which the last complete sync finished, or nil before the first sync.
     package var lastSyncTime: Duration?
-    /// The number of completed syncs, which together took `totalSyncDuration`.
+    /// The number of completed syncs. Their combined duration is `totalSyncDuration`.
     package var syncCount = 0
     package var totalSyncDuration = Duration.zero
   }
@@ -56,8 +56,8 @@ package struct KubeProxySyncStatus: Sendable, Hashable {
     guard !statusByFamily.isEmpty else { return nil }
   }
 
-  /// Parses a `/healthz` response. Returns nil if it is not from kube-proxy, or is from a release before 1.34, whose
-  /// timestamps are not meaningful.
+  /// Parses a `/healthz` response. Returns nil if the response is not from kube-proxy 1.34 or later. Earlier
+  /// releases do not report meaningful timestamps.
   package init?(health response: String) {
     guard let status = try? JSONValue(parsing: response)["status"] else { return nil }
     for (name, family) in [("IPv4", AddressFamily.ipv4), ("IPv6", .ipv6)] {

@@ -12,7 +12,7 @@ package struct Layer2Announcement: Sendable, Hashable {
   /// The addresses, in the order of the Service's status.
   package var addresses: [IPAddress]
   package var settings: AnnouncementSettings
-  /// The Service's other addresses, for which this node has no suitable interface.
+  /// The Service's addresses that this node cannot announce because it has no suitable interface.
   package var missingInterfaces: MissingInterfaces?
   /// Status entries that belong to no pool, such as addresses and hostnames set by other controllers.
   package var ignoredEntries: [String] = []
@@ -22,7 +22,7 @@ package struct Layer2Announcement: Sendable, Hashable {
   package var watchedAddresses: [IPAddress] = []
 }
 
-/// The reason why this node does not announce a Service on layer 2, in the order in which the reasons are checked.
+/// The reason why this node does not announce a Service on layer 2. The cases are listed in evaluation order.
 package enum Layer2WithholdReason: Error, Hashable {
   /// The Service is not eligible for announcement over any protocol.
   case ineligible(Ineligibility)
@@ -41,7 +41,7 @@ package enum Layer2WithholdReason: Error, Hashable {
   case ownedByOtherNode(String)
   /// The addresses have no owners yet, because not all Services have been read.
   case ownerUndecided
-  /// This node is the leader, but kube-proxy has not programmed rules for the Service on it yet.
+  /// This node is the leader, but the local kube-proxy has not programmed rules for the Service yet.
   case kubeProxyPending
 }
 

@@ -11,7 +11,8 @@ package struct Layer2Move: Sendable, Hashable {
   package var cause: MoveCause
   /// The time at which this node began to announce the Service.
   package var time: Timestamp
-  /// An upper bound for the outage, measured from when the previous node was last seen. Nil if it was never seen.
+  /// An upper bound for the outage, measured from when the previous owner was last seen. Nil if that node was
+  /// never seen.
   package var outage: Duration?
 
   /// Describes how a former member left.
@@ -48,13 +49,13 @@ package struct Layer2MoveHistory: Sendable {
   /// The recent moves, oldest first.
   package private(set) var moves: [Layer2Move] = []
   private var latestByService: [NamespacedName: Layer2Move] = [:]
-  /// The time of the first announcement of each Service that this node has announced since startup and whose previous
-  /// owner is still unknown.
+  /// The time of each Service's first announcement. Includes only Services that this node has announced since
+  /// startup, and only while their previous owner is unknown.
   private var initialAnnouncementTimes: [NamespacedName: Timestamp] = [:]
 
   package init(startTime: Timestamp) { self.startTime = startTime }
 
-  /// The move of the Service to this node, or nil if it had no previous owner or is not announced here.
+  /// The Service's latest move to this node, or nil if the Service had no previous owner or is not announced here.
   package subscript(service: NamespacedName) -> Layer2Move? { latestByService[service] }
 
   /// Updates the history with the result of reconciling a Service.

@@ -55,7 +55,7 @@ package struct Layer2Policy: Sendable, Hashable {
       )
       let holders = cluster.nodesWithAddresses(of: service)
       if !holders.isEmpty {
-        // An address that is configured on node interfaces may be announced only by those nodes.
+        // If an address is already configured on some nodes' interfaces, only those nodes may announce it.
         candidates.removeAll { !holders.allContain($0.node) }
         (cachedElection, owners) = (nil, nil)
       }
@@ -96,7 +96,7 @@ package struct Layer2Policy: Sendable, Hashable {
       usesGracefulRestart: advertisements.usesGracefulRestart)
   }
 
-  /// Returns the nodes that may announce the Service, without recording why other nodes may not.
+  /// Returns the nodes that may announce the Service, without recording rejection reasons.
   func candidates(
     _ constraints: AddressOwners.PlacementConstraints, cluster: ClusterView,
     observedOwners: Set<String> = []
@@ -177,7 +177,8 @@ package struct Layer2Policy: Sendable, Hashable {
     }
   }
 
-  /// Returns whether every candidate has an interface for each family of the Service that `nodes` can announce.
+  /// Returns whether every candidate could take over the Service from `nodes`. A candidate needs an interface for
+  /// each address family that the Service uses and that `nodes` can announce.
   func candidatesCanReplace(
     _ nodes: Set<String>, _ constraints: AddressOwners.PlacementConstraints, cluster: ClusterView
   ) -> Bool {
@@ -226,8 +227,8 @@ package struct Layer2Policy: Sendable, Hashable {
 
 /// The owners of a Service's addresses, from the local node's point of view.
 private struct Placement {
-  /// The local node if it owns any of the addresses, and otherwise the owner of the first address. Nil if there are no
-  /// candidates or the owners are undecided.
+  /// The local node if it owns any of the addresses. Falls back to the owner of the first address. Nil if there
+  /// are no candidates or the owners are undecided.
   var leader: String?
   /// The addresses that the local node owns, in order.
   var addresses: [IPAddress]

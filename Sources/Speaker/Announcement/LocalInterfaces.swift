@@ -1,7 +1,7 @@
 package import Layer2
 package import NetworkAddresses
 
-/// This node's interfaces, except those excluded by name, with the address families that each supports.
+/// This node's interfaces and their supported address families. Interfaces that are excluded by name are omitted.
 package struct LocalInterfaces: Sendable, Hashable {
   package enum FamilySupport: Sendable, Hashable {
     /// The interface supports these address families. The set is never empty.
@@ -25,7 +25,7 @@ package struct LocalInterfaces: Sendable, Hashable {
       ? selection.names.contains(name) : selection.contains(name)
   }
 
-  /// Whether this node can answer for addresses of a family on any of the interfaces.
+  /// Returns whether any selected interface supports an address family.
   package func supports(_ family: AddressFamily, on selection: NameSelection) -> Bool {
     supportByName.contains { name, support in
       guard isSelected(name, by: selection), case .usable(let families) = support else {
@@ -35,7 +35,8 @@ package struct LocalInterfaces: Sendable, Hashable {
     }
   }
 
-  /// Returns the addresses that no selected interface can answer for, along with the reasons, or nil if there are none.
+  /// Returns the addresses that cannot be announced on any selected interface, along with the reasons. Returns nil
+  /// if every address can be announced.
   package func missingInterfaces(
     for addresses: [IPAddress], on selection: NameSelection
   ) -> MissingInterfaces? {

@@ -31,8 +31,8 @@ package struct MissingSpeakerTracker: Sendable {
     }
   }
 
-  /// Records that a speaker wrote to the API server, which proves that it is alive. Returns true if that had not been
-  /// proven before.
+  /// Records that a speaker wrote to the API server, which proves that the speaker is alive. Returns true if it was
+  /// not already confirmed alive.
   ///
   /// - Parameter isWriter: Returns whether the given node is the writer.
   package mutating func recordWrite(

@@ -1,12 +1,13 @@
 import ClusterConfiguration
 import NetworkAddresses
 
-/// The reason why a node may not announce a Service, in the order in which ``Layer2Policy`` checks them. Some reasons
-/// also apply to BGP.
+/// The reason why a node may not announce a Service. ``Layer2Policy`` checks the cases in the order listed. Some
+/// reasons also apply to BGP.
 ///
-/// To add a reason, add a case and its ``descriptor``. If the reason is a Node condition or label, give the descriptor a
-/// ``ReasonDescriptor/NodeMarker`` with its own capability bit. Both protocols and the `explain` and `status` commands
-/// then honor it. A reason that depends on the Service or on other nodes also needs a check in the policies.
+/// To add a reason, add a case and its ``descriptor``. If the reason is a Node condition or label, give the
+/// descriptor a ``ReasonDescriptor/NodeMarker`` with its own capability bit. Both protocols and the `explain` and
+/// `status` commands then honor the marker. A reason that depends on the Service or on other nodes also needs a
+/// check in the policies.
 package enum NodeRejection: Sendable, Hashable, CaseIterable {
   /// The node has no live speaker.
   case noSpeaker
@@ -86,11 +87,11 @@ extension ClusterView {
   }
 }
 
-/// The nodes that may announce a Service on layer 2, and the reason each other node may not.
+/// The nodes that may announce a Service on layer 2, and the rejection reasons for the remaining nodes.
 package struct Layer2Eligibility: Sendable, Hashable {
   /// The candidates. The first one announces, and the others follow in election order.
   package var order: [String] = []
-  /// The reason why each other node is ineligible, keyed by node name.
+  /// The rejection reason for each ineligible node, keyed by node name.
   package var rejections: [String: NodeRejection] = [:]
 }
 

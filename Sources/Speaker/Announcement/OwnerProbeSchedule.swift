@@ -1,13 +1,13 @@
 package import KubernetesAPI
 package import NetworkAddresses
 
-/// Schedules the probes with which this node verifies that the owner of a Service answers on the link.
+/// Schedules probes to verify that a Service's owner answers on the link.
 ///
-/// Only the next node in the election order probes, so that each address is probed by one node. The first probe after
-/// an owner change is sent to all hosts on the link. Later probes go to the owner's MAC address every few minutes. An
+/// Each address is probed by a single node: the next one in the election order. The first probe after an owner
+/// change is sent to all hosts on the link. Later probes go to the owner's MAC address every few minutes. An
 /// unanswered probe is retried sooner.
 package struct OwnerProbeSchedule: Sendable {
-  /// The current owner, addresses and interfaces of a Service for which this node is next in the election order.
+  /// The current owner, addresses and interfaces of a Service that this node probes.
   package struct ProbeTarget: Sendable, Hashable {
     package var owner: String
     package var addresses: [IPAddress]
@@ -45,8 +45,8 @@ package struct OwnerProbeSchedule: Sendable {
     probesByService[service] = target.map { ScheduledProbe(target: $0, dueTime: now) }
   }
 
-  /// Returns the Services that are due for a check. They all use the same interfaces. No more Services are added once
-  /// the batch has `limit` addresses.
+  /// Returns the next batch of Services that are due for a probe. All Services in a batch use the same interfaces.
+  /// No more Services are added once the batch has `limit` addresses.
   package func dueProbes(
     limit: Int, now: ContinuousClock.Instant
   ) -> [(service: NamespacedName, target: ProbeTarget, hosts: [IPAddress: MACAddress])] {
@@ -60,7 +60,7 @@ package struct OwnerProbeSchedule: Sendable {
     }.map { ($0.key, $0.value.target, $0.value.lastResponders) }
   }
 
-  /// The time at which the next check is due, or nil if no Service is probed.
+  /// The deadline of the next probe, or nil if there are no Services to probe.
   package var nextDeadline: ContinuousClock.Instant? { probesByService.values.map(\.dueTime).min() }
 
   /// Records which host answered for each address.

@@ -12,7 +12,7 @@ package enum ProbeResult: Sendable, Hashable {
 
   /// The time to wait for a connection.
   package static let connectTimeout = Duration.milliseconds(500)
-  /// The time to wait for an HTTP response. Together with the 0.8 seconds or more that gossip takes to suspect a node,
-  /// this lets a node hang for up to 3 seconds without losing its addresses.
+  /// The timeout for an HTTP response. Gossip also takes at least 0.8 seconds to suspect a node, so a node can hang
+  /// for up to 3 seconds without losing its addresses.
   package static let responseTimeout = Duration.milliseconds(2500)
 }

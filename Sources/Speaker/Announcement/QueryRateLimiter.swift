@@ -18,8 +18,7 @@ package struct QueryRateLimiter: Sendable {
   package static let maximumQueriesPerWindow = 30
   package static let window = Duration.seconds(60)
 
-  /// The times at which queries were answered within the current window. `rejectionTimes` does the same for rejected
-  /// queries.
+  /// The timestamps of the responses in the current window. Rejected queries are tracked in `rejectionTimes`.
   private var responseTimes: [ContinuousClock.Instant] = []
   private var rejectionTimes: [ContinuousClock.Instant] = []
   /// The current query and the time at which it was first seen.

@@ -26,13 +26,16 @@ package struct ReasonDescriptor: Sendable, Hashable {
     case warning
   }
 
-  /// A Node condition that is `True`, or a label with any value, that prevents the Node from announcing.
+  /// A condition or label that prevents a Node from announcing. A condition applies when it is `True`. A label
+  /// applies regardless of its value.
   package struct NodeMarker: Sendable, Hashable {
     var isLabel = false
     package var name: String
-    /// The capabilities that all speakers must publish through gossip before the marker takes effect, so that they elect
-    /// the same node. Leave this empty for a marker that upstream supports. A new marker uses the next free bit,
-    /// starting at bit 16: `.init(rawValue: 1 << 16)`.
+    /// The capabilities that all speakers must publish through gossip before the marker takes effect. This ensures
+    /// that all speakers elect the same node.
+    ///
+    /// Leave this empty for a marker that upstream supports. A new marker uses the next free bit, starting at bit
+    /// 16: `.init(rawValue: 1 << 16)`.
     package var requiredCapabilities: SpeakerMetadata.Capabilities = []
   }
 

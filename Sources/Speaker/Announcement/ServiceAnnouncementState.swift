@@ -4,7 +4,7 @@ package enum ServiceAnnouncementState: String, Sendable, Hashable, CaseIterable 
   case announced
   /// The Service has no address yet.
   case waiting
-  /// No endpoint is ready, so no node announces it.
+  /// No endpoint is ready, so no node announces the Service.
   case idle
   /// The Service has an address, but no node may announce it.
   case unannounced

@@ -25,7 +25,7 @@ package struct ServiceInfo: Sendable, Hashable {
   package var ports = Ports()
   package var hasOnlyTCPPorts = true
 
-  /// The ports through which speakers probe the Service.
+  /// The ports that speakers use to probe the Service.
   package struct Ports: Sendable, Hashable {
     /// The first TCP port.
     package var tcp: UInt16?
@@ -86,9 +86,9 @@ package struct ServiceInfo: Sendable, Hashable {
 
   /// Updates ``nodesByConfiguredAddress`` to match the addresses that are currently configured on a node.
   ///
-  /// The controller's information is outdated after a virtual IP has moved. If the virtual IP is the API server's
-  /// address, an announcement from the previous node could cut the controller off from the API server, and the
-  /// information would never be updated.
+  /// The controller's information becomes stale when a virtual IP moves. If the virtual IP is the API server's
+  /// address, an announcement from the previous node could cut the controller off from the API server. The
+  /// controller would then be unable to publish a correction.
   package mutating func correctConfiguredAddresses(of node: String, to present: Set<IPAddress>) {
     for (address, holders) in nodesByConfiguredAddress {
       if !present.contains(address) {

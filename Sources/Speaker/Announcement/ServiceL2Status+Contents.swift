@@ -60,8 +60,8 @@ extension AddressOwners.Record {
       successors: Self.successors(object.metadata.annotations[Self.successorAnnotation] ?? ""))
   }
 
-  /// The annotation on an owner's object that names the next owners of its addresses, for example
-  /// `192.0.2.1=worker-2,192.0.2.7=worker-3`.
+  /// The annotation that names the next owner of each address, for example
+  /// `192.0.2.1=worker-2,192.0.2.7=worker-3`. It is set on the current owner's status object.
   package static let successorAnnotation = "metallb.io/successors"
 
   package static func annotationValue(successors: [IPAddress: String]) -> String {

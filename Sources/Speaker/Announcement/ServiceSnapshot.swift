@@ -8,8 +8,8 @@ package struct ServiceSnapshot: Sendable {
   /// The Service's properties, or nil if it was deleted.
   package var info: ServiceInfo?
   package var endpoints: UsableEndpoints
-  /// The endpoints including those that ``drainTerminatingEndpoints(cluster:servicesWithAddress:)`` has removed, or nil
-  /// if it has removed none.
+  /// The endpoints as they were before ``drainTerminatingEndpoints(cluster:servicesWithAddress:)`` ran, or nil if
+  /// no endpoints were removed.
   var endpointsBeforeDrain: UsableEndpoints?
   package var eligibility: Result<EligibleService, Ineligibility>
   /// The addresses for which kube-proxy has no rules on this node yet (``KubeProxySyncGate``).

@@ -3,23 +3,25 @@ package import NetworkAddresses
 
 /// Decides whether a node still serves traffic while its speaker is down or unresponsive.
 ///
-/// Such a node keeps its addresses as long as its kernel responds. However, the kernel also responds after all
-/// containers have stopped or while they hang. This node therefore probes a sample of the Services for which it is next
-/// in the election order.
+/// Such a node keeps its addresses as long as its kernel responds. However, the kernel responds even if all
+/// containers are stopped or hung. This node therefore probes a sample of the Services that it is next in line to
+/// take over. It sends an HTTP request to `healthCheckNodePort`, and a SYN for the Service to the owner's MAC
+/// address.
 ///
-/// | Probe | Result | The owner has failed |
+/// | Probe | Result | When the owner is marked as failed |
 /// |---|---|---|
-/// | HTTP request to `healthCheckNodePort` | accepted by the kernel, but no response | immediately |
-/// | the same | refused | after 2 attempts, unless the SYN probe works |
-/// | SYN to the Service, sent to the owner's MAC address | refused | after 2 attempts, or 5 with the `Cluster` policy |
-/// | the same | timed out | after 4 seconds, or immediately if `healthCheckNodePort` refuses connections |
+/// | HTTP | accepted by the kernel, but no response | immediately |
+/// | HTTP | refused | after 2 attempts, unless the SYN probe is usable |
+/// | SYN | refused | after 2 attempts, or 5 with the `Cluster` policy |
+/// | SYN | timed out | after 4 seconds, or immediately if `healthCheckNodePort` refuses connections |
 ///
-/// Only the first row applies while the owner is merely suspected, because a network outage cannot cause that result.
+/// While the owner is merely suspected, only the first row applies, because a network outage cannot cause that
+/// result.
 ///
-/// A failure counts only if the same probe succeeded before, so that firewalls and source ranges do not cause moves. The
-/// probes therefore also run every few minutes while the owner is healthy.
+/// A probe is usable only if it has succeeded before. This prevents firewalls and source ranges from causing
+/// failovers. To establish that baseline, the probes also run every few minutes while the owner is healthy.
 ///
-/// This type performs no I/O. The caller runs the probes that it returns and passes in the results.
+/// This type performs no I/O. The caller runs the returned probes and passes in the results.
 package struct ServingProbePolicy: Sendable {
   /// A Service to probe, and the node that currently owns it.
   package struct Target: Sendable, Hashable {
@@ -44,8 +46,8 @@ package struct ServingProbePolicy: Sendable {
       hasLocalTrafficPolicy = eligible.info.hasLocalTrafficPolicy
     }
 
-    /// The priority with which this target is chosen for the sample. Services with the `Local` policy rank highest,
-    /// because their responses prove that Pods on the owner are running.
+    /// The sampling priority of this target. Services with the `Local` policy rank highest, because their responses
+    /// prove that Pods on the owner are running.
     fileprivate var priority: Int {
       (hasLocalTrafficPolicy ? 2 : 0) + (ports.tcp != nil && ports.sourceRanges.isEmpty ? 1 : 0)
     }
@@ -81,8 +83,8 @@ package struct ServingProbePolicy: Sendable {
   package static let sampleSize = 3
   package static let urgentProbeInterval = Duration.milliseconds(200)
   package static let probeInterval = Duration.seconds(120)
-  /// The time for which SYN probes may keep timing out before the owner counts as failed. This is longer than the
-  /// network outages that must not cause a failover.
+  /// How long SYN probes may keep timing out before the owner is marked as failed. This is long enough to ride out
+  /// a brief network outage without a failover.
   private static let toleratedTimeoutDuration = Duration.seconds(4)
 
   private var ownersByService: [NamespacedName: String] = [:]
@@ -92,7 +94,7 @@ package struct ServingProbePolicy: Sendable {
   private var sampledTargets: [String: [Target]] = [:]
   private var histories: [Probe: ProbeHistory] = [:]
   private var unavailableSpeakers: [String: ServingSummary.SpeakerUnavailability] = [:]
-  /// The owners whose speaker is down or suspected and whose node has failed the probes. An owner is removed when its
+  /// The owners that failed the probes while their speaker was down or suspected. An owner is removed when its
   /// speaker returns or stops being a member.
   package private(set) var failedOwners: Set<String> = []
 
@@ -196,7 +198,7 @@ package struct ServingProbePolicy: Sendable {
       failedOwners.insert(owner)
     }
     guard result != .success else { return Self.probeInterval }
-    // A new Service may not work yet, so retry soon at first.
+    // A new Service may not be ready yet, so start with a short retry delay and back off exponentially.
     return min(.seconds(1 << min(history.consecutiveFailures, 8)), Self.probeInterval)
   }
 

@@ -6,9 +6,9 @@ package import MetalLBAPI
 /// flags (bits 0–3: kube-proxy failure, bit 7: stopping) | number of failed owners | each: FNV-1a hash of its name (4 bytes)
 /// ```
 package struct ServingStatus: Sendable, Hashable {
-  /// The failure of kube-proxy on the speaker's own node.
+  /// The kube-proxy failure on the speaker's own node, if any.
   package var proxyFailure: KubeProxyFailure?
-  /// Whether the speaker has received SIGTERM. Other speakers then start probing its node before it leaves.
+  /// Whether the speaker has received SIGTERM. This lets peers start probing the node before the speaker leaves.
   package var isStopping = false
   /// The hashed names of the nodes that failed this speaker's probes. See ``ServingProbePolicy``.
   private var failedOwnerHashes: [UInt32] = []
@@ -72,7 +72,7 @@ package struct ServingSummary: Sendable, Hashable {
   /// The members whose speaker is down or suspected, keyed by node name. Their nodes must be probed. Empty unless all
   /// members support the probes.
   package private(set) var unavailableSpeakers: [String: SpeakerUnavailability] = [:]
-  /// The members in ``unavailableSpeakers`` that at least one speaker reports as having failed its probes.
+  /// The members in ``unavailableSpeakers`` that at least one speaker has probed and reported as failed.
   package private(set) var failedOwners: Set<String> = []
   package private(set) var proxyFailures: [String: KubeProxyFailure] = [:]
   /// The member that writes ``proxyFailures`` to the API server, or nil if no member is healthy.

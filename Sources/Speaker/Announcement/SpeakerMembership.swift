@@ -2,8 +2,8 @@ package import KubernetesAPI
 
 /// The nodes with a live speaker, according to the API server.
 package enum SpeakerMembership {
-  /// Returns the ready Nodes that have a ready speaker Pod that is not being deleted. All speakers see the same
-  /// objects, so they get the same result.
+  /// Returns the ready Nodes that run a ready, non-terminating speaker Pod. All speakers see the same objects, so
+  /// they get the same result.
   ///
   /// - Parameter speakers: All speaker Pods, or nil to assume that every Node has one.
   package static func members(nodes: [Node], speakers: [Pod]?) -> Set<String> {

@@ -1,21 +1,23 @@
 package import Layer2
 package import NetworkAddresses
 
-/// The gossip metadata of a speaker, in at most ``maximumSize`` bytes. Upstream's speakers send none and ignore it.
+/// The gossip metadata of a speaker, encoded in at most ``maximumSize`` bytes. Upstream speakers neither send nor
+/// read metadata.
 ///
 /// ```
 /// "MLB" | format 1 | capabilities (4 bytes) | version: length, UTF-8
 ///  | number of interfaces | each: length, UTF-8
-///  | with `familyAvailability`: for each interface, in the same order, a byte of families (1: IPv4, 2: IPv6)
-///  | with `macAddresses`: their number | each: 6 bytes
-///  | with `balancedOwnership`: the tenure (a byte)
-///  | with `gracefulRestart`: the number of interfaces, or 0 | each, in the same order: its MAC address (6 bytes)
+///  | with `familyAvailability`: for each interface, in the same order, a family bitmask (1 byte; 1: IPv4, 2: IPv6)
+///  | with `macAddresses`: number of addresses | each: 6 bytes
+///  | with `balancedOwnership`: the tenure (1 byte)
+///  | with `gracefulRestart`: number of interfaces, or 0 | each, in the same order: its MAC address (6 bytes)
 ///  | with `servingChecks`: the ``ServingStatus``
-///  | with `linkAddresses`: their number | each: length, IP address
+///  | with `linkAddresses`: number of addresses | each: length, IP address
 ///  | with `connectionHandover`: the ``HandoverStatus``
 /// ```
 ///
-/// Numbers are big-endian. Lengths and counts take one byte each. Readers ignore any fields that later versions append.
+/// Numbers are big-endian. Lengths and counts take one byte each. Readers ignore any fields that later versions
+/// append.
 package struct SpeakerMetadata: Sendable, Hashable {
   /// The speaker's version, for display only.
   package var version: String
@@ -24,19 +26,19 @@ package struct SpeakerMetadata: Sendable, Hashable {
   /// The interfaces on which the speaker can announce, keyed by name, with their address families. Both families are
   /// assumed if the speaker does not publish them.
   package var interfaces: [String: Set<AddressFamily>]
-  /// The MAC addresses by which other speakers recognize this speaker's frames.
+  /// The MAC addresses that peers use to recognize this speaker's frames.
   package var macAddresses: Set<MACAddress>
   package var tenure = Tenure.settled
   /// The MAC addresses that other nodes use to answer on this speaker's behalf while it restarts. Empty if the speaker
   /// is shutting down permanently.
   package var interfaceMACAddresses = NodeMACAddresses()
   package var servingStatus = ServingStatus()
-  /// The addresses at which other speakers probe this node if gossip cannot reach it. See ``AnnouncedLinks``.
+  /// The IP addresses that peers probe if they cannot reach this node through gossip. See ``AnnouncedLinks``.
   package var linkAddresses: [IPAddress] = []
   /// The node's handover status, or nil unless connection handover is enabled and works on the node.
   package var handover: HandoverStatus?
 
-  /// A classification of speakers by the time since they joined. A speaker that has joined recently may be unstable.
+  /// Indicates how recently a speaker joined. A speaker that has just joined may be unstable.
   package enum Tenure: UInt8, Sendable, Hashable {
     case settled = 0
     /// The speaker joined recently and may leave again, so settled nodes receive addresses first.
@@ -77,8 +79,8 @@ package struct SpeakerMetadata: Sendable, Hashable {
     package static let camelCaseValues = Capabilities(rawValue: 512)
     /// The speaker publishes a ``ServingStatus``, and moves addresses away from nodes that do not serve traffic.
     package static let servingChecks = Capabilities(rawValue: 4096)
-    /// Marks the presence of ``SpeakerMetadata/handover``. It is set only in the encoded form, and in
-    /// ``ClusterView/extensions`` if all members publish the field.
+    /// Marks the presence of ``SpeakerMetadata/handover``. In metadata, this bit is set only in the encoded form.
+    /// ``ClusterView/extensions`` includes the bit if all members publish the field.
     package static let connectionHandover = Capabilities(rawValue: 8192)
 
     /// The extensions that this version supports.
@@ -107,8 +109,8 @@ package struct SpeakerMetadata: Sendable, Hashable {
 
   // MARK: Writing
 
-  /// The encoded metadata. If the interfaces do not fit, they are omitted along with their capabilities. As many MAC
-  /// addresses as fit are included.
+  /// The encoded metadata. If the interfaces do not fit, they are omitted along with the related capabilities. The
+  /// list of MAC addresses is truncated to fit.
   package var encoded: [UInt8] {
     var capabilities = capabilities
     // Truncation may split a character, which is acceptable because the version is only displayed.
@@ -264,7 +266,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
 }
 
 extension [UInt8] {
-  /// The bytes, preceded by their count in one byte.
+  /// The bytes with a one-byte length prefix.
   var lengthPrefixed: [UInt8] { [UInt8(truncatingIfNeeded: count)] + prefix(255) }
 }
 

@@ -36,8 +36,8 @@ package struct StartupGracePeriod: Sendable {
       now: now)
   }
 
-  /// Returns the metadata of the awaited speakers that left gracefully and are expected back. The caller treats them as
-  /// members whose speaker is temporarily down.
+  /// Returns the metadata of the speakers that left gracefully and are now starting again. The caller treats their
+  /// nodes as members whose speaker is temporarily down.
   ///
   /// - Parameters:
   ///   - departures: The last metadata of the speakers that left before this speaker joined, by node name.
@@ -52,8 +52,8 @@ package struct StartupGracePeriod: Sendable {
     }
   }
 
-  /// Adds the speakers that are still awaited to the members. They are assumed to have the same metadata as the local
-  /// speaker.
+  /// Returns the members' metadata, plus an entry for each starting speaker that has not joined yet. The added
+  /// entries are copies of the local speaker's metadata.
   ///
   /// Nothing is added if any member has kept running, because such a member expects this speaker to reply for the
   /// addresses of missing speakers.

@@ -1,10 +1,9 @@
 /// Tracks the ``SpeakerMetadata/Tenure`` that this speaker publishes, so that a node in a restart loop does not receive
 /// addresses after every restart.
 package struct TenureTracker: Sendable {
-  /// The time for which this speaker reports that it is starting. Other speakers may still be about to join during this
-  /// time.
+  /// How long this speaker reports itself as starting. More speakers may still join during this period.
   package static let startupPeriod = Duration.seconds(10)
-  /// The time for which a speaker counts as new after it joins. After that, it receives addresses like any other
+  /// How long a speaker counts as new after it joins. After this period, it receives addresses like any other
   /// speaker.
   package static let probationPeriod = Duration.seconds(60)
 

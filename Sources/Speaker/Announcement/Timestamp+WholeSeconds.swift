@@ -1,7 +1,7 @@
 package import KubernetesAPI
 
 extension Timestamp {
-  /// The timestamp truncated to whole seconds, which is the precision stored in objects. Truncate a time before
-  /// comparing it with a stored one.
+  /// The timestamp truncated to whole seconds, which is the precision of timestamps in Kubernetes objects. Use this
+  /// value when comparing with a stored timestamp.
   package var inWholeSeconds: Timestamp { Timestamp(seconds: microseconds / 1_000_000) }
 }

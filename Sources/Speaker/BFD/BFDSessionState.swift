@@ -27,7 +27,7 @@ package struct Diagnostic: Hashable, Sendable, RawRepresentable {
   package static let administrativelyDown = Diagnostic(rawValue: 7)
   package static let reverseConcatenatedPathDown = Diagnostic(rawValue: 8)
 
-  /// Whether the sender detected a failure of the path.
+  /// Whether the sender detected a path failure.
   var isPathFailure: Bool {
     switch self {
     case .detectionTimeExpired, .echoFailed, .forwardingPlaneReset, .pathDown,

@@ -1,18 +1,21 @@
 package import NetworkAddresses
 
-/// All Bidirectional Forwarding Detection (BFD) sessions of a process.
+/// Manages all Bidirectional Forwarding Detection (BFD) sessions in a process.
 ///
-/// BFD (RFC 5880) exchanges small packets to detect within milliseconds that the path to or from a neighbor has failed,
-/// over one hop (RFC 5881) or several (RFC 5883).
+/// BFD (RFC 5880) exchanges small packets with a neighbor to detect a path failure in either direction within
+/// milliseconds. Sessions are single-hop (RFC 5881) or multihop (RFC 5883).
 ///
-/// This type has no sockets and no clock. `BFDTransport` passes in settings, packets and the current time, performs the
-/// resulting ``Action``s, and calls ``advance(now:using:into:)`` at ``deadline``. Each ``Session`` implements the RFC's
-/// state machine, and this type dispatches packets to sessions.
+/// This type has no sockets and no clock. `BFDTransport` passes in settings, packets and the current time, performs
+/// the resulting ``Action``s, and calls ``advance(now:using:into:)`` at ``deadline``. Each ``Session`` implements
+/// the RFC's state machine, and this type dispatches packets to sessions.
 ///
-/// Interoperating with real routers requires three additions to the RFCs (see `Session` and `SessionTiming`): a shorter
-/// interval applies to a running timer immediately, the peer gets extra time to apply a shorter interval, and a session
-/// that is down switches between single-hop and multihop to match its peer. Authentication, multipoint and local demand
-/// mode are not implemented. The peer's demand mode is honored.
+/// Interoperating with real routers requires three additions to the RFCs (see `Session` and `SessionTiming`):
+///
+/// - A shorter interval applies to a running timer immediately.
+/// - The peer gets extra time to apply a shorter interval.
+/// - A session that is down switches between single-hop and multihop to match its peer.
+///
+/// Authentication, multipoint and local demand mode are not implemented. The peer's demand mode is honored.
 package struct BFDStateMachine: Sendable {
   package typealias Instant = ContinuousClock.Instant
 
@@ -65,7 +68,7 @@ package struct BFDStateMachine: Sendable {
 
   package var isEmpty: Bool { slotsByDiscriminator.isEmpty }
 
-  /// The time at which ``advance(now:using:into:)`` must be called next, or nil if no timer is running.
+  /// The deadline for the next call to ``advance(now:using:into:)``, or nil if no timer is running.
   package var deadline: Instant? { deadlines.first?.due }
 
   // MARK: Sessions
@@ -205,7 +208,8 @@ package struct BFDStateMachine: Sendable {
     return interfaceIndices[interface] == metadata.interfaceIndex
   }
 
-  /// Throws, and records the drop, if the session is shutting down or does not accept the packet's TTL or kind.
+  /// Checks that a session can accept a packet. Records a drop and throws if the session is shutting down, the TTL
+  /// is too low, or the session rejects the packet's kind (single-hop or multihop).
   private mutating func validate(_ metadata: PacketMetadata, forSlot slot: Int) throws(DropReason) {
     guard var entry = sessions[slot] else { throw .noSession }
     defer { sessions[slot] = entry }

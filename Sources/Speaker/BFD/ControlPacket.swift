@@ -23,9 +23,10 @@ package struct ControlPacket: Hashable, Sendable {
   package var myDiscr: UInt32
   package var yourDiscr: UInt32
   package var desiredMinTxInterval: UInt32 = 1_000_000
-  /// A value of 0 asks the peer not to send periodic packets.
+  /// The minimum receive interval, in microseconds. A value of 0 asks the peer not to send periodic packets.
   package var requiredMinRxInterval: UInt32 = 1_000_000
-  /// A value of 0 means that the sender does not loop back echo packets.
+  /// The minimum echo receive interval, in microseconds. A value of 0 means that the sender does not loop back echo
+  /// packets.
   package var requiredMinEchoRxInterval: UInt32 = 0
 
   package static let length = 24

@@ -54,7 +54,7 @@ package struct EchoFrame: Hashable, Sendable {
     self.timeToLive = timeToLive
   }
 
-  /// Creates an echo frame that is sent to the MAC address from which `received` came.
+  /// Creates an echo frame addressed to the source MAC address of `received`.
   package init(toSenderOf received: EchoFrame, session: UInt32) {
     destinationMAC = received.sourceMAC
     sourceMAC = received.destinationMAC
@@ -83,7 +83,7 @@ package struct EchoFrame: Hashable, Sendable {
     bytes += destinationMAC.bytes + sourceMAC.bytes
     switch source {
     case .v4:
-      // Class of service 6 (network control).
+      // DSCP CS6 (network control).
       var header: [UInt8] = [0x45, 0xc0, 0, 36, 0, 0, 0, 0, timeToLive, 17, 0, 0]
       header += source.bytes + destination.bytes
       let checksum = InternetChecksum.of(header.span.bytes)
@@ -110,7 +110,7 @@ extension RawSpan {
     return Number(bigEndian: unsafeLoadUnaligned(fromByteOffset: offset, as: type))
   }
 
-  /// Copies a range of bytes. Returns an empty array if it is out of bounds.
+  /// Copies a range of bytes. Returns an empty array if the range is out of bounds.
   fileprivate func copyBytes(in range: Range<Int>) -> [UInt8] {
     guard range.upperBound <= byteCount else { return [] }
     return extracting(range).withUnsafeBytes { Array($0) }

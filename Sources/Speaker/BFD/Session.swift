@@ -67,7 +67,7 @@ struct Session: Sendable {
     if !settings.isPassive { timing.nextTransmission = now }
   }
 
-  /// The time at which ``advance(now:using:into:)`` must be called next.
+  /// The deadline for the next call to ``advance(now:using:into:)``.
   var deadline: Instant? {
     var earliest = timing.nextTransmission
     for other in [detectionDeadline, echoTiming.nextTransmission, echoTiming.detectionDeadline] {
@@ -90,11 +90,11 @@ struct Session: Sendable {
 
   // MARK: Packets
 
-  /// Returns whether a packet of the given kind is accepted.
+  /// Returns whether the session accepts a packet of the given kind, and switches the session's kind if needed.
   ///
-  /// A session that is down switches between single-hop and multihop to match its peer, because for iBGP on a shared
-  /// link FRR uses single-hop and BIRD uses multihop. The multihop end waits longer before it switches, so that two
-  /// ends do not keep swapping kinds.
+  /// For iBGP on a shared link, FRR uses single-hop BFD and BIRD uses multihop BFD. A session that is down therefore
+  /// switches to match its peer. The multihop end waits longer before it switches, so that the two ends do not keep
+  /// swapping kinds.
   mutating func accepts(_ arriving: SessionKind) -> Bool {
     guard arriving != kind else {
       otherKindPacketCount = 0
@@ -234,8 +234,8 @@ struct Session: Sendable {
       detectMult: max(1, settings.detectMultiplier), myDiscr: localDiscr, yourDiscr: remote.discr,
       desiredMinTxInterval: timing.desiredMinTxInterval,
       requiredMinRxInterval: timing.requiredMinRxInterval,
-      // §6.4: each direction of the Echo function is independent. Like FRR, advertise the interval on multihop sessions
-      // too, where the peer must not send echo packets anyway (RFC 5883 §3).
+      // §6.4: each direction of the Echo function is independent. Like FRR, advertise the interval on multihop
+      // sessions too. This is harmless, because a multihop peer must not send echo packets (RFC 5883 §3).
       requiredMinEchoRxInterval: settings.loopsBackEchoes
         ? settings.echoInterval.wholeMicroseconds : 0)
     actions.append(.send(packet, session: localDiscr, kind: kind))
@@ -277,7 +277,7 @@ struct Session: Sendable {
     echoTiming.recordReception(now: now, multiplier: settings.detectMultiplier)
   }
 
-  /// Handles an echo packet that could not be sent, so that the missing echo does not take the session down.
+  /// Records a failure to send an echo packet. This prevents the missing echo from taking the session down.
   mutating func recordEchoSendFailure() {
     counters.echoPacketsSent -= 1
     echoTiming.suspendDetection()

@@ -21,7 +21,7 @@ package struct SessionKey: Hashable, Sendable {
   package var peer: IPAddress
   /// The local address. If nil, the kernel chooses it.
   package var local: IPAddress?
-  /// The interface through which the peer is reached. Required for a link-local address.
+  /// The outgoing interface for the peer. Required for a link-local address.
   package var interface: String?
   package var vrf: String?
 
@@ -35,7 +35,7 @@ package struct SessionKey: Hashable, Sendable {
   }
 }
 
-/// The settings of a session. Changing anything except the key or the kind keeps the session up.
+/// The settings of a session. Every setting except the key and the kind can change without taking the session down.
 package struct SessionSettings: Hashable, Sendable {
   package var key: SessionKey
   /// Whether the session starts as single-hop or multihop. While it is down, it adopts the kind that the peer uses.
@@ -48,14 +48,14 @@ package struct SessionSettings: Hashable, Sendable {
   package var detectMultiplier: UInt8 = 3
   /// Whether to send echo packets (single-hop only).
   package var isEchoEnabled = false
-  /// The shortest interval between echo packets, both those that this end sends and those that it loops back.
+  /// The minimum interval between echo packets. It applies to both sent and looped-back packets.
   package var echoInterval: Duration = .milliseconds(50)
   /// Whether this host loops back the peer's echo packets, which the kernel does if IP forwarding is enabled.
   package var loopsBackEchoes = true
   /// Whether to wait for the peer to send the first packet.
   package var isPassive = false
-  /// The minimum TTL of multihop packets, where 255 allows only the same link. If nil, any TTL is accepted. That is the
-  /// default because BIRD sends with TTL 64.
+  /// The minimum TTL of received multihop packets. A value of 255 allows only directly connected peers. The default
+  /// is nil, which accepts any TTL, because BIRD sends with TTL 64.
   package var minimumTimeToLive: UInt8?
 
   package init(_ key: SessionKey, kind: SessionKind = .singleHop) {

@@ -28,7 +28,7 @@ package struct SessionStatus: Hashable, Sendable {
   package var lastDrop: DroppedPacket?
   /// A human-readable reason why this end cannot send or listen.
   package var socketError: String?
-  /// The UDP port that the session needs, if another process on this host is using it.
+  /// The UDP port that the session cannot bind because another process on this host is using it.
   package var conflictingPort: UInt16?
 
   package struct DroppedPacket: Hashable, Sendable {

@@ -25,7 +25,7 @@ struct SessionTiming: Hashable, Sendable {
     case outdated
   }
 
-  /// §6.8.3: the shortest interval of a session that is not up.
+  /// The minimum transmit interval while a session is not up (§6.8.3).
   private static let slowInterval: UInt32 = 1_000_000
 
   init(_ settings: SessionSettings) {
@@ -52,7 +52,7 @@ struct SessionTiming: Hashable, Sendable {
     if hasPeer { pollState = pollState == .idle ? .active : .outdated }
   }
 
-  /// Handles a packet with the Final bit. If no poll is in progress, it is a late response and is ignored.
+  /// Handles a packet with the Final bit. If no poll is in progress, the packet is a late response and is ignored.
   mutating func completePoll() {
     switch pollState {
     case .idle: break

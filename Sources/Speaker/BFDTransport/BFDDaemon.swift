@@ -14,16 +14,17 @@ package final class BFDDaemon: Service {
   package struct Configuration: Sendable {
     /// The network namespace of the sessions. Defaults to the namespace of the process.
     package var namespace: NetworkNamespace?
-    /// Whether to request real-time scheduling for the thread. Without the SYS_NICE capability, it runs at normal
-    /// priority.
+    /// Whether to request real-time scheduling for the BFD thread. Without the SYS_NICE capability, the thread runs
+    /// at normal priority.
     package var usesRealTimeScheduling = false
-    /// After a port conflict with another process, how long the port must stay free before the daemon binds it.
+    /// How long a port must stay free before the daemon binds it. Applies only after a port conflict with another
+    /// process.
     package var portReuseDelay = Duration.seconds(10)
 
     package init() {}
   }
 
-  /// The way in which the daemon shuts down its sessions.
+  /// Specifies whether the daemon notifies its peers when it shuts down.
   package enum ShutdownMode: Hashable, Sendable {
     /// Each peer is sent AdminDown three times within 100 ms.
     case adminDown
@@ -106,8 +107,8 @@ package final class BFDDaemon: Service {
     }
   }
 
-  /// Runs until ``shutDown(_:)`` is called, the task is canceled, or a graceful shutdown sends AdminDown. Call it only
-  /// once.
+  /// Runs until ``shutDown(_:)`` is called, the task is canceled, or a graceful shutdown is triggered. A graceful
+  /// shutdown sends AdminDown to the peers. Call this method only once.
   ///
   /// Throws only if the thread cannot start. Socket errors are counted and do not stop the daemon.
   package func run() async throws {

@@ -79,7 +79,8 @@ final class BFDEventLoop {
     return true
   }
 
-  /// Allows the peer to send echo packets only if IP forwarding is enabled, because the kernel loops them back.
+  /// Returns the settings adjusted for the host's IP forwarding state. The peer may send echo packets only if
+  /// forwarding is enabled, because the kernel cannot loop them back otherwise.
   private func applyingForwardingState(_ settings: SessionSettings) -> SessionSettings {
     var settings = settings
     let parameter =
@@ -89,8 +90,8 @@ final class BFDEventLoop {
     return settings
   }
 
-  /// Opens any missing sockets, because interfaces and ports may become available later, and publishes the session
-  /// statuses.
+  /// Opens any missing sockets and publishes the session statuses. Sockets are retried because interfaces and ports
+  /// may become available later.
   private func performMaintenance(now: ContinuousClock.Instant) {
     nextMaintenance = now + Self.maintenanceInterval
     var interfaces: [String: Int32] = [:]

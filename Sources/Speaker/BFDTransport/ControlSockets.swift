@@ -53,11 +53,11 @@ struct ControlSockets {
 
   // MARK: Listening
 
-  /// Opens the listeners that the sessions need and closes all others. Both the single-hop and the multihop port are
-  /// opened, because a peer may use either.
+  /// Opens the listeners that the sessions need and closes all others. Both the single-hop and the multihop port
+  /// are opened, because a peer may use either.
   ///
-  /// - Parameter portReuseDelay: How long a port that another process was using must stay free before it is bound. A
-  ///   routing daemon that restarts needs its port back.
+  /// - Parameter portReuseDelay: How long to wait before binding a port that another process has released. The
+  ///   delay lets a restarting routing daemon reclaim its port.
   mutating func listen(
     for sessions: [SessionKey], portReuseDelay: Duration, now: ContinuousClock.Instant,
     _ poller: borrowing Poller

@@ -2,8 +2,8 @@ import BFD
 import LinuxNetwork
 import NetworkAddresses
 
-/// Sends and receives echo packets as complete frames on the interfaces through which the peers are reached. The MAC
-/// addresses are taken from the peers' Control packets.
+/// Sends and receives echo packets as raw Ethernet frames on the peer-facing interfaces. MAC addresses are learned
+/// from the peers' Control packets.
 struct EchoSockets {
   private struct Key: Hashable {
     var interfaceIndex: Int32

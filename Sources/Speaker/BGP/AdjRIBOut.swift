@@ -16,7 +16,7 @@ struct AdjRIBOut: Sendable {
     var isDirty = false
   }
 
-  /// Indexed by slot. The array extends only to the highest slot that has been dirty.
+  /// The state of each prefix, indexed by route table slot. The array grows on demand when a slot is marked dirty.
   private var prefixStates: [PrefixState] = []
   private var dirtySlots: [Slot] = []
   /// The index of the first entry in ``dirtySlots`` that has not been handled.
@@ -24,7 +24,7 @@ struct AdjRIBOut: Sendable {
   private(set) var announcedCount = 0
   /// Whether each peer selection includes this peer, indexed by selection ID.
   private var matchingSelections: [Bool] = []
-  /// The families whose routes should be advertised to the peer but have no next hop.
+  /// The address families that have routes for the peer but no usable next hop.
   private(set) var familiesMissingNextHop: Set<AddressFamily> = []
 
   private static let resendMarker = UInt32.max
@@ -134,7 +134,8 @@ struct AdjRIBOut: Sendable {
     }
   }
 
-  /// Dequeues dirty prefixes until their messages need about `size` bytes. Prefixes that are up to date do not count.
+  /// Dequeues dirty prefixes until the batch's encoded size reaches about `size` bytes. Prefixes that are already
+  /// up to date do not count toward the size.
   ///
   /// - Parameters:
   ///   - name: The name of the peer.
@@ -181,7 +182,7 @@ struct AdjRIBOut: Sendable {
     return batch
   }
 
-  /// Returns all routes advertised to the peer, for a BMP station or for display.
+  /// Returns all routes advertised to the peer. Used for BMP export.
   func announcedGroups(in table: RouteTable) -> [Batch.Group] {
     var batch = Batch()
     for slot in prefixStates.indices.lazy.map(Slot.init) {

@@ -26,7 +26,7 @@ package struct AnnouncedRoute: Sendable, Hashable {
 extension Peer {
   /// Returns the routes advertised to the peer, sorted by prefix.
   ///
-  /// - Parameter sources: The sources of each slot.
+  /// - Parameter sources: The sources that requested each route, keyed by route table slot.
   func announcedRoutes(
     _ table: RouteTable, sources: [RouteTable.Slot: [RouteSource]]
   ) -> [AnnouncedRoute] {

@@ -47,7 +47,7 @@ package struct BGPStateMachine: Sendable {
     peers.first { $0.id == peer }?.settings
   }
 
-  /// Returns the addresses of a connection, or nil if it is not yet connected or already closed.
+  /// Returns the addresses of a connection, or nil if the connection is still being set up or has been closed.
   package func addresses(of connection: ConnectionID) -> ConnectionAddresses? {
     let peer = peers.first { $0.id == connection.peer }
     return peer?.connections.first { $0.id == connection }?.addresses
@@ -56,7 +56,7 @@ package struct BGPStateMachine: Sendable {
   /// Whether the speaker has shut down permanently.
   package var isShutDown: Bool { phase == .shutDown }
 
-  /// Returns the names of the peers to which at least one route of the source is advertised.
+  /// Returns the names of the peers whose Adj-RIB-Out contains at least one route from `source`.
   package func peers(announcing source: RouteSource) -> Set<String> {
     let slots = routes.slots(of: source)
     // Iterate by index, because copying a peer is expensive.
@@ -92,7 +92,7 @@ package struct BGPStateMachine: Sendable {
     return forEachPeer(now: now) { peer, context in peer.start(&context) }
   }
 
-  /// Stops connecting until the next call to ``start(now:)``. Has no effect while there are peers.
+  /// Suspends connection attempts until the next call to ``start(now:)``. Has no effect if any peers are configured.
   package mutating func pause() {
     if phase == .running, peers.isEmpty { phase = .notStarted }
   }
@@ -149,10 +149,12 @@ package struct BGPStateMachine: Sendable {
     return flushPeers(peers.indices, context)
   }
 
-  /// Pairs new settings with existing peers, and returns the settings that belong to new peers separately.
+  /// Matches new settings to existing peers. Settings without a match belong to new peers and are returned
+  /// separately.
   ///
-  /// Matching by router address takes precedence over matching by name. Names change when one definition of a router
-  /// replaces another, and when an entry is inserted into the legacy ConfigMap, whose peers are named by position.
+  /// Matching by router address takes precedence over matching by name, because names are not stable. A name changes
+  /// when one definition of a router replaces another. Peers in the legacy ConfigMap are named by position, so
+  /// inserting an entry there also changes names.
   private func matchPeers(
     to settings: [PeerSettings]
   ) -> (updated: [PeerID: PeerSettings], added: [PeerSettings]) {

@@ -64,8 +64,8 @@ struct Connection: Sendable {
     }
   }
 
-  /// Returns whether this connection was opened before `session` was established, or shortly afterward. The margin
-  /// allows for the time that the peer's SYN takes to arrive.
+  /// Returns whether this connection was opened before or shortly after `session` was established. The margin
+  /// allows for a SYN from the peer that was still in flight.
   func collides(with session: Connection) -> Bool {
     guard let start = session.establishedAt else { return true }
     return createdAt < start + Peer.Timeouts.collisionWindow
@@ -76,7 +76,7 @@ struct Connection: Sendable {
   /// The message format. Extended messages are not allowed until they have been negotiated.
   var format: MessageFormat { negotiatedParameters?.format ?? MessageFormat() }
 
-  /// The session state that the peer has if this is its only connection.
+  /// The peer's session state, assuming that this is its only connection.
   var sessionState: SessionState {
     switch state {
     case .connecting: .connect

@@ -1,4 +1,4 @@
-/// Assigns each distinct value a small number, which is cheap to compare and store.
+/// Assigns each distinct value a small integer ID that is cheap to compare and store.
 struct InternedValues<Value: Hashable & Sendable>: Sendable {
   typealias ID = UInt32
 

@@ -43,7 +43,7 @@ package struct NodeAndPoolAddresses: Sendable, Hashable {
   }
 }
 
-/// The link on which this node sends packets to a peer.
+/// This node's outgoing link to a peer.
 package struct PeerLink: Sendable, Hashable {
   package enum Distance: Sendable, Hashable {
     /// The peer runs on this node.
@@ -65,9 +65,9 @@ package struct PeerLink: Sendable, Hashable {
 
 /// Selects the next hops for a peer.
 ///
-/// The session's local address is the next hop for its own family, because the peer can reach it. The next hop for the
-/// other family comes from the link to the peer or from the interface that has the session's local address, which in
-/// many routed networks is a loopback interface.
+/// For the session's own address family, the next hop is normally the session's local address, because the peer can
+/// reach it. For the other family, the next hop is an address on the peer-facing link or on the session's source
+/// interface. In many routed networks, the source interface is a loopback interface.
 ///
 /// | Never selected | Reason |
 /// |---|---|
@@ -120,8 +120,8 @@ package struct NextHopSelector: Sendable {
       ?? (family == local.family && !local.isLoopback ? local : nil)
   }
 
-  /// The link-local next hop for an on-link peer. It is nil if the choice among several addresses is ambiguous, because
-  /// routers use this address without validating it.
+  /// The link-local next hop for an on-link peer, or nil if there is no unambiguous choice. Guessing would be unsafe
+  /// because routers use this address without validating it.
   package var linkLocal: IPv6Address? {
     guard link.distance == .onLink else { return nil }
     if case .v6(let address) = local, address.isLinkLocal { return address }
@@ -138,7 +138,7 @@ package struct NextHopSelector: Sendable {
     guard !local.isLoopback else { return false }
     if isSourceAddressConfigured || local.isLinkLocal { return true }
     guard let candidate = addresses.first(where: { $0.address == local }) else { return false }
-    // If routing chose a source address on an interface other than the peer's link, assume that it is intentional.
+    // If the kernel chose a source address that is not on the peer's link, assume that the choice is intentional.
     return candidate.interface != link.interface || addressRank(of: candidate) != nil
   }
 

@@ -176,8 +176,7 @@ extension Peer {
     status.failingSince = status.failingSince ?? context.now
     if case .notification(let message) = failure { status.lastNotification = message }
     if failure != .rejected { status.wasUnresponsive = failure == .noResponse }
-    // A refused connection means that the process that sent the last NOTIFICATION has exited, so its reason no longer
-    // applies.
+    // A refused connection means that the peer's BGP process has exited, so its last NOTIFICATION is obsolete.
     if failure == .notConnected(.refused) { status.lastNotification = nil }
   }
 

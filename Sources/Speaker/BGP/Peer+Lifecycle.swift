@@ -54,8 +54,10 @@ extension Peer {
     while !connections.isEmpty { removeConnection(at: 0, sending: notification, &context) }
   }
 
-  /// Closes the session so that the peer retains our routes until the next session, if it supports graceful restart.
-  /// The peer treats a close without a NOTIFICATION as a restart (RFC 4724 §4).
+  /// Closes the session for a restart.
+  ///
+  /// If the peer supports graceful restart, no NOTIFICATION is sent. The peer then treats the close as a restart and
+  /// retains our routes until the next session (RFC 4724 §4).
   private mutating func closeForRestart(
     at index: Int, reason failure: SessionFailure, fallback notification: NotificationMessage,
     _ context: inout BGPEventContext
@@ -67,10 +69,11 @@ extension Peer {
 }
 
 extension PeerSettings {
-  /// Whether the new settings require a session reset.
+  /// Returns whether the new settings require a session reset.
   ///
-  /// A changed hold time or password takes effect on the next connection. The password is not changed on both sides at
-  /// the same moment, and the router resets the session when its side changes.
+  /// A new hold time or password takes effect on the next connection. Both ends cannot change the password at the
+  /// same moment, so an immediate reset could leave the session down. The router resets the session when its own
+  /// password changes.
   fileprivate func requiresSessionReset(from old: PeerSettings, _ negotiated: NegotiatedParameters?)
     -> Bool
   {

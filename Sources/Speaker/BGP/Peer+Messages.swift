@@ -102,8 +102,8 @@ extension Peer {
   }
 
   /// Closes one of two connections that have both received an OPEN (RFC 4271 §6.8; RFC 6286 §2.3 for equal
-  /// identifiers). This speaker closes the losing connection even if the peer is responsible for it, because some peers
-  /// fail to do so.
+  /// identifiers). This speaker closes the losing connection even when the peer is supposed to, because some peers
+  /// leave it open.
   private mutating func resolveCollision(
     of connection: Connection, _ negotiated: NegotiatedParameters, _ context: inout BGPEventContext
   ) {
@@ -117,8 +117,9 @@ extension Peer {
         let loser = keepsOutgoingConnection == connection.isOutgoing ? other : connection
         closeCollidingConnection(loser.id, &context)
       case .established(let session):
-        // RFC 4724 §5: a peer that connects again has lost the session. However, a connection that it opened before the
-        // session was established is a collision, which does not close the session (RFC 4271 §6.8).
+        // RFC 4724 §5: a new connection from the peer means that the peer has lost the session. The exception is a
+        // connection opened before the session was established. That is a collision, and the session stays up
+        // (RFC 4271 §6.8).
         if session.peerCapabilities.contains(where: \.isGracefulRestart),
           !connection.collides(with: other), let index = index(of: other.id)
         {

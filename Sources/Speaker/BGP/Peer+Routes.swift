@@ -63,7 +63,7 @@ extension Peer {
     rib.markAllDirty(in: table)
   }
 
-  /// Reports each family whose routes are withheld for lack of a next hop, once per family.
+  /// Reports that routes are withheld because they have no next hop. Each address family is reported only once.
   private mutating func reportMissingNextHops(_ context: inout BGPEventContext) {
     let missing = status.familiesWithoutNextHop.intersection(rib.familiesMissingNextHop)
     guard missing != status.withheldFamilies else { return }

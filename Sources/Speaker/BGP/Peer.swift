@@ -31,7 +31,7 @@ struct Peer: Sendable {
 
   let id: PeerID
   var settings: PeerSettings
-  /// Whether the peer has been started, so that connections are initiated and accepted.
+  /// Whether the peer has been started. Connections are initiated and accepted only while this is true.
   var isRunning = false
   var connections: [Connection] = []
   var lastConnectionNumber: UInt32 = 0
@@ -43,7 +43,7 @@ struct Peer: Sendable {
   var hasUnreportedUpdates = false
   /// Whether the peer may still have routes that the previous speaker process advertised.
   var isRestarting = true
-  /// The last reported failure, which is not reported again.
+  /// The last reported failure, used to suppress duplicate reports.
   var lastReportedFailure: SessionFailure?
   var status: PeerStatus
 

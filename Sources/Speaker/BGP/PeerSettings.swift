@@ -1,10 +1,10 @@
 package import NetworkAddresses
 
-/// The settings for a router with which this node maintains a session.
+/// The settings for a BGP peer.
 ///
-/// Settings can change at any time. The session stays up unless the change affects its OPEN or its connection. In that
-/// case the session is reset immediately, and with graceful restart the peer retains the routes in the meantime. A new
-/// hold time takes effect with the next session.
+/// Settings can change at any time. A change that affects the OPEN message or the TCP connection resets the session
+/// immediately. With graceful restart, the peer retains the routes during the reset. Other changes keep the session
+/// up. A new hold time takes effect with the next session.
 package struct PeerSettings: Sendable, Hashable {
   /// The AS that the peer is expected to be in.
   package enum RemoteAS: Sendable, Hashable {
@@ -18,7 +18,8 @@ package struct PeerSettings: Sendable, Hashable {
   package enum Endpoint: Sendable, Hashable {
     /// - Parameter interface: Needed for a link-local address.
     case address(IPAddress, interface: String? = nil)
-    /// Unnumbered: the router at the other end of this link, whose address comes from its router advertisements.
+    /// An unnumbered peer at the other end of this link. The peer's address is learned from its router
+    /// advertisements.
     case interface(String)
   }
 
@@ -29,7 +30,7 @@ package struct PeerSettings: Sendable, Hashable {
   /// The local AS number that this node presents to the peer.
   package var localAS: ASNumber
   package var remoteAS: RemoteAS
-  /// The BGP identifier ("router ID"): not zero, and normally the same for all peers.
+  /// The BGP identifier (router ID). It must be nonzero and is normally the same for all peers.
   package var identifier: IPv4Address
   /// The families whose routes may be advertised over the session.
   package var families: Set<AddressFamily>
@@ -39,7 +40,7 @@ package struct PeerSettings: Sendable, Hashable {
   package var keepaliveInterval: Duration?
   /// The delay between connection attempts. The default is 0.5 s to 1 s.
   package var connectRetryTime: Duration?
-  /// The time for which the peer should retain the routes while this speaker restarts (RFC 4724). Nil disables graceful
+  /// How long the peer should retain the routes while this speaker restarts (RFC 4724). Nil disables graceful
   /// restart.
   package var restartTime: Duration? = .seconds(45)
   /// Whether the peer may also initiate the connection. If false, only this speaker does.
@@ -50,7 +51,7 @@ package struct PeerSettings: Sendable, Hashable {
   package struct ConnectionSettings: Sendable, Hashable {
     /// The local address to connect from. If nil, the kernel chooses it.
     package var sourceAddress: IPAddress?
-    /// The VRF or interface that the connection has to use.
+    /// The VRF or interface to bind the connection to.
     package var device: String?
     /// The key for TCP MD5 signatures (RFC 2385), at most 80 bytes.
     package var password: BGPPassword?

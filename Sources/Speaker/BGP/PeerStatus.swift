@@ -4,7 +4,7 @@ package import NetworkAddresses
 /// A snapshot of a peer's state, for status objects, metrics and display.
 package struct PeerStatus: Sendable, Hashable {
   package var name: String
-  /// The address of the peer. Nil while it is unknown on an unnumbered link.
+  /// The address of the peer, or nil if an unnumbered peer has not been discovered yet.
   package var address: IPAddress?
   package var port: UInt16
   package var state: SessionState
@@ -93,7 +93,7 @@ package struct MessageCounters: Sendable, Hashable {
 /// An event that concerns one peer.
 package struct PeerReport: Sendable, Hashable {
   package enum Event: Sendable, Hashable {
-    /// A session was established with these parameters. They are nil if another process runs the session.
+    /// A session was established. The negotiated parameters are nil if another process runs the session.
     case established(NegotiatedParameters?)
     /// An Established session went down.
     case lost(SessionFailure)
@@ -126,7 +126,7 @@ package enum PathChange: Sendable, Hashable {
   case restarted
 }
 
-/// The way in which the speaker closes its sessions when it shuts down.
+/// Specifies how the speaker closes its sessions when it shuts down.
 package enum BGPShutdownMode: Sendable, Hashable {
   /// The process is about to restart. Peers that support graceful restart retain the routes in the meantime.
   case restart

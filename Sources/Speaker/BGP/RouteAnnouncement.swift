@@ -46,11 +46,13 @@ package struct AnnouncementAttributes: Sendable, Hashable {
   package private(set) var communities: [BGPCommunity]
   /// The extended communities, sorted and without duplicates.
   package private(set) var extendedCommunities: [BGPExtendedCommunity]
-  /// The relative capacity of this node: the number of ready endpoints, greater than 0. It must be sent by all nodes or
-  /// by none, because routers ignore all weights if one next hop has no weight.
+  /// The relative capacity of this node, expressed as its number of ready endpoints (at least 1). Either all nodes
+  /// or none must send this value, because routers ignore all weights if one next hop has no weight.
   package var linkBandwidth: Int?
-  /// Whether to lower the route's preference before it is withdrawn. This adds GRACEFUL_SHUTDOWN (RFC 8326), prepends
-  /// the ASN once more on eBGP, and sets the lowest LOCAL_PREF on iBGP, because not every router honors each mechanism.
+  /// Whether to lower the route's preference before it is withdrawn.
+  ///
+  /// Draining adds GRACEFUL_SHUTDOWN (RFC 8326), prepends the ASN once more on eBGP, and sets the lowest LOCAL_PREF
+  /// on iBGP. Several mechanisms are needed because routers differ in which ones they honor.
   package var isDraining: Bool
 
   package init(
@@ -67,8 +69,8 @@ package struct AnnouncementAttributes: Sendable, Hashable {
     self.isDraining = isDraining
   }
 
-  /// Merges in the attributes of another source for the same prefix. The result has all communities and, for the other
-  /// attributes, the value that routers prefer. The order of merging does not matter.
+  /// Merges in another source's attributes for the same prefix. Communities are combined, and every other
+  /// attribute takes the value that routers prefer. The order of merging does not matter.
   package mutating func formUnion(_ other: Self) {
     localPref = [localPref, other.localPref].compactMap(\.self).max()
     multiExitDiscriminator = [multiExitDiscriminator, other.multiExitDiscriminator]

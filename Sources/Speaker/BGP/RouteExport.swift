@@ -29,7 +29,7 @@ package struct ConnectionAddresses: Sendable, Hashable {
   var isOverIPv6: Bool { remote.family == .ipv6 }
 }
 
-/// Determines the next hops and path attributes with which routes are sent to one peer.
+/// Determines the next hops and path attributes of the routes sent to one peer.
 struct RouteExport: Sendable, Hashable {
   let localAS: ASNumber
   let isInternal: Bool
@@ -38,7 +38,7 @@ struct RouteExport: Sendable, Hashable {
 
   /// GRACEFUL_SHUTDOWN (RFC 8326 §2).
   private static let gracefulShutdown = BGPCommunity.standard(65535, 0)
-  /// The bandwidth per endpoint in bytes per second. It equals 1 Mbit/s, which routers display as a readable number.
+  /// The bandwidth per endpoint, in bytes per second. It equals 1 Mbit/s so that routers display round numbers.
   private static let bandwidthPerEndpoint: Float = 125_000
 
   init(_ negotiated: NegotiatedParameters, localAS: ASNumber, addresses: ConnectionAddresses) {
@@ -87,8 +87,9 @@ struct RouteExport: Sendable, Hashable {
     Set(AddressFamily.allCases.filter { nextHop(for: $0) != nil })
   }
 
-  /// Whether prefixes go in the UPDATE's NLRI and Withdrawn Routes fields rather than in a multiprotocol attribute.
-  /// Prefixes are withdrawn the same way, even after the next hop is gone.
+  /// Returns whether prefixes go in the UPDATE's NLRI and Withdrawn Routes fields rather than in a multiprotocol
+  /// attribute. IPv4 uses these fields unless its next hop is an IPv6 address, so IPv4 withdrawals also use them
+  /// when there is no next hop.
   func usesNLRIField(for family: AddressFamily) -> Bool {
     guard family == .ipv4 else { return false }
     if case .ipv6? = nextHop(for: family) { return false }
@@ -117,7 +118,7 @@ struct RouteExport: Sendable, Hashable {
       extendedCommunities.append(
         .linkBandwidth(Float(bandwidth) * Self.bandwidthPerEndpoint, of: localAS))
     }
-    // RFC 4271 §5.1.2: the path is empty within an AS. The peer would treat our ASN as a loop.
+    // RFC 4271 §5.1.2: the AS_PATH is empty on iBGP sessions. If it contained our ASN, the peer would detect a loop.
     let pathLength = isInternal ? 0 : 1 + attributes.asPathPrepend + (attributes.isDraining ? 1 : 0)
     return PathAttributes(
       asPath: ASPath(sequence: Array(repeating: localAS, count: pathLength)),

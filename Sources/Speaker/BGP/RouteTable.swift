@@ -1,10 +1,11 @@
 import NetworkAddresses
 import OrderedCollections
 
-/// The routes that all sources want to advertise, shared by all peers.
+/// The routes requested by all sources. The table is shared by all peers.
 ///
-/// Each prefix has a slot, a small integer that is stable as long as any source or peer has the prefix. ``AdjRIBOut``
-/// records what each peer has. Attributes and peer selections are stored once, no matter how many routes share them.
+/// Each prefix is identified by a small integer called its slot. The slot is stable as long as any source or peer
+/// references the prefix. ``AdjRIBOut`` records what has been advertised to each peer. Attributes and peer
+/// selections are stored once, no matter how many routes share them.
 struct RouteTable: Sendable {
   typealias Slot = UInt32
   typealias AttributesID = InternedValues<AnnouncementAttributes>.ID
@@ -43,7 +44,7 @@ struct RouteTable: Sendable {
   private var entries: [Entry?] = []
   /// The prefix of each slot. A free slot keeps its last prefix. A `Dictionary` would need several times the memory.
   private var prefixes: OrderedSet<CIDRBlock> = []
-  /// The free slots. The list may include slots that have since been reused by their previous prefix.
+  /// The free slots. An entry may be stale, because a prefix that is announced again reclaims its old slot.
   private var freeSlots: [Int] = []
   private var unclaimedSlotCount = 0
   /// The routes of each source, in arbitrary order. A `Dictionary` would need twice the memory because of empty
@@ -171,7 +172,7 @@ struct RouteTable: Sendable {
 
   // MARK: Garbage collection
 
-  /// Whether enough prefixes and attributes may be unused to justify a scan.
+  /// Whether enough potentially unused prefixes or attributes have accumulated to justify garbage collection.
   var needsGarbageCollection: Bool {
     unclaimedSlotCount > max(4096, entries.count / 2)
       || attributes.count > max(4096, 2 * attributeCountAfterLastCollection)

@@ -8,8 +8,8 @@ package enum SessionFailure: Error, Sendable, Hashable {
   /// The peer accepted the connection, then closed it without sending an OPEN or a reason. The peer has no
   /// configuration for this node, is backing off after an error, or still holds the previous session.
   case rejected
-  /// Like ``rejected``, but after the peer closed a session with this Cease. The session is still shut down on the
-  /// peer, or the peer has lost its configuration.
+  /// Like ``rejected``, but the peer previously closed a session with this Cease. Either the session is still
+  /// administratively shut down on the peer, or the peer has lost its configuration.
   case rejectedAfterCease(NotificationMessage)
   /// The peer accepted the connection but sent no OPEN.
   case noOpen

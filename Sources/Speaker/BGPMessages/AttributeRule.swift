@@ -20,11 +20,11 @@ package enum AttributeType: UInt8, Sendable, Hashable, CaseIterable {
   case largeCommunities = 32
 }
 
-/// The ways to handle an error in an UPDATE, from least to most severe (RFC 7606 §2). If there are several errors, the
-/// most severe handling applies.
+/// The error-handling approaches for a malformed UPDATE, from least to most severe (RFC 7606 §2). If an UPDATE has
+/// several errors, the most severe approach applies.
 ///
 /// "AFI/SAFI disable" is not implemented, because it cannot be signaled to the router and our sessions carry few
-/// families.
+/// address families.
 package enum ErrorHandling: Int, Sendable, Hashable, Comparable {
   /// The attribute is ignored.
   case attributeDiscard
@@ -36,8 +36,8 @@ package enum ErrorHandling: Int, Sendable, Hashable, Comparable {
   package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
 }
 
-/// The valid form of a path attribute and how errors in it are handled. See RFC 7606 §7, RFC 6793 §6 for types 17 and
-/// 18, and RFC 8092 §6 for type 32.
+/// The validation and error-handling rules for a path attribute. See RFC 7606 §7, RFC 6793 §6 for types 17 and 18,
+/// and RFC 8092 §6 for type 32.
 struct AttributeRule: Sendable, Hashable {
   enum Length: Sendable, Hashable {
     case any
@@ -57,7 +57,7 @@ struct AttributeRule: Sendable, Hashable {
   /// The expected Optional (0x80) and Transitive (0x40) bits. A mismatch makes the route unusable (RFC 7606 §3 c).
   var flags: UInt8
   var length: Length
-  /// The handling of an invalid length or value.
+  /// How to handle an invalid length or value.
   var errorHandling: ErrorHandling
   /// Whether the attribute is valid only within an AS, and is therefore discarded on eBGP sessions.
   var isInternalOnly = false

@@ -115,7 +115,7 @@ extension BMPMessage {
     bytes += body
   }
 
-  /// Splits the bytes that were sent to a peer into messages, and encodes the UPDATEs among them.
+  /// Encodes a Route Monitoring message for each UPDATE in `messages`, the raw bytes that were sent to the peer.
   package static func encodeRouteMonitoring(
     for peer: PerPeerHeader, messages: [UInt8], into bytes: inout [UInt8]
   ) {

@@ -15,7 +15,7 @@ package enum Capability: Sendable, Hashable {
   case fourOctetASNumber(ASNumber)
   /// Path identifiers (RFC 7911 §4).
   case additionalPaths([AdditionalPaths])
-  /// An unknown or malformed capability. Neither is a reason to reject a session.
+  /// An unknown or malformed capability. It does not cause the session to be rejected.
   case other(code: UInt8, value: [UInt8])
 
   /// An ADD-PATH entry (RFC 7911 §4): AFI, SAFI, and a direction of 1 (receive), 2 (send) or 3 (both).

@@ -65,7 +65,7 @@ extension NotificationMessage {
   /// The Send Hold Timer Expired error (RFC 9687).
   package static let sendHoldTimerExpired = Self(code: 8, subcode: 0)
 
-  /// The state in which an unexpected message arrived (RFC 6608).
+  /// The subcode of an FSM error. It identifies the session's state when an unexpected message arrived (RFC 6608).
   package enum FSMErrorSubcode: UInt8, Sendable {
     case openSent = 1
     case openConfirm = 2

@@ -28,8 +28,8 @@ package struct OpenMessage: Sendable, Hashable {
 
   private static let version: UInt8 = 4
   private static let capabilitiesParameterType: UInt8 = 2
-  /// The value in the optional parameters' length field and first type field that indicates two-byte parameter lengths
-  /// (RFC 9072 §2).
+  /// The marker for two-byte parameter lengths (RFC 9072 §2). It appears in both the Optional Parameters Length
+  /// field and the first parameter type field.
   private static let extendedLengthMarker: UInt8 = 255
 }
 

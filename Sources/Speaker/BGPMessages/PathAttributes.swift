@@ -183,6 +183,6 @@ extension PathAttributes {
 }
 
 extension IPv4Address {
-  /// Whether this is a valid host address, as RFC 4271 §6.3 requires of a next hop.
+  /// Whether this is a valid host address and can therefore be a next hop (RFC 4271 §6.3).
   fileprivate var isUsableNextHop: Bool { rawValue != 0 && !isLoopback && rawValue >> 29 != 7 }
 }

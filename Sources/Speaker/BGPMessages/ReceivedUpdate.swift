@@ -34,7 +34,8 @@ package struct ReceivedUpdate: Sendable, Hashable {
     message.announced = announced
     try decodeAttributes(attributes, format)
     checkMandatoryAttributes(format)
-    // RFC 7606 §5.2: reset the session if an UPDATE with errors has no routes, because the error may have hidden them.
+    // RFC 7606 §5.2: if an UPDATE has a treat-as-withdraw error but announces no routes, the error may have
+    // prevented the routes from being parsed. Reset the session in that case.
     let hasRoutes = !announced.isEmpty || message.reachable != nil
     guard hasRoutes || !isTreatedAsWithdraw else { throw .malformedAttributeList }
   }
@@ -64,7 +65,7 @@ package struct ReceivedUpdate: Sendable, Hashable {
         continue
       }
       guard seen.insert(type).inserted else {
-        // A repeated multiprotocol attribute resets the session, and other repeats are discarded (RFC 7606 §3 g).
+        // A duplicate multiprotocol attribute resets the session. Other duplicates are discarded (RFC 7606 §3 g).
         guard type != .mpReachNLRI, type != .mpUnreachNLRI else { throw .malformedAttributeList }
         recordError(type, .attributeDiscard)
         continue

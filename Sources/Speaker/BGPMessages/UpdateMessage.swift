@@ -27,7 +27,7 @@ package struct UpdateMessage: Sendable, Hashable {
     return message
   }
 
-  /// The family for which this message is the End-of-RIB marker, or nil if it is an ordinary UPDATE.
+  /// The address family if this message is an End-of-RIB marker, or nil if it is an ordinary UPDATE.
   package var endOfRIB: AddressFamily? {
     guard withdrawn.isEmpty, announced.isEmpty, reachable == nil, attributes == .none else {
       return nil
@@ -40,7 +40,8 @@ package struct UpdateMessage: Sendable, Hashable {
 /// The next hop of a route.
 package enum NextHop: Sendable, Hashable {
   case ipv4(IPv4Address)
-  /// RFC 2545 §3: a link-local address follows the global one when the peer is on the same link.
+  /// An IPv6 next hop. A link-local address follows the global address if the peer is on the same link
+  /// (RFC 2545 §3).
   case ipv6(IPv6Address, linkLocal: IPv6Address? = nil)
 }
 

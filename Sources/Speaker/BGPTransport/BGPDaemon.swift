@@ -10,17 +10,17 @@ import Synchronization
 
 /// Advertises routes to routers over BGP.
 ///
-/// All sessions run on one dedicated event loop. Setters return immediately, and a slow peer never blocks other peers,
-/// because the daemon only keeps a list of the prefixes that have changed for it.
+/// All sessions run on one dedicated event loop, and setters return immediately. A slow peer never blocks other
+/// peers: instead of waiting, the daemon records which prefixes have changed for the slow peer.
 ///
 /// ```
-/// setPeers, setRoutes …            at any time, also before run()
+/// setPeers, setRoutes …            at any time, even before run()
 /// completeInitialRoutes            after startup, once the routes of all sources have been set
 /// shutDown                         for a restart, a drain or a withdrawal
 /// ```
 package final class BGPDaemon: ServiceLifecycle.Service {
   package struct Configuration: Sendable {
-    /// The port on which to listen while any peer is allowed to connect. Nil disables listening.
+    /// The listening port, or nil to disable listening. The port is open only while a peer is allowed to connect.
     package var listeningPort: UInt16? = 179
     /// The network namespace for all sockets, or nil to use the namespace of the process.
     package var namespace: NetworkNamespace?
@@ -46,8 +46,8 @@ package final class BGPDaemon: ServiceLifecycle.Service {
     var isStarting = true
   }
 
-  /// The batching delay during startup, when thousands of routes arrive one by one and would each need a separate
-  /// UPDATE.
+  /// The delay for batching route changes during startup. Thousands of routes arrive one by one at startup, and
+  /// without batching each would need a separate UPDATE.
   private static let startupBatchDelay = TimeAmount.milliseconds(20)
 
   /// The peer events, for a single consumer. A slow consumer loses the oldest events, but ``peers`` is always current.
@@ -151,7 +151,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
 
   // MARK: Queries
 
-  /// Returns, for each source, the peers to which at least one of its routes is advertised.
+  /// Returns peer names, keyed by source. A peer is listed if it receives at least one of the source's routes.
   package func peers(announcing sources: [RouteSource]) async -> [RouteSource: Set<String>] {
     await applyPendingChanges()?.peers(announcing: sources) ?? [:]
   }
@@ -192,7 +192,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
     await withTaskGroup { tasks in
       tasks.addTask { await loop.discoverRouters() }
       tasks.addTask { await loop.watchAddresses(addresses) }
-      // This throws if the task is canceled, in which case the sessions are closed in the same way.
+      // This throws if the task is canceled. Cancellation closes the sessions just as a graceful shutdown does.
       try? await gracefulShutdown()
       await loop.shutDown(.restart, within: Self.shutdownTimeout)
       await loop.close()
@@ -203,6 +203,6 @@ package final class BGPDaemon: ServiceLifecycle.Service {
     try await group.shutdownGracefully()
   }
 
-  /// The time to wait for the remaining bytes to be sent at shutdown.
+  /// The timeout for sending buffered data at shutdown.
   private static let shutdownTimeout = Duration.seconds(1)
 }

@@ -4,9 +4,9 @@ import Logging
 import NIOCore
 import NetworkAddresses
 
-/// Tracks this node's addresses, from which next hops are selected.
+/// Tracks this node's addresses for next hop selection.
 extension BGPEventLoop {
-  /// Sets the node's addresses and the pool ranges, and reselects the next hops if they changed.
+  /// Sets the node's addresses and the pool ranges. Any change triggers next hop selection again.
   func setNodeAndPoolAddresses(_ nodeAndPoolAddresses: NodeAndPoolAddresses) {
     guard nodeAndPoolAddresses != self.nodeAndPoolAddresses else { return }
     self.nodeAndPoolAddresses = nodeAndPoolAddresses
@@ -51,11 +51,11 @@ extension BGPEventLoop {
     dispatch { $0.addressesChanged(of: id, to: new, now: $1) }
   }
 
-  /// Returns the addresses of both ends and the next hops for the peer, or nil if the connection has closed.
+  /// Returns the connection's local address, remote address and next hops, or nil if the connection has closed.
   ///
   /// - Parameters:
-  ///   - settings: The settings of the peer; nil while the peer is unknown.
-  ///   - old: The previous result.
+  ///   - settings: The peer's settings, or nil if the peer has not been identified yet.
+  ///   - old: The addresses that were previously returned for this connection.
   func addresses(
     of channel: any Channel, _ settings: PeerSettings?, since old: ConnectionAddresses? = nil,
     _ interfaces: [NetworkInterface]? = nil

@@ -10,7 +10,7 @@ import Timekeeping
 package struct BMPStation: Sendable, Hashable {
   package var address: IPAddress
   package var port: UInt16
-  /// The name under which this speaker appears at the station, which is the node name.
+  /// The name that identifies this speaker to the station. This is the node name.
   package var systemName: String
   package var version: String
 

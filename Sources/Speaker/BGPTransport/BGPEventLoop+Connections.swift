@@ -5,7 +5,7 @@ import NIOPosix
 import NetworkAddresses
 
 extension BGPEventLoop {
-  /// The time limit for a closing connection to deliver its remaining bytes.
+  /// The timeout for sending buffered data on a closing connection.
   private static let closeTimeout = TimeAmount.seconds(1)
 
   // MARK: Opening

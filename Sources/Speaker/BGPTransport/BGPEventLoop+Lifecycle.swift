@@ -63,7 +63,7 @@ extension BGPEventLoop {
     lock = nil
   }
 
-  /// Opens a listener in each VRF that has a peer that may connect, and closes all other listeners.
+  /// Opens a listener in each VRF where a peer is allowed to connect, and closes all other listeners.
   func updateListeners() {
     let accepting = peers.filter(\.acceptsConnections)
     var wanted: Set<String?> = []
@@ -74,7 +74,8 @@ extension BGPEventLoop {
       listeners[device]?.close()
       listeners.removeValue(forKey: device)
     }
-    // The default VRF comes first, because a listener bound to a non-VRF interface would block its port.
+    // Open the default VRF's listener first. It could not bind the port if another listener had already bound the
+    // same port on a non-VRF interface.
     let new = wanted.subtracting(listeners.keys).sorted { ($0 ?? "") < ($1 ?? "") }
     for device in new { listeners[device] = BGPListener() }
     updateMD5Keys()
@@ -135,7 +136,8 @@ extension BGPEventLoop {
         .map { PeerReport(peer: $0.name, event: .cannotAccept) })
   }
 
-  /// Returns why a peer cannot connect even though its settings allow it, or nil if there is no error.
+  /// Returns the listener error that prevents a peer from connecting. Returns nil if there is no error or the peer
+  /// is not allowed to connect.
   func listenError(of peer: PeerSettings) -> String? {
     guard peer.acceptsConnections else { return nil }
     return listeners[acceptsFromAllVRFs ? nil : peer.connection.device]?.listenError

@@ -5,9 +5,10 @@ import Logging
 import NIOCore
 import NetworkAddresses
 
-/// Drives one `BGPStateMachine` on one event loop: passes it connections, bytes and timers, and performs its actions.
+/// Drives a `BGPStateMachine` on an event loop. It feeds connection events, received bytes and timer expirations
+/// to the state machine and performs the resulting actions.
 ///
-/// The actor's executor is the event loop, so that channel handlers and timers call it without waiting.
+/// The event loop is the actor's executor, so channel handlers and timers can call the actor synchronously.
 actor BGPEventLoop {
   nonisolated let eventLoop: any EventLoop
   nonisolated var unownedExecutor: UnownedSerialExecutor {
@@ -34,16 +35,17 @@ actor BGPEventLoop {
   var lock: NamespaceLock?
   /// The scheduled retry for acquiring `lock`.
   var lockRetryTask: Scheduled<Void>?
-  /// Whether the loop connects to peers, which requires that peers exist and that this speaker holds the lock.
+  /// Whether the loop connects to peers. True only if peers are configured and this speaker holds the lock.
   var isActive = false
-  /// The listeners, keyed by VRF, with nil for the default VRF. A VRF has no listener unless a peer in it may connect.
+  /// The listeners, keyed by VRF name. The nil key is the default VRF. A VRF has a listener only if one of its
+  /// peers is allowed to connect.
   var listeners: [String?: BGPListener] = [:]
   /// Whether the kernel delivers connections from all VRFs to a single listener (`net.ipv4.tcp_l3mdev_accept`).
   var acceptsFromAllVRFs = false
   private(set) var peers: [PeerSettings] = []
   var nodeAndPoolAddresses = NodeAndPoolAddresses()
   let routerDiscovery: RouterDiscoveryDaemon
-  /// The routers at the other ends of unnumbered links, by interface.
+  /// The router discovery state of each unnumbered link, keyed by interface name.
   var unnumberedLinks: [String: RouterDiscoveryDaemon.LinkState] = [:]
   private(set) var isClosed = false
   var bmpConnection: BMPConnection?

@@ -51,7 +51,7 @@ struct BGPListener {
 }
 
 extension PeerSettings {
-  /// Returns the peer address to which the listener's TCP MD5 key applies, or nil if the peer has no password or its
+  /// Returns the peer address for the listener's TCP MD5 key. Returns nil if the peer has no password or its
   /// address is not yet known.
   ///
   /// - Parameter vrf: The interface index of the peer's VRF if the listener serves several VRFs, and 0 otherwise.

@@ -9,8 +9,8 @@ struct BGPMetrics {
 
     /// The value of the "peer" label, in the form `ADDRESS:PORT`.
     let peer: String
-    /// The value of the "peer_name" label. It is set only if several peers have the same address and port, for example
-    /// in different VRFs, so that all other peers have the same labels as in upstream.
+    /// The value of the "peer_name" label. It is set only if several peers have the same address and port, for
+    /// example in different VRFs. All other peers keep the labels that upstream MetalLB uses.
     let peerName: String?
   }
 

@@ -32,8 +32,8 @@ struct ConnectionTable {
     return self[id]
   }
 
-  /// Removes a closed connection. Returns whether the state machine must be notified, which is not necessary if it
-  /// requested the close.
+  /// Removes a closed connection and returns whether to notify the state machine. No notification is needed if the
+  /// state machine requested the close.
   mutating func remove(_ id: ConnectionID) -> Bool {
     entries.removeValue(forKey: id).map { !$0.isClosing } ?? false
   }

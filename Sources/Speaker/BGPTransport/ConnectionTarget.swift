@@ -12,7 +12,9 @@ struct ConnectionTarget: Sendable {
   private let peer: IPAddress
   private let settings: PeerSettings.ConnectionSettings
 
-  /// - Parameter links: The routers at the other ends of unnumbered links, by interface.
+  /// Resolves the address of a peer from its settings.
+  ///
+  /// - Parameter links: The router discovery state of each unnumbered link, keyed by interface name.
   init(
     _ settings: PeerSettings, links: [String: RouterDiscoveryDaemon.LinkState]
   ) throws(SessionFailure.ConnectionError) {
@@ -40,8 +42,8 @@ struct ConnectionTarget: Sendable {
     }
   }
 
-  /// Sets the socket options and binds the source address. The device is set first, because the address may exist only
-  /// in its VRF.
+  /// Sets the socket options and binds the source address. The socket is bound to the device first, because the
+  /// source address may exist only in that device's VRF.
   func prepare(_ channel: any Channel) -> EventLoopFuture<Void> {
     do {
       try channel.withDescriptor { descriptor in
@@ -77,7 +79,9 @@ extension Channel {
 }
 
 extension SocketAddress {
-  /// - Parameter scope: The index of the interface, for a link-local address.
+  /// Creates a socket address from an IP address and a port.
+  ///
+  /// - Parameter scope: The interface index of a link-local address.
   init(_ address: IPAddress, port: UInt16, scope: Int = 0) throws {
     try self.init(packedIPAddress: ByteBuffer(bytes: address.bytes), port: Int(port))
     guard scope != 0, case .v6(let plain) = self else { return }

@@ -1,9 +1,9 @@
 import MetalLBAPI
 
-/// Brings up sessions that FRR 10.2 and 10.3 would never start.
+/// Works around a deadlock between BGP and BFD in FRR 10.2 and 10.3.
 ///
-/// These releases delay a BGP session until BFD is up. A router that accepts dynamic neighbors from a range starts BFD
-/// only with the BGP session, so the two sides deadlock. The workaround is to remove BFD until BGP is up:
+/// These releases delay a BGP session until BFD is up. However, a router that accepts dynamic neighbors from a
+/// range does not start BFD until the BGP session starts. The workaround is to disable BFD until BGP is up:
 ///
 /// ```
 ///            path down for 5 s                session up, or after 10 s
@@ -31,7 +31,7 @@ package struct BFDDeadlockWorkaround: Sendable {
     return ["10.2", "10.3"].contains { number == $0 || number.hasPrefix("\($0).") }
   }
 
-  /// Returns the commands to send to bgpd next, as one list per connection.
+  /// Returns the next batches of commands for bgpd. Send each batch over a separate connection.
   ///
   /// - Parameters:
   ///   - text: FRR's current configuration.

@@ -21,8 +21,8 @@ extension ConfiguredPeer {
     }
   }
 
-  /// An error for a setting that other backends support but FRR does not, or nil if there is none. FRR would reject the
-  /// whole file or misinterpret a line.
+  /// An error if the peer has a setting that other backends support but FRR does not, or nil otherwise. Such a
+  /// setting would make FRR reject the whole configuration file or misinterpret a line.
   var frrError: FieldError? { localASNError ?? bfdProfileError }
 
   private var localASNError: FieldError? {
@@ -50,7 +50,7 @@ extension ConfiguredPeer {
     )
   }
 
-  /// Returns an error if FRR cannot run this peer on the same node as the other peers.
+  /// Returns an error if this peer conflicts with one of `others` in the same node's FRR configuration.
   func frrConflict(with others: [ConfiguredPeer]) -> FieldError? {
     for other in others where other.vrf == vrf {
       if other.endpoint == endpoint {
@@ -77,6 +77,6 @@ extension ConfiguredPeer {
 }
 
 extension String {
-  /// Whether FRR parses the string as a single token, which has no spaces or control characters.
+  /// Whether FRR parses the string as a single token. A token is nonempty and has no spaces or control characters.
   fileprivate var isSingleToken: Bool { !isEmpty && utf8.allSatisfy { $0 > 0x20 && $0 != 0x7F } }
 }

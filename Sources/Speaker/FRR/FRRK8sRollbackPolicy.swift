@@ -18,14 +18,14 @@ package struct FRRK8sRollbackPolicy: Sendable {
   static let trialPeriod = Duration.seconds(5)
   /// The time to wait for frr-k8s to clear an error after a rollback.
   static let rollbackTimeout = Duration.seconds(10)
-  /// The delay before a rejected spec is retried, for example because a missing Secret may have been created.
+  /// The delay before retrying a rejected spec. A retry can succeed if, for example, a missing Secret now exists.
   static let retryDelay = Duration.seconds(300)
 
   private struct Trial {
     var spec: Spec
     var startTime: ContinuousClock.Instant
-    /// Whether frr-k8s reported no error before this spec replaced the previous one, so that the spec is the likely
-    /// cause of a new error.
+    /// Whether frr-k8s reported no error before this spec was written. If true, this spec is the likely cause of
+    /// any new error.
     var startedWithoutError: Bool
   }
 

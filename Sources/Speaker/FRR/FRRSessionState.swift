@@ -8,8 +8,8 @@ package struct FRRSessionState: Codable, Sendable, Hashable {
   /// The VRF, or an empty string for the default VRF.
   package var vrf: String
   package var state: BGPSessionState.BGPStatus
-  /// The time when the session was established, in seconds since the Unix epoch. Nil if it is down or the time is
-  /// unknown.
+  /// The time when the session was established, in seconds since the Unix epoch. Nil if the session is down or
+  /// the time is unknown.
   package var establishedAt: Int64?
   /// FRR's description of why the session is down or why it was last reset.
   package var lastReset: String?

@@ -3,9 +3,9 @@ package import ClusterConfiguration
 import MetalLBAPI
 import NetworkAddresses
 
-/// Tracks the sessions that FRR runs for a speaker, and derives events from successive reports.
+/// Tracks a speaker's BGP sessions in FRR, and derives events by comparing successive status reports.
 package struct FRRSessionTracker: Sendable {
-  /// The delay before an event is reported for a session that does not come up.
+  /// The delay before reporting that a session has failed to come up.
   package static let failureReportDelay = Duration.seconds(10)
 
   fileprivate struct Entry {
@@ -91,7 +91,7 @@ extension FRRSessionTracker.Entry {
       guard let before else { return .synchronized }
       let isSame =
         before.status.state == .established && before.establishedAt == establishedAt
-      // BFD comes up some time after the BGP session, and has no event type of its own.
+      // BFD comes up some time after the BGP session. There is no BFD event, so report the change as `synchronized`.
       let isNewPath = before.status.isPathUp != status.isPathUp
       return isSame ? isNewPath ? .synchronized : nil : .established(nil)
     }

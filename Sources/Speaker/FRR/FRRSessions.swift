@@ -15,7 +15,7 @@ package struct FRRSessions: Sendable, Hashable {
     package var state: BGPSessionState.BGPStatus
     /// The time when the session was established, in seconds since the Unix epoch.
     package var establishedAt: Int64?
-    /// The reason why there is no session, or why the last one ended.
+    /// The reason why the session is down or was last reset.
     package var lastResetReason: String?
     package var isUp: Bool { state == .established }
     /// The number of prefixes advertised to the peer, across all families.

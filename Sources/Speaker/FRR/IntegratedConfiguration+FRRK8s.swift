@@ -4,7 +4,7 @@ import KubernetesAPI
 package import MetalLBAPI
 import NetworkAddresses
 
-/// The location from which frr-k8s reads session passwords.
+/// The source of the session passwords that frr-k8s uses.
 package enum FRRK8sPasswordSource: Sendable, Hashable {
   /// Passwords are stored in Secrets in the given namespace, where frr-k8s runs.
   case secrets(namespace: String)
@@ -81,7 +81,7 @@ extension BGPInstance.Neighbor {
 }
 
 extension ConfiguredPeer {
-  /// An error for a setting that FRR accepts but frr-k8s rejects, or nil if there is none.
+  /// An error if the peer has a setting that FRR accepts but frr-k8s rejects, or nil otherwise.
   var frrK8sError: FieldError? {
     if port > 16_384 {
       return FieldError(

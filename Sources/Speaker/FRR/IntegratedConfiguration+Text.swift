@@ -39,8 +39,8 @@ extension IntegratedConfiguration {
     }
     return lines + [
       "hostname \(hostname)", "ip nht resolve-via-default", "ipv6 nht resolve-via-default",
-      // Use the shortest route map delay that FRR supports. It affects changes to lists in the user's extra
-      // configuration.
+      // Use the shortest route map delay that FRR supports. The delay applies when a list, such as a prefix list,
+      // changes in the user's extra configuration.
       "bgp route-map delay-timer 1",
     ]
   }
@@ -57,7 +57,7 @@ extension BGPInstance {
       " no bgp ebgp-requires-policy", " no bgp default ipv4-unicast",
       " no bgp network import-check",
       // The restart time limits how long routers retain the routes of a node that does not come back. Some routers
-      // reject the node's next session until then. FRR's default is 120 s.
+      // reject a new session from the node until the restart time expires. FRR's default is 120 s.
       " bgp graceful-restart restart-time \(ConfiguredPeer.gracefulRestartTime.components.seconds)",
       " bgp graceful-restart preserve-fw-state",
     ]
@@ -83,7 +83,8 @@ extension BGPInstance {
 }
 
 extension BGPInstance.Neighbor {
-  /// The neighbor's route maps, which deny all inbound routes and permit outbound routes that have one of its tags.
+  /// The neighbor's route maps. They deny all inbound routes, and permit an outbound route only if its tag matches
+  /// one of the neighbor's filters.
   fileprivate var routeMaps: [[String]] {
     let name = peer.frrIdentifier
     return [["route-map \(name)-in deny 20", "exit"]]

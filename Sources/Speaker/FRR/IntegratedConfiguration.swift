@@ -2,7 +2,7 @@ package import BGP
 package import ClusterConfiguration
 package import NetworkAddresses
 
-/// The complete FRR configuration for one node, from which its `frr.conf` is generated.
+/// The complete FRR configuration for one node. The node's `frr.conf` is generated from this value.
 ///
 /// ```
 /// peers of the node ──────┐
@@ -10,10 +10,10 @@ package import NetworkAddresses
 /// extras ─────────────────┘        problems: what FRR does not support
 /// ```
 ///
-/// Each route is tagged with the number of its ``RouteClass``, and each neighbor's outbound route map sets the
-/// attributes for each class. Adding or removing a route is therefore a one-line change that takes effect immediately.
-/// Prefix lists would be slower: with a thousand Services, FRR needs a second per line and applies changes only after a
-/// timer expires.
+/// Each route has a tag that identifies its ``RouteClass``, and each neighbor's outbound route map sets the
+/// attributes for each class. Adding or removing a route is therefore a one-line change that takes effect
+/// immediately. Prefix lists would be slower: with a thousand Services, FRR takes a second per line and applies
+/// changes only after a timer expires.
 package struct IntegratedConfiguration: Sendable, Hashable {
   package enum LogLevel: String, Sendable, Hashable, CaseIterable {
     case debugging, informational, warnings, errors, emergencies

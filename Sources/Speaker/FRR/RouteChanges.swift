@@ -1,7 +1,7 @@
-/// The difference between two configurations that differ only in routes.
+/// An incremental update between two configurations that differ only in their routes.
 ///
-/// FRR's reload tool compares the entire configuration, which takes a second or more. Route changes are frequent and
-/// need only a few lines.
+/// Route changes are frequent and affect only a few lines. Applying them directly avoids FRR's reload tool, which
+/// takes a second or more to compare the entire configuration.
 package struct RouteChanges: Sendable, Hashable {
   /// The lines to pass to `vtysh -f`. Empty if nothing changed.
   package private(set) var commands: [String] = []

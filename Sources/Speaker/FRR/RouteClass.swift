@@ -4,8 +4,8 @@ import NetworkAddresses
 
 /// The attributes shared by prefixes that are announced in the same way.
 ///
-/// In FRR, the routes of a class are tagged with a number derived from a hash of the class. A tag therefore keeps its
-/// meaning across configurations, so changing a route's attributes requires only giving the route another tag.
+/// In FRR, the routes of a class have a tag that is derived from a hash of the class. Tags are therefore stable
+/// across configurations, and changing a route's attributes requires only retagging the route.
 struct RouteClass: Hashable {
   /// The attributes that one source announces, and the peers that receive them.
   struct Term: Hashable {

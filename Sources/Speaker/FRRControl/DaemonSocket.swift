@@ -11,11 +11,13 @@ struct DaemonSocket: Sendable {
   private static let timeoutSeconds = 5
   /// The maximum output of one command, in bytes.
   private static let maximumResponseSize = 64 << 20
-  /// The queue for blocking I/O, which keeps it off Swift's cooperative thread pool.
+  /// The queue that keeps blocking I/O off Swift's cooperative thread pool.
   private static let queue = DispatchQueue(label: "metallb.frr")
 
   let path: String
 
+  /// Creates a client for the named FRR daemon.
+  ///
   /// - Parameter directory: The directory that contains the daemons' sockets.
   init(_ daemon: String, in directory: String) { path = "\(directory)/\(daemon).vty" }
 

@@ -24,9 +24,11 @@ package struct FRRReloader: Sendable {
   /// The text of FRR's current configuration, if known.
   private var appliedText: String?
 
+  /// Creates a reloader.
+  ///
   /// - Parameters:
-  ///   - startupFile: The configuration that FRR starts with. A new reloader assumes that it is the current
-  ///     configuration.
+  ///   - startupFile: The configuration file that FRR reads at startup. A new reloader assumes that this file
+  ///     matches the running configuration.
   ///   - sockets: The directory that contains the daemons' sockets.
   ///   - reloadCommand: The command for FRR's reload tool, with options such as `--vty_socket DIRECTORY`.
   package init(
@@ -43,7 +45,7 @@ package struct FRRReloader: Sendable {
   }
 
   package var configurationFile: String { directory + "/frr.conf" }
-  /// The file that contains the reloader's PID, to which the speaker sends SIGHUP.
+  /// The reloader's PID file. The speaker sends SIGHUP to this PID.
   package var pidFile: String { directory + "/reloader.pid" }
   /// The file that contains `SECONDS success` or `SECONDS failure` without a newline, where `SECONDS` is the Unix time.
   package var statusFile: String { directory + "/.status" }
@@ -130,8 +132,10 @@ package struct FRRReloader: Sendable {
     throw FRRReloadError(output: result.standardOutput + result.standardError)
   }
 
-  /// Returns the running configuration's lines that disable IP forwarding, so that FRR's reload tool does not enable
-  /// it. With IPv6 forwarding enabled, the node would ignore the default route from router advertisements.
+  /// Returns the lines in the running configuration that disable IP forwarding.
+  ///
+  /// FRR's reload tool would enable forwarding if the new configuration omitted these lines. With IPv6 forwarding
+  /// enabled, the node would ignore the default route from router advertisements.
   private func forwardingLines() async -> String {
     let running = (try? await shell.run("show running-config")) ?? ""
     return running.split(separator: "\n")

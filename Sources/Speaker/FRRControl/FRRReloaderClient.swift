@@ -17,8 +17,7 @@ package struct FRRReloaderClient: Sendable {
   /// The directory that contains the configuration file and the reloader's result files.
   package let directory: String
   private let pidFile: String
-  /// The time to wait for the result. FRR's reload tool takes a second for a small change, and longer for a large
-  /// change.
+  /// The timeout for a reload. FRR's reload tool takes a second for a small change, and longer for a large change.
   private let timeout: Duration
 
   /// - Parameters:

@@ -2,8 +2,8 @@ package import FRR
 internal import FoundationEssentials
 internal import KubernetesAPI
 
-/// The file through which the reloader reports FRR's session states to the speaker. The speaker's container has neither
-/// FRR's sockets nor its binaries.
+/// The file that the reloader uses to report FRR's session states to the speaker. The speaker cannot query FRR
+/// directly, because its container has neither FRR's sockets nor FRR's binaries.
 package struct FRRSessionStateFile: Sendable {
   /// The maximum interval between writes, in seconds. A much older file means that the reloader has stopped.
   private static let maximumWriteInterval: Int64 = 5

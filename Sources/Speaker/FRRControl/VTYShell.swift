@@ -19,7 +19,7 @@ package struct VTYShell: Sendable {
     try await run(["-c", command], describedAs: "-c \"\(command)\"")
   }
 
-  /// Applies the lines of a file.
+  /// Applies the configuration commands in a file.
   ///
   /// - Throws: ``VTYShellError`` with the invalid line. Earlier lines remain in effect.
   package func apply(_ path: String) async throws {
@@ -36,7 +36,7 @@ package struct VTYShell: Sendable {
   private func run(_ arguments: [String], describedAs command: String) async throws -> String {
     do {
       let result = try await Subprocess.run(
-        // env(1) accepts paths as well as names.
+        // env(1) accepts either a path or a command name to look up in `PATH`.
         .name("env"), arguments: Arguments(baseCommand + arguments),
         output: .string(limit: 64 << 20),
         error: .string(limit: 1 << 16))

@@ -1,23 +1,23 @@
 package import KubernetesAPI
 package import NetworkAddresses
 
-/// The contents of a node's nftables table, which makes announced addresses behave like hosts.
+/// The contents of the nftables table that makes a node's announced addresses behave like ordinary hosts.
 ///
-/// An address replies to ping while a Service behind it has a usable endpoint, and rejects connections to ports that no
-/// Service uses.
+/// An address replies to ping while one of its Services has a usable endpoint. It rejects connections to ports
+/// that no Service declares.
 ///
-/// Rejection is based on the ports that the Services at an address declare. A declared port is rejected only after its
-/// Service has had no ready endpoint on any node for 2 s. It is never rejected if the Service restricts its clients,
-/// because excluded clients must get no response.
+/// Connections to a declared port are rejected only after its Service has had no ready endpoint on any node for
+/// 2 s. They are never rejected if the Service restricts its source ranges, because excluded clients must get no
+/// response.
 ///
-/// All elements expire unless a speaker renews them.
+/// All set elements expire unless a speaker renews them.
 ///
-/// | Timer | Length |
+/// | Timer | Duration |
 /// |---|---|
-/// | lifetime of an element | 60 s; 90 s for elements that exempt traffic from rejection |
-/// | interval between renewals | 20 to 40 s |
-/// | time without endpoints until ports are rejected | 2 s |
-/// | searches for older connections after a port or ping is enabled | immediately, after 1 s and after 4 s |
+/// | element lifetime | 60 s; 90 s for elements that exempt traffic from rejection |
+/// | renewal interval | 20 to 40 s |
+/// | delay before rejecting connections to a Service without endpoints | 2 s |
+/// | conntrack scans after a port or ping is enabled | immediately, after 1 s and after 4 s |
 package struct HostRules: Sendable {
   package static let elementLifetime = Duration.seconds(60)
   package static let exemptionLifetime = Duration.seconds(90)
@@ -25,11 +25,11 @@ package struct HostRules: Sendable {
   /// The interval at which to call ``nextChange(now:)`` when nothing else has changed.
   package static let updateInterval = Duration.milliseconds(500)
   private static let renewalInterval = Duration.seconds(20)
-  /// The delays after which the conntrack table is scanned. The scan is repeated because kube-proxy may write its rules
+  /// The delays before scanning the conntrack table. The scan is repeated because kube-proxy may write its rules
   /// after the speaker does.
   private static let conntrackScanDelays: [Duration] = [.zero, .seconds(1), .seconds(4)]
   private static let conntrackScanInterval = Duration.seconds(1)
-  /// Limits each call to renewing about 1/`renewalDivisor` of the elements, so that no single call takes long.
+  /// Limits each transaction to renewing about 1/`renewalDivisor` of the elements, to keep transactions short.
   private static let renewalDivisor = 40
   private static let minimumRenewalBatchSize = 400
 
@@ -48,8 +48,8 @@ package struct HostRules: Sendable {
   private var servicesByAddress: [IPAddress: Set<NamespacedName>] = [:]
   /// The Service addresses whose traffic still arrives at this node.
   ///
-  /// The address of a Service without endpoints is not announced by any node, but clients with a cached path still
-  /// reach the node that announced it last.
+  /// No node announces the address of a Service without endpoints. However, clients with a cached next hop still
+  /// reach the node that last announced the address.
   private var heldAddresses: Set<IPAddress> = []
   private var changedAddresses: Set<IPAddress> = []
   /// The Services that have had no endpoint for less than ``idleTimeout``.
@@ -60,8 +60,8 @@ package struct HostRules: Sendable {
   private var oldestRenewalTime: ContinuousClock.Instant?
   /// Whether the kernel's table matches ``entries``.
   private var isTableInSync = false
-  /// The times at which to scan the conntrack table for connections that started before their element was added, in
-  /// ascending order.
+  /// The scheduled conntrack scans, earliest first. A scan finds connections that started before their nftables
+  /// element was added.
   private var conntrackScanTimes: [ContinuousClock.Instant] = []
   private var lastConntrackScanTime: ContinuousClock.Instant?
 
@@ -98,11 +98,11 @@ package struct HostRules: Sendable {
   /// Marks the table for a complete rewrite, because it was deleted or a transaction failed.
   package mutating func invalidate() { isTableInSync = false }
 
-  /// Returns whether it is time to scan the conntrack table for connections that started before their element was
-  /// added.
+  /// Returns whether a conntrack scan is due. If so, removes the scan from the schedule.
   ///
-  /// The kernel decides on address translation at the first packet, so a running `ping` would otherwise never get a
-  /// reply.
+  /// A scan deletes the conntrack entries of unreplied connections that started before their nftables element was
+  /// added. The kernel evaluates NAT rules only for a connection's first packet, so without the scan, a running
+  /// `ping` would never get a reply.
   package mutating func takeDueConntrackScan(now: ContinuousClock.Instant) -> Bool {
     guard let next = conntrackScanTimes.first, now >= next,
       lastConntrackScanTime.map({ now - $0 >= Self.conntrackScanInterval }) ?? true

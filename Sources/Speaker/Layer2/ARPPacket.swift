@@ -101,7 +101,7 @@ extension ARPPacket {
 
   /// Returns a gratuitous ARP packet, whose sender and target are both the announced address (RFC 5227 §1.2, §3).
   ///
-  /// Hosts differ in whether they learn from requests or from replies, so both operations are sent.
+  /// Some hosts update their ARP caches from requests and others from replies, so the speaker sends both.
   package static func gratuitous(
     _ operation: Operation, for address: IPv4Address, from owner: MACAddress
   ) -> ARPPacket {

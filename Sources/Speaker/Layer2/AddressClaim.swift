@@ -1,9 +1,9 @@
 package import NetworkAddresses
 
-/// A claim to an address by another host on the link.
+/// A packet showing that another host on the link uses an address.
 ///
-/// A claim is an ARP packet with the address as its sender (RFC 5227 §2.4), a neighbor advertisement for the address,
-/// or a solicitation from it (RFC 4862 §5.4).
+/// A claim is an ARP packet with the address as its sender (RFC 5227 §2.4), a neighbor advertisement for the
+/// address, or a neighbor solicitation with the address as its source (RFC 4862 §5.4).
 package struct AddressClaim: Hashable, Sendable {
   package var address: IPAddress
   package var macAddress: MACAddress
@@ -32,13 +32,13 @@ package struct AddressClaim: Hashable, Sendable {
   }
 }
 
-/// An event concerning an address, caused by a received frame or a timer.
+/// An address event, triggered by a received frame or a timer.
 package enum AddressEvent: Hashable, Sendable {
-  /// The address is now announced, because probing found no other host or was disabled.
+  /// The address is now announced. Either probing found no conflicting host, or probing is disabled.
   case announcedAfterProbing(IPAddress)
   case claimed(AddressClaim)
-  /// The handover is complete, and this node no longer replies for the address. The MAC address is that of the host
-  /// that announced the address, or nil if the handover timed out.
+  /// The handover is complete, and this node no longer replies for the address. The `to` value is the new owner's
+  /// MAC address, or nil if the handover timed out.
   case handedOver(IPAddress, to: MACAddress?)
 }
 

@@ -1,9 +1,9 @@
 package import NetworkAddresses
 
-/// Passively tracks which host announces each IPv4 address, and how long clients' requests went unanswered.
+/// Passively tracks which host announces each IPv4 address, and how long clients' ARP requests go unanswered.
 ///
-/// A switch delivers replies only to the client. Other hosts see only gratuitous ARP and requests, which a client
-/// repeats every second until it gets a reply.
+/// A switch delivers an ARP reply only to the client, so other hosts see only requests and gratuitous ARP. A
+/// client retries every second until it gets a reply, so a repeated request indicates an outage.
 package struct AddressMoveDetector: Sendable {
   /// An announcement that changes the owner of an address or ends an outage.
   package struct Move: Hashable, Sendable {
@@ -42,7 +42,8 @@ package struct AddressMoveDetector: Sendable {
   package mutating func receive(_ packet: ARPPacket, now: ContinuousClock.Instant) -> Move? {
     let (sender, address) = (packet.senderHardwareAddress, packet.targetProtocolAddress)
     guard packet.senderProtocolAddress == address else {
-      // Skip probes, which have the sender 0.0.0.0 (RFC 5227 §2.1.1) and are repeated when the address is free.
+      // Skip ARP probes, which have the sender 0.0.0.0 (RFC 5227 §2.1.1). Hosts repeat probes when the address is
+      // free, so a repeated probe does not indicate an outage.
       if packet.operation == .request, packet.senderProtocolAddress != .unspecified {
         recordRequest(from: sender, for: address, now: now)
       }

@@ -9,9 +9,9 @@ struct AddressProbeFrame {
   /// Builds an ARP request or neighbor solicitation for `address`.
   ///
   /// - Parameters:
-  ///   - source: The source address of a solicitation. Nil sends duplicate address detection (RFC 4862 §5.4.2), to
-  ///     which upstream speakers do not reply.
-  ///   - sender: The sender address of an ARP request. Nil sends a probe.
+  ///   - source: The source address of a solicitation. If nil, the frame is a duplicate address detection probe
+  ///     (RFC 4862 §5.4.2). Upstream speakers do not reply to such probes.
+  ///   - sender: The sender address of an ARP request. If nil, the frame is an ARP probe.
   ///   - host: The destination MAC address, or nil to broadcast or multicast the request.
   init(
     _ address: IPAddress, from interface: ResponderInterface,

@@ -1,8 +1,9 @@
 import Algorithms
 
-/// A queue ordered by due time, and by insertion order for equal times.
+/// A queue ordered by deadline. Elements with the same deadline are dequeued in FIFO order.
 ///
-/// Most insertions append, because each kind of timer has a fixed duration. The others use a binary search.
+/// Most elements are inserted at the end, because each kind of timer has a fixed duration. Other insertions use
+/// a binary search.
 struct DeadlineQueue<Element: Sendable>: Sendable {
   private var entries: [(due: ContinuousClock.Instant, element: Element)] = []
   private var head = 0

@@ -18,7 +18,7 @@ package struct FlightRecorder: Sendable {
     package var bytes: [UInt8]
   }
 
-  /// The length of the recorded period on each side of the move.
+  /// How long to record before and after an address moves.
   package static let recordingWindow = Duration.seconds(2)
   /// The maximum number of frames per address.
   package static let frameLimit = 64
@@ -36,7 +36,7 @@ package struct FlightRecorder: Sendable {
   private var recordings: [IPAddress: Recording] = [:]
   /// The keys of ``recordings``, oldest first.
   private var recordingOrder: [IPAddress] = []
-  /// The time at which the most recently started recording ends.
+  /// The end time of the most recent recording.
   private var recordingDeadline: ContinuousClock.Instant?
 
   package init() {}
@@ -44,7 +44,7 @@ package struct FlightRecorder: Sendable {
   /// Returns the frames recorded around the address's last move, in chronological order.
   package func frames(about address: IPAddress) -> [Frame] { recordings[address]?.frames ?? [] }
 
-  /// Starts a recording for an address that this node starts to announce.
+  /// Starts a recording when this node begins to announce an address.
   package mutating func startRecording(_ address: IPAddress, now: ContinuousClock.Instant) {
     if recordings[address] == nil, recordings.count >= Self.recordingLimit {
       guard let oldest = recordingOrder.first, recordings[oldest].map({ $0.deadline < now }) ?? true
@@ -109,8 +109,8 @@ package struct FlightRecorder: Sendable {
   }
 }
 
-/// The addresses that a frame refers to, extracted without full decoding: the sender and target of ARP (RFC 826), or
-/// the target of a solicitation or advertisement (RFC 4861 §4.3, §4.4).
+/// The IP addresses in a frame, extracted without decoding the whole frame. For ARP, these are the sender and the
+/// target (RFC 826). A neighbor solicitation or advertisement provides only the target (RFC 4861 §4.3, §4.4).
 private struct FrameAddresses {
   private(set) var first: IPAddress?
   private(set) var second: IPAddress?

@@ -15,8 +15,8 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
     package var rateLimitBurst = 64
     /// The interval between rounds once ``rateLimitBurst`` is used up.
     ///
-    /// A round has three frames of 84 bytes each, including preamble and gap. The default keeps this below 1.5% of a
-    /// 1 Gbit/s link, so that switches do not detect a broadcast storm.
+    /// A round has three frames of 84 bytes each, including the preamble and interframe gap. The default keeps this
+    /// traffic below 1.5% of a 1 Gbit/s link, to avoid triggering broadcast storm control on switches.
     package var rateLimitInterval: Duration = .microseconds(150)
 
     package init() {}
@@ -90,7 +90,7 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
     bursts[target].map { $0.roundsLeft > 0 } ?? false
   }
 
-  /// Returns the targets whose next round of gratuitous frames is due, in order, as far as the rate limit allows.
+  /// Dequeues and returns the targets whose next round is due, in order and subject to the rate limit.
   ///
   /// Call this method until it returns no targets, and again at ``nextDeadline(now:)``.
   package mutating func takeDueRounds(now: ContinuousClock.Instant) -> [Target] {
@@ -132,7 +132,7 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
     return nil
   }
 
-  /// Removes entries whose burst has ended or restarted, once they are first in their queue.
+  /// Removes stale entries from the front of each queue. An entry is stale if its burst has ended or restarted.
   private mutating func dropStaleEntries() {
     while let first = firstRounds.first, isStale(first.element) { firstRounds.popFirst() }
     while let first = repeatRounds.first, isStale(first.element) { repeatRounds.popFirst() }

@@ -63,7 +63,8 @@ package enum NeighborDiscoveryError: Error, Hashable, Sendable {
   case multicastTarget
   /// An option has length 0 or extends past the end of the message.
   case option
-  /// The source is unspecified, but the message is not valid duplicate address detection (RFC 4861 §7.1.1).
+  /// The source address is unspecified, but the message is not a valid duplicate address detection probe
+  /// (RFC 4861 §7.1.1).
   case unspecifiedSource
   /// A multicast advertisement with the solicited flag (RFC 4861 §7.1.2).
   case solicitedMulticast

@@ -20,7 +20,8 @@ package struct Layer2Peers: Hashable, Sendable {
   }
 }
 
-/// The MAC addresses of peers, both published and learned from their ARP packets and solicitations.
+/// The peers' MAC addresses. They are either published by the peers or learned from the peers' ARP packets and
+/// neighbor solicitations.
 struct PeerTable: Sendable {
   var peers = Layer2Peers() {
     didSet {
@@ -35,8 +36,10 @@ struct PeerTable: Sendable {
   }
   private var learnedAddresses: [MACAddress: Set<IPAddress>] = [:]
 
-  /// The name of the peer that has a MAC address. A host that replies for several peers is a proxy ARP router, not a
-  /// peer. A VRRP MAC address identifies no peer, because hosts outside the cluster may use it too.
+  /// The name of the peer that owns a MAC address, or nil if the address does not identify a peer.
+  ///
+  /// A host that replies for several peers is a proxy ARP router, not a peer. A VRRP MAC address never identifies a
+  /// peer, because hosts outside the cluster may also use it.
   subscript(macAddress: MACAddress) -> String? {
     guard !macAddress.isVirtualRouter else { return nil }
     if let published = peers.macAddresses[macAddress] { return published }

@@ -1,32 +1,32 @@
 package import NetworkAddresses
 import Timekeeping
 
-/// Handles other hosts that claim the same address.
+/// Handles address conflicts with other hosts.
 ///
-/// | Delay | Length | Source |
+/// | Timer | Duration | Source |
 /// |---|---|---|
-/// | between probes, and after the last one | 100 ms | our choice; RFC 5227 §1.1 uses seconds |
-/// | before an unknown host's claim is rechecked | 1 s | ``UnknownClaimants`` |
-/// | before that claim is accepted while a peer is partitioned | 30 s | ``UnknownClaimants`` |
-/// | between peer queries on an interface | 500 ms, growing while new hosts make claims | ``reservePeerQuerySlot(on:now:)`` |
-/// | before an address in use by another host is probed again | 500 ms | |
-/// | without a reply before that host is assumed to have released the address | 1 s | |
-/// | between requests for a watched address | 1 s | |
-/// | between two defenses of an address | 10 s | DEFEND_INTERVAL of RFC 5227 §1.1 |
-/// | between two reports of claims to one address | 1 s, or 30 s before it is announced | |
+/// | probe interval, and wait after the last probe | 100 ms | our choice; RFC 5227 §1.1 uses seconds |
+/// | delay before rechecking an unknown host's claim | 1 s | ``UnknownClaimants`` |
+/// | delay before accepting such a claim while a peer is partitioned | 30 s | ``UnknownClaimants`` |
+/// | peer query interval per interface | 500 ms, with backoff while new hosts make claims | ``reservePeerQuerySlot(on:now:)`` |
+/// | delay before reprobing an address that another host uses | 500 ms | |
+/// | timeout before that address is considered released | 1 s without a reply | |
+/// | request interval for a watched address | 1 s | |
+/// | minimum interval between defenses of an address | 10 s | DEFEND_INTERVAL of RFC 5227 §1.1 |
+/// | minimum interval between claim reports per address | 1 s, or 30 s if not yet announced | |
 extension Layer2Responder {
   package static let probeCount = 3
   package static let probeInterval = Duration.milliseconds(100)
   package static let inUseProbeInterval = Duration.milliseconds(500)
-  /// The number of unanswered probes after which an address that was in use is considered released.
+  /// The number of unanswered probes required to conclude that a conflicting host has released an address.
   static let releaseProbeCount = 10
   private static let inUseReportInterval = Duration.seconds(30)
   package static let watchInterval = Duration.seconds(1)
   package static let defendInterval = Duration.seconds(10)
   package static let claimReportInterval = Duration.seconds(1)
 
-  /// Sets the hosts that may legitimately reply for the same addresses. Further MAC addresses are learned from their
-  /// frames.
+  /// Sets the peers, which may legitimately reply for the same addresses as this node. The responder learns
+  /// additional MAC addresses from the peers' frames.
   package mutating func setPeers(_ new: Layer2Peers) {
     peerTable.peers = new
   }
@@ -44,11 +44,12 @@ extension Layer2Responder {
 
   // MARK: Handover
 
-  /// Keeps replying for an address, without gratuitous frames, until another host announces it or the deadline passes.
+  /// Starts a handover. This node stops sending gratuitous frames, but keeps replying until another host announces
+  /// the address or the deadline passes.
   ///
-  /// The handover completes immediately if a peer claimed the address within the last second. If this node's own burst
-  /// is still in progress, the handover waits for the peer's next claim instead. The call has no effect on an address
-  /// that is not announced.
+  /// The handover completes immediately if a peer claimed the address within the last second. If this node's own
+  /// burst is still in progress, the handover waits for the peer's next claim instead. This method does nothing if
+  /// the address is not announced.
   package mutating func handOver(
     _ address: IPAddress, until deadline: ContinuousClock.Instant, now: ContinuousClock.Instant
   ) {
@@ -121,14 +122,15 @@ extension Layer2Responder {
         withdraw(address)
         return pendingEvents.append(.handedOver(address, to: sender))
       }
-      // An unknown host may be the next owner. If it is not, the real next owner announces the address soon.
+      // An unknown host may be the next owner, so shorten the handover. Even if it is not, the actual next owner
+      // will announce the address soon.
       guard let handover = entry.handover, handover.claimant == nil else { return }
       let end = min(handover.end, now + Self.claimReportInterval)
       entries[address]?.handover = (end, sender)
       setTimer(address, due: end)
     case .respondingForOwner:
-      // Stop replying for the owner only after gossip has reported its return, because its frames can be forged. Any
-      // sender counts, because the owner's MAC address may have changed.
+      // Frames can be forged, so keep replying on the owner's behalf until gossip reports that the owner is back.
+      // After that, accept a claim from any sender, because the owner's MAC address may have changed.
       guard entry.handover == nil else { return withdraw(address) }
       entries[address]?.lastClaim = (now, sender)
     case .probing, .confirmingConflict, .inUse:
@@ -180,10 +182,12 @@ extension Layer2Responder {
     return due == nil
   }
 
-  /// Schedules a request for the address of every peer, and returns the time at which it is sent.
+  /// Schedules a peer query and returns its send time. A peer query discovers the peers' MAC addresses by sending
+  /// an ARP request or neighbor solicitation for each peer address.
   ///
-  /// Upstream speakers do not publish their MAC addresses, and gossip about a new interface may not have arrived yet. A
-  /// peer's kernel replies for its node's addresses on all links, unless `arp_ignore` prevents it.
+  /// The query is needed because upstream speakers do not publish their MAC addresses, and gossip about a new
+  /// interface may not have arrived yet. A peer's kernel replies for its node's addresses on all links, unless
+  /// `arp_ignore` prevents it.
   mutating func schedulePeerQuery(
     on interface: Int32, now: ContinuousClock.Instant
   ) -> ContinuousClock.Instant {
@@ -239,13 +243,13 @@ extension Layer2Responder {
     timers.insert(.step(address, generation: lastGeneration), due: due)
   }
 
-  /// The time at which ``takeDueProbes(now:)`` must be called next.
+  /// The deadline for the next call to ``takeDueProbes(now:)``.
   var nextTimerDeadline: ContinuousClock.Instant? {
     timers.first.map { max($0.due, probeLimiter.nextAllowedTime ?? $0.due) }
   }
 
-  /// Runs the timers that are due and returns the targets to probe, as far as the rate limit allows. Call this method
-  /// until it returns no targets.
+  /// Fires expired timers and returns the targets to probe, subject to the rate limit. Call this method until it
+  /// returns no targets.
   package mutating func takeDueProbes(now: ContinuousClock.Instant) -> [Target] {
     var targets: [Target] = []
     while probeLimiter.allows(at: now), let (due, timer) = timers.first, due <= now {
@@ -333,12 +337,14 @@ extension Layer2Responder {
 
   /// Returns a frame that asks which host owns an address: an ARP probe (RFC 5227 §1.1) or a neighbor solicitation.
   ///
-  /// A request for a peer's node address is sent from the interface's IPv4 address, if it has one. A solicitation uses
-  /// duplicate address detection (RFC 4862 §5.4.2) only while this node is probing the address. Upstream speakers
-  /// ignore such a solicitation, and a host that is about to configure the address would abandon the address.
+  /// A request for a peer's node address is sent from the interface's IPv4 address, if it has one.
   ///
-  /// The second probe of an address is an ordinary request, because EVPN leaves may suppress an ARP probe or duplicate
-  /// address detection, or the reply to it.
+  /// A solicitation uses duplicate address detection (DAD, RFC 4862 §5.4.2) only while this node is probing the
+  /// address. DAD is avoided at other times because upstream speakers ignore it, and because it would make a host
+  /// abandon an address that the host is about to configure.
+  ///
+  /// The second probe of an address is an ordinary request, because EVPN leaf switches may suppress ARP probes, DAD
+  /// probes, or their replies.
   package func probeFrame(for target: Target) -> [UInt8]? {
     guard let interface = interfaces[target.interface] else { return nil }
     var (source, sender) = (interface.linkLocalAddress, IPv4Address?.none)
@@ -361,9 +367,9 @@ extension Layer2Responder {
 
   /// Returns the time of the next peer query on an interface, and whether this call scheduled it.
   ///
-  /// Each query sends frames for every peer, and an attacker can trigger queries by forging any number of hosts. The
-  /// interval therefore grows after the first few queries. Those are sent at a short interval, because several
-  /// interfaces or nodes may appear at the same time.
+  /// The first few queries use a short interval, because several interfaces or nodes may appear at the same time.
+  /// Later queries back off, because each query sends frames for every peer and an attacker can trigger queries by
+  /// spoofing any number of hosts.
   private mutating func reservePeerQuerySlot(on interface: Int32, now: ContinuousClock.Instant)
     -> (due: ContinuousClock.Instant, isNew: Bool)
   {

@@ -139,8 +139,10 @@ extension Layer2Responder {
     return .ignored(.notSolicitation)
   }
 
-  /// Returns the MAC address to put in a reply: the interface's address, or the owner's if this node replies on its
-  /// behalf. Throws if the request must not be answered. A reply counts toward the requester's rate limit.
+  /// Returns the MAC address to put in a reply. This is the interface's address, or the owner's address when
+  /// replying on behalf of another node.
+  ///
+  /// Throws if the request must not be answered. A reply counts toward the requester's rate limit.
   private mutating func replyMACAddress(
     for address: IPAddress, to requester: MACAddress, on interface: ResponderInterface,
     now: ContinuousClock.Instant

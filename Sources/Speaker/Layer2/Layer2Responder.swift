@@ -32,11 +32,11 @@ package struct Layer2Responder: Sendable {
   package struct Target: Hashable, Sendable {
     package var address: IPAddress
     package var interface: Int32
-    /// The host to which a probe is sent, or nil to send it to all hosts.
+    /// The destination of a unicast probe, or nil to probe all hosts.
     package var host: MACAddress?
   }
 
-  /// The result of handling a received frame.
+  /// Whether a received frame was answered or ignored.
   package enum Outcome: Hashable, Sendable {
     /// A reply for this address was appended.
     case replied(IPAddress)
@@ -49,13 +49,13 @@ package struct Layer2Responder: Sendable {
     var stage: Stage
     /// Identifies the current timer. Timers with another generation are stale.
     var timerGeneration: UInt64 = 0
-    /// The time at which a claim was last reported, separately for peers and for other hosts.
+    /// When a claim was last reported, tracked separately for peers and for other hosts.
     var lastClaimReportTimes: (peer: ContinuousClock.Instant?, other: ContinuousClock.Instant?) = (
       nil, nil
     )
     var lastDefenseTime: ContinuousClock.Instant?
-    /// The last claim by a peer while the address was announced, or by any host while this node was replying on behalf
-    /// of the owner.
+    /// The most recent claim. While the address is announced, only claims by peers are recorded. While this node
+    /// replies on behalf of the owner, claims by any host are recorded.
     var lastClaim: (time: ContinuousClock.Instant, by: MACAddress)?
     var unknownClaimants = UnknownClaimants()
     /// Whether probing has found that another host uses the address.
@@ -64,7 +64,7 @@ package struct Layer2Responder: Sendable {
     var isRecheckScheduled = false
     /// The deadline of a handover, and the first unknown host that claimed the address during it.
     var handover: (end: ContinuousClock.Instant, claimant: MACAddress?)?
-    /// The MAC addresses of the node on whose behalf this node replies.
+    /// The owner's MAC addresses, used when this node replies on the owner's behalf.
     var ownerMACAddresses = NodeMACAddresses()
 
     /// The number of consecutive probes that must go unanswered before the address is announced.
@@ -117,7 +117,7 @@ package struct Layer2Responder: Sendable {
     case step(IPAddress, generation: UInt64)
     /// Sends a request for a peer's address, or a probe that tests whether a host is a proxy.
     case probe(Target)
-    /// Records that the peer query triggered by the given host's claim to the given address has been sent.
+    /// Records that a peer query has been sent. The address and host identify the claim that triggered the query.
     case peerQuerySent(IPAddress, MACAddress)
   }
 
@@ -137,8 +137,8 @@ package struct Layer2Responder: Sendable {
 
   /// Announces an address, or changes its interfaces or options.
   ///
-  /// A burst starts on each interface on which the address was not announced before. Without `probesFirst`, an address
-  /// that is being probed is announced immediately.
+  /// A burst starts on each interface where the address is newly announced. If `probesFirst` is false, the address
+  /// is announced immediately, even if probing is in progress.
   package mutating func announce(
     _ address: IPAddress, on selection: NameSelection, options: AddressOptions = .init(),
     now: ContinuousClock.Instant
@@ -219,9 +219,9 @@ package struct Layer2Responder: Sendable {
         startBurst(address, entry, on: interface, now: now)
       }
     }
-    // Linux flushes its neighbor cache when the carrier drops, and retries only once per second. Until the cache is
-    // refilled, this node cannot respond to the gossip probes of its peers. Query the peers, because their replies
-    // refill the cache immediately.
+    // Linux flushes its neighbor cache when the carrier drops, and retries address resolution only once per second.
+    // Until the cache is refilled, this node cannot respond to gossip probes. Query the peers, because their
+    // replies refill the cache immediately.
     if old?.hasCarrier == false, interface.hasCarrier,
       entries.values.contains(where: { $0.sendsReplies(on: interface) })
     {
@@ -318,12 +318,12 @@ package struct Layer2Responder: Sendable {
   /// An IPv4 round is a gratuitous request and a gratuitous reply. An IPv6 round is one unsolicited advertisement to
   /// all nodes (RFC 4861 §7.2.6).
   ///
-  /// An EVPN leaf with ARP and ND suppression does not forward these frames to other leaves, so each round ends with a
-  /// frame that it does forward:
+  /// An EVPN leaf with ARP and ND suppression does not forward these frames to other leaves. Each round therefore
+  /// ends with a frame that leaves do forward, sent from the announced address:
   ///
-  /// - For IPv4, an ordinary request from the address for a target that no leaf has learned. Receivers update an existing
-  ///   cache entry for the sender of any request (RFC 826, "Packet Reception").
-  /// - For IPv6, a router solicitation from the address, which updates the caches of routers (RFC 4861 §6.2.6).
+  /// - For IPv4, an ordinary ARP request for a target that no leaf has learned. Any request makes receivers update
+  ///   their existing cache entry for the sender (RFC 826, "Packet Reception").
+  /// - For IPv6, a router solicitation, which updates the neighbor caches of routers (RFC 4861 §6.2.6).
   package func gratuitousFrames(for target: Target) -> [[UInt8]] {
     guard let interface = interfaces[target.interface],
       let entry = entries[target.address], entry.stage == .announced,
@@ -354,10 +354,10 @@ package struct Layer2Responder: Sendable {
     }
   }
 
-  /// The number of IPv6 addresses above which the router solicitation is omitted from the gratuitous frames.
+  /// The IPv6 address limit for sending router solicitations. With more addresses, rounds omit the solicitation.
   ///
-  /// The solicitation creates a cache entry on every host that forwards packets, including all nodes. Linux has room for
-  /// 1,024 entries by default.
+  /// Each solicitation creates a neighbor cache entry on every host that forwards packets, including all nodes. By
+  /// default, Linux limits the cache to 1,024 entries.
   static let routerSolicitationLimit = 100
 }
 
@@ -366,8 +366,10 @@ extension ResponderInterface {
     supports(address.family) && isSelected(by: selection)
   }
 
-  /// Returns whether earlier gratuitous frames remain valid after the change to `newer`. They do not if the MAC address
-  /// changed or the carrier returned, because switches may have flushed the address.
+  /// Returns whether earlier gratuitous frames remain valid after the interface changes to `newer`.
+  ///
+  /// A new MAC address invalidates them. So does regaining the carrier, because switches may have flushed the MAC
+  /// address while the link was down.
   fileprivate func announcementsRemainValid(after newer: ResponderInterface) -> Bool {
     macAddress == newer.macAddress && (hasCarrier || !newer.hasCarrier)
   }

@@ -2,18 +2,21 @@ package import NetworkAddresses
 
 /// Finds the hosts that reply for addresses on a link, and checks their TCP ports as an external client would.
 ///
-/// Three ARP requests or neighbor solicitations are sent for each address on every interface, 100 ms apart, and all
-/// replies within half a second are recorded. The first host to reply is sent a SYN for each port, with one
-/// retransmission. A connection that is accepted is reset immediately. ARP probes (RFC 5227 §1.1) and solicitations do
-/// not update neighbor caches. An ordinary connection would prove nothing, because kube-proxy redirects it before any
-/// frame leaves the node.
+/// For each address, the link probe sends three ARP requests or neighbor solicitations on every interface, 100 ms
+/// apart. It records all replies that arrive within half a second. ARP probes (RFC 5227 §1.1) and solicitations
+/// do not update neighbor caches.
+///
+/// It then sends a raw SYN to each port of the first host that replied, with one retransmission, and immediately
+/// resets any accepted connection. An ordinary socket cannot perform this check, because kube-proxy redirects the
+/// connection before any frame leaves the node.
 ///
 /// This value type does no I/O. The caller passes in frames and the current time, and sends the returned frames.
 package struct LinkProbe: Sendable {
   /// An interface on which to send requests.
   package struct Link: Hashable, Sendable {
     package var interface: ResponderInterface
-    /// The local addresses on the link, used as the source of SYNs. Ports are not checked for a family without one.
+    /// The local addresses on the link, used as the source of SYNs. Port checks are skipped for an address family
+    /// that has no local address.
     package var ipv4Address: IPv4Address?
     package var ipv6Address: IPv6Address?
 
@@ -76,7 +79,7 @@ package struct LinkProbe: Sendable {
 
   package let addresses: [IPAddress]
   package let links: [Link]
-  /// The source port of the SYNs, which identifies the responses.
+  /// The source port of the SYNs. It is used to recognize the responses.
   package let sourcePort: UInt16
   private let ports: [UInt16]
   /// The host to try first for each address. Requests for other addresses go to all hosts.
@@ -145,7 +148,7 @@ package struct LinkProbe: Sendable {
 
   // MARK: Time
 
-  /// The time at which ``takeFrames(now:)`` must be called next, or nil when the link probe is finished.
+  /// The deadline for the next call to ``takeFrames(now:)``, or nil if the link probe has finished.
   package var nextDeadline: ContinuousClock.Instant? {
     var times: [ContinuousClock.Instant] = []
     if requestsSent < Self.requestCount {
@@ -285,7 +288,7 @@ package struct LinkProbe: Sendable {
     return makeSegment(for: portChecks[index], flags: .rst, sequence: initialSequenceNumber &+ 1)
   }
 
-  /// The result for each port of each address that got a reply.
+  /// The port check results, one per address and port. Addresses that got no reply are omitted.
   package var connections: [Connection] {
     portChecks.map {
       Connection(address: $0.address, port: $0.port, outcome: $0.outcome ?? .timedOut)

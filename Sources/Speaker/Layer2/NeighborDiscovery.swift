@@ -8,8 +8,8 @@ enum NeighborDiscovery {
     case solicitation = 135
     case advertisement = 136
 
-    /// The type of the source link-layer address option of a solicitation, or of the target link-layer address option of
-    /// an advertisement (RFC 4861 §4.6.1).
+    /// The type code of the message's link-layer address option (RFC 4861 §4.6.1). Solicitations use the source
+    /// option, and advertisements use the target option.
     var linkLayerOption: UInt8 { self == .solicitation ? 1 : 2 }
   }
 

@@ -6,10 +6,10 @@ package struct NodeMACAddresses: Hashable, Sendable {
 
   package init(_ interfaces: [String: MACAddress] = [:]) { self.interfaces = interfaces }
 
-  /// Returns the node's MAC address on the link that the caller reaches through its local interface named `interface`.
+  /// Returns the node's MAC address on the same link as the caller's local interface named `interface`.
   ///
-  /// This assumes that nodes use the same interface name on a link, or that the node has only one MAC address apart
-  /// from VRRP addresses. Returns nil if neither applies.
+  /// This assumes that interfaces with the same name are on the same link. If no name matches, it falls back to the
+  /// node's only non-VRRP MAC address, and returns nil unless there is exactly one.
   package func address(onLinkOf interface: String) -> MACAddress? {
     if let address = interfaces[interface] { return address }
     let all = Set(interfaces.values.filter { !$0.isVirtualRouter })

@@ -1,17 +1,17 @@
 import NetworkAddresses
 
-/// Distinguishes a host that uses an address from a router with proxy ARP or proxy NDP, which replies for addresses
-/// that it does not use.
+/// Distinguishes a host that uses an address from a router that only replies for it with proxy ARP or proxy NDP.
 ///
-/// A host that claims a probed address is probed for two more addresses, and is a proxy only if it replies for both:
+/// When a host claims an address during probing, the detector probes the host for two test addresses. The host is
+/// a proxy only if it replies for both:
 ///
-/// - An address that no host uses. A host with any number of real addresses does not reply for it.
-/// - The adjacent address. A router that proxies only for other networks, and really has the claimed address, does not
-///   reply for it.
+/// - An unused address. An ordinary host does not reply, no matter how many addresses it has.
+/// - The address adjacent to the claimed address. A router does not reply if it really owns the claimed address
+///   and proxies only for other networks.
 ///
-/// If a reply is lost, the detector therefore errs on the safe side and treats the address as in use.
+/// If a reply is lost, the detector errs on the safe side and treats the claimed address as in use.
 struct ProxyARPDetector: Sendable {
-  /// The time for which the result of a probe is kept.
+  /// The lifetime of a probe result.
   private static let resultLifetime = Duration.seconds(60)
   /// The maximum number of results. While the table is full, further hosts are not recognized as proxies.
   private static let maximumResults = 16_384
@@ -60,7 +60,8 @@ struct ProxyARPDetector: Sendable {
     }
   }
 
-  /// Returns an unused address that is as close as possible to `address`, followed by the adjacent address.
+  /// Returns the two test addresses: an unused address as close as possible to `address`, and the address adjacent
+  /// to `address`.
   private static func testAddresses(
     for address: IPAddress, on interface: ResponderInterface
   ) -> [IPAddress] {

@@ -14,10 +14,11 @@ package struct ReplyRateLimit: Hashable, Sendable {
   package init() {}
 }
 
-/// Tracks replies per requester in a fixed-size table, so that a flood of forged MAC addresses uses no extra memory.
+/// Tracks replies per requester in a fixed-size table, so that a flood of forged MAC addresses uses no extra
+/// memory.
 ///
-/// Two requesters that share a slot overwrite each other, because an extra reply is better than denying one to a
-/// well-behaved host.
+/// On a hash collision, the new requester takes over the slot with a fresh limit. Sending an extra reply is better
+/// than throttling a well-behaved host.
 struct ReplyRateLimiter: Sendable {
   private static let slotCount = 1024
 

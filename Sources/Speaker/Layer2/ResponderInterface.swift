@@ -13,7 +13,7 @@ package struct ResponderInterface: Hashable, Sendable {
   package var linkLocalAddress: IPv6Address?
   /// A local address on the link, used as the sender of peer queries. Announcing does not require one.
   package var ipv4Address: IPv4Address?
-  /// The IPv4 subnets of the interface that have a network and a broadcast address, sorted.
+  /// The interface's IPv4 subnets, sorted. Subnets without a network and a broadcast address are omitted.
   package var ipv4Subnets: [CIDRBlock] = []
 
   package init(
@@ -41,8 +41,8 @@ package struct ResponderInterface: Hashable, Sendable {
 
   /// Whether the interface is used only if an advertisement names it.
   ///
-  /// This applies to interfaces with a VRRP MAC address, such as those of keepalived's `use_vmac`. A frame that a backup
-  /// router sends from that address makes switches deliver the virtual router's traffic to the wrong port.
+  /// This applies to interfaces with a VRRP MAC address, such as those created by keepalived's `use_vmac`. If a
+  /// backup router sends a frame from that address, switches deliver the virtual router's traffic to the wrong port.
   package var requiresExplicitSelection: Bool { macAddress.isVirtualRouter }
 
   /// Returns whether a selection includes this interface.
@@ -51,11 +51,11 @@ package struct ResponderInterface: Hashable, Sendable {
   }
 }
 
-/// The reason why an interface that is not excluded by name cannot be used.
+/// The reason why an interface is unusable, other than being excluded by name.
 package enum UnusableInterface: String, Error, Hashable, Sendable {
   /// The interface is administratively down.
   case isDown
-  /// The interface is a member of a bridge, bond or VRF, which receives its frames.
+  /// The interface is a member of a bridge, bond or VRF. The master device receives the interface's frames.
   case hasMaster
   /// The interface has the NOARP flag, so its link has no address resolution.
   case hasNoAddressResolution

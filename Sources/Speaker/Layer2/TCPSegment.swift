@@ -44,7 +44,7 @@ extension TCPSegment {
     case EthernetHeader.ipv4:
       guard let first = packet.byte(at: 0), first >> 4 == 4, first & 15 >= 5,
         packet.byte(at: 9) == Self.protocolNumber,
-        // Later fragments have no ports.
+        // Only the first fragment contains the TCP ports.
         let fragment = packet.networkUInt16(at: 6), fragment & 0x1fff == 0,
         let source = packet.ipv4Address(at: 12), let destination = packet.ipv4Address(at: 16)
       else { return nil }

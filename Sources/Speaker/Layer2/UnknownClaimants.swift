@@ -2,24 +2,26 @@ import NetworkAddresses
 
 /// The unknown hosts that have claimed an address.
 ///
-/// A host's first claim triggers a peer query: an ARP request or neighbor solicitation for the address of every peer.
-/// The claim is accepted if the host repeats it a second after that query. By then, a peer that took over the address
-/// has been identified, either through gossip or through a reply from its kernel. This delay is measured from when the
-/// query is actually sent, which may be late if this process stalled. While a running peer is unreachable by gossip,
-/// the host may be that peer, so the claim is accepted only after 30 s.
+/// A host's first claim triggers a peer query: an ARP request or neighbor solicitation for the address of every
+/// peer. The claim is accepted if the host repeats it a second after the query. If the host is a peer that took
+/// over the address, gossip or a reply from the peer's kernel has identified it by then. The delay starts when the
+/// query is actually sent, because a stalled process may send the query late.
+///
+/// While a running peer is unreachable by gossip, the host may be that peer, so the claim is accepted only after
+/// 30 s.
 struct UnknownClaimants: Sendable {
   static let confirmationDelay = Duration.seconds(1)
   static let partitionedConfirmationDelay = Duration.seconds(30)
-  /// The time for which a claim is remembered.
+  /// The lifetime of a claim.
   private static let claimLifetime = Duration.seconds(60)
-  /// The maximum delay with which a peer query still counts as sent on time.
+  /// How late a peer query can be sent and still count as on time.
   private static let lateQueryThreshold = Duration.milliseconds(100)
   private static let maximumClaims = 8
 
   private struct Claim {
-    /// The time for which the peer query is scheduled.
+    /// The scheduled send time of the peer query.
     var queryDeadline: ContinuousClock.Instant
-    /// The time at which the peer query was sent: at ``queryDeadline``, or later if this process stalled.
+    /// The actual send time of the peer query. It equals ``queryDeadline`` unless this process stalled.
     var querySentTime: ContinuousClock.Instant?
     var lastSeen: ContinuousClock.Instant
     /// The index of the interface on which the host was last seen.
@@ -35,11 +37,11 @@ struct UnknownClaimants: Sendable {
     claims.filter { $0.value.interface == interface }.keys.sorted()
   }
 
-  /// Handles a claim. Returns nil if it is accepted, or else the time at which to request the address again.
+  /// Records a claim. Returns when to probe the address again, or nil if the claim is accepted.
   ///
   /// - Parameters:
   ///   - mayBePeer: Whether the host may be a peer that is unreachable by gossip.
-  ///   - scheduleQuery: Called for a new host. It schedules a peer query and returns its time.
+  ///   - scheduleQuery: Schedules a peer query and returns the query's send time. Called only for a new host.
   mutating func recordClaim(
     by host: MACAddress, on interface: Int32, mayBePeer: Bool, now: ContinuousClock.Instant,
     schedulingQuery scheduleQuery: () -> ContinuousClock.Instant

@@ -1,24 +1,24 @@
 package import LinuxNetwork
 package import NetworkAddresses
 
-/// The addresses configured on this node, and those for which the kernel itself replies to ARP requests.
+/// The addresses configured on this node, and whether the kernel itself answers ARP requests for them.
 ///
-/// By default, Linux replies to ARP requests for any local address on any interface; `arp_ignore` restricts this. If a
-/// service proxy assigns Service addresses to a dummy interface (kube-proxy in IPVS mode to `kube-ipvs0`, kube-router
-/// to `kube-dummy-if`), every node therefore replies for them, not only the announcing node. For IPv6, the kernel
-/// replies only for addresses of the interface that receives the request.
+/// By default, Linux answers ARP requests for any local address on any interface; `arp_ignore` restricts this. Some
+/// service proxies assign Service addresses to a dummy interface: kube-proxy in IPVS mode uses `kube-ipvs0`, and
+/// kube-router uses `kube-dummy-if`. Every node then replies for these addresses, not just the announcing node.
+/// For IPv6, the kernel replies only for addresses on the receiving interface.
 package struct KernelAddresses: Sendable, Hashable {
   /// The name of the interface that each address is assigned to.
   private var interfaceNamesByAddress: [IPv4Address: String] = [:]
   /// The effective `arp_ignore` of each link: the larger of the per-interface value and the `all` value (see the
   /// kernel's ip-sysctl documentation).
   private var arpIgnoreByLink: [String: Int] = [:]
-  /// The networks of each interface, keyed by interface name.
+  /// The directly connected subnets, keyed by interface name.
   package private(set) var networks: [String: [CIDRBlock]] = [:]
   /// The node's own addresses, excluding loopback addresses, link-local addresses and those added by service proxies.
   package var configuredAddresses: Set<IPAddress> = []
 
-  /// The interfaces to which service proxies assign the addresses of Services.
+  /// The dummy interfaces that service proxies use for Service addresses.
   private static let serviceProxyInterfaces: Set = ["kube-ipvs0", "kube-dummy-if"]
 
   /// Whether the kernel replies to ARP requests for the addresses of all Services.
@@ -27,7 +27,8 @@ package struct KernelAddresses: Sendable, Hashable {
       && arpIgnoreByLink.values.contains { $0 == 0 || $0 == 3 }
   }
 
-  /// A link on which the kernel replies for an address, and the interface that the address is assigned to.
+  /// Describes where the kernel answers ARP requests for an address. The address is assigned to `interface`, and
+  /// the kernel replies on `link`.
   package struct ARPExposure: Sendable, Hashable {
     package var interface: String
     package var link: String
@@ -80,7 +81,7 @@ package struct KernelAddresses: Sendable, Hashable {
     }
     let exposed = arpIgnoreByLink.filter { link, value in
       switch value {
-      // The kernel replies for any local address. With 3, it excludes addresses with host scope.
+      // The kernel replies for any local address. `arp_ignore=3` excludes addresses with host scope.
       case 0, 3: true
       // The kernel replies only for addresses of the link itself.
       case 1, 2: link == interface

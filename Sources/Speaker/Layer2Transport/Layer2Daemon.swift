@@ -22,7 +22,7 @@ package final class Layer2Daemon: Sendable {
     package var gratuitousTiming = GratuitousSchedule<IPAddress>.Timing()
     /// The rate limit per requester, or nil to reply to every request.
     package var requesterLimit: ReplyRateLimit? = ReplyRateLimit()
-    /// The interval at which interfaces are read again, in case a notification was lost.
+    /// The interval between interface resyncs, which recover from lost netlink notifications.
     package var resynchronizationInterval: Duration = .seconds(60)
 
     package init() {}
@@ -178,7 +178,7 @@ package final class Layer2Daemon: Sendable {
     signal.wake()
   }
 
-  /// The interfaces that are not excluded, sorted by name, with their usability. Empty until ``run()`` has read them.
+  /// The status of each non-excluded interface, sorted by name. Empty until ``run()`` has read the interfaces.
   package var interfaces: [InterfaceStatus] { knownInterfaces.withLock { $0 } }
 
   /// The addresses configured in the kernel. ``KernelAddresses/configuredAddresses`` is always current. The other

@@ -8,7 +8,7 @@ extension Layer2EventLoop {
   /// The lowest poller token for link probe sockets. It is higher than any interface socket's token.
   static let linkProbeTokenBase: UInt64 = 1 << 40
 
-  /// Starts, continues or finishes a link probe. Returns the time at which this method must be called again.
+  /// Starts, continues or finishes a link probe. Returns the deadline for the next call.
   func advanceLinkProbe(_ buffers: inout FrameBuffers) -> ContinuousClock.Instant? {
     let now = ContinuousClock.now
     while activeLinkProbe == nil, let (request, continuation) = daemon.linkProbeQueue.dequeue() {

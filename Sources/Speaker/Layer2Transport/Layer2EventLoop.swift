@@ -268,8 +268,8 @@ final class Layer2EventLoop {
     poller.remove(box.socket.descriptor)
   }
 
-  /// Applies the responder's multicast group changes. If joining a group fails, the interface still receives whatever
-  /// its filter and the switch let through.
+  /// Applies the responder's multicast group changes. If a join fails, the interface still receives any frames that
+  /// the switch forwards and the NIC's multicast filter accepts.
   private func applyGroupChanges() {
     for change in daemon.state.withLock({ $0.responder.takeGroupChanges() }) {
       switch change {
@@ -410,8 +410,10 @@ final class Layer2EventLoop {
 
   // MARK: Other hosts
 
-  /// Publishes the responder's pending address events. If an unknown host has claimed an address, it first tries to
-  /// identify the host from the kernel's neighbor table, which contains most peers.
+  /// Publishes the responder's pending address events.
+  ///
+  /// Before publishing a claim by an unknown host, this method tries to identify the host from the kernel's neighbor
+  /// table. Most peers have an entry in that table.
   private func deliverEvents() {
     let events = daemon.state.withLock { $0.responder.takeEvents() }
     for var event in events {

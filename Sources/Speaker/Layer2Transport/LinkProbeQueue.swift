@@ -27,7 +27,7 @@ final class LinkProbeQueue: Sendable {
     state.withLock { $0.queuedProbes.isEmpty ? nil : $0.queuedProbes.removeFirst() }
   }
 
-  /// Completes all queued link probes with an empty result, after the thread has exited.
+  /// Completes all queued link probes with an empty result. Called after the daemon's thread has exited.
   func close() {
     let rest = state.withLock { state in
       state.isClosed = true

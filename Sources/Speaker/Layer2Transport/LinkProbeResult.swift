@@ -6,7 +6,7 @@ package struct LinkProbeRequest: Sendable, Hashable {
   package var addresses: [IPAddress]
   package var ports: [UInt16]
   package var interfaces: NameSelection
-  /// The last known MAC address for each IP address. Requests are sent there first.
+  /// The last known MAC address for each IP address. The first requests are unicast to that MAC address.
   package var knownMACAddresses: [IPAddress: MACAddress] = [:]
   /// Whether to stop sending requests for an address after the first reply.
   package var stopsAtFirstReply = false
@@ -20,7 +20,7 @@ package struct LinkProbeRequest: Sendable, Hashable {
   }
 }
 
-/// The result of a ``LinkProbeRequest``.
+/// The replies and port check results for a ``LinkProbeRequest``.
 package struct LinkProbeResult: Sendable, Hashable {
   package struct Reply: Sendable, Hashable {
     package var address: IPAddress

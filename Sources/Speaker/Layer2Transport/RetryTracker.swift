@@ -2,7 +2,7 @@ import Timekeeping
 
 /// Decides when to retry failed operations, and tracks which failures have been logged.
 ///
-/// All failed operations are retried together, with a delay that grows as long as any of them fails.
+/// All failed operations are retried together. The backoff increases until all of them succeed.
 struct RetryTracker {
   private let backoff = Backoff(initial: .milliseconds(100), cap: .seconds(60))
   private var generator = SystemRandomNumberGenerator()

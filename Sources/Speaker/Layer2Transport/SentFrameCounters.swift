@@ -11,7 +11,7 @@ final class SentFrameCounters: Sendable {
 
   private let tallies = Mutex<[IPAddress: Tally]>([:])
 
-  /// Returns the counters of an address for the event loop thread to update, creating them if needed.
+  /// Returns the counters for an address, creating them if needed. The event loop thread updates these counters.
   func tally(for address: IPAddress) -> Tally {
     tallies.withLock { tallies in
       if let existing = tallies[address] { return existing }

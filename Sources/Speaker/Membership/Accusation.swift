@@ -1,4 +1,4 @@
-/// The body of a `suspect` or `dead` message, in which one member reports that another is unresponsive.
+/// The body of a `suspect` or `dead` message, which reports that a member is unresponsive.
 ///
 /// A member that reports itself as dead is leaving gracefully. MessagePack keys: `From`, `Incarnation`, `Node`.
 package struct Accusation: Hashable, Sendable {

@@ -1,4 +1,4 @@
-/// The message in which a member announces itself. All other members forward it.
+/// The message that a member sends to announce that it is alive. All other members forward the message.
 ///
 /// MessagePack keys: `Addr`, `Incarnation`, `Meta`, `Node`, `Port`, `Vsn`.
 package struct Alive: Hashable, Sendable {

@@ -52,13 +52,13 @@ struct BroadcastQueue: Sendable {
     broadcasts.partitioningIndex { $0.rank >= rank }
   }
 
-  /// Takes the messages for one datagram: as many as fit in `limit` bytes, with `overhead` bytes for each. A message
-  /// leaves the queue after `transmitLimit` transmissions.
+  /// Returns as many messages as fit in a datagram of `limit` bytes, allowing `overhead` extra bytes per message.
+  /// A message is removed from the queue after `transmitLimit` transmissions.
   mutating func take(limit: Int, overhead: Int, transmitLimit: Int) -> [[UInt8]] {
     var free = limit
     var taken: [Broadcast] = []
     var index = 0
-    // Reserve one part for the message on which the broadcasts are piggybacked.
+    // Reserve one part of the compound message for the primary message that the broadcasts piggyback on.
     let maximumCount = CompoundMessage.maximumPartCount - 1
     while index < broadcasts.count, free > overhead, taken.count < maximumCount {
       guard broadcasts[index].message.count + overhead <= free else {

@@ -30,10 +30,10 @@ func expectedConfirmations(suspicionMultiplier: Int, memberCount: Int) -> Int {
   return memberCount - 2 < wanted ? 0 : max(0, wanted)
 }
 
-/// Returns the time until a suspicion expires, which is negative if it already has.
+/// Returns the time until a suspicion expires. The result is negative if the suspicion has already expired.
 ///
-/// The timeout starts at `maximum` and approaches `minimum` as members confirm the suspicion. The first confirmations
-/// have the largest effect.
+/// The timeout starts at `maximum` and approaches `minimum` as members confirm the suspicion. The first
+/// confirmations have the largest effect.
 func remainingSuspicionTime(
   confirmations: Int, expected: Int, elapsed: Duration, minimum: Duration, maximum: Duration
 ) -> Duration {

@@ -19,7 +19,8 @@ package enum Limits {
   static let maximumConcurrentJoins = 16
   /// The maximum number of concurrent pings on behalf of other members.
   static let maximumRelayedPings = 1024
-  /// The maximum number of members to which this member sends updates about itself directly. Gossip reaches the rest.
+  /// The maximum number of members that this member notifies directly when its own state changes. The other members
+  /// receive the update through gossip.
   static let maximumDirectRecipients = 32
   /// The maximum time to wait for the leave message to spread.
   static let leaveTimeout = Duration.seconds(1)

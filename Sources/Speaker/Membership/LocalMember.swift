@@ -1,4 +1,4 @@
-/// The local member as it describes itself to others. Only the member itself can increase its incarnation.
+/// The state that the local member advertises. Only the member itself can increase its incarnation.
 struct LocalMember: Sendable {
   let name: String
   let address: MemberAddress
@@ -7,7 +7,8 @@ struct LocalMember: Sendable {
   /// The member's current incarnation number.
   private(set) var incarnation: UInt32 = 0
 
-  /// Increases the incarnation. After the maximum it wraps to 1, which other members accept from the member itself.
+  /// Increases the incarnation, wrapping to 1 on overflow. Other members accept a wrapped incarnation only if it
+  /// comes directly from this member.
   mutating func incrementIncarnation(above other: UInt32 = 0) {
     let highest = max(incarnation, other)
     incarnation = highest == .max ? 1 : highest + 1

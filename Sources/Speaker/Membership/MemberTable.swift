@@ -28,7 +28,7 @@ struct MemberTable: Sendable {
   /// All records in probe order, which is also their order in a push/pull message.
   var allRecords: some Sequence<Record> { probeOrder.lazy.compactMap { records[$0] } }
 
-  /// Adds a member at a random position, so that it is first probed after half a round on average.
+  /// Inserts a member at a random position in the probe order. On average, its first probe comes half a round later.
   mutating func insert(_ record: Record, using generator: inout some RandomNumberGenerator) {
     assert(records[record.member.name] == nil, "a member must have only one record")
     records[record.member.name] = record

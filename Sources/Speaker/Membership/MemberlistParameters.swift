@@ -8,8 +8,8 @@ package struct MemberlistParameters: Hashable, Sendable {
   package var streamTimeout: Duration
   /// The number of members that are asked to ping an unresponsive member.
   package var indirectChecks: Int
-  /// The factor that determines how often a broadcast is sent. It is multiplied by the number of decimal digits in the
-  /// member count.
+  /// The multiplier for broadcast retransmissions. The number of transmissions is this value times the number of
+  /// decimal digits in the member count.
   package var retransmitMultiplier: Int
   /// The minimum suspicion timeout, in probe intervals. It is scaled up in clusters with more than 10 members.
   package var suspicionMultiplier: Int
@@ -23,31 +23,33 @@ package struct MemberlistParameters: Hashable, Sendable {
   package var probeTimeout: Duration
   /// Whether a member that does not respond to a direct ping is also pinged over TCP.
   package var usesTCPPings: Bool
-  /// The maximum factor by which the local health score lengthens a probe.
+  /// The maximum multiplier that the local health score applies to the duration of a probe.
   package var awarenessMaxMultiplier: Int
   /// The number of recipients per gossip round, and the interval between rounds. Zero disables gossip.
   package var gossipNodes: Int
   package var gossipInterval: Duration
-  /// The time for which dead members still receive gossip, so that a wrongly accused member can refute its death. Dead
-  /// members are removed afterward.
+  /// How long to keep gossiping to dead members before removing them. This gives a member that was wrongly declared
+  /// dead a chance to send a refutation.
   package var gossipToTheDeadTime: Duration
-  /// Whether unencrypted messages are rejected, and whether this member encrypts. Both apply only if there is a key.
+  /// Whether to reject unencrypted incoming messages, and whether to encrypt outgoing messages. Both settings apply
+  /// only if a key is configured.
   package var verifiesIncoming: Bool
   package var verifiesOutgoing: Bool
   package var isCompressionEnabled: Bool
   /// The maximum size of an outgoing datagram, in bytes.
   package var maximumDatagramSize: Int
-  /// The time after which the name of a dead member may be reused with another address.
+  /// The delay before a dead member's name can be reused with a different address.
   ///
-  /// If zero, the dead member must be removed from the table first. The name of a member that left can be reused
-  /// immediately.
+  /// If zero, the name cannot be reused until the dead member is removed from the table. The name of a member that
+  /// left gracefully can be reused immediately.
   package var deadNodeReclaimTime: Duration
   /// The interval between attempts to join peers that are not members. This is not part of the protocol.
   package var rejoinInterval: Duration
-  /// The time for which a node may be silent before kernel probes declare it dead. This is not part of the protocol.
+  /// How long a node can be unresponsive before kernel probes declare it dead. This is not part of the protocol.
   ///
-  /// Moving an address resets its connections, and short outages are more common than crashes. The value must be at
-  /// least a second below the minimum suspicion timeout, or gossip declares the node dead first.
+  /// The timeout avoids a failover during a short outage. Short outages are more common than crashes, and moving an
+  /// address resets its connections. The value must be at least a second below the minimum suspicion timeout, or
+  /// gossip declares the node dead first.
   package var unreachableTimeout = Duration.seconds(3)
 
   /// The memberlist defaults for a local network, which MetalLB uses.

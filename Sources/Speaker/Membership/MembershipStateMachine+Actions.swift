@@ -6,8 +6,8 @@ package struct StreamID: Hashable, Sendable {
 /// The identifier that the state machine and its transport use for a kernel probe.
 package struct KernelProbeID: Hashable, Sendable {
   let number: UInt32
-  /// The node's IP address on an announcement link if the probe targets that link, or nil if it targets the gossip
-  /// address.
+  /// The target address when probing the node on a link where it announces Service addresses. Nil when probing the
+  /// node's gossip address.
   var linkAddress: MemberAddress?
 }
 
@@ -25,7 +25,7 @@ extension MembershipStateMachine {
     /// Connect to the gossip port of a node and close the connection immediately. Report the result with
     /// ``kernelProbeCompleted(_:for:now:using:)``. One probe may use several connections.
     case probeKernel(KernelProbeID, at: MemberAddress)
-    /// Call ``timerFired(_:now:using:)`` after the delay. This replaces any earlier setting of the same timer.
+    /// Call ``timerFired(_:now:using:)`` after the delay. If the timer is already pending, reschedule it.
     case setTimer(Timer, after: Duration)
     case cancelTimer(Timer)
     case report(Event)
@@ -60,7 +60,7 @@ extension MembershipStateMachine {
     case nodeHealthChanged(Member, NodeHealth?)
     /// Another host claims the name of a member.
     case conflict(Member, claimed: MemberAddress)
-    /// This member refuted a message that reported it as suspect or dead, or that contained outdated data about it.
+    /// This member sent a refutation, because it was reported as suspect or dead or was described with outdated data.
     case refuted(incarnation: UInt32)
     /// A member responds over TCP but not over UDP.
     case reachableOnlyOverTCP(Member)
@@ -93,13 +93,13 @@ extension MembershipStateMachine {
     /// The ping was addressed to another member, because its sender has an outdated name for this address.
     case wrongRecipient(String)
     case invalidVersions(String)
-    /// The message has an incarnation that the named member cannot have reached.
+    /// The message has an implausibly high incarnation for the named member.
     case invalidIncarnation(String)
     /// The named member is unreachable because its address is in a different IP family from this member's.
     case otherFamily(String)
     /// The member table is full.
     case tooManyMembers
-    /// There are too many streams or relayed pings at the same time.
+    /// The limit on concurrent streams or relayed pings has been reached.
     case tooBusy
     case userMessage
   }

@@ -1,4 +1,4 @@
-// Receiving datagrams, piggybacking broadcasts on them, and periodic gossip.
+// Handles incoming datagrams, piggybacks broadcasts on outgoing datagrams, and sends periodic gossip.
 extension MembershipStateMachine {
   /// The deadlines of the periodic timers. Each is computed from the previous deadline, so that the timers do not
   /// drift.
@@ -136,9 +136,10 @@ extension MembershipStateMachine {
     }
   }
 
-  /// Sends a message about this member directly to up to `limit` other members.
+  /// Sends a message about this member directly to at most `limit` other members.
   ///
-  /// Gossip occasionally misses a member, which would otherwise be out of date until the next push/pull exchange.
+  /// Gossip occasionally misses a member. Without a direct message, that member would be out of date until the next
+  /// push/pull exchange.
   ///
   /// - Returns: Whether there are other members.
   @discardableResult

@@ -1,12 +1,12 @@
 // Probing the nodes of unresponsive members. See ``NodeFailureDetector``.
 extension MembershipStateMachine {
-  /// The node health, keyed by member name. It lists only members whose node health overrides their gossip state.
+  /// The node health, keyed by member name. A member is included only if node health overrides its gossip state.
   package var nodeHealth: [String: NodeHealth] { failureDetector.nodeHealth }
 
   /// Enables or disables kernel probes, which determine whether an unresponsive member's node is up.
   ///
-  /// Enable them only if every member does. A member without kernel probes would treat the resulting accusations as a
-  /// sign that it is unhealthy itself.
+  /// Enable kernel probes on all members or on none. A member without kernel probes would interpret the resulting
+  /// `suspect` messages as a sign of its own poor health.
   package mutating func setKernelProbesEnabled(
     _ isEnabled: Bool, now: ContinuousClock.Instant,
     using generator: inout some RandomNumberGenerator
@@ -17,9 +17,10 @@ extension MembershipStateMachine {
     }
   }
 
-  /// Sets the addresses at which unresponsive members are probed in addition to their gossip addresses.
+  /// Sets additional addresses for probing unresponsive members. Their gossip addresses are still probed.
   ///
-  /// - Parameter addresses: Each member's addresses on the links where it announces, keyed by member name.
+  /// - Parameter addresses: Each member's IP addresses on the links where it announces Service addresses, keyed by
+  ///   member name.
   package mutating func setLinkAddresses(_ addresses: [String: Set<MemberAddress>]) {
     failureDetector.linkAddresses = addresses
   }
@@ -68,9 +69,10 @@ extension MembershipStateMachine {
     if let next = failureDetector.takeTimerUpdate() { context.setTimer(.failureDetector, at: next) }
   }
 
-  /// Sends a heartbeat: an ack without fields, which is the shortest message that every member parses and ignores.
+  /// Sends a heartbeat. A heartbeat is an empty ack, the shortest message that every member can parse and ignore.
   ///
-  /// Broadcasts are not piggybacked on heartbeats, which always go to the same member and so would not spread them.
+  /// Heartbeats do not carry piggybacked broadcasts. Every heartbeat goes to the same member, so the broadcasts would
+  /// not spread.
   private mutating func sendHeartbeat(
     to address: MemberAddress, _ context: inout EventContext<some RandomNumberGenerator>
   ) {
@@ -80,7 +82,7 @@ extension MembershipStateMachine {
     context.append(.send(datagram, to: address))
   }
 
-  /// Sends a suspicion to the suspected or dead member itself, which refutes it if it is alive.
+  /// Sends a `suspect` message directly to a suspected or dead member, so that the member can refute it.
   mutating func resendSuspicion(
     to member: Member, _ context: inout EventContext<some RandomNumberGenerator>
   ) {
@@ -90,9 +92,9 @@ extension MembershipStateMachine {
     send([Message.suspect(suspicion).encoded], to: member.address, knownAs: member, &context)
   }
 
-  /// Marks a member as suspect and notifies the other members, which then also probe its kernel.
+  /// Marks a member as suspect and notifies the other members. They then also probe the suspect's kernel.
   ///
-  /// Some members are asked to ping the suspected member, because the failure may affect only the path from this node.
+  /// This method also requests indirect pings, because the failure may affect only the path from this node.
   private mutating func raiseSuspicion(
     _ name: String, _ context: inout EventContext<some RandomNumberGenerator>
   ) {

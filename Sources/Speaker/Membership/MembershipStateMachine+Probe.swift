@@ -4,10 +4,10 @@ extension MembershipStateMachine {
   struct Probe: Sendable {
     var target: Member
     var sequenceNumber: UInt32
-    /// The deadline after which the probe fails.
+    /// The deadline for receiving an ack.
     var deadline: ContinuousClock.Instant
-    /// The number of members that were asked to ping the target and will send a nack if it does not respond, or nil
-    /// before indirect pings have been requested.
+    /// The number of nacks to expect if the target does not respond to the indirect pings. Nil until indirect pings
+    /// are requested.
     var expectedNacks: Int?
     var receivedNacks = 0
     var stream: StreamID?
@@ -16,8 +16,8 @@ extension MembershipStateMachine {
 
   /// Probes the next member.
   ///
-  /// A probe can outlast the interval if the local health score is high. The next probe then starts as soon as it
-  /// finishes.
+  /// A probe can outlast the probe interval if the local health score is high (unhealthy). In that case, the next
+  /// probe starts as soon as the current probe finishes.
   mutating func handleProbeTick(_ context: inout EventContext<some RandomNumberGenerator>) {
     periodicTimers.scheduleNext(.probe, parameters.probeInterval, &context)
     if activeProbe == nil { startProbe(&context) } else { isProbeDue = true }
@@ -92,7 +92,7 @@ extension MembershipStateMachine {
       send(.ack(sequenceNumber: relay.sequenceNumber), to: relay.requester, &context)
       return
     }
-    // Any other ack is a response for the failure detector, a late response, or a heartbeat.
+    // An ack that does not match the active probe is a reply to the failure detector, a late reply, or a heartbeat.
     guard let activeProbe, activeProbe.sequenceNumber == sequenceNumber else {
       return failureDetector.handleAck(sequenceNumber, now: context.now)
     }
@@ -118,7 +118,7 @@ extension MembershipStateMachine {
     if activeProbe.receivedTCPAck {
       return context.report(.reachableOnlyOverTCP(activeProbe.target))
     }
-    // If the members that were asked to ping the target did not even send a nack, the problem is probably on this node.
+    // If the indirect ping requests did not even produce nacks, the problem is probably on this node.
     let expected = activeProbe.expectedNacks ?? 0
     awareness.adjustScore(by: expected > 0 ? max(0, expected - activeProbe.receivedNacks) : 1)
     handleSuspect(

@@ -38,8 +38,8 @@ extension MembershipStateMachine {
 
   /// Sends a correction to a peer that has recorded an impossibly high incarnation for this member.
   ///
-  /// Members running this implementation revert to the real incarnation. Other implementations accept only an even
-  /// higher incarnation, so both are sent.
+  /// Members that run this implementation revert to the real incarnation, but other implementations accept only an
+  /// even higher incarnation. The correction therefore contains one `alive` message for each case.
   private mutating func correctIncarnation(
     _ incarnation: UInt32, heldBy peer: MemberAddress?,
     _ context: inout EventContext<some RandomNumberGenerator>
@@ -95,17 +95,17 @@ extension MembershipStateMachine {
     accept(alive, &context)
   }
 
-  /// The result of comparing the incarnation in a message with the member's known incarnation.
+  /// Whether a message's incarnation is older than, equal to, or newer than the member's known incarnation.
   private enum IncarnationOrder {
     case newer
     case same
     case older
-    /// No member can have reached this incarnation. If it were accepted, the member could not refute it.
+    /// The incarnation is implausibly high. If the message were accepted, the member could not refute it.
     case invalid
   }
 
-  /// Compares an incarnation with the known one. If they are impossibly far apart, only a message from the member
-  /// itself is accepted.
+  /// Compares a message's incarnation with the member's known incarnation. If the difference is implausibly large,
+  /// the message is accepted only if it comes from the member itself.
   private static func compareIncarnation(
     _ incarnation: UInt32, with member: Member, from source: MemberAddress?
   ) -> IncarnationOrder {
@@ -165,7 +165,7 @@ extension MembershipStateMachine {
     }
   }
 
-  /// Handles a forwarded `alive` message about this member, which may originate from a previous process.
+  /// Handles a forwarded `alive` message about this member. The message may predate a restart of this member.
   private mutating func handleAliveAboutSelf(
     _ alive: Alive, from source: MemberAddress?,
     _ context: inout EventContext<some RandomNumberGenerator>
@@ -317,8 +317,8 @@ extension MembershipStateMachine {
 
   // MARK: Push/pull
 
-  /// Merges the table of another member. Members listed as dead only become suspect, which gives them a chance to
-  /// refute the report.
+  /// Merges another member's table into the local table. Members that it lists as dead are marked as suspect
+  /// instead, which gives them a chance to refute the report.
   ///
   /// - Parameter source: The address of the other member, if known.
   mutating func merge(
@@ -342,8 +342,8 @@ extension MembershipStateMachine {
           Accusation(incarnation: incarnation, node: node, accuser: name), from: source, &context)
       }
     }
-    // After a restart, the other members ignore this member until they receive its refutation. Now that all members are
-    // known, send the refutation directly, because gossip can take seconds to reach some of them.
+    // After this member restarts, the other members ignore it until they receive its refutation. Now that all
+    // members are known, send the refutation directly, because gossip can take seconds to reach some of them.
     let isMisreported = rows.contains { $0.alive.node == name && $0.state != .alive }
     if isMisreported, phase == .running {
       sendToMembers(.alive(localMember.aliveMessage), &context)

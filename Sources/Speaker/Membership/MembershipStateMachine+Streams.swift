@@ -12,7 +12,7 @@ extension MembershipStateMachine {
 
     var role: Role
     var decoder: StreamDecoder
-    /// The wire format that was in effect when the stream opened, because the keys may change while it is open.
+    /// A snapshot of the wire format from when the stream opened. Later key changes do not affect the stream.
     let format: WireFormat
   }
 
@@ -58,7 +58,7 @@ extension MembershipStateMachine {
     joinNextPeers(&context)
   }
 
-  /// Continues the round, skipping peers that have become members in the meantime.
+  /// Starts the next join attempts in the current round, skipping peers that have since become members.
   private mutating func joinNextPeers(_ context: inout EventContext<some RandomNumberGenerator>) {
     guard !seedPeers.untriedPeers.isEmpty, phase == .running else { return }
     let nonMembers = nonMembers(among: seedPeers.untriedPeers)
@@ -74,11 +74,11 @@ extension MembershipStateMachine {
     }
   }
 
-  /// Returns the addresses that do not belong to a present member.
+  /// Returns the addresses that do not belong to an alive or suspect member.
   private func nonMembers(among addresses: some Sequence<MemberAddress>) -> Set<MemberAddress> {
     var nonMembers = Set(addresses)
     for record in table.allRecords where record.member.state.isPresent {
-      // Usually all addresses are found early, even in clusters with thousands of members.
+      // Stop once all addresses are matched. This usually happens early, even with thousands of members.
       guard !nonMembers.isEmpty else { break }
       nonMembers.remove(record.member.address)
     }
@@ -135,8 +135,8 @@ extension MembershipStateMachine {
 
   // MARK: Events
 
-  /// Accepts an inbound connection. If the returned ID is nil, the caller must close the connection, because too many
-  /// streams are open or the member has not started.
+  /// Accepts an inbound connection. The returned ID is nil if too many streams are open or the member has not
+  /// started. In that case, the caller must close the connection.
   package mutating func acceptStream(
     now: ContinuousClock.Instant, using generator: inout some RandomNumberGenerator
   ) -> (id: StreamID?, actions: [Action]) {

@@ -125,7 +125,7 @@ package struct MembershipStateMachine: Sendable {
 
   var name: String { localMember.name }
 
-  /// All known members, including this one and those that are gone.
+  /// All known members, including the local member and members that have died or left.
   package var members: [Member] {
     table.allRecords.map(\.member)
       + failureDetector.retainedMembers.filter { table[$0.name] == nil }
@@ -167,7 +167,7 @@ package struct MembershipStateMachine: Sendable {
 
   /// Changes the metadata that this member publishes to the cluster.
   ///
-  /// - Throws: `metadataTooLong` if it exceeds ``Limits/maximumMetadataSize`` bytes.
+  /// - Throws: `metadataTooLong` if the metadata exceeds ``Limits/maximumMetadataSize`` bytes.
   package mutating func setMetadata(
     _ metadata: [UInt8], now: ContinuousClock.Instant,
     using generator: inout some RandomNumberGenerator

@@ -1,8 +1,12 @@
 /// Reads the subset of MessagePack that memberlist uses: maps with string keys, integers, booleans and raw bytes.
 ///
-/// Like other implementations, the reader is lenient. It accepts any integer format whose value fits, strings and bytes
-/// in the old format (raw) or the new ones (str, bin), and nil as the zero value of any type. Every read is
-/// bounds-checked, and skipping a value needs no memory, however deeply it is nested.
+/// Like other implementations, the reader is lenient. It accepts:
+///
+/// - Any integer format, as long as the value fits.
+/// - Strings and bytes in either the old format (raw) or the new formats (str, bin).
+/// - Nil as the zero value of any type.
+///
+/// Every read is bounds-checked. Skipping a value allocates no memory, regardless of its nesting depth.
 struct MessagePackReader: ~Escapable {
   let bytes: RawSpan
   private(set) var offset = 0

@@ -1,11 +1,11 @@
-/// MessagePack encoding that matches memberlist: strings and bytes use the old raw format, unsigned integers the
-/// shortest format, and `int` fields the shortest signed format.
+/// MessagePack encoding that matches memberlist. Strings and bytes use the old raw format. Unsigned integers use
+/// the shortest format, and `int` fields use the shortest signed format.
 extension [UInt8] {
   mutating func append(network value: some FixedWidthInteger) {
     Swift.withUnsafeBytes(of: value.bigEndian) { append(contentsOf: $0) }
   }
 
-  /// Appends the header of a map with at most 15 pairs. The methods that take a key each append one pair.
+  /// Appends the header of a map with at most 15 key-value pairs. Add each pair with a method that takes a key.
   mutating func append(mapOf count: UInt8) {
     append(0x80 | count)
   }

@@ -1,8 +1,8 @@
 /// Sends kernel probes and handles their results.
 extension NodeFailureDetector {
   mutating func startProbe(of name: String, isRoutine: Bool, now: ContinuousClock.Instant) {
-    // Unless the node's kernel is known to respond to probes, a timeout proves nothing and would cause a false
-    // accusation.
+    // Unless the node's kernel is known to respond to probes, a timeout proves nothing and would raise a false
+    // suspicion.
     guard let node = nodes[name], isRoutine || node.isProbeReliable || node.state != .present else {
       return
     }
@@ -23,13 +23,13 @@ extension NodeFailureDetector {
       .probeKernel(KernelProbeID(number: lastProbeNumber), node.member.address))
   }
 
-  /// Records the sequence number of the indirect ping that accompanies an accusation.
+  /// Records the sequence number of the indirect ping that is sent when a suspicion is raised.
   mutating func recordIndirectPing(_ sequenceNumber: UInt32, for name: String) {
     nodes[name]?.probe?.indirectPingSequenceNumber = sequenceNumber
   }
 
-  /// Handles the result of probing a node on one of its announcement links. The speaker does not listen on that
-  /// address, so a refused connection counts as a response.
+  /// Handles the result of probing a node on a link where it announces Service addresses. The speaker does not
+  /// listen on the probed address, so a refused connection counts as a response.
   mutating func handleProbeResult(
     _ result: KernelProbeResult, for number: UInt32, onLink address: MemberAddress
   ) {
@@ -84,9 +84,10 @@ extension NodeFailureDetector {
 
   /// Handles a missed heartbeat from a member whose kernel accepts connections.
   ///
-  /// The node may be hung, but other members check whether it still serves traffic only once it is suspected, which
-  /// takes several seconds with gossip alone. The member is therefore pinged after the second missed heartbeat and
-  /// suspected after the third. A healthy member that sends its heartbeats to another node responds to the ping.
+  /// The node may be hung. Other members do not check whether a node still serves traffic until it is suspected,
+  /// and gossip alone takes several seconds to raise a suspicion. This method therefore pings the member after the
+  /// second missed heartbeat and raises a suspicion after the third. If the member is healthy and is merely sending
+  /// its heartbeats to another node, it responds to the ping.
   private mutating func recordMissedHeartbeat(of node: Node) {
     let count = node.missedHeartbeats + 1
     nodes[node.member.name]?.missedHeartbeats = count
@@ -128,7 +129,7 @@ extension NodeFailureDetector {
     unreachableSince + unreachableTimeout + Self.attemptInterval
   }
 
-  /// Raises a suspicion about the member and probes two other nodes, after the first attempt has timed out.
+  /// Escalates a probe whose first attempt timed out: marks the member as suspect and probes two other nodes.
   private mutating func escalateProbe(of name: String, now: ContinuousClock.Instant) {
     guard let node = nodes[name], node.probe?.isEscalated == false else { return }
     nodes[name]?.probe?.isEscalated = true
@@ -173,8 +174,8 @@ extension NodeFailureDetector {
     let start = node.unreachableSince ?? probe.startTime
     // A node that falls silent after its speaker has stopped is probably shutting down, so it gets no extra time.
     if unreachableTimeout > .zero, node.state == .present || node.state == .partitioned {
-      // Time during which the local node is isolated does not count toward the timeout, because after an outage some
-      // peers become reachable later than others.
+      // The timeout does not run while the local node is isolated, because after an outage some peers become
+      // reachable later than others.
       let countsTowardTimeout =
         isConclusive && hasContactWithPeers(except: name, since: now - Self.isolationTimeout)
       nodes[name]?.unreachableSince = countsTowardTimeout ? start : nil

@@ -5,7 +5,7 @@
 /// attackers reply on behalf of dead nodes.
 ///
 /// A heartbeat is sent every 300 ms. If one is missed, the first probe starts at most 380 ms after the previous
-/// heartbeat. If the probe gets no response within 100 ms, the member is accused, and every member
+/// heartbeat. If the probe gets no response within 100 ms, the member is marked as suspect, and every member
 /// starts probing the node. Each probe consists of three connection attempts, 100 ms apart. With
 /// ``MemberlistParameters/unreachableTimeout``, probes are repeated until the node has been silent for that long.
 ///
@@ -16,7 +16,7 @@
 /// | last attempt, which a node must miss to be declared dead | 3.18–3.58 s | 0.28–0.68 s |
 /// | node declared dead | 3.28–3.68 s | 0.38–0.78 s |
 ///
-/// The accusation also starts a gossip suspicion, which expires after 4.18 s at the earliest. Its broadcast and the
+/// The gossip suspicion expires after 4.18 s at the earliest. The suspect message and its
 /// refutation may both be lost in the outage, so the suspicion is resent to the member with every heartbeat.
 ///
 /// Members form a ring ordered by name. Each member sends heartbeats to the next one, which watches it. The traffic per
@@ -120,13 +120,14 @@ struct NodeFailureDetector: Sendable {
   }
 
   static let heartbeatInterval = Duration.milliseconds(300)
-  /// The delay after which a late heartbeat counts as missed.
+  /// The grace period before a late heartbeat counts as missed.
   static let heartbeatTolerance = Duration.milliseconds(80)
   static let attemptsPerProbe = 3
   static let attemptInterval = Duration.milliseconds(100)
-  /// The timer delay above which this process is considered to have stalled, so that responses may still be unread.
+  /// The stall threshold for timers. If a timer is late by more than this, the process is assumed to have stalled
+  /// and may have unread responses.
   static let stallThreshold = Duration.milliseconds(50)
-  /// The maximum time for which a node keeps its addresses while its speaker is down.
+  /// How long a node may keep its addresses while its speaker is down.
   static let maximumSpeakerDowntime = Duration.seconds(30)
   /// The number of crashes within ``crashLoopWindow`` after which a speaker is considered gone.
   static let crashLoopThreshold = 3
@@ -140,14 +141,15 @@ struct NodeFailureDetector: Sendable {
   static let initialRoutineProbeInterval = Duration.milliseconds(100)
   /// The time to wait after a false alarm before the next routine probe, so that a short outage has time to end.
   private static let falseAlarmRecheckDelay = Duration.seconds(5)
-  /// The time without contact with any other member after which the local node is considered isolated.
+  /// How long the local node can go without contact with any other member before it is considered isolated.
   static let isolationTimeout = Duration.seconds(1)
-  /// The retention time of the entry for a dead node or a permanently stopped speaker.
+  /// How long to keep the entry for a dead node or a permanently stopped speaker.
   static let retentionPeriod = Duration.seconds(600)
 
   let localName: String
   var unreachableTimeout: Duration
-  /// Each member's addresses on the links where it announces, excluding links that carry gossip.
+  /// Each member's own addresses on the links where it announces Service addresses, keyed by member name. Links
+  /// that carry gossip are excluded.
   var linkAddresses: [String: Set<MemberAddress>] = [:]
   private(set) var isEnabled = false
   var nodes: [String: Node] = [:]
@@ -180,7 +182,8 @@ struct NodeFailureDetector: Sendable {
     return nextDeadline
   }
 
-  /// The node health, keyed by member name. It lists only members whose node health overrides their gossip state.
+  /// The health of each node, keyed by member name. A member is listed only if its node's health overrides its
+  /// gossip state.
   var nodeHealth: [String: NodeHealth] { nodes.compactMapValues(\.state.health) }
 
   /// The members that count as part of the cluster although gossip has declared them dead.
@@ -214,7 +217,7 @@ struct NodeFailureDetector: Sendable {
 
   // MARK: Gossip events
 
-  /// Handles a member that announced itself with a higher incarnation.
+  /// Handles an alive message with a higher incarnation number.
   mutating func handleAlive(_ member: Member, now: ContinuousClock.Instant) {
     guard isEnabled, member.name != localName else { return }
     if nodes[member.name] == nil { scheduleRoutineProbe(now: now) }
@@ -234,8 +237,8 @@ struct NodeFailureDetector: Sendable {
     guard isEnabled, let name = namesByAddress[address], let node = nodes[name] else { return }
     switch node.state {
     case .present: break
-    // A member that left or was declared dead returns only by announcing itself, because a speaker keeps responding
-    // briefly after its leave message.
+    // A speaker keeps responding briefly after its leave message. A member that left or was declared dead must
+    // therefore send an alive message to rejoin.
     case .speakerDown where !node.isGossipMember: return
     case .speakerDown(let since):
       if now - since < Self.probeRetryInterval {
@@ -296,8 +299,8 @@ struct NodeFailureDetector: Sendable {
     nodes[member.name]?.isGossipMember = false
     guard isEnabled, let node = nodes[member.name], node.state == .present else { return }
     let isGraceful = member.state == .left
-    // A leave message proves that the node is up, and the next probe shows whether its kernel responds. Without a leave
-    // message, the result of the last probe decides. Its age is ignored, because this process may have stalled.
+    // A leave message proves that the node is up, and the next probe shows whether its kernel responds. Without a
+    // leave message, use the last probe result regardless of its age, because this process may have stalled.
     guard isGraceful || (node.isProbeReliable && !node.didLastProbeTimeOut) else {
       return removeNode(member.name)
     }

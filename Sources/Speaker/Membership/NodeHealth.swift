@@ -1,5 +1,4 @@
-/// The response of a node's kernel to a connection attempt on the gossip port. There is no case for a timeout, because
-/// timeouts are not reported.
+/// The response of a node's kernel to a connection attempt on the gossip port. Timeouts are not reported.
 package enum KernelProbeResult: Sendable, Hashable {
   /// The speaker is listening on the port, although it may be starved of CPU time.
   case accepted

@@ -1,4 +1,4 @@
-/// The open streams of a member.
+/// The streams that are open between this member and its peers.
 struct OpenStreams: Sendable {
   private var streams: [StreamID: MembershipStateMachine.Stream] = [:]
   private var lastStreamNumber: UInt64 = 0
@@ -29,7 +29,7 @@ struct OpenStreams: Sendable {
     streams.values.count { $0.role == .inbound || $0.role == .finishing }
   }
 
-  /// The peers with which a join is in progress.
+  /// The peers that this member is currently trying to join.
   var joiningPeers: Set<MemberAddress> {
     var joining: Set<MemberAddress> = []
     for stream in streams.values {

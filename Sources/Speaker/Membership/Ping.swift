@@ -1,4 +1,4 @@
-/// The sender of a ping, to which the ack is sent.
+/// The sender of a ping. The ack is sent to this address.
 package struct PingOrigin: Hashable, Sendable {
   package var address: MemberAddress
   package var node: String

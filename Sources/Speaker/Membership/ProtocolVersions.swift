@@ -12,7 +12,7 @@ package struct ProtocolVersions: Hashable, Sendable {
   /// Creates the versions that MetalLB uses: protocol 2, supporting 1–5, and no delegate versions.
   package init() {}
 
-  /// The versions of a member that did not specify any.
+  /// The placeholder for a member that did not specify its versions.
   static let unknown = ProtocolVersions(bytes: [0, 0, 0, 0, 0, 0])
 
   init(bytes: [6 of UInt8]) {

@@ -1,6 +1,6 @@
 /// The pings in progress on behalf of other members, keyed by local sequence number.
 ///
-/// All pings that this member sends take their sequence numbers from here.
+/// This type also allocates the sequence numbers for all pings that this member sends.
 struct RelayedPings: Sendable {
   /// A ping sent on behalf of another member.
   struct Relay: Sendable {

@@ -1,7 +1,8 @@
-/// The peers to join, which the caller discovers outside of gossip, and the progress of the current join round.
+/// The seed peers and the progress of the current round of join attempts. The caller discovers seed peers
+/// outside of gossip.
 struct SeedPeers: Sendable {
   var addresses: Set<MemberAddress> = []
-  /// The expected address of each member name.
+  /// The expected address of each member, keyed by member name.
   var addressesByName: [String: MemberAddress] = [:]
   /// The peers that the current join round has not tried yet, in reverse order.
   private(set) var untriedPeers: [MemberAddress] = []

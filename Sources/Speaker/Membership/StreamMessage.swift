@@ -30,9 +30,9 @@ enum StreamMessage: Hashable, Sendable {
 
 /// Decodes one message from a stream as its bytes arrive. Each side of a stream sends exactly one message.
 ///
-/// The work is proportional to the number of bytes received, however they are split, and memory is bounded by
-/// ``Limits/maximumStreamMessageSize``. A table is decoded row by row, a user message is discarded as it arrives, and
-/// any other message is buffered until it is complete.
+/// Decoding takes linear time regardless of how the input is split into chunks. Memory use is bounded by
+/// ``Limits/maximumStreamMessageSize``. A member table is decoded row by row, a user message is discarded as it
+/// arrives, and any other message is buffered until it is complete.
 struct StreamDecoder {
   private enum State {
     /// Expecting the label, which is sent only if the peer opened the connection.
@@ -164,8 +164,8 @@ struct StreamDecoder {
     }
   }
 
-  /// Decodes the body of a message. Throws `truncated` if it is incomplete, except that an incomplete user message or
-  /// table returns nil.
+  /// Decodes the body of a message. Returns nil for an incomplete user message or member table, and throws
+  /// `truncated` for any other incomplete message.
   private mutating func decodeBody(
     _ type: MessageType, _ body: ArraySlice<UInt8>
   ) throws(WireError) -> StreamMessage? {

@@ -1,4 +1,5 @@
-/// Tracks the timeout and the accusers of a suspected member. As in Lifeguard, more accusers shorten the timeout.
+/// Tracks the timeout of a suspicion and the members that raised it. As in the Lifeguard extensions to SWIM,
+/// confirmations from other members shorten the timeout.
 struct Suspicion: Hashable, Sendable {
   private let requiredConfirmations: Int
   private let minimumTimeout: Duration

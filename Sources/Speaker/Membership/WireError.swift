@@ -9,7 +9,7 @@ package enum WireError: Error, Hashable, Sendable {
   case unexpectedType(UInt8)
   /// A message exceeds the limit, before or after decompression.
   case tooLarge(limit: Int)
-  /// Messages are nested more deeply than any legitimate sender nests them.
+  /// Messages are nested beyond the depth limit. Legitimate senders never exceed this limit.
   case nestedTooDeep
   case checksumMismatch
   /// The gossip label is missing or differs from the local one.

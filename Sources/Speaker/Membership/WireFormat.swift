@@ -6,12 +6,13 @@
 /// label header = 244, length (1–255), label
 /// ```
 struct WireFormat: Sendable {
-  /// The cluster label: at most 255 bytes, or empty for none. Encryption also authenticates it.
+  /// The cluster label: at most 255 bytes, or empty for none. When encryption is enabled, the label is
+  /// authenticated as associated data.
   var label: [UInt8] = []
   var cipher: GossipCipher?
-  /// Whether unencrypted messages are rejected if there is a key.
+  /// Whether to reject unencrypted messages when a key is configured.
   var verifiesIncoming = true
-  /// Whether outgoing messages are encrypted if there is a key.
+  /// Whether to encrypt outgoing messages when a key is configured.
   var verifiesOutgoing = true
   var isCompressionEnabled = true
 
@@ -77,8 +78,8 @@ struct WireFormat: Sendable {
     }
   }
 
-  /// Returns the messages of a datagram in order, and an error for each invalid one. Throws if the label, decryption or
-  /// checksum fails.
+  /// Returns the messages of a datagram in order, and an error for each invalid message. Throws if the label or
+  /// checksum is wrong, or if decryption fails.
   func messages(of datagram: [UInt8]) throws(WireError) -> DatagramMessages {
     var bytes = try open(datagram: datagram)
     if bytes.first == MessageType.checksum.rawValue, bytes.count >= 5 {

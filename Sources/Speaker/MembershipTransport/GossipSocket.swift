@@ -4,10 +4,11 @@ import NIOCore
 import NIOPosix
 import NetworkAddresses
 
-/// The UDP socket of a member. Datagrams are received through its channel, but sent directly on the descriptor.
+/// The UDP socket of a member. It receives datagrams through a NIO channel, but sends them directly on the file
+/// descriptor.
 ///
-/// NIO closes the channel on most send errors, such as a missing route, a firewall rejection or a link that is down.
-/// Here, such an error affects only one datagram.
+/// NIO closes the channel on most send errors, such as a missing route, a firewall rejection or a link that is
+/// down. Bypassing the channel limits such an error to one datagram.
 struct GossipSocket: Sendable {
   let channel: any Channel
   private let descriptor: Int32
@@ -40,8 +41,8 @@ struct GossipSocket: Sendable {
 
   /// Sends a datagram without queuing it.
   ///
-  /// Call this method on the channel's event loop while the channel is active, which guarantees that the descriptor is
-  /// open.
+  /// Call this method only on the channel's event loop and only while the channel is active. Otherwise, the file
+  /// descriptor may already be closed.
   func send(_ bytes: [UInt8], to address: MemberAddress) throws(LinuxError) {
     guard let host = IPAddress(bytes: address.unmappedBytes) else { return }
     try DatagramSocket.send(

@@ -7,7 +7,7 @@ import Membership
 /// datagrams from any given member are rare, but each member is probed by some other member about once per interval. A
 /// member that becomes suspect was therefore alive a few intervals earlier.
 struct LastSeenTracker {
-  /// The maximum number of probe intervals that a member is assumed to go without being probed.
+  /// The longest expected gap between probes of a member, in probe intervals.
   private static let maximumUnprobedIntervals = 5
 
   private let probeInterval: Duration
@@ -34,7 +34,8 @@ struct LastSeenTracker {
     }
   }
 
-  /// Returns the last sign of life of each departed member by name, and discards the entries of removed members.
+  /// Discards the entries of removed members. Returns the estimated time when each departed member was last alive,
+  /// keyed by member name.
   mutating func pruneAndEstimateLastSeen(of members: [Member]) -> [String: ContinuousClock.Instant]
   {
     let addresses = Set(members.map(\.address))

@@ -4,15 +4,16 @@ package import NetworkAddresses
 
 /// The configuration of a member, including its addresses and metadata.
 package struct MembershipConfiguration: Sendable {
-  /// A name that is unique in the cluster: the name of the Kubernetes node.
+  /// The member's name, which is the name of its Kubernetes node. It must be unique in the cluster.
   package var name: String
   /// The address to bind for UDP and TCP. The unspecified address listens on all interfaces.
   package var bindAddress: IPAddress
   /// The UDP and TCP port of this member and of all peers. Use 0 for any free port.
   package var port: UInt16
-  /// The address at which other members reach this member, on the same port.
+  /// The address to advertise to other members. The advertised port is the same as the listening port.
   ///
-  /// Defaults to the bind address or, if that is unspecified, to the source address of the default route.
+  /// Defaults to the bind address. If the bind address is unspecified, the source address of the default route is
+  /// used.
   package var advertisedAddress: IPAddress?
   /// The cluster label, at most 255 bytes. Clusters with different labels ignore each other.
   package var label = ""
@@ -70,7 +71,8 @@ extension MembershipError: CustomStringConvertible {
 package struct MembershipView: Sendable, Hashable {
   /// All members in the table, including this one, sorted by name.
   package var members: [Member] = []
-  /// The node health, keyed by member name. It lists only members whose node health overrides their gossip state.
+  /// The health of each node, keyed by member name. A member is listed only if its node's health overrides its
+  /// gossip state.
   package var nodeHealth: [String: NodeHealth] = [:]
   /// The time at which each departed member was last known to be alive, by name.
   package var lastSeen: [String: ContinuousClock.Instant] = [:]
@@ -81,7 +83,7 @@ package struct MembershipView: Sendable, Hashable {
   package var metadataOfDepartedMembers: [String: [UInt8]] = [:]
   /// Whether the initial join has finished. A peer that has not joined by then is assumed not to be running.
   package var isInitialJoinComplete = false
-  /// The local health score. It is 0 when this member is healthy, and rises when the probes that it sends fail.
+  /// The local health score. It is 0 when this member is healthy, and rises when outgoing probes fail.
   package var healthScore = 0
 
   package init() {}
@@ -106,9 +108,10 @@ package struct MembershipView: Sendable, Hashable {
   /// The names of the members that have missed a probe and have not refuted the suspicion yet.
   package var suspects: Set<String> { Set(members.filter { $0.state == .suspect }.map(\.name)) }
 
-  /// The nodes whose kernels do not respond, by name, with the time of each node's last sign of life.
+  /// The time when each dead node was last known to be alive, keyed by node name. A node is dead if its kernel does
+  /// not respond.
   ///
-  /// A node is listed until its speaker or kernel responds again, for at most ten minutes.
+  /// A node is removed when its speaker or kernel responds again, or after ten minutes.
   package var deadNodes: [String: ContinuousClock.Instant] {
     nodeHealth.compactMapValues { health in
       guard case .dead(let since) = health else { return nil }

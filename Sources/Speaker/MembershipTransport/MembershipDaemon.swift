@@ -52,10 +52,11 @@ package final class MembershipDaemon: ServiceLifecycle.Service {
     self.observer = observer
   }
 
-  /// Sets the addresses of the peers that are expected to be members. This member does not join before the first call.
+  /// Sets the addresses of the peers that are expected to be members. This member does not join the cluster until
+  /// this method has been called.
   ///
-  /// - Parameter names: The expected address of each member name. A name that appears at its new address is accepted
-  ///   immediately.
+  /// - Parameter names: The expected address of each member, keyed by member name. If a member moves to its
+  ///   expected address, the change is accepted immediately.
   package func setPeers(_ peers: Set<MemberAddress>, names: [String: MemberAddress] = [:]) {
     updateDesiredState { $0.peers = (peers, names) }
   }
@@ -90,12 +91,13 @@ package final class MembershipDaemon: ServiceLifecycle.Service {
     updateDesiredState(\.isFastRejoinEnabled, to: isEnabled)
   }
 
-  /// Sets each member's addresses on the links where it announces. Kernel probes are also sent to these addresses.
+  /// Sets each member's own addresses on the links where it announces Service addresses. Kernel probes are sent to
+  /// these link addresses in addition to the gossip address.
   package func setLinkAddresses(_ addresses: [String: Set<MemberAddress>]) {
     updateDesiredState(\.linkAddresses, to: addresses)
   }
 
-  /// Leaves the cluster, and returns once the leave message has spread or after one second.
+  /// Leaves the cluster, and waits up to one second for the leave message to propagate.
   ///
   /// This member keeps responding until ``run()`` returns.
   package func leave() async {

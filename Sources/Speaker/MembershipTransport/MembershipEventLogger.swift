@@ -7,8 +7,8 @@ import Timekeeping
 struct MembershipEventLogger {
   /// The minimum interval between two messages of the same kind about the same subject.
   static let suppressionInterval = Duration.seconds(60)
-  /// The maximum number of rate-limit keys. Messages that would need another key are not logged until the suppression
-  /// interval of an existing key has passed.
+  /// The maximum number of rate-limit keys. At the limit, messages with a new key are dropped until an existing key
+  /// expires.
   private static let maximumRateLimitKeys = 256
 
   private struct RateLimitState {

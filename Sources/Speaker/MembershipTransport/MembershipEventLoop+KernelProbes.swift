@@ -10,7 +10,7 @@ extension MembershipEventLoop {
     let startTime = ContinuousClock.now
   }
 
-  /// The timeout after which the socket is closed. The state machine times out the probe much earlier.
+  /// The timeout for a probe's socket. The state machine times out the probe itself much earlier.
   private static let kernelProbeTimeout = Duration.milliseconds(500)
   private static let initialPollInterval = Duration.milliseconds(1)
   private static let maximumPollInterval = Duration.milliseconds(20)
@@ -22,7 +22,8 @@ extension MembershipEventLoop {
     pollKernelProbes(after: Self.initialPollInterval)
   }
 
-  /// Passes completed probe results to the state machine. Call it before any timer that could time out a probe.
+  /// Passes completed probe results to the state machine. Call this method before handling any timer that could
+  /// time out a probe.
   func collectKernelProbeResults() {
     let now = ContinuousClock.now
     var results: [(KernelProbeID, KernelProbeResult)] = []

@@ -26,7 +26,7 @@ extension MembershipEventLoop {
       .channelOption(.allowRemoteHalfClosure, value: true)
       .channelInitializer { channel in
         self.assumeIsolated { loop in
-          // Register the channel before it connects, so that it can be closed in the meantime.
+          // Register the channel now, so that it can be closed while it is still connecting.
           loop.streams.add(id, channel, from: nil)
           loop.metrics.recordOpenStreams(loop.streams.count)
           return loop.addHandler(for: id, to: channel)

@@ -131,7 +131,7 @@ actor MembershipEventLoop {
     }
   }
 
-  /// Leaves the cluster. Returns once the leave message has spread, or after a timeout.
+  /// Leaves the cluster. Returns once the leave message has propagated, or after a timeout.
   func leave() async {
     guard stateMachine != nil, !isClosed, !hasLeft else { return }
     await withCheckedContinuation { continuation in
@@ -185,7 +185,7 @@ actor MembershipEventLoop {
   }
 
   private func setPeers(_ peers: Set<MemberAddress>, names: [String: MemberAddress]) {
-    // Skip unchanged peers, because the state machine already retries the missing ones.
+    // Do nothing if the peers are unchanged. The state machine already retries peers that have not joined.
     guard let advertisedAddress, stateMachine != nil,
       peers != self.peers || names != self.addressesByName
     else {

@@ -17,8 +17,8 @@ struct MembershipSockets: Sendable {
   /// The listen backlog. When it is full, the kernel stops responding, so other members would mistake a stalled process
   /// for a dead node.
   private static let backlog: CInt = 4096
-  /// The `TCP_DEFER_ACCEPT` time in seconds (tcp(7)). It keeps a `KernelProbe`, which sends no data, out of the
-  /// accept queue.
+  /// The `TCP_DEFER_ACCEPT` timeout in seconds (tcp(7)). A `KernelProbe` sends no data, so this option keeps it out
+  /// of the accept queue.
   private static let deferAcceptSeconds = 1
   /// The number of attempts to find a free port. The port chosen for TCP may be in use for UDP.
   private static let maximumBindAttempts = 10
@@ -151,7 +151,7 @@ extension IPAddress {
     return nil
   }
 
-  /// Whether other hosts can reach the address, which excludes loopback and link-local addresses.
+  /// Whether other hosts can reach the address. This is false for loopback and link-local addresses.
   private var isReachable: Bool { !isLoopback && !isLinkLocal }
 
   private static let privateBlocks = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7"]
@@ -166,7 +166,8 @@ extension IPAddress {
 extension MemberAddress {
   /// Converts a socket address. Returns nil if it is not an IP address.
   init?(_ address: SocketAddress) {
-    // The address follows the family and port in `sockaddr_in`, and also the flow information in `sockaddr_in6`.
+    // In `sockaddr_in`, the address follows the family and port. In `sockaddr_in6`, it follows the family, port
+    // and flow information.
     let addressRange: Range<Int>
     switch address {
     case .v4: addressRange = 4..<8

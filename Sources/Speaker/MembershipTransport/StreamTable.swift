@@ -56,7 +56,7 @@ struct StreamTable {
     return entry.channel
   }
 
-  /// Records that the final response is being sent, and returns the channel and how to close it afterward.
+  /// Records that the final response is being sent. Returns the channel and the close mode to use afterward.
   ///
   /// While the peer is still sending, only the output is closed. A full close could reset the connection before the
   /// peer has read the response.

@@ -40,11 +40,12 @@ protocol Advertiser: Reconciler {
   /// Reconciles the announcement of one Service with the view.
   func reconcile(_ service: ServiceSnapshot, in view: SpeakerView) -> AnnouncementResult
 
-  /// Does low-priority work for a Service without blocking, some time after the Service or the view has changed.
+  /// Performs low-priority checks for a Service. It is called some time after the Service or the view changes, and
+  /// must not block.
   func performDeferredChecks(for service: ServiceSnapshot, in view: SpeakerView)
 
-  /// Called once every Service in the initial list has been reconciled, so that the set of announced Services is
-  /// complete.
+  /// Called once every Service in the initial list has been reconciled. At that point, the set of announced
+  /// Services is complete.
   func didCompleteInitialSync()
 
   /// Returns warnings about configured settings that cannot take effect on this node.
@@ -85,7 +86,7 @@ extension Advertiser {
   var configurationProblems: [ConfigurationProblem] { [] }
 }
 
-/// The outcome of reconciling a Service: either this node announces it, or the reason why it does not.
+/// Indicates whether this node announces a Service and, if not, why.
 enum AnnouncementResult: Sendable, Hashable {
   enum Reason: Sendable, Hashable {
     case layer2(Layer2WithholdReason)

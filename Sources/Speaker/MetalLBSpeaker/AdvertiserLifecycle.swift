@@ -7,7 +7,7 @@ import ServiceLifecycle
 /// On shutdown, every advertiser first stops making new announcements. The speaker then leaves the gossip cluster, and
 /// each advertiser keeps announcing until other nodes have taken over.
 struct AdvertiserLifecycle: ServiceLifecycle.Service {
-  /// The time for which the speaker keeps announcing during a graceful shutdown while other nodes take over.
+  /// How long to keep announcing during a graceful shutdown while other nodes take over.
   private static let handoverTimeout = Duration.seconds(2)
 
   let coordinator: AnnouncementCoordinator
@@ -47,8 +47,8 @@ struct AdvertiserLifecycle: ServiceLifecycle.Service {
 
   private func shutDown() async {
     coordinator.stop()
-    // Publish `isStopping` before determining the cause, which takes seconds if the API server is unreachable. The node
-    // may be powering off in the meantime.
+    // Publish `isStopping` first. Determining the shutdown cause takes seconds if the API server is unreachable,
+    // and the node may power off in the meantime.
     gossip.updateMetadata { $0.servingStatus.isStopping = true }
     let cause = await shutdownInspector.determineCause(viewReconciler.store.current)
     let timeout =

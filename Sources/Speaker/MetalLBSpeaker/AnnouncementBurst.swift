@@ -4,13 +4,13 @@
 /// Such changes come in bursts, for example during a rollout or a drain, and each must pass through the API server
 /// before it reaches the speaker. A backlog of writes would slow down the API server and delay these changes.
 struct AnnouncementBurst: Sendable {
-  /// The number of pending writes above which they are treated as a backlog.
+  /// The backlog threshold. More than this many pending writes count as a backlog.
   static let backlogThreshold = 32
-  /// The time for which backlogs pause after a change. During a rollout or a drain, Pods change at intervals of about a
-  /// second or less.
+  /// How long to pause backlogged writes after a change. During a rollout or a drain, Pods change about once per
+  /// second or more often.
   private static let pauseDuration = Duration.seconds(1)
-  /// While changes continue, backlogs alternate between pausing and running for this long, so they take at most twice
-  /// as long.
+  /// The length of each time slice. During a long burst, backlogged writes are paused only in every other slice, so
+  /// clearing a backlog takes at most twice as long as usual.
   private static let timeSlice = Duration.seconds(10)
 
   /// The times of the first and last change in the current burst. A burst ends after ``timeSlice`` without a change.

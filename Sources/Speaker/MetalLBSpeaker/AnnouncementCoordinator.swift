@@ -69,7 +69,7 @@ final class AnnouncementCoordinator: Sendable {
 
   // MARK: Results
 
-  /// Registers a handler that is called when a Service, its endpoints or an advertiser's result for it changes.
+  /// Registers a handler for changes to a Service, its endpoints or its announcement results.
   func onChange(_ handler: @escaping @Sendable (NamespacedName) -> Void) {
     state.withLock { $0.changeHandlers.append(handler) }
   }
@@ -91,7 +91,8 @@ final class AnnouncementCoordinator: Sendable {
     return active.count > synced.count || active.contains { $0.hasQueuedKeys }
   }
 
-  /// Whether backlogs of status writes and events must wait for announcements. See ``AnnouncementBurst``.
+  /// Whether to defer backlogged status writes and events because announcements are changing. See
+  /// ``AnnouncementBurst``.
   var shouldPauseBacklogs: Bool { state.withLock(\.burst).shouldPauseBacklogs(now: time.now) }
 
   // MARK: Queuing
@@ -129,7 +130,7 @@ final class AnnouncementCoordinator: Sendable {
       reconcile(service, with: advertiser, isInitial: true)
     }
     try Task.checkCancellation()
-    // After `stop()`, Services were skipped, so the set of announced Services is incomplete.
+    // If `stop()` was called, Services may have been skipped, leaving the set of announced Services incomplete.
     guard !state.withLock(\.isStopped) else { return }
     advertiser.didCompleteInitialSync()
     let name = advertiser.protocolName

@@ -4,11 +4,11 @@ import Logging
 import MetalLBAPI
 import NetworkAddresses
 
-/// Reports the Services that an advertiser announces from this node in metrics, events and logs, using the same wording
+/// Records metrics, events and log messages for the Services that this node announces. The wording is the same
 /// for every advertiser.
 struct AnnouncementEventRecorder: Sendable {
-  /// The withdrawal reason for an address that is replaced by another address of the Service, either immediately or
-  /// once kube-proxy has rules for the new address.
+  /// The withdrawal reason used when a Service's address changes. The new address is announced either immediately
+  /// or once kube-proxy has rules for it.
   static let addressChangedReason = "loadBalancerIPChanged"
 
   let protocolName: String
@@ -38,7 +38,8 @@ struct AnnouncementEventRecorder: Sendable {
       on: service)
   }
 
-  /// Reports ingress entries that another controller wrote to the Service's status and that are outside all pools.
+  /// Reports ingress entries in a Service's status that are outside all pools. Such entries come from another
+  /// controller.
   func recordIgnoredIngress(
     _ entries: [String], of key: NamespacedName, _ service: KubernetesAPI.Service?
   ) {

@@ -50,7 +50,7 @@ final class EndpointSliceFilter: ServiceLifecycle.Service {
     try await services.waitForSync()
     while true {
       policy.withLock { [total] selection in
-        // Reading the store under the lock ensures that a concurrent addition is not lost.
+        // Read the store while holding the lock, so that a concurrently added Service is not missed.
         let names = services.store.snapshot.values.lazy.filter(\.needsEndpoints).map(
           \.metadata.name)
         var next = selection ?? EndpointSliceWatchPolicy()

@@ -14,7 +14,8 @@ import Membership
 ///                  B B B B B B B B B
 /// ```
 struct GossipKeyring {
-  /// A kubelet checks Secrets every minute, and its cache may be a minute old.
+  /// How long a changed Secret may take to reach every node. The kubelet syncs Secrets every minute, and its cache
+  /// may be another minute out of date.
   static let propagationDelay = Duration.seconds(120)
   static let retentionPeriod = Duration.seconds(300)
 

@@ -52,7 +52,7 @@ enum GossipKeys {
     secrets.map { GossipKey(secret: $0) } + secrets.map { GossipKey(digestOf: $0) }
   }
 
-  /// Returns the raw bytes of a file, from which the key is derived, or nil if the file is missing or empty.
+  /// Returns the raw contents of a secret file, or nil if the file is missing or empty.
   private static func readSecret(in directory: URL, named name: String) -> [UInt8]? {
     guard let data = try? Data(contentsOf: directory.appending(path: name)), !data.isEmpty else {
       return nil

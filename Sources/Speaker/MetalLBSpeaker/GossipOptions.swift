@@ -3,13 +3,13 @@ package import NetworkAddresses
 
 /// The gossip options of a speaker.
 package struct GossipOptions: Sendable, Hashable {
-  /// A failure detection preset. Faster detection costs more traffic and tolerates shorter outages.
+  /// A failure detection preset. Faster detection generates more traffic and is less tolerant of brief outages.
   package enum Profile: String, Sendable, Hashable, CaseIterable {
     /// Memberlist's defaults, as used by upstream speakers. Detection takes about 6 seconds, or between 3 and 4 seconds
     /// with ``GossipOptions/usesKernelProbes``.
     case upstream
     /// Detection takes less than a second on a single switch, and costs about 7 small datagrams per second per node.
-    /// A network outage of half a second can move addresses.
+    /// A network outage of half a second can trigger a failover.
     case fast
   }
 

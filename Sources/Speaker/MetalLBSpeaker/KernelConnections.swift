@@ -12,7 +12,7 @@ import NetworkAddresses
 struct KernelConnections: Sendable, Hashable {
   /// The remote ports of established connections, keyed by remote address.
   private(set) var remotePorts: [IPAddress: Set<UInt16>] = [:]
-  /// The ports on which a process listens, on any address.
+  /// The listening TCP ports, across all local addresses.
   private(set) var listeningPorts: Set<UInt16> = []
 
   init(_ tables: String...) {

@@ -60,7 +60,7 @@ final class KubeProxyProber: Sendable {
 
   // MARK: Rules for new addresses
 
-  /// Returns the addresses of a Service for which this node has no rules yet.
+  /// Returns the Service's addresses that kube-proxy has not yet programmed on this node.
   ///
   /// - Parameter isInitial: Whether the Service existed before this process started.
   func addressesWithoutRules(of service: ServiceSnapshot, isInitial: Bool) -> Set<IPAddress> {

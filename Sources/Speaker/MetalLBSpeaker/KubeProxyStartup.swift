@@ -14,11 +14,11 @@ import Timekeeping
 ///
 /// The wait applies during the first 5 minutes after a boot, and only if kube-proxy responds on another node with a
 /// ready speaker. That response shows both that the cluster uses kube-proxy and that another node can serve in the
-/// meantime. The wait times out after 8 seconds. Once the port is open, kube-proxy gets 2 more seconds to write its
-/// rules.
+/// meantime. The wait times out after 8 seconds. Once its health port is open, kube-proxy gets 2 more seconds to
+/// write its rules.
 struct KubeProxyStartup: Sendable {
-  /// The port of kube-proxy's health server (`--healthz-bind-address`), which is also open when K3s embeds kube-proxy
-  /// in another process.
+  /// The port of kube-proxy's health server (`--healthz-bind-address`). The port is open even on K3s, which embeds
+  /// kube-proxy in another process.
   static let healthPort: UInt16 = 10256
   static let recentBootThreshold = Duration.seconds(300)
   static let timeout = Duration.seconds(8)
@@ -38,7 +38,7 @@ struct KubeProxyStartup: Sendable {
     readConnections().listeningPorts.contains(Self.healthPort)
   }
 
-  /// Returns when the speaker may join.
+  /// Waits until the speaker may join the gossip cluster.
   ///
   /// - Parameter otherNodes: The addresses of the other nodes that have a ready speaker.
   func wait(otherNodes: [IPAddress]) async throws {

@@ -2,11 +2,11 @@ import FoundationEssentials
 import KubernetesAPI
 import Membership
 
-/// Reads memberlist parameters from the optional file `config.json` in the ConfigMap `metallb-memberlist-config`, which
-/// overrides the profile.
+/// Reads memberlist parameters from the optional file `config.json` in the ConfigMap `metallb-memberlist-config`.
+/// These parameters override the profile.
 ///
-/// The file is a JSON object whose keys are memberlist's field names. As in upstream, durations are strings such as
-/// `500ms` and are required, and a missing number or Boolean is treated as 0 or false.
+/// The file is a JSON object whose keys are memberlist's field names. As in upstream, all durations are required
+/// and are written as strings such as `500ms`. A missing number or Boolean is treated as 0 or false.
 enum MemberlistTuning {
   /// Returns the memberlist parameters for a speaker's options. With `nodeFailure: Fast`, `unreachableTimeout` is zero
   /// regardless of the profile.
@@ -21,7 +21,7 @@ enum MemberlistTuning {
     return result
   }
 
-  /// Returns the parameters from the file if it exists, and those of the profile otherwise.
+  /// Returns the parameters from the tuning file. Falls back to the profile if the file does not exist.
   static func parameters(_ options: GossipOptions) throws(InvalidFileError) -> MemberlistParameters
   {
     let profile: MemberlistParameters =

@@ -20,7 +20,8 @@ extension MetalLBSpeakerService {
     return reconciler
   }
 
-  /// Creates the advertiser for BGP, or returns nil if there is no BGP backend. An FRR backend is added to the manager.
+  /// Creates the advertiser for BGP, or returns nil if there is no BGP backend. If the backend uses FRR, this
+  /// method also adds it to the manager.
   func makeBGPReconciler(
     manager: Manager, informers: SpeakerInformers, viewStore: SpeakerViewStore,
     coordinator: AnnouncementCoordinator, statuses: StatusReconciler, recorder: EventRecorder,

@@ -12,9 +12,9 @@ package import Timekeeping
 ///
 /// ```
 ///  configuration, Nodes, gossip ─▶ SpeakerViewReconciler
-///                                          ▼              ┌─▶ Layer2Reconciler ─▶ Layer2Backend ─▶ ARP, NDP
+///                                          ▼                  ┌─▶ Layer2Reconciler ─▶ Layer2Backend ─▶ ARP, NDP
 ///  Services, EndpointSlices ─────▶ AnnouncementCoordinator ───┤
-///                                                         └─▶ BGPReconciler ────▶ BGPBackend ────▶ routers
+///                                                             └─▶ BGPReconciler ────▶ BGPBackend ────▶ routers
 /// ```
 ///
 /// The components live as long as the process, so handlers may hold strong references to them.
@@ -79,7 +79,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     try await makeManager().run()
   }
 
-  /// Builds the components. Dependencies are added before their dependents, so that they stop last.
+  /// Builds the components. They stop in reverse order, so each component is added after its dependencies.
   private func makeManager() throws -> Manager {
     let manager = Manager(time: time, logger: logger)
     let recorder = EventRecorder(

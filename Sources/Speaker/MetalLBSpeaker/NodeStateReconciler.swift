@@ -125,7 +125,7 @@ actor NodeStateReconciler: Reconciler {
     return .done
   }
 
-  /// Waits for only those informers that the key needs.
+  /// Waits for the informers that the key depends on. Other informers may still be syncing.
   private func waitForCaches(of key: Key) async throws {
     switch key {
     case .kubeProxyRules, .tenure: break
@@ -138,7 +138,7 @@ actor NodeStateReconciler: Reconciler {
     }
   }
 
-  /// Runs `body`. If it throws, the key is retried within `limit`, even if its backoff is longer.
+  /// Runs `body`. If it throws, requeues the key after at most `limit`, regardless of the key's backoff.
   private func withRetry(
     _ key: Key, within limit: Duration, _ body: () async throws -> Void
   ) async throws {
@@ -188,7 +188,7 @@ actor NodeStateReconciler: Reconciler {
     do {
       try await patchExtension("nodeAddresses", to: .strings(addresses), using: client)
     } catch let error as KubernetesError where error.isNotFound || error.isForbidden {
-      // `ConfigurationStateWriter` recreates the object and logs a missing permission.
+      // `ConfigurationStateWriter` recreates a missing object and logs permission errors.
     }
   }
 

@@ -9,9 +9,10 @@ import Timekeeping
 struct NodeStatusCache<Object: NodeStatusObject>: Sendable {
   /// Which nodes' objects are cached.
   enum Scope: Sendable {
-    /// Only this node's objects, for kinds in which every node reports independently.
+    /// Only this node's objects. Use this scope when every node reports its own status.
     case ownNode
-    /// The objects of all nodes, for kinds in which only one node should report on a subject.
+    /// The objects of all nodes. Use this scope when only one node should report the status of each subject, such as
+    /// a Service.
     case allNodes
   }
 

@@ -35,11 +35,13 @@ extension NodeStatusSource {
   func didLoseAccess() {}
 }
 
-/// Keeps this node's status objects of one kind up to date. It maintains exactly one object for each subject, such as a
-/// Service or a BGP session, that has a status.
+/// Keeps this node's status objects of one kind up to date.
 ///
-/// A startup or failover schedules thousands of subjects, which take the API server half a minute to write. These are
-/// moved to a backlog, so that later changes are written immediately and the backlog can yield to announcements.
+/// Each object describes a subject, such as a Service or a BGP session. The writer maintains exactly one object
+/// for each subject that has a status.
+///
+/// A startup or failover can schedule thousands of writes, which take the API server half a minute. These writes
+/// are moved to a backlog, so that they do not delay later changes and can pause while announcements change.
 final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   enum DesiredStatus: Hashable, Sendable {
     case present(Object.Status)
@@ -69,7 +71,8 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     case start
     /// Schedules a subject once its delay has passed.
     case due(Object.Subject)
-    /// Writes the oldest subject in a lane. The number of these keys limits the lane's concurrency.
+    /// Writes the status of the oldest subject in a lane. There is one work item per worker, which limits the lane's
+    /// concurrency.
     case write(Lane, worker: Int)
   }
 
@@ -100,7 +103,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     var needsRewriteByActiveSubject: [Object.Subject: Bool] = [:]
     /// The number of consecutive failures of each subject.
     var failureCounts: [Object.Subject: Int] = [:]
-    /// The writes that the informer has not delivered yet.
+    /// The writes that are not yet reflected in the informer's cache.
     var pendingWrites = PendingWrites<NamespacedName, Object>()
     /// Whether the API server has denied access to this kind of object.
     var isForbidden = false
@@ -112,7 +115,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
       return true
     }
 
-    /// Removes the oldest subject that no other worker is writing from a lane, and marks it as active.
+    /// Dequeues the oldest subject in a lane and marks it as active. Skips subjects that another worker is writing.
     mutating func beginWrite(in lane: Lane) -> Object.Subject? {
       while let subject = lane == .immediate ? immediateQueue.popFirst() : backlog.popFirst() {
         let isActive = needsRewriteByActiveSubject[subject] != nil
@@ -125,7 +128,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
 
   /// The retry delay after an update fails because another client changed or deleted the object.
   private static var conflictRetryDelay: Duration { .milliseconds(500) }
-  /// The delay before a deleted object is created again. It limits the rate at which two nodes delete each other's
+  /// The delay before recreating a deleted object. It prevents a hot loop if two nodes keep deleting each other's
   /// objects.
   private static var recreationDelay: Duration { .seconds(5) }
   /// The interval for rechecking an object that may have to be deleted later.
@@ -163,8 +166,8 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
 
   // MARK: Scheduling
 
-  /// Starts writing. Call this after the initial sync: announcements take priority over status objects, because clients
-  /// are waiting for them.
+  /// Starts writing status objects. Call this after the initial sync. Announcements must come first, because client
+  /// traffic depends on them.
   func start(source: any NodeStatusSource<Object>) {
     state.withLock { $0.source = source }
     reconciler.queue.add(queueKey(for: .start))
@@ -214,8 +217,8 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     return .done
   }
 
-  /// Reconciles an active subject. A failure is retried with the subject's own backoff, so that it does not hold up the
-  /// lane. Throws `CancellationError`.
+  /// Reconciles an active subject. Each subject has its own retry backoff, so a failure does not block the lane.
+  /// Throws `CancellationError`.
   private func process(_ subject: Object.Subject, source: any NodeStatusSource<Object>) async throws
   {
     defer {
@@ -247,7 +250,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
 
   // MARK: Writing
 
-  /// Writes or deletes the objects about one subject. This also works before ``start(source:)``.
+  /// Writes or deletes the status objects for one subject. This method may be called before ``start(source:)``.
   func reconcile(
     _ subject: Object.Subject, source: any NodeStatusSource<Object>
   ) async throws -> ReconcileResult {
@@ -385,8 +388,9 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
 }
 
 extension ObjectMeta {
-  /// Replaces values with the equal values from `other` to save memory. The metadata that this process sends shares its
-  /// strings across thousands of objects.
+  /// Saves memory by sharing storage with `other` for fields that are equal.
+  ///
+  /// Pass the metadata that this process sent, because its strings are already shared by thousands of objects.
   fileprivate mutating func shareStorage(with other: ObjectMeta) {
     if generateName == other.generateName { generateName = other.generateName }
     if labels == other.labels { labels = other.labels }

@@ -106,8 +106,8 @@ actor QueryResponder {
     return response
   }
 
-  /// Returns the Service that a query refers to, or nil unless it exists and is eligible for announcement by this
-  /// installation.
+  /// Fetches the Service that a query refers to. Returns nil if the Service does not exist or is not eligible for
+  /// announcement by this installation.
   private func fetchTarget(
     of query: SpeakerQuery, in view: SpeakerView
   ) async throws -> QueryTarget? {

@@ -11,7 +11,7 @@ enum ShutdownCause: Sendable, Hashable {
   case departure(SpeakerShutdownReason)
 }
 
-/// Determines why this speaker is shutting down, which decides what happens to its addresses.
+/// Determines why this speaker is shutting down. The cause controls what happens to the speaker's addresses.
 ///
 /// | Cause | Routers | Other speakers (layer 2) |
 /// |---|---|---|

@@ -6,7 +6,7 @@ import CoreMetrics
 import Layer2Transport
 import Logging
 
-/// The interfaces through which the speaker uses its node's network. Tests replace them with fakes.
+/// The speaker's network backends. Tests replace them with fakes.
 struct SpeakerBackends: Sendable {
   var layer2: any Layer2Backend
   /// The backend for native BGP. The FRR backends depend on informers, so they are created later.
@@ -24,7 +24,7 @@ struct SpeakerBackends: Sendable {
 }
 
 extension SpeakerBackends {
-  /// Creates the daemons that the options select.
+  /// Creates the daemons that are enabled in the options.
   init(options: SpeakerOptions, metrics factory: any MetricsFactory, logger: Logger) throws {
     self.init(layer2: try Layer2Daemon(options: options, metrics: factory, logger: logger))
     guard options.bgpType == .native else { return }

@@ -23,7 +23,7 @@ import Timekeeping
 /// alone. If gossip is disabled or its key is missing, membership follows the readiness of Nodes and Pods. Readiness is
 /// also used for speakers that gossip cannot reach because their address is in the other IP family.
 final class SpeakerGossip: ServiceLifecycle.Service {
-  /// The current membership, or the reason why gossip does not provide it.
+  /// The current gossip membership, or the reason why it is unavailable.
   enum MembershipState: Sendable {
     /// Membership follows the readiness reported by the API server.
     case useReadiness
@@ -44,7 +44,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     var view: MembershipView?
     var isJoining = true
     var metadata: SpeakerMetadata
-    /// The metadata fields whose omission has been logged.
+    /// The fields that have already been logged as not fitting in the gossip metadata.
     var reportedOmissions: Set<String> = []
     var daemon: MembershipDaemon?
     /// The known gossip addresses of other nodes.
@@ -113,8 +113,8 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     }
   }
 
-  /// The nodes on which neither the speaker nor the kernel responds, with the time at which each was last seen. See
-  /// `MembershipView.deadNodes`.
+  /// The time when each dead node was last seen, keyed by node name. A node is dead if neither its speaker nor its
+  /// kernel responds. See `MembershipView.deadNodes`.
   var deadNodes: [String: ContinuousClock.Instant] { state.withLock { $0.view?.deadNodes ?? [:] } }
 
   /// The members that have missed a probe and have not refuted the suspicion yet.
@@ -149,7 +149,8 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   /// Sets whether a node that was declared dead rejoins within about a second after its outage ends.
   func setFastRejoin(_ isEnabled: Bool) { daemon?.setFastRejoin(isEnabled) }
 
-  /// Publishes this node's addresses on the links where it announces, and probes silent nodes on those links.
+  /// Publishes this node's own addresses on the links where it announces Service addresses. Unresponsive nodes are
+  /// also probed on those links.
   func setAnnouncedLinks(_ links: AnnouncedLinks) {
     state.withLock { $0.announcedLinks = links }
     updateMetadata { $0.linkAddresses = links.addresses }
@@ -161,7 +162,8 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     state.withLock { state in
       var addresses: [String: Set<MemberAddress>] = [:]
       let members = state.announcedLinks.addresses.isEmpty ? [] : state.view?.presentMembers ?? []
-      // Skip nodes that no longer have a speaker Pod, so that responses on their links do not keep them in the cluster.
+      // Skip nodes that no longer have a speaker Pod. Otherwise, their replies to link probes would keep them in
+      // the cluster.
       for member in members where state.peers[member.name] != nil {
         let published = SpeakerMetadata(decoding: member.metadata)?.linkAddresses ?? []
         addresses[member.name] = Set(
@@ -183,7 +185,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   /// Waits until ``membership`` either lists the gossip members or falls back to readiness. Throws `CancellationError`.
   func waitForMembership() async throws { try await membershipKnown.wait() }
 
-  /// Changes the metadata of this speaker. Logs a warning the first time that a field does not fit.
+  /// Updates this speaker's gossip metadata. If a field is omitted because of the size limit, logs a warning once.
   func updateMetadata(_ change: (inout SpeakerMetadata) -> Void) {
     let omitted = state.withLock { state in
       change(&state.metadata)
@@ -250,8 +252,9 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     }
   }
 
-  /// Waits for the keys, and returns nil if the process shuts down first. Membership follows readiness in the meantime,
-  /// because gossip must not fall back to plaintext.
+  /// Waits for the gossip keys. Returns nil if the process shuts down first.
+  ///
+  /// Gossip must not fall back to plaintext, so membership is based on Node and Pod readiness in the meantime.
   private func waitForKeys(_ source: GossipKeys.Source) async -> [GossipKey]? {
     if let keys = GossipKeys.read(source) { return keys }
     logger.warning(
@@ -341,11 +344,13 @@ extension Pod {
 }
 
 extension Set<String> {
-  /// The maximum size of the set, which exceeds the number of nodes in any cluster.
+  /// The maximum size of the set. This limit is higher than the number of nodes in any cluster.
   fileprivate static let maximumCount = 10_000
 
-  /// Tracks the members that left gracefully. Returns whether other nodes may have announced this node's addresses
-  /// because they considered it dead or were partitioned from it.
+  /// Records graceful departures, and returns whether the event indicates a possible split brain.
+  ///
+  /// In a split brain, other nodes announce this node's addresses because they consider this node dead or cannot
+  /// reach it.
   fileprivate mutating func recordAndDetectSplitBrain(_ event: MembershipStateMachine.Event) -> Bool
   {
     switch event {

@@ -18,8 +18,8 @@ struct SpeakerInformers: Sendable {
   /// The name of the index that looks up Services by status address.
   private static let addressIndex = "address"
 
-  /// The maximum relist jitter for each node in the cluster. Scaling the jitter with the cluster size limits all
-  /// speakers combined to about 200 list requests per second for each kind.
+  /// The relist jitter per node. The maximum jitter is this value times the number of nodes, which keeps the
+  /// combined rate of all speakers at about 200 list requests per second for each kind.
   private static let relistJitterPerNode = Duration.milliseconds(5)
 
   /// Watches LoadBalancer Services, or all Services if host rules are enabled or the API server is older than 1.31.
@@ -52,8 +52,8 @@ struct SpeakerInformers: Sendable {
       listPolicy: streamed, time: time, logger: logger
     ) { [options, sliceFilterChosen] service in
       service.dropUnusedFields(keepsPorts: options.hasHostRules)
-      // Once the number of LoadBalancer Services exceeds the name limit, EndpointSlices are not filtered, so their
-      // informer can start before the Service list is complete.
+      // If there are too many LoadBalancer Services to name in a label selector, EndpointSlices are not filtered.
+      // The EndpointSlice informer can then start before the Service list is complete.
       if service.spec?.type == .loadBalancer,
         counts.decodedLoadBalancers.add(1, ordering: .relaxed).newValue == EndpointSliceWatchPolicy
           .nameLimit + 1
@@ -79,8 +79,8 @@ struct SpeakerInformers: Sendable {
     }
     nodes.onChange { [store = nodes.store] _ in counts.nodes.store(store.count, ordering: .relaxed)
     }
-    // With gossip, Pods provide only the addresses to join, and are polled as often as upstream polls them. Without
-    // gossip, Pods and Nodes determine which speakers are alive.
+    // With gossip, Pods are needed only to find peer addresses, so the polling interval matches upstream's.
+    // Without gossip, Pods and Nodes determine which speakers are alive.
     speakerPods =
       options.speakerLabels.isEmpty
       ? nil
@@ -109,7 +109,7 @@ struct SpeakerInformers: Sendable {
       + (speakerPods.map { [$0] } ?? [])
   }
 
-  /// Waits until all informers that announcement decisions depend on have synced.
+  /// Waits for the initial sync of the informers needed for announcement decisions.
   func waitForSync() async throws {
     try await services.waitForSync()
     try await apiService.waitForSync()
@@ -131,7 +131,7 @@ private final class ObjectCounts: Sendable {
 extension SpeakerInformers {
   func node(named name: String) -> Node? { nodes.store[NamespacedName(namespace: "", name: name)] }
 
-  /// Returns the Services whose announcement may depend on a change, starting with the changed Service.
+  /// Returns the Services whose announcements a change may affect. The changed Service comes first.
   func services(affectedBy change: Change<KubernetesAPI.Service>) -> [NamespacedName] {
     // A Service of another load balancer class is also affected if it shares an address with the changed Service.
     let (old, new) = (change.old?.addressKeys ?? [], change.new?.addressKeys ?? [])
@@ -180,7 +180,7 @@ extension KubernetesAPI.Service {
       kept.loadBalancerSourceRanges = spec?.loadBalancerSourceRanges
     }
     if spec?.type == .loadBalancer {
-      // The probes that check whether a node serves traffic need these fields.
+      // These fields are needed to probe whether a node serves traffic.
       kept.ports = spec?.ports
       kept.clusterIP = spec?.clusterIP
       kept.healthCheckNodePort = spec?.healthCheckNodePort

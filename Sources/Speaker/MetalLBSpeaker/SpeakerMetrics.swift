@@ -39,8 +39,9 @@ struct SpeakerMetrics: Sendable {
     configurationStale.record(0)
   }
 
-  /// Records that a configuration has been applied. `isStale` is true if the latest version of any object is missing
-  /// from it.
+  /// Records that a configuration has been applied.
+  ///
+  /// - Parameter isStale: Whether the applied configuration lacks the latest version of at least one object.
   func recordConfiguration(isStale: Bool) {
     configurationLoaded.record(1)
     self.configurationStale.record(isStale ? 1 : 0)

@@ -42,8 +42,8 @@ package struct SpeakerOptions: Sendable, Hashable {
   /// NET_ADMIN.
   package var hasHostRules = false
   package static let connectionHandoverVariable = "METALLB_CONNECTION_HANDOVER"
-  /// `METALLB_CONNECTION_HANDOVER=Enabled`: forward packets that belong to another node's connections to that node.
-  /// Requires NET_ADMIN.
+  /// `METALLB_CONNECTION_HANDOVER=Enabled`: if a packet belongs to a connection on another node, forward the packet
+  /// to that node. Requires NET_ADMIN.
   package var hasConnectionHandover = false
   /// The settings for the `frr` and `frr-k8s` backends.
   package var frr = FRROptions()

@@ -10,7 +10,8 @@ extension SpeakerViewReconciler {
   struct ConfigurationCheck {
     /// Returns the warnings from components other than advertisers. Those components log their warnings themselves.
     let otherWarnings: @Sendable () -> [ConfigurationWarning]
-    /// Receives every assessment of the configuration, including this node's findings.
+    /// Writes the result of each configuration check to the `ConfigurationState`, including problems specific to this
+    /// node.
     let stateWriter: ConfigurationStateWriter
     var isEnabled = false
     var delayedWarnings = DelayedWarnings()
@@ -26,9 +27,13 @@ extension SpeakerViewReconciler {
 
   /// Updates the speaker's `ConfigurationState` with the parts of the configuration that this node cannot satisfy.
   ///
-  /// It also emits an event if the node has none of an advertisement's interfaces, if another process uses the port
-  /// that a peer needs, or if a peer's password Secret is empty. A single missing interface is not an error, because
-  /// nodes differ. The controller reports other likely mistakes once for the whole cluster.
+  /// This method also emits an event in these cases:
+  /// - The node has none of an advertisement's interfaces. Missing only some of them is not an error, because nodes
+  ///   can have different interfaces.
+  /// - Another process uses the port that a peer needs.
+  /// - A peer's password Secret is empty.
+  ///
+  /// The controller reports other likely mistakes once for the whole cluster.
   func checkConfiguration() {
     guard configurationCheck.isEnabled, var assessment = configuration.current else { return }
     let advertisers = coordinator.advertisers

@@ -16,8 +16,8 @@ extension SpeakerViewReconciler {
       [NamespacedName: (reason: UnannouncedReason, due: ContinuousClock.Instant)] = [:]
   }
 
-  /// The time for which a Service must stay unannounced before it is reported, because related objects are rarely
-  /// created at the same time.
+  /// The grace period before an unannounced Service is reported. It avoids false alarms while related objects are
+  /// still being created.
   private static let unannouncedReportDelay = Duration.seconds(5)
   /// How often an unannounced Service is reported again. Kubernetes events expire after an hour.
   private static let unannouncedReportInterval = Duration.seconds(2700)

@@ -89,7 +89,7 @@ actor SpeakerViewReconciler: Reconciler {
     ]
   }
 
-  /// Builds the whole view. The informers must be in sync.
+  /// Builds the whole view. The informers must have completed their initial sync.
   func load() {
     _ = reconcile(.configuration)
     _ = reconcile(.cluster)
@@ -157,8 +157,8 @@ actor SpeakerViewReconciler: Reconciler {
       return false
     }
     view.nodeAddresses = NodeAddresses(nodes)
-    // Without `ownership: Balanced`, it does not matter how recently a member has joined. Clear the tenures, so that
-    // their changes do not trigger a new view.
+    // Tenures record how recently each member joined, which matters only with `ownership: Balanced`. Otherwise,
+    // clear them, so that a tenure change does not trigger a new view.
     if configuration.current?.configuration.balancesOwners != true { view.tenures = [:] }
     cluster = view
     addressesByNode = Dictionary(

@@ -6,7 +6,7 @@ import Timekeeping
 
 /// Performs the API writes for every ``NodeStatusWriter`` in this speaker.
 struct StatusReconciler: Reconciler {
-  /// A ``NodeStatusWriter/WorkItem`` item for any kind of status object, together with the function that performs it.
+  /// A type-erased ``NodeStatusWriter/WorkItem`` and the function that performs it.
   struct Key: Hashable, Sendable, CustomStringConvertible {
     let work: any Hashable & Sendable
     let perform: @Sendable () async throws -> ReconcileResult

@@ -26,8 +26,8 @@ struct TCPProbe: Sendable, Hashable {
     let descriptor = socket(target.protocol.rawValue, type, 0)
     guard descriptor >= 0 else { return .notSent }
     defer { close(descriptor) }
-    // Delay the last ACK of the handshake and close with a reset. Unless a request follows, the server then never sees
-    // the connection, and does not log or count it as an error.
+    // Delay the last ACK of the handshake and close with a reset. If no HTTP request is sent, the server process
+    // never sees the connection, so it does not log or count an error.
     var (off, reset) = (CInt(0), linger(l_onoff: 1, l_linger: 0))
     setsockopt(
       descriptor, CInt(IPPROTO_TCP), TCP_QUICKACK, &off, socklen_t(MemoryLayout<CInt>.size))

@@ -3,8 +3,7 @@ package import NetworkAddresses
 
 /// One expression in a rule. If an expression does not match, the rest of the rule is skipped for that packet.
 ///
-/// Expressions exchange values through 64 bytes of registers, from which each expression reads as many bytes as it
-/// needs.
+/// Expressions pass values to each other in a 64-byte register area. Each expression reads only the bytes it needs.
 package enum NetfilterExpression: Hashable, Sendable {
   /// Loads a packet property into the registers. The offset must be a multiple of 4.
   case load(Property, at: Int = 0)
@@ -34,7 +33,7 @@ package enum NetfilterExpression: Hashable, Sendable {
   package enum Property: Hashable, Sendable {
     /// The address family as one byte: 2 for IPv4 or 10 for IPv6.
     case networkProtocol
-    /// The IP protocol number, such as TCP or UDP; one byte.
+    /// The 1-byte IP protocol number, such as 6 for TCP or 17 for UDP.
     case transportProtocol
     /// The index of the interface on which the packet arrived: 4 bytes in host order.
     case inputInterface
@@ -244,8 +243,8 @@ extension NetfilterWriter {
     }
   }
 
-  /// Returns the register number for a byte offset: one of the four 16-byte registers (1 to 4) if the offset is aligned
-  /// to 16 bytes, or otherwise one of the sixteen 4-byte registers.
+  /// Returns the register number for a byte offset. Offsets that are multiples of 16 map to the 16-byte registers
+  /// (1 to 4). Other offsets map to the sixteen 4-byte registers.
   private static func register(at offset: Int) -> UInt32 {
     let offset = UInt32(truncatingIfNeeded: offset)
     return offset % 16 == 0 ? NFT_REG_1.rawValue + offset / 16 : NFT_REG32_00.rawValue + offset / 4

@@ -1,4 +1,4 @@
-/// A named set in an nftables table, whose elements expire automatically.
+/// A named nftables set. Its elements expire automatically.
 package struct NetfilterSet: Hashable, Sendable {
   /// A field of a key. In a concatenated key, each field is padded to a multiple of 4 bytes.
   package enum KeyField: Hashable, Sendable {
@@ -69,7 +69,7 @@ package struct NetfilterElement: Hashable, Sendable {
 
 /// An nftables chain: a named list of rules.
 package struct NetfilterChain: Hashable, Sendable {
-  /// The hook through which the kernel passes packets to a base chain. Other chains are reached only by jumps.
+  /// The netfilter hook of a base chain. Chains without a hook are reachable only by jumps.
   package struct Hook: Hashable, Sendable {
     package enum Kind: String, Hashable, Sendable { case filter, nat }
 
@@ -104,7 +104,7 @@ package struct NetfilterChain: Hashable, Sendable {
   }
 }
 
-/// The family of an nftables table, which determines the packets that it sees (`enum nfproto`).
+/// The address family of an nftables table (`enum nfproto`). It determines which packets the table processes.
 package enum NetfilterFamily: UInt8, Hashable, Sendable {
   /// IPv4 and IPv6.
   case inet = 1

@@ -1,10 +1,11 @@
 import CLinuxNetwork
 
-/// A connection to nftables in the network namespace of the thread that opens it. Other threads may use it, one at a
-/// time.
+/// A netlink socket for nftables. It belongs to the network namespace of the thread that opened it. Any thread
+/// may use the socket, but not concurrently.
 ///
-/// The kernel processes each request synchronously. A change takes microseconds, and ten thousand elements take a few
-/// milliseconds, but listing a large conntrack table can take seconds. All operations require NET_ADMIN.
+/// The kernel processes each request synchronously. A single change takes microseconds, and a batch of 10,000
+/// elements takes a few milliseconds. Listing a large conntrack table can take seconds. All operations require
+/// NET_ADMIN.
 package struct NetfilterSocket: ~Copyable, Sendable {
   private let socket: OwnedDescriptor
 
@@ -31,8 +32,8 @@ package struct NetfilterSocket: ~Copyable, Sendable {
     guard isAcknowledged else { throw LinuxError("update nftables", code: EBADMSG) }
   }
 
-  /// Returns the ruleset generation, which counts the transactions of all processes. An unchanged generation means that
-  /// no rule has changed.
+  /// Returns the ruleset generation. Every transaction from any process increments it, so an unchanged generation
+  /// means that no rule has changed.
   package func generation() throws(LinuxError) -> UInt32 {
     var writer = NetfilterWriter()
     writer.writeMessage(NFT_MSG_GETGEN, sequence: 1) { _ in }
@@ -172,7 +173,7 @@ package struct NetfilterSocket: ~Copyable, Sendable {
 
   /// Sends a request and calls `handle` for each message of the kernel's response.
   ///
-  /// - Parameter isDump: Whether the request is a dump, in which case an error ends the response and is thrown.
+  /// - Parameter isDump: Whether the request is a dump. For a dump, this method throws on the first error message.
   private func exchange(
     _ request: [UInt8], operation: String, isDump: Bool, handle: (NetfilterMessage) -> Void
   ) throws(LinuxError) {

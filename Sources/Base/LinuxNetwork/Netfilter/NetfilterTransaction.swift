@@ -22,7 +22,7 @@ package struct NetfilterTransaction: Sendable {
 
   package var isEmpty: Bool { operations.count == 1 }
 
-  /// Creates the table, unless it exists.
+  /// Creates the table if it does not already exist.
   package mutating func addTable() {
     let table = table
     appendCommand(NFT_MSG_NEWTABLE, flags: NLM_F_CREATE, "add table \(table)") {

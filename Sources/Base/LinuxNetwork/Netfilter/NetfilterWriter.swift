@@ -1,7 +1,7 @@
 import CLinuxNetwork
 
-/// Writes a sequence of nfnetlink messages. Numbers in attributes are big-endian, unlike those in headers and in other
-/// netlink families.
+/// Writes a sequence of nfnetlink messages. Integers in attributes are big-endian, whereas netlink headers and
+/// other netlink families use host byte order.
 struct NetfilterWriter: Sendable {
   /// NFPROTO_INET, the family of tables that handle both IPv4 and IPv6.
   static let inetFamily: UInt8 = 1

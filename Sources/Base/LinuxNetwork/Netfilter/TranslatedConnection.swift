@@ -13,7 +13,7 @@ package struct TranslatedConnection: Hashable, Sendable {
   /// The address that the client connected to, before NAT.
   package let destination: IPAddress
 
-  /// Decodes the payload of a message. Returns nil for any other kind of entry.
+  /// Decodes a conntrack entry. Returns nil unless it is an open TCP connection with destination NAT.
   init?(_ payload: RawSpan) {
     guard let status = payload.uint32(CTA_STATUS, from: 4),
       status & Self.requiredStatus == Self.requiredStatus,

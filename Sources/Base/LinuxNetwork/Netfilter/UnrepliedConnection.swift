@@ -27,8 +27,8 @@ package struct UnrepliedConnection: Hashable, Sendable {
   /// Whether this is an ICMP echo request (RFC 792, RFC 4443).
   package let isEchoRequest: Bool
 
-  /// Decodes the payload of a message. Returns nil for any other kind of entry, including a TCP connection that
-  /// conntrack picked up midstream.
+  /// Decodes a conntrack entry. Returns nil unless it is unreplied and has no destination NAT. Also returns nil for
+  /// a TCP connection that conntrack picked up midstream.
   init?(_ payload: RawSpan) {
     guard let status = payload.uint32(CTA_STATUS, from: 4), status & Self.excludedStatus == 0,
       let family = payload.byte(at: 0),

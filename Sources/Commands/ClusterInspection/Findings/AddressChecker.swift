@@ -5,8 +5,9 @@ import MetalLBAPI
 package import NetworkAddresses
 import ServiceAssignment
 
-/// Explains why a Service has its address, or why it has none, by running the controller's assignment logic on a
-/// reconstruction of the controller's state.
+/// Explains how a Service got its address, or why it has none.
+///
+/// The checker reconstructs the controller's state and runs the controller's assignment logic against it.
 package struct AddressChecker: Sendable {
   private let cluster: ClusterSnapshot
   private let service: Service
@@ -15,7 +16,8 @@ package struct AddressChecker: Sendable {
   private let request: ServiceRequest?
   /// The result of evaluating the request against each pool, in the order that the controller tries them.
   private let poolEvaluations: [PoolEvaluation]
-  /// A pool with `autoAssign: false` that would assign an address if the pending Service requested that pool.
+  /// A pool with `autoAssign: false` that has an address available for the pending Service. The Service would have
+  /// to request this pool explicitly.
   private let manualPool: String?
   /// The Service's status, split into addresses from MetalLB's pools and entries written by other controllers.
   let statusView: ServiceStatusView
@@ -58,7 +60,8 @@ package struct AddressChecker: Sendable {
     addresses.first.flatMap { cluster.configuration.pool(containing: $0) }
   }
 
-  /// Whether the decision depends on the other Services: they may hold the requested address, or fill the pool.
+  /// Whether the diagnosis requires the cluster's other Services. They may hold the requested address or have
+  /// exhausted the pool.
   package var needsOtherServices: Bool {
     guard service.spec?.type == .loadBalancer, addresses.isEmpty else { return false }
     // The other Services are needed to determine which retained addresses belong to deleted Services.
@@ -75,7 +78,7 @@ package struct AddressChecker: Sendable {
     }
   }
 
-  /// The time that the controller may take to assign an address after the Service is created.
+  /// The grace period for the controller to assign an address to a new Service.
   static let assignmentTimeout = Duration.seconds(5)
 
   func check(_ commands: CommandBuilder, events: [Event] = []) -> Check {
@@ -203,7 +206,7 @@ package struct AddressChecker: Sendable {
     return start.map { cluster.now.duration(since: $0) }
   }
 
-  /// Returns a failed check that lists the reason why each pool has no address for the Service.
+  /// Returns a failed check that explains why each pool rejects the Service.
   private func noMatchingPoolCheck(_ commands: CommandBuilder, headline: String) -> Check {
     let full = poolEvaluations.first { $0.rejection?.details.remedy == .addAddresses }
     var advice: [Advice] = []

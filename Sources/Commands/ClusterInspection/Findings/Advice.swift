@@ -2,14 +2,14 @@ import KubernetesAPI
 
 /// A suggestion for resolving a problem.
 package enum Advice: Sendable, Hashable {
-  /// A command that repairs the problem when it is pasted into a shell unchanged. The caveat describes a side effect or
-  /// a limit of the repair.
+  /// A command that fixes the problem and can be pasted into a shell as is. The caveat describes a side effect or
+  /// limitation of the fix.
   case fix(String, caveat: String? = nil)
   /// A step that needs the user's judgment, such as a diagnostic command, an edit, or a change outside the cluster.
   case nextStep(String, command: String? = nil)
 
-  /// Returns the command as a ``fix(_:caveat:)`` if it is known to repair the problem, and otherwise as a
-  /// ``nextStep(_:command:)`` with the given description.
+  /// Returns a ``fix(_:caveat:)`` if `repairs` is true. Otherwise, returns a ``nextStep(_:command:)`` with the given
+  /// description.
   static func command(_ command: String, repairs: Bool, otherwise description: String) -> Self {
     repairs ? .fix(command) : .nextStep(description, command: command)
   }

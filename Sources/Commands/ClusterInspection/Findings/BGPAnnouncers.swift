@@ -5,9 +5,9 @@ import NetworkAddresses
 
 /// The nodes that should announce a Service to BGP peers according to the speakers' rules.
 struct BGPAnnouncers {
-  /// The names of the BGPPeers to which each node announces. Nodes that announce to no peer are omitted.
+  /// The names of the BGPPeers that receive the announcement, keyed by node name. Nodes with no such peer are omitted.
   private(set) var peersByNode: [String: Set<String>] = [:]
-  /// The reason why each of the other speakers does not announce the Service, keyed by node name.
+  /// The reasons for not announcing the Service, keyed by node name.
   private(set) var withholdReasons: [String: BGPWithholdReason] = [:]
   /// The announced prefixes, keyed by BGPPeer name.
   private var prefixesByPeer: [String: Set<String>] = [:]
@@ -42,8 +42,8 @@ struct BGPAnnouncers {
   }
 
   private mutating func recordPrefixes(of announcement: BGPAnnouncement, to peer: ConfiguredPeer) {
-    // An aggregate that contains node addresses may or may not be announced, depending on the node's interfaces, which
-    // only its speaker can see.
+    // If an aggregate contains node addresses, the speaker decides whether to announce it based on the node's
+    // interfaces. This command cannot see those interfaces, so it records the address without a prefix length.
     let isUndetermined = announcement.suppressedAggregates.contains {
       $0.reason == .containsNodeAddresses
     }
@@ -68,8 +68,8 @@ struct BGPAnnouncers {
     report.sessions.filter { peersByNode[$0.node]?.contains($0.peer) == true }
   }
 
-  /// Returns the nodes that should announce the Service to an unreachable peer. A peer counts as unreachable if none of
-  /// those nodes reports an established session with it.
+  /// Returns the nodes that have an unreachable peer for this Service. A peer is unreachable if none of the
+  /// announcing nodes reports an established session with it.
   func nodesWithoutSession(in cluster: ClusterSnapshot) -> [String] {
     let sessions = sessions(in: SessionReport(cluster))
     let reached = Set(sessions.filter(\.isEstablished).map(\.peer))

@@ -38,7 +38,7 @@ package struct Check: Sendable, Hashable {
   /// The consequence for the Service, as in `no node is announcing 192.0.2.3`. A warning with a headline makes the
   /// result inconclusive.
   package var headline: String?
-  /// Whether the check found evidence that the Service does not work, without proving it.
+  /// Whether the check suggests, but does not prove, that the Service is broken.
   package var isInconclusive: Bool { state == .warning && headline != nil }
   /// The name in JSON output: `address`, `owner`, or the name of a BGP peer.
   package var name: String { peer ?? step.rawValue }
@@ -91,13 +91,13 @@ extension Check: ReportRow {
 
 /// The machine-readable reason for a finding, as shown in JSON output. Values may be added, but are never renamed.
 package enum FindingReason: String, Sendable, Hashable, CaseIterable {
-  // The class of a Service
+  // Service type and load balancer class
   case notLoadBalancer = "NotLoadBalancer"
   case otherClass = "OtherClass"
   case foreignAddress = "ForeignAddress"
   /// Another controller keeps overwriting the Service's status.
   case statusOverwritten = "StatusOverwritten"
-  /// A Gateway's Service does not have an address that the Gateway requests.
+  /// An address requested by a Gateway is missing from the Gateway's Service.
   case gatewayAddressMissing = "GatewayAddressMissing"
   /// An address in `spec.externalIPs` is not announced.
   case externalIPNotAnnounced = "ExternalIPNotAnnounced"
@@ -112,16 +112,16 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case invalidRequest = "InvalidRequest"
   case controllerUnresponsive = "ControllerSilent"
   case quarantined = "Quarantined"
-  // The endpoints
+  // Endpoints
   case noPodSelected = "NoPodSelected"
   case noneReady = "NoneReady"
   /// With `externalTrafficPolicy: Local`, an endpoint without a `nodeName` receives no external traffic.
   case endpointWithoutNode = "EndpointWithoutNode"
-  /// No endpoint exposes one of the Service's ports.
+  /// The Service has a port that no endpoint exposes.
   case noTargetPort = "NoTargetPort"
   /// External traffic reaches only some of the Service's Pods.
   case unevenTraffic = "UnevenTraffic"
-  // The announcement
+  // Announcement
   case notAdvertised = "NotAdvertised"
   case otherServicesOnly = "OtherServicesOnly"
   case sharedWithSelector = "SharedWithSelector"
@@ -156,7 +156,7 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   /// The command runs on a node or in a Pod, so its connections bypass ARP, NDP and BGP.
   case insideCluster = "InsideCluster"
   case onlyTCP = "OnlyTCP"
-  /// `hostRules` is enabled, but the rules that make the address behave like a host are inactive on some nodes.
+  /// `hostRules` is enabled, but the rules are inactive on some nodes.
   case withoutHostRules = "WithoutHostRules"
   /// Connection handover is enabled, but does not cover all connections of the Service.
   case handoverLimited = "HandoverLimited"
@@ -172,7 +172,7 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   /// The session is established or was shut down deliberately, but it needs attention.
   case sessionImpaired = "SessionImpaired"
   case routeUnverified = "OnlyTheRouterKnows"
-  // The installation
+  // Installation
   case notInstalled = "NotInstalled"
   case componentNotReady = "PartNotReady"
   case operatorMissing = "OperatorMissing"
@@ -210,7 +210,7 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   }
 }
 
-/// The result of all checks. It determines the exit status.
+/// The overall verdict across all checks. It determines the exit status.
 package enum InspectionResult: String, Sendable, Hashable, CaseIterable {
   /// No check failed. For a Service, a connection succeeded and no other probe contradicts it.
   case works

@@ -13,8 +13,8 @@ extension ClusterSnapshot {
     (nodes ?? []).flatMap { $0.status?.addresses ?? [] }.compactMap { IPAddress($0.address) }
   }
 
-  /// Returns whether the range was probably copied from an example: it is reserved for documentation, and the nodes do
-  /// not use such addresses themselves, as they might in a lab.
+  /// Returns whether the range was probably copied from an example. This is true for ranges reserved for
+  /// documentation, unless the nodes also use documentation addresses, as they might in a lab.
   func isExampleRange(_ range: AddressRange) -> Bool {
     func isReserved(_ address: IPAddress) -> Bool {
       Self.documentationBlocks.contains { $0.contains(address) }
@@ -35,8 +35,8 @@ extension ClusterSnapshot {
       || podNetworks.contains { $0.contains(address) }
   }
 
-  /// Returns whether MetalLB announces a Service of another load balancer class because the Service's pool lists that
-  /// class in `announceForClasses`.
+  /// Returns whether the Service has another load balancer class but is still announced by MetalLB. This requires
+  /// the Service's pool to list that class in `announceForClasses`.
   func announcesOtherClass(_ service: Service) -> Bool {
     service.spec?.loadBalancerClass != loadBalancerClass
       && configuration.announcesOtherClassService(service)

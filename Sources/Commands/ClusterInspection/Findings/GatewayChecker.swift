@@ -5,8 +5,8 @@ import NetworkAddresses
 
 /// Checks that a Gateway's Service has the addresses in the Gateway's `spec.addresses`.
 ///
-/// The advice depends on which Service field the Gateway implementation wrote the address to, not on the
-/// implementation's name. It therefore also applies to unknown implementations that use the same fields.
+/// Gateway implementations copy these addresses to different Service fields. The advice is based on the field
+/// rather than the implementation's name, so it also works for unknown implementations.
 struct GatewayChecker {
   /// `gateway.networking.k8s.io/v1 Gateway`.
   static let resource = ResourceKind(
@@ -25,8 +25,8 @@ struct GatewayChecker {
     }
   }
 
-  /// The label selectors that find a Gateway's Service in the known implementations. A nil namespace means all
-  /// namespaces.
+  /// The label selectors for finding a Gateway's Service. They cover the known Gateway implementations. A nil
+  /// namespace means all namespaces.
   var serviceSelectors: [(namespace: String?, labels: String)] {
     let envoy = "gateway.envoyproxy.io/owning-gateway"
     return [

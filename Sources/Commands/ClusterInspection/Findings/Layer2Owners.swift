@@ -3,7 +3,7 @@ package import KubernetesAPI
 package import MetalLBAPI
 import NetworkAddresses
 
-/// The nodes that announce a Service on layer 2, from the best available source.
+/// The nodes that announce a Service on layer 2, as determined from status objects, events or the election rules.
 package struct Layer2Owners: Sendable, Hashable {
   package enum Evidence: Sendable, Hashable {
     /// The status objects written by the announcing nodes.
@@ -24,7 +24,7 @@ package struct Layer2Owners: Sendable, Hashable {
   package var nodes: [Owner]
   /// The announcing interfaces, if the status objects list them.
   package var interfaces: [String] = []
-  /// Addresses that another host on the link uses, or used within the last ten minutes.
+  /// The address conflicts with other hosts on the link, including those that ended within the last ten minutes.
   package var conflicts: [ServiceL2Status.Conflict] = []
   /// The previous owner, and the reason why the address moved.
   package var previousOwner: ServiceL2Status.PreviousOwner?
@@ -32,8 +32,8 @@ package struct Layer2Owners: Sendable, Hashable {
   package var isContested = false
   /// Whether the first node in `nodes` has just taken over and the previous node's status still exists.
   package var isTakeoverInProgress = false
-  /// Whether the Service uses Balanced ownership, in which a node keeps its addresses until it fails instead of being
-  /// chosen by a hash.
+  /// Whether the Service uses Balanced ownership. In this mode, ownership is sticky rather than hash-based: a node
+  /// keeps its addresses until it fails.
   package var usesBalancedOwnership = false
 
   /// Returns the conflict with another host that uses the address, if any.
@@ -64,7 +64,7 @@ extension ClusterSnapshot {
     var owners = Layer2Owners(evidence: .status, nodes: [])
     if sorted.hasConflictingOwners {
       let age = sorted.last?.metadata.creationTimestamp.map { now.duration(since: $0) }
-      // Use the absolute age, because the local clock may be behind the API server's.
+      // Use the absolute value of the age, because the local clock may be behind the API server's.
       owners.isTakeoverInProgress =
         age.map { max($0, .zero - $0) < ServiceChecker.convergenceTime } ?? false
       owners.isContested = !owners.isTakeoverInProgress
@@ -112,11 +112,11 @@ extension ClusterSnapshot {
       loadBalancerClass: info.loadBalancerClass)
   }
 
-  /// Returns the owners that the speakers have recorded. Addresses without an owner are assigned to the node that would
-  /// take them over.
+  /// Returns the address owners recorded by the speakers. An unowned address is assigned to the node that would
+  /// take it over.
   ///
   /// - Parameters:
-  ///   - endpoints: The endpoints, keyed by Service. A missing entry means that they are unknown.
+  ///   - endpoints: The endpoints, keyed by Service. Services with unknown endpoints have no entry.
   ///   - view: The nodes to consider.
   func recordedOwners(
     of services: [Service], _ endpoints: [NamespacedName: UsableEndpoints], in view: ClusterView

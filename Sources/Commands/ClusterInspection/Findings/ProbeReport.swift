@@ -3,7 +3,7 @@ package import NetworkAddresses
 
 /// The network probes and their results.
 package struct ProbeReport: Sendable, Hashable {
-  /// The reason why there is no response from a speaker.
+  /// The reason a speaker query failed or was not sent.
   package enum QueryFailure: Sendable, Hashable {
     /// The user passed `--no-probe`.
     case disabled
@@ -22,7 +22,7 @@ package struct ProbeReport: Sendable, Hashable {
     /// The speaker has no record of the Service, or another MetalLB installation serves it.
     case notServed
 
-    /// Returns nil if the response contains the requested information.
+    /// Extracts the failure from a speaker's response. Returns nil if the query succeeded.
     init?(_ response: SpeakerResponse?) {
       guard let response else {
         self = .timedOut

@@ -9,7 +9,7 @@ package struct Problem: Sendable, Hashable {
   package var object: String
   package var message: String
   package var advice: [Advice]
-  /// The nodes that the problem is specific to.
+  /// The affected nodes, if the problem is node-specific.
   package var nodes: [String]
 
   package init(

@@ -7,7 +7,7 @@ extension ProblemDetector {
   static let reinstallAdvice = Advice.nextStep(
     "reapply the manifest, Helm chart or Subscription that installed MetalLB")
 
-  /// Whether MetalLB may be installed. False only if all relevant objects are readable and none indicates an
+  /// Whether MetalLB might be installed. False only if all relevant objects are readable and show no sign of an
   /// installation.
   var mayBeInstalled: Bool {
     guard let components = cluster.components, components.isComplete, components.all.isEmpty else {

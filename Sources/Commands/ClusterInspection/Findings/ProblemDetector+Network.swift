@@ -84,11 +84,11 @@ extension ProblemDetector {
     }
   }
 
-  /// The time that a newly ready speaker may take to join the gossip cluster.
+  /// The grace period for a newly ready speaker to join the gossip cluster.
   private static let joinGracePeriod = Duration.seconds(10)
 
-  /// Reports pairs of ready speakers that cannot reach each other. The node that appears in the most pairs is reported
-  /// first, with all of its pairs.
+  /// Reports ready speakers that cannot reach each other. Failures are grouped by node, starting with the node that
+  /// is cut off from the most speakers.
   func gossipPartitionProblems() -> [Problem] {
     let starting = (cluster.speakers ?? []).filter { pod in
       pod.readinessTransitionTime.map { cluster.now.duration(since: $0) < Self.joinGracePeriod }
@@ -106,8 +106,8 @@ extension ProblemDetector {
         pairs[other, default: []].insert(node)
       }
     }
-    // Also compare member counts, because a speaker lists at most 50 unreachable nodes, and nodes without a speaker can
-    // fill that list.
+    // Also compare member counts. A speaker lists at most 50 unreachable nodes, so nodes without a speaker can crowd
+    // an unreachable speaker out of that list.
     var problems = responses.filter { node, response in
       pairs[node] == nil && (response.state?.members ?? .max) < speakers.count
     }.sorted { $0.key < $1.key }.map { node, response in
@@ -123,8 +123,8 @@ extension ProblemDetector {
       pairs[node] = nil
       for other in others { pairs[other]?.remove(node) }
       let list = others.sorted()
-      // A speaker that sent no response may be on a failed node, because Kubernetes shows the Pods of a failed node as
-      // ready for up to a minute.
+      // A ready speaker that did not respond may be on a failed node. Kubernetes keeps reporting Pods as ready for up
+      // to a minute after their node fails.
       let suspects = ([node] + list).filter { responses[$0]?.state == nil }.prefix(1).map { name in
         Advice.nextStep(
           "check that \(name) is up", command: commands.kubectl("describe node \(name)"))
@@ -140,7 +140,7 @@ extension ProblemDetector {
     return problems
   }
 
-  /// The `PlatformSupported` reasons which indicate that another controller handles the same Services.
+  /// The `PlatformSupported` condition reasons that indicate a competing load balancer controller.
   private static let competingControllerReasons: [MetalLBReason?] = [
     .serviceLBPresent, .otherMetalLBPresent, .statusOverwritten,
   ]
@@ -155,8 +155,8 @@ extension ProblemDetector {
           Self.strictARPWarning, advice: [commands.enableStrictARPAdvice]))
     }
     let condition = cluster.metalLB?.condition(.platformSupported)
-    // Read the controller's report directly, because the operator, which copies it into the condition, may not be
-    // running.
+    // Read the controller's report directly. The operator normally copies it into the condition, but the operator may
+    // be down.
     let contested = cluster.configurationStates.items.flatMap(\.contestedServices)
     if let first = contested.first, condition?.metalLBReason != .statusOverwritten {
       problems.append(

@@ -79,11 +79,11 @@ struct ProblemDetector {
       }
   }
 
-  /// Returns the errors and warnings in the ConfigurationStates that the API objects alone do not reveal, such as an
-  /// invalid password in a Secret or a port that another process uses.
+  /// Returns the errors and warnings that appear only in the components' ConfigurationStates. Examples are an invalid
+  /// password in a Secret and a port that is already in use.
   private func componentReportedProblems() -> [Problem] {
-    // Skip the messages that `configurationProblems()` already reports. Match them by prefix, because a component may
-    // append text that depends on the configurations that it loaded earlier.
+    // Skip the messages that `configurationProblems()` already reports. Match by prefix, because a component may
+    // append details about a previously loaded configuration.
     let known =
       cluster.configurationProblems.map { "\($0.object): \($0.error)" }
       + cluster.assessment.warnings.map { "\($0)" }

@@ -82,9 +82,10 @@ extension ServiceChecker {
       advice: [.fix(advertiseCommand(forPool: pool.name))], headline: headline)
   }
 
-  /// Returns a command that adds the pool to an unrestricted advertisement, or otherwise creates an advertisement.
+  /// Returns a command that adds the pool to an unrestricted advertisement. If there is none, the command creates
+  /// an advertisement.
   private func advertiseCommand(forPool pool: String) -> String {
-    // Clients on the nodes' subnet resolve the address with ARP or NDP, so a route would not reach them.
+    // Clients on the nodes' subnet resolve an on-link address with ARP or NDP, so a BGP route would not help them.
     let isRouted =
       !cluster.configuration.peers.isEmpty
       && !addressChecker.addresses.contains { address in
@@ -149,7 +150,7 @@ extension ConfigurationSources {
     var kind: String
     var objectName: String
     var pools: [String]
-    /// Whether the advertisement sets no field other than its pools, so that any other pool can safely be added to it.
+    /// Whether the pool list is the only field that is set. Adding a pool to such an advertisement is safe.
     var isUnrestricted: Bool
     var kindAndName: String { "\(kind) \(objectName)" }
   }

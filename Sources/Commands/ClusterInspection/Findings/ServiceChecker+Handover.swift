@@ -96,7 +96,8 @@ extension ServiceChecker {
 }
 
 extension ClusterSnapshot {
-  /// Whether connection handover is enabled in the MetalLB resource or, without the operator, in a speaker's Pod.
+  /// Whether connection handover is enabled in the MetalLB resource. For installations without the operator, the
+  /// setting is read from the speaker Pods.
   var hasConnectionHandover: Bool {
     if let metalLB { return metalLB.spec?.extensions?.connectionHandover == .enabled }
     let variables = (speakers ?? []).flatMap { $0.spec?.containers ?? [] }.flatMap { $0.env ?? [] }

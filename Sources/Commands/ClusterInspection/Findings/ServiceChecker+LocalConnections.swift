@@ -9,7 +9,7 @@ import NetworkAddresses
 extension ServiceChecker {
   /// Returns one check for each address.
   ///
-  /// - Parameter earlier: The results of the preceding checks, from which the likely cause of a failure is derived.
+  /// - Parameter earlier: The results of the preceding checks. They help identify why a connection failed.
   func localConnectionChecks(after earlier: [Check]) -> [Check] {
     addressChecker.addresses.compactMap { address in
       let attempts = probeReport.connectionAttempts.filter { $0.address == address }

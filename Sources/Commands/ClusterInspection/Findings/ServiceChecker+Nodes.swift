@@ -5,7 +5,7 @@ import MetalLBAPI
 
 /// Checks which nodes are eligible to announce the addresses on layer 2, and which node announces them.
 extension ServiceChecker {
-  /// The period during which the nodes' status objects may disagree with the election rules during a takeover.
+  /// The grace period for the nodes' status objects to catch up with the election result after a takeover.
   static let convergenceTime = Duration.seconds(5)
 
   mutating func checkEligibleNodes() -> (Check, Layer2Eligibility?) {
@@ -61,14 +61,15 @@ extension ServiceChecker {
     return "the node is not ready"
   }
 
-  /// Returns the advice for the most common reason. Only the first reason is known for each node, so removing it may
-  /// reveal another. A command is therefore labeled as a fix only if a simulation shows that a node would then announce
-  /// the Service.
+  /// Returns advice for the most common reason why nodes do not announce the Service.
+  ///
+  /// Only the first reason is known for each node, so fixing it may reveal another. A command is therefore labeled
+  /// as a fix only if a simulation shows that a node would then announce the Service.
   ///
   /// - Parameters:
-  ///   - reasons: The reason why each node does not announce the Service.
+  ///   - reasons: The reasons for not announcing the Service, keyed by node name.
   ///   - advertisement: One of the advertisements that apply to the Service.
-  ///   - isAnnounced: Returns whether a node would announce a modified Service in a modified cluster.
+  ///   - isAnnounced: Returns whether any node would announce the Service after a simulated change.
   func advice(
     forReasons reasons: [String: ReasonDescriptor], advertisement: ConfigurationObject?,
     isAnnounced: (Service, UsableEndpoints?, ClusterView) -> Bool
@@ -232,7 +233,7 @@ extension ServiceChecker {
       .owner, .ok, "\(owner.name)\(since); the hash order alone would elect \(expected)")
   }
 
-  /// A note for when the advertisement enables Balanced ownership but an upstream speaker prevents it. Empty otherwise.
+  /// A note explaining that an upstream speaker is blocking Balanced ownership. Empty if that is not the case.
   private var balancingInactiveNote: String {
     let snapshot = cluster.snapshot(
       of: service.service, service.usableEndpoints)

@@ -130,8 +130,8 @@ extension ServiceChecker {
       headline: "no BGP session with \(peer.name) is established")
   }
 
-  /// Returns the nodes whose status object reports that the Service's routes are advertised to the peer, or nil if
-  /// there are no such objects.
+  /// Returns the nodes that report advertising the Service's routes to the peer. Returns nil if the BGP status
+  /// objects cannot be listed.
   private func nodesReportingRoutes(to peer: ConfiguredPeer) -> Set<String>? {
     cluster.bgpStatuses.value.map { statuses in
       let matching = statuses.filter { status in

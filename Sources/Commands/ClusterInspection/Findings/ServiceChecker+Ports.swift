@@ -22,7 +22,7 @@ extension ServiceChecker {
       headline: "port \(port.port) has no matching target port")
   }
 
-  /// Reports a named port that only some of the Pods have.
+  /// Reports a named port that is missing from some of the Pods.
   private func partialPortCheck(_ slices: [EndpointSlice]) -> Check? {
     for port in service.service.spec?.ports ?? [] {
       func count(_ slices: [EndpointSlice]) -> Int {
@@ -66,8 +66,8 @@ extension ServiceChecker {
         command: commands.kubectl(
           slice.map { "edit endpointslice \($0)" } ?? "get endpointslices", in: namespace))
     }
-    // Offer a patch only if no container has a port with the target port's name. A numeric target port does not depend
-    // on the container ports, and if the name does exist, the mismatch is in the protocol.
+    // Offer a patch only for a named target port that no container declares. A numeric target port does not depend
+    // on the container ports. If a container does declare the name, the problem is a protocol mismatch.
     guard case .string(let name)? = port.targetPort,
       !containerPorts.contains(where: { $0.name == name })
     else { return editTargetPortAdvice }
@@ -85,8 +85,8 @@ extension ServiceChecker {
       command: commands.edit(service: service.name))
   }
 
-  /// Returns a command that sets the target port to the container port that was most likely intended, or nil if that
-  /// port is unclear.
+  /// Returns a command that sets `targetPort` to the most likely container port, or nil if there is no clear
+  /// candidate.
   private func patchTargetPortCommand(for port: Service.Port, at index: Int) -> String? {
     let candidates = containerPorts.filter { ($0.protocol ?? .tcp) == port.effectiveProtocol }
     var value: JSONValue?
@@ -110,8 +110,8 @@ extension ServiceChecker {
 
   /// Returns the Pod port that a Service port maps to.
   ///
-  /// - Parameter isRefused: Whether the Pods are known not to listen on that port. Otherwise the port is only a
-  ///   possible cause, because containers do not have to declare their ports.
+  /// - Parameter isRefused: Whether the Pods refused a connection on that port. If false, an undeclared target port
+  ///   is only a possible cause of the failure, because declaring container ports is optional.
   func targetPort(
     for port: Int, isRefused: Bool = false
   ) -> (text: String, isDeclared: Bool, advice: [Advice]) {
@@ -134,8 +134,8 @@ extension ServiceChecker {
     )
   }
 
-  /// Returns a hint that the containers declare other ports. This is not conclusive, because declaring ports is
-  /// optional.
+  /// Returns a hint that lists the declared container ports if the target port is not among them. A mismatch is not
+  /// conclusive, because declaring ports is optional.
   func declaredPortsHint(for port: Int) -> String {
     guard !targetPort(for: port).isDeclared else { return "" }
     let names = Set(containerPorts.map { "\($0.containerPort)" }).sorted()
@@ -153,7 +153,7 @@ extension Service.Port {
     }
   }
 
-  /// The port as an EndpointSlice should list it.
+  /// The port name and protocol expected in an EndpointSlice, formatted for display.
   fileprivate var sliceText: String {
     EndpointSlice.Port(name: name, port: nil, protocol: self.protocol).text
   }

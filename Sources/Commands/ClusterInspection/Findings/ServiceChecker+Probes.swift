@@ -45,7 +45,7 @@ extension ServiceChecker {
     return Check(.interface, .ok, text)
   }
 
-  /// Returns the addresses that are in none of the subnets that the owner's speaker reported.
+  /// Returns the addresses outside the owner's subnets, as reported by its speaker.
   func addressesOutsideSubnets(of owners: Layer2Owners) -> [IPAddress] {
     let networks = (reportedState(of: owners)?.links ?? []).flatMap(\.networks).compactMap {
       CIDRBlock($0)
@@ -142,8 +142,8 @@ extension ServiceChecker {
   private func neighborResolutionCheck(
     for address: IPAddress, responses probingNodes: [String: SpeakerResponse], owners: Layer2Owners
   ) -> Check {
-    // Without gossip, a probing speaker cannot map a MAC address to a node, so use the addresses that the owner
-    // reported.
+    // Without gossip, a probing speaker cannot map a MAC address to a node, so use the MAC addresses reported by the
+    // owner.
     let ownerMACs = (reportedState(of: owners)?.links ?? []).map(\.hardwareAddress)
     let results = probingNodes.sorted { $0.key < $1.key }.flatMap { probingNode, response in
       (response.answer ?? []).filter { $0.address == address.description }.map { neighbor in
@@ -224,7 +224,7 @@ extension ServiceChecker {
     return connectionCheck(allowed, owners)
   }
 
-  /// The Service's `loadBalancerSourceRanges`, without the surrounding spaces that the API server allows.
+  /// The Service's `loadBalancerSourceRanges`, trimmed because the API server allows surrounding spaces.
   var sourceRanges: [String] {
     (service.service.spec?.loadBalancerSourceRanges ?? []).map { $0.filter { $0 != " " } }
   }
@@ -282,7 +282,7 @@ extension ServiceChecker {
       headline: "connections to port \(port) are refused")
   }
 
-  /// Returns advice that bypasses the load balancer address to test whether the Pods are listening.
+  /// Returns advice for testing whether the Pods are listening. The test bypasses the load balancer address.
   func testPodsAdvice(port: Int) -> Advice {
     .nextStep(
       "test whether the Pods listen on \(targetPort(for: port).text)",

@@ -13,8 +13,8 @@ extension ServiceChecker {
   /// kube-proxy ignores Services that have this label, regardless of its value.
   static let proxyNameLabel = "service.kubernetes.io/service-proxy-name"
 
-  /// Checks the proxy of the layer 2 owner. Returns nil if there is no proxy Pod and no speaker reports a failure, as
-  /// on K3s, which embeds kube-proxy in its own process.
+  /// Checks the Service proxy on the layer 2 owner. Returns nil if there is no proxy Pod and no speaker reports a
+  /// failure. K3s, for example, embeds kube-proxy and has no proxy Pod.
   func proxyCheck(_ owners: Layer2Owners) -> Check? {
     guard let owner = owners.nodes.first?.name else { return nil }
     let found = (service.ownerNodePods ?? []).compactMap { pod -> (pod: Pod, name: String)? in
@@ -41,8 +41,8 @@ extension ServiceChecker {
     return Check(.dataPlane, .ok, "the \(first.name) Pod is ready on \(owner)")
   }
 
-  /// Reports kube-proxy failures on the nodes that announce the Service. Even if a connection succeeds, it may have
-  /// used another node or an outdated rule, so a failure makes the result inconclusive.
+  /// Reports kube-proxy failures on the announcing nodes. A failure makes the result inconclusive even if a test
+  /// connection succeeded, because that connection may have used another node or a stale rule.
   func proxyChecks(on nodes: [String]) -> [Check] {
     cluster.proxyProblems(commands).filter { $0.nodes.contains(where: nodes.contains) }.prefix(3)
       .map { problem in
@@ -77,7 +77,7 @@ extension ServiceChecker {
 }
 
 extension ClusterSnapshot {
-  /// Returns a problem for each node that runs a speaker and whose kube-proxy does not work.
+  /// Returns a problem for each speaker node where kube-proxy is not working.
   func proxyProblems(_ commands: CommandBuilder) -> [Problem] {
     let reported = ConfigurationState.kubeProxyFailures(in: configurationStates.items)
     let pods = Dictionary(grouping: kubeProxyPods) { $0.spec?.nodeName ?? "" }
@@ -116,8 +116,8 @@ extension ClusterSnapshot {
 }
 
 extension CommandBuilder {
-  /// Advice to enable strict ARP and restart kube-proxy. It is not labeled as a fix, because its success depends on how
-  /// the distribution writes and manages the ConfigMap.
+  /// Advice to enable strict ARP and restart kube-proxy. It is not labeled as a fix, because Kubernetes distributions
+  /// differ in how they write and manage the kube-proxy ConfigMap.
   var enableStrictARPAdvice: Advice {
     .nextStep(
       "set ipvs.strictARP to true and restart kube-proxy",

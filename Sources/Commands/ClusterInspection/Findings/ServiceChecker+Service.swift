@@ -47,7 +47,7 @@ extension ServiceChecker {
         : "\(serviceClass); MetalLB handles this class")
   }
 
-  /// Checks a Service to which another controller has assigned an address. Returns nil if it has no address.
+  /// Checks a Service whose address was assigned by another controller. Returns nil if the Service has no address.
   private func otherClassCheck(_ name: String, servedClass: String) -> Check? {
     let info = ServiceInfo(service.service)
     guard !name.isEmpty, let first = info.addresses.first, cluster.canReadPools else { return nil }
@@ -211,8 +211,8 @@ extension ServiceChecker {
   static let missingNodeNameMessage =
     "externalTrafficPolicy is Local, but no ready endpoint has a nodeName"
 
-  /// Returns the selector that was most likely intended: the labels of a Pod that has the same keys and whose values
-  /// differ only by a typo.
+  /// Suggests a correction for a mistyped selector. Looks for a Pod with the same label keys and nearly identical
+  /// values.
   private func likelyIntendedSelector(
     for selector: [String: String]
   ) -> (pod: Pod, labels: [String: String])? {
@@ -236,7 +236,7 @@ extension [String: String] {
 }
 
 extension Pod {
-  /// The reason why the Pod is not ready, taken from a container's state or otherwise from the scheduling condition.
+  /// The reason the Pod is not ready, taken from a container's state. Falls back to the scheduling condition.
   package var notReadyReason: String {
     for status in (status?.initContainerStatuses ?? []) + (status?.containerStatuses ?? [])
     where !status.ready {
@@ -257,7 +257,7 @@ extension Pod {
   /// The text that follows "is not ready" in a message. Empty if the Pod's status gives no reason.
   var notReadyReasonSuffix: String { notReadyReason == "not ready" ? "" : ": \(notReadyReason)" }
 
-  /// The last line of the termination message of a container that is not ready, without control characters.
+  /// The last line of an unready container's termination message, with control characters removed.
   var terminationMessage: String? {
     for status in status?.containerStatuses ?? [] where !status.ready {
       let exit = status.state?["terminated"] ?? status.lastState?["terminated"]

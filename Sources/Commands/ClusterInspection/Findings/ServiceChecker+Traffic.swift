@@ -1,7 +1,7 @@
 import KubernetesAPI
 
-/// Checks which Pods external clients reach. Their packets arrive on the nodes that announce the address, and the
-/// proxies there may prefer Pods in their own zone or on their own node.
+/// Checks which Pods receive external traffic. Traffic enters through the announcing nodes, where the Service proxy
+/// may prefer Pods in the same zone or on the same node.
 extension ServiceChecker {
   private static let topologyAnnotations = [
     "service.kubernetes.io/topology-mode", "service.kubernetes.io/topology-aware-hints",
@@ -25,7 +25,7 @@ extension ServiceChecker {
     let annotations = Self.topologyAnnotations.filter {
       service.service.metadata.annotations[$0] != nil
     }
-    // The annotations take precedence over `trafficDistribution`, so the patch must remove both.
+    // Remove both the annotations and `trafficDistribution`. The field would take effect once the annotations are gone.
     var (causes, patch) = (annotations.map { "annotation \($0)" }, JSONObject())
     if !annotations.isEmpty {
       patch["metadata"] = [
@@ -58,8 +58,8 @@ extension ServiceChecker {
 }
 
 extension [EndpointSlice.Endpoint] {
-  /// Returns the addresses of the endpoints that kube-proxy uses on a node. It prefers endpoints with a hint for the
-  /// node or its zone, provided that every endpoint has hints of that kind.
+  /// Returns the endpoint addresses that kube-proxy uses on a node. kube-proxy honors node or zone topology hints
+  /// only if every endpoint has that kind of hint.
   fileprivate func preferredAddresses(on node: String, zone: String?) -> [String] {
     let hintKinds: [(EndpointSlice.Endpoint) -> [String]] = [
       { ($0.hints?.forNodes ?? []).map(\.name) }, { ($0.hints?.forZones ?? []).map(\.name) },

@@ -19,11 +19,11 @@ package struct ServiceExplanation: Sendable {
   package var checks: [Check] = []
   /// The outcome for each pool, in the order that the controller tries them: the reason for rejection, or `offers`.
   package var poolOutcomes: [(name: String, outcome: String)]
-  /// The outcome for each node: `candidate`, or a code for the reason why the node is not eligible.
+  /// The outcome for each node: `candidate`, or a reason code if the node is ineligible.
   package var nodeOutcomes: [(name: String, outcome: String)] = []
   /// The BGP sessions of the nodes that announce the Service.
   package var sessions: [SessionReport.Session] = []
-  /// Whether the speakers may be about to resolve the problem, so that it is worth checking again.
+  /// Whether the speakers may still be converging. If so, the problem may be gone on the next check.
   package var isConverging = false
   package var result = InspectionResult.unclear
 
@@ -61,7 +61,7 @@ package struct ServiceExplanation: Sendable {
     }
   }
 
-  /// The first check that failed, or otherwise the first check that makes the result inconclusive.
+  /// The first failed check. Falls back to the first inconclusive check.
   package var cause: Check? {
     checks.first { $0.state == .failed } ?? checks.first(where: \.isInconclusive)
   }
@@ -102,7 +102,7 @@ struct ServiceChecker {
     addressChecker.pool?.l2Advertisements(selecting: service.service) ?? []
   }
 
-  /// Reports that a step cannot be checked, because the objects of these kinds cannot be read.
+  /// Reports that a step cannot be checked because the given resource kinds are unreadable.
   func unreadableCheck(_ step: Check.Step, _ objects: String, _ kinds: ResourceKind...) -> Check {
     Check(step, .unknown, .unreadable, cluster.readFailureMessage(objects, kinds))
   }

@@ -29,7 +29,7 @@ package struct ServiceInventory: Sendable {
     var announcementAge: Duration?
     package var usesBGP = false
     package var state: State
-    /// The reason why no node announces the Service, if the API objects show one.
+    /// The reason the Service is not announced, if it can be determined from the API objects.
     var unannouncedReason: String?
 
     package var name: NamespacedName { service.namespacedName }
@@ -38,7 +38,7 @@ package struct ServiceInventory: Sendable {
 
   /// One row per Service, sorted by name. Services of other classes are included only if a pool announces them.
   package private(set) var rows: [Row] = []
-  /// Whether the Services of only one namespace could be read.
+  /// Whether read access to Services was limited to one namespace.
   package private(set) var isPartial = false
   private var convergence: ServiceConvergence
 
@@ -80,8 +80,8 @@ package struct ServiceInventory: Sendable {
 
   /// Updates the state of each unannounced Service from its endpoints. No node announces a Service without endpoints.
   ///
-  /// - Parameter cluster: The cluster. If it has no status objects that name the announcing nodes, those nodes are
-  ///   computed from the speakers' rules.
+  /// - Parameter cluster: The cluster snapshot. If no status objects identify the announcing nodes, this method
+  ///   computes the nodes using the speakers' rules.
   package mutating func applyEndpoints(
     _ endpoints: [NamespacedName: UsableEndpoints], in cluster: ClusterSnapshot
   ) {
@@ -122,9 +122,9 @@ package struct ServiceInventory: Sendable {
     }
   }
 
-  /// Changes a Service's state from not announced to unknown if it depends on objects that the user cannot read.
+  /// Marks an unannounced Service as unknown if the user cannot read the objects needed to determine its state.
   ///
-  /// - Parameter isPartial: Whether the Services of only one namespace could be read.
+  /// - Parameter isPartial: Whether read access to Services was limited to one namespace.
   package mutating func markUnknownStates(in cluster: ClusterSnapshot, isPartial: Bool) {
     self.isPartial = isPartial
     let hasStatusObjects = cluster.layer2Statuses.value != nil && cluster.bgpStatuses.value != nil
@@ -172,10 +172,10 @@ package struct ServiceInventory: Sendable {
     }.sorted { ($0.address, $0.service) < ($1.address, $1.service) }
   }
 
-  /// The addresses that automatic allocation skips even if no Service of this installation has them.
+  /// The addresses excluded from automatic allocation, even if this installation has not assigned them.
   var excludedAddresses: Set<IPAddress> { convergence.allocator.excludedAddresses }
 
-  /// The pending Services, each with the reason why allocation fails, or nil if an address is available.
+  /// The pending Services and their allocation failures. `failure` is nil if an address is available.
   package var pendingServices: [(name: NamespacedName, failure: ServiceDecision.Failure?)] {
     var convergence = convergence
     return rows.filter { $0.state == .waiting }.map { row in

@@ -5,12 +5,13 @@ import MetalLBAPI
 import NetworkAddresses
 
 extension SessionReport {
-  /// The session that a node should have with a router.
+  /// An expected BGP session between a node and a router.
   package struct Session: Sendable, Hashable {
     package let node: String
     /// The settings from the BGPPeer.
     let settings: ConfiguredPeer
-    /// The session state from the speaker's response, or otherwise from its status object. Nil if the state is unknown.
+    /// The session state from the speaker's response. Falls back to the status object, and is nil if the state is
+    /// unknown.
     let reportedState: SpeakerResponse.Session?
     /// The time since the last state change, or nil if it is unknown.
     let age: Duration?
@@ -121,13 +122,13 @@ extension SessionReport.Session {
     }
   }
 
-  /// The time that a session may take to be established before it counts as down.
+  /// The grace period for establishing a session before it is reported as down.
   private static let establishmentTimeout = Duration.seconds(5)
 
-  /// Whether the session has been waiting to be established for longer than ``establishmentTimeout``.
+  /// Whether the session has failed to come up within ``establishmentTimeout``.
   var isDown: Bool { isAwaitingEstablishment && age.map { $0 > Self.establishmentTimeout } ?? true }
 
-  /// Whether the session started so recently that it is not yet expected to be established.
+  /// Whether the session is still coming up and is within its grace period.
   var isStarting: Bool { isAwaitingEstablishment && !isDown }
 
   private var isAwaitingEstablishment: Bool {
@@ -179,7 +180,7 @@ extension SessionReport.Session {
         "check that the router uses the same password; TCP MD5 silently drops packets if the passwords differ or only one side has a password"
     case (nil, _):
       lastError = "connection timed out\(age)"
-      // A router that requires a password or TTL security silently drops packets that lack it.
+      // A router that requires a password or TTL security silently drops packets that fail those checks.
       let required = settings.ttlSecurityHops == nil ? "a password or TTL security" : "a password"
       nextStep =
         "check that TCP port \(settings.port) of the router is reachable; if the router requires \(required), configure the same on \(object)"

@@ -3,12 +3,12 @@ package import KubernetesAPI
 package import MetalLBAPI
 import NetworkAddresses
 
-/// The BGP sessions that nodes should have with routers, and their states.
+/// The expected BGP sessions between nodes and routers, with their current states.
 package struct SessionReport: Sendable {
   /// The reason why there is no session to show.
   package enum EmptyReason: Sendable, Hashable {
     case noPeer
-    /// The user may not read BGPPeers, so some may exist.
+    /// The user lacks permission to read BGPPeers, so it is unknown whether any exist.
     case unreadable(ResourceKind)
     /// No peer selects a node that runs a speaker, or no session matches the filter.
     case notSelected
@@ -16,13 +16,13 @@ package struct SessionReport: Sendable {
 
   /// The sessions, sorted by node and then by peer.
   package private(set) var sessions: [Session] = []
-  /// The reason why there are no sessions, or nil if there are some.
+  /// The reason the report is empty, or nil if it contains sessions.
   package private(set) var emptyReason: EmptyReason?
   /// The peers that select no node with a speaker. Empty if there are no sessions at all.
   package private(set) var peersWithoutSessions: [String] = []
   /// The nodes that a peer's node selectors exclude, each paired with that peer.
   package private(set) var unselectedNodes: [(node: String, peer: String)] = []
-  /// The errors of the BGPPeers that are invalid, keyed by name.
+  /// The validation errors, keyed by BGPPeer name.
   package private(set) var invalidPeerErrors: [String: String] = [:]
   /// Whether the filter names a node that no peer selects.
   private var isFilteredNodeUnselected = false
@@ -32,8 +32,8 @@ package struct SessionReport: Sendable {
   private let peerNames: [String]
 
   /// - Parameters:
-  ///   - responses: The speakers' reports about their sessions, keyed by node name.
-  ///   - queryFailures: The reasons why queried speakers sent no report, keyed by node name.
+  ///   - responses: The session state reported by each speaker, keyed by node name.
+  ///   - queryFailures: The failed speaker queries, keyed by node name.
   package init(
     _ cluster: ClusterSnapshot, responses: [String: SpeakerResponse] = [:],
     queryFailures: [String: ProbeReport.QueryFailure] = [:]
@@ -120,7 +120,7 @@ package struct SessionReport: Sendable {
     guard invalidPeerErrors.isEmpty, !sessions.contains(where: \.isRejected) else { return .broken }
     switch emptyReason {
     case .noPeer: return .works
-    // A peer without any session is probably a mistake, but a node does not need a session.
+    // A peer with no sessions is probably misconfigured, whereas a node with no sessions can be normal.
     case .notSelected: return isFilteredNodeUnselected ? .looksHealthy : .unclear
     case .unreadable: return .unclear
     case nil: break

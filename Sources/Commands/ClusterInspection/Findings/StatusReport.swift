@@ -5,7 +5,7 @@ package import KubernetesAPI
 package import MetalLBAPI
 import NetworkAddresses
 
-/// The state of an installation, and its problems with advice.
+/// A report of an installation's state, including any problems and suggested fixes.
 package struct StatusReport: Sendable {
   package struct Pool: Sendable, Hashable {
     package var name: String
@@ -49,12 +49,12 @@ package struct StatusReport: Sendable {
     /// The number of established sessions. Nil if no state is known.
     package var establishedSessionCount: Int?
     package var sessionCount: Int
-    /// The node-level reasons why the node announces nothing.
+    /// The reasons this node is ineligible to announce any Service.
     var rejections: [NodeRejection] = []
     package var version: String?
     package var macAddresses: [String] = []
     package var interfaces: [String] = []
-    /// The number of speakers that the node's speaker sees, or nil if it was not queried.
+    /// The number of gossip members visible to this node's speaker, or nil if the speaker was not queried.
     package var memberCount: Int?
 
     /// The label or condition that prevents the node from announcing, or nil if it is eligible.
@@ -69,14 +69,14 @@ package struct StatusReport: Sendable {
   package var readIssues: ClusterReader.ReadIssues
   /// The endpoints of the Services whose `externalTrafficPolicy` is `Local`, if they were looked up.
   package var localEndpoints: [NamespacedName: UsableEndpoints] = [:]
-  /// The nodes whose speaker is ready according to its Pod, but did not respond to a query.
+  /// The nodes whose speaker Pod is ready but did not respond to a query.
   let unresponsiveNodes: [String]
 
   /// - Parameters:
-  ///   - inventory: The Services, or nil if the user may not read them.
+  ///   - inventory: The Services, or nil if the user lacks permission to read them.
   ///   - responses: The state that each speaker reported, keyed by node name.
-  ///   - queryFailures: The reasons why queried speakers sent no state, keyed by node name.
-  ///   - plan: The moves that would give each node an even share, or nil if they are not needed.
+  ///   - queryFailures: The failed speaker queries, keyed by node name.
+  ///   - plan: The plan for distributing addresses evenly across nodes, or nil if no plan is needed.
   package init(
     _ cluster: ClusterSnapshot, inventory: ServiceInventory?,
     responses: [String: SpeakerResponse] = [:],
@@ -113,8 +113,8 @@ package struct StatusReport: Sendable {
     return nodes.contains { $0.establishedSessionCount == nil } ? .looksHealthy : .works
   }
 
-  /// Reports an uneven address distribution. The message names the node that would give up the most addresses, and a
-  /// node that announces none but would receive some.
+  /// Reports an uneven address distribution. The message names the node that would lose the most addresses in a
+  /// rebalance, and an idle node that would gain addresses.
   private func imbalanceProblem(_ plan: RebalancePlan, _ commands: CommandBuilder) -> Problem? {
     func rank(_ node: Node) -> (Int, String) { (plan.netAddressChange(for: node.name), node.name) }
     guard !plan.moves.isEmpty, let busiest = nodes.min(by: { rank($0) < rank($1) }) else {

@@ -46,7 +46,7 @@ extension Inspector {
         }
       }
     }
-    // Without host rules, the speakers lack the capability that is needed to read nftables.
+    // The speakers have the Linux capability to read nftables only if `hostRules` is enabled.
     if cluster.metalLB?.spec?.extensions?.hostRules == .enabled {
       let responses = try await query(.rules, in: cluster, reader).responses
       for node in cluster.queryableSpeakers.keys.sorted() {
@@ -85,7 +85,7 @@ extension Inspector {
         $0[path: ["spec", "type"]]?.stringValue == "LoadBalancer"
       },
       GatheredKind(resource: Event.resource) {
-        // Events about the objects of other software are not relevant.
+        // Skip events that are unrelated to Services, nodes or MetalLB.
         let object = $0["involvedObject"]
         return object?["kind"] == "Service" || object?["kind"] == "Node"
           || object?["apiVersion"]?.stringValue?.contains("metallb.io") == true

@@ -6,8 +6,8 @@ import KubernetesYAML
 enum SecretRedactor {
   static let replacement = "(removed)"
 
-  /// Returns the object without passwords, and without the last-applied-configuration annotation, in which
-  /// `kubectl apply` stores a copy of the object.
+  /// Returns the object with its passwords redacted. Also removes the last-applied-configuration annotation, because
+  /// `kubectl apply` stores a copy of the object there.
   static func redact(_ object: JSONValue) -> JSONValue {
     var object = object
     let metadata = ["metadata", "annotations"]
@@ -43,8 +43,10 @@ enum SecretRedactor {
     }
   }
 
-  /// Redacts a YAML or JSON document. Only a parser can determine where a password ends, so a document with a password
-  /// is parsed and rewritten without its comments, or removed entirely if it is invalid.
+  /// Redacts a YAML or JSON document.
+  ///
+  /// Only a parser can determine where a password ends, so a document with a password is parsed and re-encoded. This
+  /// drops its comments. If parsing fails, the whole document is removed.
   private static func redact(document text: String) -> String {
     guard text.contains("assword"), text.contains(/assword\\*["']?\s*:/) else {
       return redact(text: text)

@@ -36,7 +36,7 @@ package struct SupportBundle: Sendable {
     files.append(File(path: path, text: text))
   }
 
-  /// Adds the list of missing content, which is exempt from the size limit.
+  /// Adds a file that lists the omitted content. This file does not count toward the size limit.
   mutating func finish(omissions others: [String]) {
     let lines = others + omissions
     guard !lines.isEmpty else { return }

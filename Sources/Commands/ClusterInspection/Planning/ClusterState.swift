@@ -9,7 +9,7 @@ import Synchronization
 package struct ClusterState: Sendable {
   package var sources: ConfigurationSources
   package var services: [Service]
-  /// The class of Services that the controller serves, or empty for Services without a class.
+  /// The controller's load balancer class. If empty, the controller handles Services that have no class.
   package var loadBalancerClass = ""
 }
 
@@ -26,7 +26,7 @@ extension ClusterState {
     sources = try await ConfigurationSources(
       reading: client, namespace: namespace,
       onReadFailure: { kind, error in omissions.withLock { $0[kind] = error } })
-    // These kinds do not affect address assignment, so they may be unreadable.
+    // These kinds do not affect address assignment, so failing to read them is not an error.
     let others = [BGPPeer.resource, BFDProfile.resource, Community.resource, Node.resource]
     let omission = omissions.withLock(\.self).filter { !others.contains($0.key) }
       .min { $0.key.plural < $1.key.plural }
@@ -42,8 +42,8 @@ extension ClusterState {
     }
   }
 
-  /// Applies the change. For a MetalLB object, the only relevant field is the load balancer class, which determines
-  /// which Services are served.
+  /// Applies the change. For a MetalLB object, only the load balancer class is applied, because it determines which
+  /// Services the controller handles.
   ///
   /// - Parameter namespace: MetalLB's namespace.
   package mutating func apply(

@@ -9,7 +9,7 @@ import MetalLBAPI
 package enum ConfigurationChange: Sendable, Hashable {
   /// An object to create or to replace.
   case put(JSONValue)
-  /// An object to delete. The kind is case-insensitive and is written as in manifests or as its plural.
+  /// An object to delete. The kind is case-insensitive and may be singular or plural.
   case delete(kind: String, name: String)
 }
 

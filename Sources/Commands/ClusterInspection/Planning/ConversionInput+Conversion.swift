@@ -5,8 +5,8 @@ package import LegacyConfiguration
 import MetalLBAPI
 
 extension ConversionInput {
-  /// Converts a valid configuration into equivalent objects.
-  /// - Throws: ``ConversionError`` with all errors, which refer to the entries and fields of the legacy input.
+  /// Converts a valid legacy configuration into equivalent custom resources.
+  /// - Throws: A ``ConversionError`` that lists every error. Errors refer to entries and fields in the legacy input.
   package func convert(_ options: LegacyConversion.Options) throws -> ConversionResult {
     let parsed =
       configMap?.legacyText.map { LegacyDocument.read($0, skipsUnknownKeys: true) }
@@ -14,7 +14,7 @@ extension ConversionInput {
     guard parsed.problems.isEmpty else {
       throw ConversionError.invalid(parsed.problems.map(\.description))
     }
-    // If the text is not a MetalLB configuration, all of its keys are unknown.
+    // Input that is not a MetalLB configuration parses as an empty document, because unknown keys are skipped.
     guard parsed.document != LegacyDocument() || !self.addressPools.isEmpty else {
       throw parsed.skippedKeys.isEmpty
         ? ConversionError.nothingToConvert
@@ -92,7 +92,7 @@ extension ConversionInput {
 package struct ConversionResult: Sendable {
   package var conversion: LegacyConversion
   package var manifestYAML: String
-  /// The changes, the skipped parts, and the steps that remain for the user.
+  /// Messages that describe what was changed, what was skipped, and any remaining manual steps.
   package var messages: [String]
 }
 

@@ -56,7 +56,7 @@ package struct ConversionInput: Sendable {
     do {
       configMaps = try await client.list(ConfigMap.self, namespace: namespace).items
     } catch let error as KubernetesError where error.isForbidden {
-      // The RBAC role for the tools only grants access to the ConfigMap with the default name.
+      // The command-line tools' RBAC role can read this ConfigMap only under its default name.
       let name = LegacyDocument.configMapName
       configMaps =
         try await client.find(ConfigMap.self, name, namespace: namespace).map { [$0] } ?? []
@@ -72,10 +72,10 @@ package struct ConversionInput: Sendable {
     }
   }
 
-  /// Returns the one ConfigMap that configures MetalLB, or nil if there is none.
+  /// Returns the ConfigMap that configures MetalLB, or nil if there is none.
   ///
-  /// - Parameter hasAddressPools: Whether the input includes AddressPools, in which case ConfigMaps that the operator
-  ///   rendered from them are ignored, and a missing data key is an error only in the ConfigMap with the default name.
+  /// - Parameter hasAddressPools: Whether the input includes AddressPools. If true, ConfigMaps rendered by the
+  ///   operator are ignored, and a missing data key is an error only if the ConfigMap has the default name.
   private static func selectConfigMap(
     from configMaps: [ConfigMap], hasAddressPools: Bool
   ) throws(ConversionError) -> ConfigMap? {

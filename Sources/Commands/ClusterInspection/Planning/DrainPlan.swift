@@ -50,7 +50,7 @@ package struct DrainPlan: Sendable {
 
   /// - Parameters:
   ///   - services: All LoadBalancer Services.
-  ///   - endpoints: The endpoints, keyed by Service. A missing entry means that they are unknown.
+  ///   - endpoints: The endpoints, keyed by Service. Services with unknown endpoints have no entry.
   package init(
     _ node: String, services: [Service], endpoints: [NamespacedName: UsableEndpoints],
     in cluster: ClusterSnapshot
@@ -100,7 +100,7 @@ package struct DrainPlan: Sendable {
       guard announcing.contains(node) else { continue }
       let bgp = eligible.pool.bgpAdvertisements(selecting: service)
       var next = announcing.subtracting([node])
-      // With `maxNextHops`, a node that does not advertise the address now takes over.
+      // If `maxNextHops` limits the number of advertising nodes, a standby node takes over.
       if next.isEmpty, bgp.contains(where: { $0.maxNextHops != nil }) {
         next = Set(BGPAnnouncers(of: service, endpoints[name], in: cluster, view).peersByNode.keys)
       }

@@ -1,14 +1,14 @@
 package import MetalLBAPI
 
-/// The number of open connections to load balancer addresses that pass through a node, as reported by its speaker.
+/// The number of open load balancer connections passing through a node, as reported by the node's speaker.
 package enum HeldConnections: Sendable, Hashable {
   case counted(Int)
   /// Connection handover is disabled, so the speaker does not count connections.
   case notCounted
-  /// The speaker did not report a number. The node may hold connections.
+  /// The speaker did not report a connection count, so the node might still have open connections.
   case unknown(reason: String)
 
-  /// The user may not query the speaker.
+  /// The user lacks permission to query the speaker.
   static let forbidden = unknown(reason: ProbeReport.QueryFailure.forbidden.text)
 
   /// - Parameter response: The speaker's response, or nil if it did not respond.

@@ -40,7 +40,7 @@ extension Inspector {
           if plan.progress == .drained || time.now >= deadline { return plan }
         }
       } catch let error as KubernetesError where error.isTransient && time.now < deadline {
-        // The API server may be restarting as part of the same maintenance.
+        // Retry, because the API server may be restarting during the same maintenance window.
       }
       try await time.sleep(for: min(interval, max(deadline - time.now, .zero)))
     }

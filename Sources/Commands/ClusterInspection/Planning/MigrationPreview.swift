@@ -32,7 +32,8 @@ struct MigrationPreview: Sendable {
       by: renderingInput)
   }
 
-  /// A MetalLB resource that preserves the settings that would otherwise be lost, or `nil` if it cannot preserve any.
+  /// A MetalLB resource that preserves settings that the migration would otherwise drop. Nil if no such setting can
+  /// be preserved.
   var suggestedResource: JSONValue? {
     guard takeover.suggestedSpec != (renderingInput.metalLB.spec ?? MetalLB.Spec()) else {
       return nil
@@ -42,7 +43,7 @@ struct MigrationPreview: Sendable {
     return try? MetalLB(metadata: metadata, spec: takeover.suggestedSpec).jsonValue()
   }
 
-  /// Returns the cluster with the settings and the speakers that it would have after the migration.
+  /// Returns the cluster snapshot with its post-migration settings and speakers.
   func applied(to cluster: ClusterSnapshot) throws -> ClusterSnapshot {
     var result = cluster
     result.components?.simulateMigration(
@@ -67,8 +68,8 @@ struct MigrationPreview: Sendable {
     return result
   }
 
-  /// Returns whether a node would run a ready speaker. Affinity is not evaluated, so a node keeps its current state
-  /// unless a change of the node selector or the tolerations affects it.
+  /// Returns whether a node would run a ready speaker after the migration. Only changes to the node selector and
+  /// tolerations are considered. Affinity is ignored.
   private func wouldRunSpeaker(on node: Node, podSpec new: PodSpec, isMember: Bool) -> Bool {
     guard let old = existingSpeakerPodSpec else { return new.canBeScheduled(on: node) }
     let losesAffinity = old.affinity?["nodeAffinity"] != nil && new.affinity == nil
@@ -80,7 +81,7 @@ struct MigrationPreview: Sendable {
     findWorkloadObject(component, in: objects).flatMap { ExistingWorkload(component, $0) }
   }
 
-  /// Finds a component's workload by the labels that either the manifests or the Helm chart set.
+  /// Finds a component's workload by label. Recognizes the labels of both the plain manifests and the Helm chart.
   private static func findWorkloadObject(_ component: String, in objects: [JSONValue]) -> JSONValue?
   {
     objects.first { object in

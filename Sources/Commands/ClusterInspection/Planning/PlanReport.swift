@@ -18,8 +18,8 @@ package struct PlanReport: Sendable {
   ) throws(ConfigurationChangeError) {
     var after = state
     for change in changes { try after.apply(change, namespace: namespace) }
-    // Assemble the current configuration first, like a running controller, which keeps the last valid version of an
-    // object that becomes invalid.
+    // Assemble the current configuration first to mimic a running controller. When an object becomes invalid, the
+    // controller keeps using its last valid version.
     var assembler = ConfigurationAssembler()
     let old = assembler.assemble(state.sources)
     let new = assembler.assemble(after.sources)
@@ -59,8 +59,8 @@ package struct PlanReport: Sendable {
 }
 
 extension ValidatedConfiguration {
-  /// Returns the reason why the advertisements of a Service's pool would not announce the Service, or nil if they
-  /// would.
+  /// Explains why the pool's advertisements would not announce the Service. Returns nil if the Service would be
+  /// announced.
   ///
   /// - Parameters:
   ///   - nodes: The labels of each node, or nil if they are unknown.

@@ -4,8 +4,10 @@ package import KubernetesClient
 import MetalLBAPI
 import NetworkAddresses
 
-/// The moves that `metallb rebalance` makes to give all nodes an even share. Only addresses with Balanced ownership are
-/// moved, because the owners of other addresses are determined by a hash, as in upstream.
+/// The moves that `metallb rebalance` makes to distribute addresses evenly across nodes.
+///
+/// Only addresses with Balanced ownership are moved. Other addresses use hash-based ownership, as in upstream
+/// MetalLB.
 package struct RebalancePlan: Sendable {
   package private(set) var moves: [AddressOwners.Move] = []
   /// The number of Services that use Balanced ownership.
@@ -15,7 +17,7 @@ package struct RebalancePlan: Sendable {
 
   /// - Parameters:
   ///   - services: All LoadBalancer Services.
-  ///   - endpoints: The endpoints, keyed by Service. A missing entry means that they are unknown.
+  ///   - endpoints: The endpoints, keyed by Service. Services with unknown endpoints have no entry.
   package init(
     services: [Service], endpoints: [NamespacedName: UsableEndpoints],
     in cluster: ClusterSnapshot

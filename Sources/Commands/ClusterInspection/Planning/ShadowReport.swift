@@ -21,7 +21,7 @@ package struct ShadowReport: Sendable {
 
   /// The number of Services that have an address from this MetalLB installation.
   package private(set) var serviceCount = 0
-  /// The number of Services that exactly one node announces on layer 2.
+  /// The number of Services with exactly one layer 2 owner.
   package private(set) var announcedCount = 0
   package private(set) var addressChanges: [AssignmentPlan.Change] = []
   package private(set) var moves: [Move] = []
@@ -29,7 +29,7 @@ package struct ShadowReport: Sendable {
   package private(set) var rejectionMessages: [String] = []
   /// The Services that MetalLB would no longer handle, because their class would no longer match.
   package private(set) var unhandledServices: [NamespacedName] = []
-  /// The settings of the existing workloads that the operator would not keep.
+  /// The workload settings that would be lost when the operator takes over.
   private(set) var lostSettings: [WorkloadTakeover.LostSetting] = []
   /// A MetalLB resource that preserves the settings in ``lostSettings`` where possible.
   private(set) var suggestedResource: JSONValue?
@@ -40,8 +40,8 @@ package struct ShadowReport: Sendable {
   /// - Parameters:
   ///   - services: All LoadBalancer Services, and all Services with external IPs.
   ///   - endpoints: The endpoints of the announced Services.
-  ///   - cluster: The cluster as it is now.
-  ///   - migrated: The cluster with the settings and the speakers that it would have after the migration.
+  ///   - cluster: The current cluster snapshot.
+  ///   - migrated: The cluster snapshot with its post-migration settings and speakers.
   init(
     _ services: [Service], endpoints: [NamespacedName: UsableEndpoints],
     in cluster: ClusterSnapshot, migrated: ClusterSnapshot
@@ -159,7 +159,8 @@ extension Inspector {
   /// Compares this version with the running MetalLB, without writing anything or querying a speaker.
   ///
   /// - Parameter proposed: The MetalLB resource to preview. The default is the cluster's resource, or an empty one.
-  /// - Throws: ``InspectionError`` if the user may not read the objects that determine addresses and nodes.
+  /// - Throws: ``InspectionError`` if the user cannot read the objects needed to compute address assignments and
+  ///   announcing nodes.
   package func shadowReport(with proposed: MetalLB? = nil) async throws -> ShadowReport {
     let reader = ClusterReader(client: client)
     async let found = reader.servicesUsingAddresses()

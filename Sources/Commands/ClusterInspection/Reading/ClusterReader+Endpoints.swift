@@ -3,8 +3,8 @@ import KubernetesAPI
 import KubernetesClient
 
 extension ClusterReader {
-  /// The maximum number of Services whose EndpointSlices are requested individually. For more Services, all
-  /// EndpointSlices in the cluster are listed instead.
+  /// The maximum number of Services to fetch EndpointSlices for individually. Above this limit, the reader lists
+  /// all EndpointSlices in the cluster instead.
   private static let maximumIndividualRequests = 50
 
   /// Returns the endpoint nodes of each Service whose `externalTrafficPolicy` is `Local`.

@@ -65,9 +65,9 @@ package final class ClusterReader: Sendable {
   package struct ReadIssues: Sendable, Hashable {
     /// The forbidden kinds, for example `nodes` or `ipaddresspools in metallb-system`.
     package var forbiddenResources: Set<String> = []
-    /// The kinds whose request failed and the speakers that did not respond, with the reason.
+    /// Descriptions of failed API requests and speaker queries, including the reason for each failure.
     package var failedRequests: Set<String> = []
-    /// The namespace in which the user is forbidden to query speakers, or nil if no query was forbidden.
+    /// The namespace where RBAC denied a speaker query, or nil if no query was denied.
     package var forbiddenQueryNamespace: String?
     /// The namespaces of other MetalLB installations.
     package var otherInstallations: [String] = []
@@ -91,13 +91,14 @@ package final class ClusterReader: Sendable {
   }
 
   package var readIssues: ReadIssues { state.withLock(\.readIssues) }
-  /// The kinds that could not be read although the command needs them.
+  /// The resource kinds that the command needs but could not read.
   package var unreadableKinds: Set<ResourceKind> { state.withLock(\.unreadableKinds) }
-  /// The kinds whose request failed for a reason other than RBAC, so that granting a role would not help.
+  /// The resource kinds that could not be read for reasons other than RBAC. Granting a role would not help.
   package var failedKinds: Set<ResourceKind> { state.withLock(\.failedKinds) }
 
-  /// - Throws: The first timeout error if no request has received a response so far, because all further requests would
-  ///   hang as well.
+  /// Fails fast if the API server is unresponsive, because further requests would also hang.
+  ///
+  /// - Throws: The first timeout error, if the server has not responded to any request.
   package func throwIfServerUnresponsive() throws {
     let timeout = state.withLock {
       $0.hasServerResponded ? nil : $0.timeoutErrorsByKind.values.first
@@ -196,7 +197,7 @@ package final class ClusterReader: Sendable {
 }
 
 extension KubernetesError {
-  /// A description of the error: the server's message, or otherwise its HTTP status.
+  /// The server's error message. Falls back to the HTTP status.
   var summary: String {
     message.isEmpty ? code.map { "HTTP status \($0)" } ?? "\(failure)" : message
   }

@@ -7,8 +7,8 @@ import KubernetesYAML
 package import MetalLBAPI
 import NetworkAddresses
 
-/// A snapshot of the cluster objects that addresses and announcements depend on, limited to what the user may read.
-/// ``ServiceObjects`` adds the objects of one Service.
+/// A snapshot of the cluster objects that affect address assignment and announcement. It contains only objects that
+/// the user has permission to read. ``ServiceObjects`` holds the additional objects for a single Service.
 package struct ClusterSnapshot: Sendable {
   package var location: MetalLBLocation
   /// The installed workloads, or nil if they cannot be read.
@@ -20,24 +20,25 @@ package struct ClusterSnapshot: Sendable {
   package var unreadableKinds: Set<ResourceKind> = []
   /// The kinds whose request failed or timed out. The other unreadable kinds were denied by RBAC.
   package var failedKinds: Set<ResourceKind> = []
-  /// The nodes, or nil if the user may not read them.
+  /// The nodes, or nil if they cannot be read.
   package var nodes: [Node]?
-  /// All Pods in MetalLB's namespace, or nil if the user may not read them.
+  /// All Pods in MetalLB's namespace, or nil if they cannot be read.
   package var pods: [Pod]?
   package var layer2Statuses: ReadResult<[ServiceL2Status]>
   package var bgpStatuses: ReadResult<[ServiceBGPStatus]>
   package var configurationStates: ReadResult<[ConfigurationState]>
   package var bgpSessionStates: ReadResult<[BGPSessionState]>
-  /// Webhooks without a ready server, if they were looked up.
+  /// The webhooks with no ready endpoints. Empty if webhooks were not checked.
   package var unavailableWebhooks: [UnavailableWebhook] = []
-  /// The Pods of kube-proxy. Empty if there are none or the user may not read them.
+  /// The kube-proxy Pods. Empty if there are none or they cannot be read.
   package var kubeProxyPods: [Pod] = []
   /// The `FailedCreate` events in MetalLB's namespace, which report rejected Pods. Empty if they were not looked up.
   package var failedCreateEvents: [Event] = []
-  /// The events about nodes that stopped serving traffic while their speaker was down, if they were looked up.
+  /// The events about nodes that stopped serving traffic while their speaker was down. Empty if events were not
+  /// fetched.
   package var nodeNotServingEvents: [Event] = []
-  /// Whether kube-proxy runs in IPVS mode without `strictARP`, which makes every node reply to ARP requests for every
-  /// Service address.
+  /// Whether kube-proxy runs in IPVS mode without `strictARP`. In that configuration, every node replies to ARP
+  /// requests for every Service address.
   package var isStrictARPMissing = false
   package var now: Timestamp
 
@@ -104,7 +105,7 @@ package struct ClusterSnapshot: Sendable {
 
   package var configuration: ValidatedConfiguration { assessment.configuration }
 
-  /// The configuration errors, excluding missing references to objects that may merely be unreadable.
+  /// The configuration errors. Dangling references are omitted if Communities or BFDProfiles could not be read.
   var configurationProblems: [ConfigurationProblem] {
     assessment.problems.filter { problem in
       !problem.error.isMissingReference || canRead(Community.resource, BFDProfile.resource)
@@ -140,7 +141,8 @@ package struct ClusterSnapshot: Sendable {
       "allow TCP and UDP port \(components?.gossipPort ?? "7946") (memberlist) between the nodes")
   }
 
-  /// The addresses that the controller temporarily does not assign because other hosts use them.
+  /// The quarantined addresses. The controller temporarily excludes them from allocation because other hosts are
+  /// using them.
   var quarantines: [(address: IPAddress, details: ConfigurationState.Quarantine)] {
     let entries = configurationStates.items.flatMap { $0.status?.extensions?.quarantined ?? [] }
     return entries.filter { $0.until > now }.compactMap { entry in
@@ -170,15 +172,17 @@ package struct ClusterSnapshot: Sendable {
     (failedKinds.isDisjoint(with: kinds) ? ReadFailure.forbidden : .failed).message(objects)
   }
 
-  /// - Throws: ``InspectionError`` when one of the kinds could not be read, because a plan must not treat its objects
-  ///   as absent.
+  /// Verifies that the given kinds were readable, so that a plan does not treat unreadable objects as absent.
+  ///
+  /// - Throws: ``InspectionError`` if any of the kinds could not be read.
   func requireReadable(_ kinds: ResourceKind...) throws(InspectionError) {
     let unreadable = kinds.filter { unreadableKinds.contains($0) }
     guard !unreadable.isEmpty else { return }
     throw InspectionError(readFailureMessage(unreadable.map(\.plural).formattedList(), unreadable))
   }
 
-  /// Whether the pools' namespace selectors can be evaluated, because Namespaces are readable or no pool has selectors.
+  /// Whether the pools' namespace selectors can be evaluated. True if Namespaces are readable or no pool has
+  /// selectors.
   package var canResolveNamespaces: Bool {
     canRead(Namespace.resource)
       || sources.ipAddressPools.allSatisfy {
@@ -195,7 +199,7 @@ package struct ClusterSnapshot: Sendable {
     components?.loadBalancerClass ?? metalLB.map { $0.spec?.loadBalancerClass ?? "" }
   }
 
-  /// The Pods of all speakers, or nil if the user may not read them.
+  /// The speaker Pods, or nil if they cannot be read.
   package var speakers: [Pod]? {
     pods?.filter { pod in
       let labels = pod.metadata.labels
@@ -205,7 +209,8 @@ package struct ClusterSnapshot: Sendable {
     }
   }
 
-  /// The nodes that run an upstream speaker while other nodes run this project's speakers, as during a migration.
+  /// The nodes that still run an upstream speaker, such as during a migration. Empty unless this project's workloads
+  /// are installed.
   package var upstreamSpeakerNodes: [String] {
     guard components?.distribution == .ours else { return [] }
     let pods = (speakers ?? []).filter { pod in
@@ -219,11 +224,10 @@ package struct ClusterSnapshot: Sendable {
     SpeakerMembership.members(nodes: nodes ?? [], speakers: speakers)
   }
 
-  /// The cluster as the speakers see it, but without what they learn by gossip.
+  /// The speakers' view of the cluster, excluding gossip state.
   package var view: ClusterView {
     let info = (nodes ?? []).map { ($0.metadata.name, NodeInfo($0)) }
-    // This project's speakers move addresses away from nodes that are being drained, unless an upstream speaker is a
-    // member.
+    // Speakers move addresses off draining nodes, unless the cluster includes an upstream speaker.
     var view = ClusterView(
       nodes: Dictionary(info) { first, _ in first }, members: liveSpeakerNodes,
       extensions: components?.distribution == .ours && upstreamSpeakerNodes.isEmpty
@@ -263,7 +267,7 @@ extension ClusterReader {
 }
 
 extension ConfigurationState {
-  /// The lines of the error summary if the component rejects the configuration, or otherwise an empty array.
+  /// The lines of the error summary. Empty unless the component rejected the configuration.
   var errors: [String] {
     guard status?.result == .invalid else { return [] }
     let lines = (status?.errorSummary ?? "").split(separator: "\n").map(String.init)

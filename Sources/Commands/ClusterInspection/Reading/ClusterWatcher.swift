@@ -4,7 +4,7 @@ package import Timekeeping
 
 /// Watches the API objects that a report depends on, and signals when the report should be refreshed.
 package struct ClusterWatcher: Sendable {
-  /// The debounce interval. Changes within this interval result in a single call.
+  /// The debounce interval. Changes within this interval are coalesced into a single refresh.
   private static let debounceInterval = Duration.milliseconds(200)
 
   private let client: APIClient
@@ -23,10 +23,11 @@ package struct ClusterWatcher: Sendable {
     self.time = time
   }
 
-  /// Calls `body` immediately and then after every change, one call at a time, until it throws or the task is canceled.
-  /// Kinds that the user may not watch are skipped.
+  /// Calls `body` immediately and then after every change, until `body` throws or the task is canceled. Calls never
+  /// overlap. Resource kinds are skipped if the user lacks permission to watch them.
   ///
-  /// A transient error in the first call is thrown. Later calls are retried until the API server responds again.
+  /// If the first call fails, this method throws even if the error is transient. Later calls are retried on transient
+  /// errors until the API server responds again.
   ///
   /// - Parameter onInterruption: Called with the first error in a series of consecutive transient errors.
   package func forEachChange(

@@ -13,7 +13,7 @@ extension ProbeReport.ConnectionAttempt {
   /// The timeout for a single connection attempt.
   private static let timeout = TimeAmount.seconds(2)
 
-  /// Connects to the TCP ports from this machine concurrently, and closes the connections.
+  /// Opens concurrent TCP connections from this machine to the given addresses and ports, and then closes them.
   package static func connectAll(to addresses: [IPAddress], ports: [Int]) async -> [Self] {
     await withTaskGroup(of: Self.self) { group in
       for address in addresses {

@@ -18,7 +18,7 @@ package struct Inspector: Sendable {
   package let commands: CommandBuilder
   /// Whether to query speakers and attempt connections.
   package let sendsProbes: Bool
-  /// Whether to wait briefly while another node may be taking over.
+  /// Whether to wait briefly for a possible failover to finish.
   private let waitsForConvergence: Bool
   /// The MetalLB namespace that the user specified.
   private let metalLBNamespace: String?
@@ -72,7 +72,7 @@ package struct Inspector: Sendable {
     try await explain(name, gateway: nil)
   }
 
-  /// - Parameter gateway: The Gateway that the Service belongs to, whose addresses are checked as well.
+  /// - Parameter gateway: The checker for the Service's Gateway. If set, the Gateway's addresses are also checked.
   func explain(_ name: NamespacedName, gateway: GatewayChecker?) async throws -> Explanation {
     let deadline = time.now.advanced(by: ServiceChecker.convergenceTime)
     while true {
@@ -238,10 +238,12 @@ package struct Inspector: Sendable {
     }
   }
 
-  /// Returns the queries for each node. The owner, or the expected owner, reports its own state. The next two nodes in
-  /// election order probe the addresses on the link. Up to two nodes without an established BGP session report their
-  /// session errors. The owner and one node that announces with BGP report whether connection handover covers the
-  /// Service.
+  /// Returns the queries to send to each node:
+  ///
+  /// - The current or expected owner reports its own state.
+  /// - The next two nodes in election order probe the addresses on the link.
+  /// - Up to two nodes without an established BGP session report their session errors.
+  /// - The owner and one BGP announcer report whether connection handover covers the Service.
   private static func queryTopics(
     for observation: Observation, speakers: Set<String>
   ) -> [String: [SpeakerQuery.Topic]] {
@@ -269,7 +271,7 @@ package struct Inspector: Sendable {
     return topicsByNode
   }
 
-  /// Returns the moves of a Service's addresses between nodes, and the frames captured around the last move.
+  /// Returns the history of a Service's address moves between nodes, with the frames captured around the last move.
   package func history(of service: NamespacedName) async throws -> (
     history: MoveHistory, now: Timestamp
   ) {
@@ -298,8 +300,8 @@ package struct Inspector: Sendable {
   // MARK: The installation
 
   /// - Parameters:
-  ///   - queriesSpeakers: Whether to query all speakers for their own state, instead of a sample.
-  ///   - namespace: The namespace whose Services are read if the user may not read all Services, or nil for the
+  ///   - queriesSpeakers: Whether to query the state of every speaker instead of a sample.
+  ///   - namespace: The namespace to fall back to if the user cannot list Services cluster-wide. Defaults to the
   ///     context's namespace.
   package func status(
     queriesSpeakers: Bool = false, fallbackNamespace namespace: String? = nil
@@ -327,8 +329,8 @@ package struct Inspector: Sendable {
       let undecided = inventory?.servicesNeedingEndpoints ?? []
       inventory?.applyEndpoints(try await reader.endpoints(of: undecided), in: cluster)
     }
-    // Copy the unreadable kinds before awaiting the webhooks. If only the webhooks cannot be read, the rest of the
-    // report is still complete.
+    // Copy the read failures before awaiting the webhooks. A failure to read the webhooks does not make the rest of
+    // the report incomplete.
     cluster.copyReadFailures(from: reader)
     cluster.unavailableWebhooks = try await webhooks
     cluster.nodeNotServingEvents = try await servingFailures.items

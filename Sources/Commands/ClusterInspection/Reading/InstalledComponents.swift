@@ -22,7 +22,7 @@ package struct InstalledComponents: Sendable, Hashable {
   package private(set) var all: [Component] = []
   /// Whether all workloads could be read.
   package private(set) var isComplete = true
-  /// The required components (`controller` and `speaker`) for which no workload exists.
+  /// The required components (`controller` and `speaker`) that have no workload.
   package private(set) var missingComponents: [String] = []
   /// The MetalLB distribution that the speakers belong to, or nil if there are no speakers.
   package private(set) var distribution: Distribution?
@@ -30,7 +30,7 @@ package struct InstalledComponents: Sendable, Hashable {
   package private(set) var loadBalancerClass: String?
   /// Whether speakers also announce from nodes that are excluded from external load balancers.
   package private(set) var ignoresExclusionLabel = false
-  /// The port on which speakers gossip, or nil if it is not set explicitly.
+  /// The speakers' gossip port, or nil if it is not set explicitly.
   private(set) var gossipPort: String?
 
   /// - Parameters:
@@ -92,7 +92,7 @@ package struct InstalledComponents: Sendable, Hashable {
 
   package subscript(name: String) -> Component? { all.first { $0.name == name } }
 
-  /// The version of the installation, taken from the speakers or otherwise from the controller.
+  /// The version of the installation, taken from the speakers. Falls back to the controller's version.
   package var version: String? { self["speaker"]?.version ?? self["controller"]?.version }
 }
 

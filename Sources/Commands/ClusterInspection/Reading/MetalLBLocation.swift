@@ -15,7 +15,7 @@ package struct MetalLBLocation: Sendable, Hashable {
   package var namespace: String
   /// Other namespaces that contain speakers.
   package var otherNamespaces: [String] = []
-  /// Whether the namespace was specified by the user or found in the cluster, as opposed to being the fallback default.
+  /// Whether the namespace was specified by the user or found in the cluster. False if the default was assumed.
   package var isKnown = true
 
   package init(namespace: String) { self.namespace = namespace }

@@ -16,7 +16,8 @@ package struct ServiceObjects: Sendable {
   package var events: [Event] = []
   /// The Pods on the node that announces the Service, or nil if the user may not read them.
   package var ownerNodePods: [Pod]?
-  /// The other Services that can occupy pool addresses. They are read only if needed to explain this Service's address.
+  /// Other Services that may be using pool addresses. They are read only when needed to explain this Service's
+  /// address.
   package var otherServices: [Service]?
   /// The NetworkPolicies in the namespace, which are read only when connections fail. Nil if the user may not read
   /// them.
@@ -24,7 +25,7 @@ package struct ServiceObjects: Sendable {
 
   package var name: NamespacedName { service.namespacedName }
 
-  /// The numbers of the Service's TCP ports, which are the only ports that can be probed.
+  /// The Service's TCP port numbers. Only TCP ports can be probed.
   var tcpPorts: [Int] {
     (service.spec?.ports ?? []).filter { $0.effectiveProtocol == .tcp }.map(\.port)
   }
@@ -42,13 +43,13 @@ package struct ServiceObjects: Sendable {
     }.map(\.metadata.name).sorted()
   }
 
-  /// The speakers' events about the layer 2 announcement, oldest first.
+  /// The layer 2 announcement events emitted by the speakers, oldest first.
   var layer2Events: [AnnouncementEvent] {
     events.compactMap(AnnouncementEvent.init).filter { $0.protocolName == "layer2" }
   }
 
-  /// The node that announces the Service on layer 2 according to the last event. Events are the only source in older
-  /// installations, and for users who may read only their own namespace.
+  /// The node that announces the Service on layer 2, according to the latest event. Events are the only way to find
+  /// this node in older installations, or when the user can read only their own namespace.
   package var lastAssignedNode: (node: String, since: Timestamp)? {
     layer2Events.last { $0.failure == nil }
       .map { ($0.node, $0.event.firstTimestamp ?? $0.event.time) }
@@ -65,7 +66,7 @@ extension Event {
 extension ClusterReader {
   /// Reads the objects that belong to a Service.
   ///
-  /// - Parameter cluster: The cluster, which determines the node whose Pods are read.
+  /// - Parameter cluster: The snapshot used to find the announcing node. That node's Pods are also read.
   package func objects(
     of service: Service, in cluster: ClusterSnapshot
   ) async throws -> ServiceObjects {
@@ -135,7 +136,7 @@ extension ClusterReader {
     return (try await loadBalancers(in: namespace), true)
   }
 
-  /// Lists all Services that can occupy an address of a pool: load balancers, and Services with external IPs.
+  /// Lists all Services that may be using a pool address: LoadBalancer Services and Services with external IPs.
   func servicesUsingAddresses() async throws -> ReadResult<[Service]> {
     try await read(Service.resource, in: nil) {
       try await trimmedServices(in: nil, fieldSelector: nil, includesExternalIPs: true)

@@ -8,7 +8,7 @@ import Timekeeping
 struct SpeakerQueryResults: Sendable {
   /// The responses, keyed by node name.
   var responses: [String: SpeakerResponse] = [:]
-  /// The reasons why speakers sent no usable response, keyed by node name.
+  /// The failure reason for each speaker that sent no usable response, keyed by node name.
   var queryFailures: [String: ProbeReport.QueryFailure] = [:]
 }
 

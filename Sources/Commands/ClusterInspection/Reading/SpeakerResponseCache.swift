@@ -13,7 +13,7 @@ final class SpeakerResponseCache: Sendable {
 
   private let cachedEntry = Mutex<(results: SpeakerQueryResults, at: ContinuousClock.Instant)?>(nil)
 
-  /// Returns the last responses if they are recent, and otherwise the result of `query`.
+  /// Returns the cached responses if they are still fresh. Otherwise, calls `query`.
   func results(
     now: ContinuousClock.Instant, query: () async throws -> SpeakerQueryResults
   ) async rethrows -> SpeakerQueryResults {

@@ -6,9 +6,9 @@ import MetalLBAPI
 /// A webhook Service for MetalLB's objects that has no ready Pod.
 package struct UnavailableWebhook: Sendable, Hashable {
   package var service: NamespacedName
-  /// The kinds for which all changes are rejected, as sorted plural names.
+  /// The kinds that cannot be modified while the webhook is down, as sorted plural names.
   package var rejectedKinds: [String] = []
-  /// The kinds whose older versions can be neither read nor written.
+  /// The kinds that need the webhook for conversion. Their older API versions cannot be read or written.
   package var unconvertibleKinds: [String] = []
   /// The name of the Deployment that should run the webhook's Pods, or nil if none was found.
   package var deployment: String?

@@ -9,7 +9,7 @@ extension BidirectionalCollection where Element == String {
     return "\(prefix(limit).joined(separator: ", ")) and \(count - limit) more"
   }
 
-  /// The node names for use within a sentence, or only their number if there are many.
+  /// The node names for use within a sentence. Long lists are replaced by a count, such as `7 nodes`.
   package var nodeSummary: String { count <= 6 ? formattedList() : "\(count) nodes" }
 
   /// The node names for use at the start of a sentence, for example `worker-1, worker-2, worker-3`.

@@ -41,7 +41,7 @@ extension StatusReport {
       result: result, text: "\(text)\n\(readIssues.text(commands, style))", json: .object(json))
   }
 
-  /// Explains a pool by listing the Services that have its addresses, the pending Services, and the reasons.
+  /// Explains a pool, including its usage, its problems and any Services that are waiting for an address.
   package func explanation(
     ofPool name: String, _ style: TerminalStyle = .plain, _ commands: CommandBuilder
   ) throws(InspectionError) -> ObjectExplanation {

@@ -1,6 +1,6 @@
 import KubernetesAPI
 
-/// A row of a report. A single list of fields defines both its table columns and its JSON members.
+/// A row of a report. A single list of fields defines both the table columns and the JSON keys.
 protocol ReportRow {
   /// The fields in column order.
   static var fields: [ReportField<Self>] { get }
@@ -21,7 +21,7 @@ extension Array where Element: ReportRow {
   var json: JSONValue { .array(map(\.json)) }
 }
 
-/// A column of a table, a member of JSON objects, or both.
+/// A report field that appears as a table column, a JSON key, or both.
 struct ReportField<Row>: Sendable {
   /// The column heading, or nil if the field appears only in JSON.
   var column: String?

@@ -2,9 +2,9 @@ package import KubernetesAPI
 import NetworkAddresses
 
 extension ServiceExplanation {
-  /// Formats the result as one line, followed by one line per check.
+  /// Formats the explanation as a headline followed by one line per check.
   ///
-  /// - Parameter isWide: Whether to also explain why earlier pools were skipped.
+  /// - Parameter isWide: Whether to also show the details of passing checks, such as why a pool was skipped.
   package func text(_ style: TerminalStyle = .plain, isWide: Bool = false) -> String {
     var text = style.wrapped(headline(style)) + "\n\n"
     let names = ([Check.Step.connection.rawValue] + checks.map(\.label)).map(\.count).max() ?? 0
@@ -22,9 +22,9 @@ extension ServiceExplanation {
           + "  \(style.wrapped(detail.text, at: names + width + 6))\n"
       }
     }
-    // Text that does not fit starts on the next line, which leaves trailing spaces on this line.
+    // Remove the trailing spaces left behind when a whole message wraps to the next line.
     if style.isTerminal { text = text.replacing(#/ +\n/#, with: "\n") }
-    // If a check failed, omit the advice for warnings, which could be mistaken for the fix.
+    // If a check failed, omit the advice for warnings, because the user could mistake that advice for the fix.
     let failed = checks.filter { $0.state == .failed || $0.isInconclusive }
     var advice: [Advice] = []
     for step in (failed.isEmpty ? checks : failed).flatMap(\.advice) where !advice.contains(step) {

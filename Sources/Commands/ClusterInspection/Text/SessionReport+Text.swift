@@ -2,7 +2,7 @@ package import KubernetesAPI
 import MetalLBAPI
 
 extension SessionReport {
-  /// The number of sessions above which the table lists the sessions that are not established first.
+  /// If there are more sessions than this, the table starts with the sessions that are not established.
   private static let failuresFirstThreshold = 20
 
   package func text(_ style: TerminalStyle = .plain, isWide: Bool = false) -> String {

@@ -124,7 +124,7 @@ extension StatusReport {
 
   // MARK: Views
 
-  /// Formats the overall result, a view, and the problems, in that order.
+  /// Formats a full page: the headline, the requested view, and then the problems.
   ///
   /// - Throws: ``InspectionError`` if no object has this name.
   package func page(
@@ -239,7 +239,7 @@ extension StatusReport {
     }
   }
 
-  /// The pools as JSON. A pool with retained addresses also lists them.
+  /// Returns the pools as JSON, including any retained addresses.
   private func poolsJSON(name: String?) -> JSONValue {
     .array(
       pools.filter { name == nil || $0.name == name }.map { pool in
@@ -250,7 +250,7 @@ extension StatusReport {
       })
   }
 
-  /// Lists the first ranges from which the controller can still assign addresses.
+  /// Formats the pool's free address ranges. Long lists are truncated.
   private func availableRangesText(of pool: ConfiguredPool, assigned: [IPAddress]) -> String {
     let taken = assigned + (inventory?.excludedAddresses ?? [])
     var free: [AddressRange] = []

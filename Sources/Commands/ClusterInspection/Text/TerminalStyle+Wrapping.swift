@@ -1,9 +1,9 @@
-/// Wraps lines for terminals. Other outputs are not wrapped, so that line-oriented tools can process them.
+/// Line wrapping for terminals. Piped or redirected output is not wrapped, so line-oriented tools can process it.
 extension TerminalStyle {
-  /// The minimum width of wrapped text, in columns. If fewer remain, the text starts on the next line.
+  /// The minimum width of wrapped text, in columns. If the line has less room left, the text starts on the next line.
   static let minimumWidth = 28
 
-  /// Returns whether the text fits between the column and the right margin, on several lines if necessary.
+  /// Returns whether the text can be wrapped to fit between `column` and the right margin.
   func hasRoom(for text: String, at column: Int) -> Bool {
     let longest = text.words(maximumWidth: width - column).map(\.visibleWidth).max() ?? 0
     return width - column >= max(Self.minimumWidth, longest)

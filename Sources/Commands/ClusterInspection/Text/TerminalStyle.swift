@@ -8,7 +8,7 @@
 package struct TerminalStyle: Sendable, Hashable {
   package var isTerminal: Bool
   package var hasColor: Bool
-  /// The number of columns.
+  /// The terminal width, in columns.
   package var width: Int
 
   package init(isTerminal: Bool, hasColor: Bool, width: Int = 80) {

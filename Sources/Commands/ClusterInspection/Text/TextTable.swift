@@ -2,7 +2,7 @@
 package struct TextTable: Sendable {
   private struct Row {
     var cells: [String]
-    /// Lines below the row that do not widen any column.
+    /// Extra lines to print below the row. They do not affect column widths.
     var trailingLines: String?
   }
 

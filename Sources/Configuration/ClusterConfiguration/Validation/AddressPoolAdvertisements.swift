@@ -1,7 +1,7 @@
 import LegacyConfiguration
 import NetworkAddresses
 
-/// The rules for the `bgpAdvertisements` of an `AddressPool`.
+/// The validation rules for the `bgpAdvertisements` field of an `AddressPool`.
 enum AddressPoolAdvertisements {
   /// - Parameter ranges: The pool's addresses.
   /// - Throws: The first error, in field order.

@@ -76,7 +76,7 @@ extension ConfiguredBGPAdvertisement {
       extensions.asPathPrepend, 1...10, .invalidExtension, field: "\(field).asPathPrepend")
     attributes.asPathPrepend = Int(extensions.asPathPrepend ?? 0)
     attributes.med = extensions.med
-    // The schema rejects unknown values, and values added by a newer version are ignored.
+    // Ignore unknown values. Only a newer version's schema could have allowed them.
     attributes.linkBandwidth = extensions.linkBandwidth.flatMap(RouteAttributes.LinkBandwidth.init)
     if let count = extensions.maxNextHops {
       guard count > 0 else {
@@ -132,7 +132,7 @@ struct PoolSelection: Sendable, Hashable {
     self.selectors = selectors
   }
 
-  /// Whether all pools are selected, because there are neither names nor selectors.
+  /// Whether all pools are selected. This is the default when no names or selectors are specified.
   var selectsAllPools: Bool { names.isEmpty && selectors.isEmpty }
 
   func selects(name: String, labels: [String: String]) -> Bool {
@@ -153,8 +153,8 @@ enum AggregationLength {
     }
   }
 
-  /// Returns an error if the aggregate would be larger than the largest CIDR block in one of the pool's ranges, because
-  /// it would then cover addresses outside the pool.
+  /// Returns an error if an aggregate would cover addresses outside the pool. For each range in the pool, the
+  /// aggregate must be no larger than the range's largest CIDR block.
   static func validationError(
     of advertisement: ConfiguredBGPAdvertisement, on pool: ParsedPool
   ) -> FieldError? {
@@ -166,7 +166,7 @@ enum AggregationLength {
       guard let shortest = range.blocks.map(\.prefixLength).min(), length < shortest else {
         continue
       }
-      // The message starts with upstream's wording, which scripts and tests match.
+      // The message starts with upstream's wording, because scripts and tests match on it.
       return FieldError(
         .invalidAggregationLength,
         field: range.family == .ipv4 ? "spec.aggregationLength" : "spec.aggregationLengthV6",

@@ -3,7 +3,7 @@ import LegacyConfiguration
 import MetalLBAPI
 import NetworkAddresses
 
-/// The community names that one object or the ConfigMap defines.
+/// The community names defined by one Community object or by the ConfigMap.
 struct CommunityNames: Sendable, Hashable {
   /// The names, in the order written.
   var names: [String] = []

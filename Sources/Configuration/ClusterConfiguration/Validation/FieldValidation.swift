@@ -8,7 +8,7 @@ func checkRange<Value: BinaryInteger>(
     "\(value) is out of range: must be between \(range.lowerBound) and \(range.upperBound)")
 }
 
-/// Throws for the first item that repeats an earlier item.
+/// Throws on the first duplicate item.
 ///
 /// - Parameter noun: The word for an item in the error message, such as `peer`.
 func checkUnique(

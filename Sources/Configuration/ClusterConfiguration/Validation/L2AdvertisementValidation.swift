@@ -16,7 +16,7 @@ struct ParsedL2Advertisement: Sendable, Hashable {
       source: ConfigurationObject(advertisement), nodeSelectors: spec.nodeSelectors ?? [],
       interfaces: Set(spec.interfaces ?? []).sorted(), serviceSelectors: spec.serviceSelectors ?? []
     )
-    // The schema rejects unknown extension values. Values added by a newer version are ignored.
+    // Ignore unknown extension values. Only a newer version's schema could have allowed them.
     let extensions = spec.extensions
     configured.detectsDuplicateAddresses = extensions?.duplicateAddressDetection != .disabled
     configured.refreshInterval = extensions?.gratuitousRefreshSeconds.map {

@@ -28,7 +28,7 @@ extension ParsedPool {
       "\(isInside ? "consists of" : "contains") \(name), which clients cannot reach: use unused addresses from your network"
   }
 
-  /// Returns a warning if a CIDR has host bits set, because the pool still contains the whole block.
+  /// Returns a warning if a CIDR has host bits set. The host bits are ignored, so the pool covers the whole block.
   private static func hostBitsWarning(of range: AddressRange, _ notation: String) -> String? {
     guard let slash = notation.firstIndex(of: "/"), let specified = IPAddress(notation[..<slash]),
       specified != range.first

@@ -119,7 +119,7 @@ enum SelectorValidation {
 }
 
 extension LabelSelector {
-  /// The selector in a normal form: expressions and their values are sorted, and empty parts removed.
+  /// The selector in canonical form, with expressions and their values sorted and empty parts removed.
   var normalized: LabelSelector {
     let expressions = (matchExpressions ?? []).map(\.normalized).sorted {
       $0.sortKey.lexicographicallyPrecedes($1.sortKey)

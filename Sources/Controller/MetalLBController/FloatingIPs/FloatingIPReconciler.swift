@@ -143,7 +143,7 @@ final class FloatingIPReconciler: Reconciler {
       return Set(found.keys)
     }
     for address in addresses { queue.add(address) }
-    // An address is assigned to only one of the Services that share it, so another of them has to take over.
+    // A shared address is tracked under only one Service. If this Service released it, another Service takes over.
     sharingServices.forEach(queueAddresses)
   }
 
@@ -226,7 +226,7 @@ final class FloatingIPReconciler: Reconciler {
         _ = try await client.updateStatus(object)
       }
     } catch let error as KubernetesError where error.isForbidden {
-      // The hook can be called without a stored status, because request numbers are also derived from the clock.
+      // Call the hook anyway. Request numbers are also based on the clock, so they increase without a stored status.
       logger.debug("not permitted to update the L2Advertisement status")
     }
     state.withLock { $0.lastWrittenStatuses[address] = entry }

@@ -1,12 +1,12 @@
 import MetalLBAPI
 
-/// The next step for an address that only a user-provided endpoint can move.
+/// The next step in moving an address through a floating IP hook.
 ///
-/// The request number increases whenever the owner changes. It is at least the current Unix time in milliseconds, so it
-/// keeps increasing even if the controller restarts or the address is reused. This lets an endpoint reject a stale
-/// call.
+/// The request number increases whenever the owner changes, which lets the endpoint reject stale calls. A new number
+/// is at least the current Unix time in milliseconds, so numbers keep increasing even if the controller restarts or
+/// the address is reused.
 enum FloatingIPStep: Hashable {
-  /// The endpoint has accepted the current owner, or the address has no owner.
+  /// The endpoint has accepted the move to the current owner, or the address has no owner.
   case done
   /// Record this entry in the status, then call the endpoint.
   case call(L2Advertisement.FloatingIP)
@@ -46,7 +46,7 @@ enum FloatingIPResponse: Hashable, Sendable {
 }
 
 extension L2Advertisement.FloatingIP {
-  /// Returns the entry updated with the result of a call.
+  /// Returns a copy of this status entry, updated with the hook's response.
   func applying(_ response: FloatingIPResponse) -> Self {
     var next = self
     switch response {

@@ -2,9 +2,9 @@ import KubernetesAPI
 
 /// The Pods on dead nodes that can be removed from their Services' endpoints.
 ///
-/// A Pod is removed only if each of its Services keeps a ready endpoint of the same address family on a node that no
-/// speaker reports as dead. A Service's last ready Pod is therefore never removed, and a Service whose Pods are all on
-/// dead nodes is left unchanged.
+/// A Pod is removed only if each of its Services has another ready endpoint in the same address family. That endpoint
+/// must be on a node that no speaker reports as dead. A Service's last ready Pod is therefore never removed, and a
+/// Service whose Pods are all on dead nodes is left unchanged.
 struct DeadEndpoints: Hashable {
   struct Endpoint: Hashable {
     var pod: NamespacedName
@@ -52,8 +52,8 @@ struct DeadEndpoints: Hashable {
   }
 }
 
-/// Detects Pods on dead nodes that become ready again. Only a kubelet makes a Pod ready, so this shows that the kubelet
-/// is running and can reach the API server.
+/// Detects when a Pod becomes ready again on a node that is considered dead. Only the kubelet marks a Pod as ready,
+/// so the node's kubelet must be running and able to reach the API server.
 struct KubeletLivenessTracker: Sendable {
   private struct Key: Hashable {
     var group: EndpointGroup
@@ -85,7 +85,7 @@ struct KubeletLivenessTracker: Sendable {
   }
 }
 
-/// Identifies the endpoints that kube-proxy balances across: those of one Service and one address family.
+/// Identifies a Service's endpoints in one address family. kube-proxy balances traffic within each such group.
 private struct EndpointGroup: Hashable {
   var service: NamespacedName
   var family: String

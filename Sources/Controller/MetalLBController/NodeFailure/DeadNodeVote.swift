@@ -31,12 +31,12 @@ struct DeadNodeVote: Sendable {
     var node: String
   }
 
-  /// The time for which a claim counts as a vote. After this time, Kubernetes detects the failure itself.
+  /// How long a claim counts as a vote. For longer outages, Kubernetes detects the failure itself.
   static let claimLifetime = Duration.seconds(30)
-  /// The time for which a majority must persist before a node is declared dead. The delay is needed because speakers
-  /// detect simultaneous node failures one at a time.
+  /// How long a majority must hold before a node is declared dead. Speakers detect simultaneous node failures one at a
+  /// time, so the delay allows the remaining reports to arrive.
   static let confirmationDelay = Duration.milliseconds(800)
-  /// The time for which a recovered node is exempt from being declared dead, so that a flapping link does not make
+  /// The hold-down period before a recovered node can be declared dead again. It prevents a flapping link from making
   /// endpoints flap.
   static let exemptionPeriod = Duration.seconds(60)
 
@@ -44,7 +44,7 @@ struct DeadNodeVote: Sendable {
   private var speakerCount = 0
   /// The arrival time of each claim.
   private var claimArrivalTimes: [Claim: Instant] = [:]
-  /// For each node, the time since which a majority of speakers has reported it as dead.
+  /// When the vote to declare each node dead reached a majority, keyed by node name.
   private var majoritySince: [String: Instant] = [:]
   private var deadNodes: Set<String> = []
   /// The nodes that are exempt from being declared dead, each with the start time of its exemption period.
@@ -89,7 +89,7 @@ struct DeadNodeVote: Sendable {
 
   mutating func decide(now: Instant) -> Decision {
     let valid = claimArrivalTimes.filter { now - $0.value < Self.claimLifetime }.map(\.key)
-    // Ignore the claims of speakers that a majority reports as dead.
+    // Ignore a speaker's claims if a majority reports that speaker as dead.
     let reportedDead = nodesWithMajority(in: valid)
     let credible = valid.filter { !reportedDead.contains($0.speaker) }
     let (confirmed, suspected) = (nodesWithMajority(in: credible), Set(credible.map(\.node)))

@@ -46,7 +46,9 @@ final class NodeFailureReconciler: SingletonReconciler {
     var markedPodUIDs: Set<String> = []
   }
 
-  /// - Parameter client: A client without a write guard, because every replica writes with it.
+  /// Creates the reconciler.
+  ///
+  /// - Parameter client: A client that does not restrict writes to the leader, because every replica patches Pods.
   init(
     client: APIClient, namespace: String, metrics: ControllerMetrics, manager: Manager
   ) {

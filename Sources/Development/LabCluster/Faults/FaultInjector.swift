@@ -1,9 +1,9 @@
 private import Synchronization
 
-/// The active faults for one route to an API server, and their counters.
+/// The active faults and their counters for one proxied API server.
 ///
-/// Each request is matched against all faults in injection order. Delays add up, and the first fault that determines
-/// the response wins.
+/// Each request is matched against all faults in injection order. Latencies are summed. For all other effects, the
+/// first one wins.
 final class FaultInjector: Sendable {
   private struct Entry {
     let id: Int
@@ -87,7 +87,7 @@ private struct SplitMix64Generator: RandomNumberGenerator {
 struct FaultOutcome: Sendable {
   private(set) var delay = Duration.zero
   private(set) var responseDelay = Duration.zero
-  /// The first effect that determines the response. It is never a latency.
+  /// The first effect other than latency. It determines the response.
   private(set) var responseEffect: Fault.Effect?
 
   mutating func add(_ effect: Fault.Effect) {

@@ -15,6 +15,8 @@ struct RequestAttributes: Sendable, Hashable {
   /// Whether the request continues a paginated list.
   var isContinuation = false
 
+  /// Parses the attributes from an HTTP request.
+  ///
   /// - Parameters:
   ///   - target: The path and query.
   ///   - token: The token from the `Authorization` header.
@@ -53,7 +55,7 @@ struct RequestAttributes: Sendable, Hashable {
     }
   }
 
-  /// Returns the `sub` claim of a JSON Web Token (RFC 7519). Only the API server verifies the signature.
+  /// Returns the `sub` claim of a JSON Web Token (RFC 7519). Signature verification is left to the API server.
   private static func subject(ofToken token: String) -> String? {
     let parts = token.split(separator: ".", omittingEmptySubsequences: false)
     guard parts.count == 3 else { return nil }

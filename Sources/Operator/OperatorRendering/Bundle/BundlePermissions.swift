@@ -33,8 +33,8 @@ struct BundlePermissions {
     standaloneObjects = unbound + objects.filter { $0.resource == Role.resource } + bindings
   }
 
-  /// Clears the `namespace` field of the subjects in the installation's namespace. They then refer to whichever
-  /// namespace OLM creates the binding in.
+  /// Clears the `namespace` field of the subjects in the installation's namespace. These subjects then default to
+  /// the binding's namespace, which OLM sets at install time.
   private static func removingSubjectNamespaces(
     from binding: RenderedObject, matching: String
   ) -> RenderedObject {

@@ -10,8 +10,9 @@ struct ClusterServiceVersion {
 
   static var name: String { "\(packageName).v\(ProductVersion.current)" }
 
-  /// The versions that this version can replace: earlier versions of this operator and of upstream's, and upstream
-  /// builds that use OpenShift version numbers, such as `4.18.0-202502260503`.
+  /// The versions that can upgrade directly to this version. The range covers earlier versions of both this operator
+  /// and upstream's operator. It also covers upstream builds with OpenShift version numbers, such as
+  /// `4.18.0-202502260503`.
   static let skipRange = "<\(ProductVersion.current) || >=4.8.0 <6.0.0"
 
   func render() throws -> JSONValue {

@@ -92,7 +92,8 @@ extension HelmChart {
     }
   }
 
-  /// Returns one table row per reason. Large groups of values are summarized instead of listed individually.
+  /// Returns the table rows for ignored values, grouped by the reason for ignoring them. Large groups of values are
+  /// summarized instead of listed individually.
   private static func ignoredValueRows(for values: [DocumentedValue]) -> [String] {
     var paths: [String: Set<String>] = [:]
     for value in values {

@@ -84,9 +84,9 @@ extension HelmChart {
     return ["type": ["string", "null"], "pattern": .string("^$|\(pattern)")]
   }
 
-  /// Declares every group of values as an object that rejects unknown keys, unless `allowsUnknownKeys` is true. The
-  /// frr-k8s subchart's values may still contain unknown keys, because upstream's chart passes them through and they
-  /// have no effect here.
+  /// Declares every group of values as an object. The objects reject unknown keys unless `allowsUnknownKeys` is
+  /// true. Unknown keys are always allowed under `frr-k8s`, because upstream's chart passes them to its subchart.
+  /// They have no effect in this chart.
   private static func declaringGroupsAsObjects(in schema: JSONValue, allowsUnknownKeys: Bool)
     -> JSONValue
   {

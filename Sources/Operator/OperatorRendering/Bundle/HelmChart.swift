@@ -7,9 +7,9 @@ import MetalLBAPI
 /// Generates the Helm chart, which contains the same objects as the manifest plus a `MetalLB` resource built from
 /// values. It supports the upstream chart values that have an equivalent here.
 ///
-/// Helm installs the files in `crds/` once and never updates or deletes them. A Job therefore applies the CRDs of each
-/// version (`metallb install-crds`). It adds the annotation that prevents Helm from deleting CRDs that belong to a
-/// release of upstream's chart.
+/// Helm installs the files in `crds/` once and never updates or deletes them. A Job therefore applies the CRDs of
+/// each version (`metallb install-crds`). The Job also annotates the CRDs, so that Helm does not delete any that
+/// were installed by upstream's chart.
 package enum HelmChart {
   /// Returns all files of the chart, sorted by path.
   package static func files() throws -> [OperatorBundle.File] {

@@ -3,9 +3,9 @@ import KubernetesYAML
 
 /// The files that make the manifest directory a kustomize base.
 ///
-/// kustomize rewrites names, namespaces and images, along with the references to them that it recognizes. These files
-/// declare the remaining references: RBAC rules that name specific webhook configurations and roles, the conversion
-/// webhook's Service, and the images in the operator's environment.
+/// kustomize rewrites names, namespaces and images, but by default it updates only well-known references to them.
+/// These files declare the remaining references: RBAC rules that name specific webhook configurations and roles,
+/// the conversion webhook's Service, and the images in the operator's environment.
 package enum Kustomization {
   private static let referencesFileName = "kustomize-references.yaml"
 

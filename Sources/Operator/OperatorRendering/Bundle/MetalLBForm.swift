@@ -14,7 +14,7 @@ enum MetalLBForm {
       path.contains(".") ? [String(path.prefix { $0 != "." }), path] : [path]
     }
     var common = visible.compactMap { path in fields.first { $0.path == path } }
-    // Supply the choices here, because the CRD, like upstream's, declares no enum for this field.
+    // List the allowed values here, because neither our CRD nor upstream's declares an enum for this field.
     for index in common.indices where common[index].path == "bgpBackend" {
       common[index].enumValues = BGPBackend.allCases.map(\.rawValue)
     }

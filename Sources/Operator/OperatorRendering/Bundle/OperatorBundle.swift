@@ -54,10 +54,12 @@ package enum OperatorBundle {
   /// Returns a CRD that works without its conversion webhook.
   ///
   /// OLM writes the bundle's CRDs several times during each installation and upgrade, and only later adds its own
-  /// Service and CA certificate. A conversion webhook in the bundle's CRD would be unreachable in the meantime. Without
-  /// a webhook, the API server converts objects by changing only `apiVersion`. The older version therefore preserves
-  /// unknown fields, so that an update does not remove them, and requires no fields, because OLM rejects an upgrade if
-  /// a stored object is invalid in any version. The admission webhook still validates each change.
+  /// Service and CA certificate. A conversion webhook in the bundle's CRD would be unreachable in the meantime.
+  ///
+  /// Without a webhook, the API server converts objects by changing only `apiVersion`. The older version's schema
+  /// therefore preserves unknown fields, so that an update does not remove them. That schema also makes all spec
+  /// fields optional, because OLM rejects an upgrade if a stored object is invalid in any version. The admission
+  /// webhook still validates each change.
   private static func removingConversionWebhook(from text: String) throws -> String {
     var definition = try JSONValue(yaml: text)
     guard definition[path: ["spec", "conversion", "strategy"]] == "Webhook" else { return text }

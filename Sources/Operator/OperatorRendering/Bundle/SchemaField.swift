@@ -7,7 +7,7 @@ struct SchemaField: Sendable, Hashable {
   var description: String?
   /// The schema type, such as `string` or `object`, or `nil` if the schema allows several types.
   var type: String?
-  /// The allowed values if the field is an enum, and otherwise empty.
+  /// The allowed values, or an empty array if the field is not an enum.
   var enumValues: [String]
   /// The field's visibility in a web console's form, or `nil` if it is always shown.
   var visibility: Visibility?
@@ -73,8 +73,7 @@ struct SchemaField: Sendable, Hashable {
     }
   }
 
-  /// Splits a name before each uppercase letter that follows a lowercase letter or digit, and before the last of
-  /// several uppercase letters if it starts a new word.
+  /// Splits a camel-case name into words, keeping acronyms intact. For example, `BGPPeer` becomes `BGP` and `Peer`.
   static func words(in name: String) -> [String] {
     var words: [String] = []
     let letters = Array(name)

@@ -11,11 +11,12 @@ package struct ExistingWorkload: Sendable {
   package let template: PodTemplateSpec
   /// The container that runs the component.
   let container: Container
-  /// The container's flags, keyed as `--name`, and its environment variables, except those that provide a flag's
-  /// default. A value from the downward API is given as its field path, such as `status.podIP`.
+  /// The container's flags, keyed as `--name`, and its environment variables. A variable that provides a flag's
+  /// default is stored under the flag's name. A downward API value is stored as its field path, such as
+  /// `status.podIP`.
   let options: [String: String]
 
-  /// Maps each environment variable to the flag whose default value it provides.
+  /// The flag that corresponds to each environment variable. The variable provides the flag's default value.
   private static let flagsByVariable = [
     "METALLB_NAMESPACE": "--namespace", "METALLB_NODE_NAME": "--node-name",
     "METALLB_POD_NAME": "--pod-name", "METALLB_HOST": "--host",
@@ -85,8 +86,8 @@ package struct ExistingWorkload: Sendable {
     return template.spec.volumes?.first { $0.name == mount?.name }
   }
 
-  /// Parses the command line as Go's `flag` package does: a flag has one or two dashes, and its value follows after an
-  /// equals sign or as the next argument.
+  /// Parses the command line like Go's `flag` package. A flag starts with one or two dashes and takes its value as
+  /// `--name=value` or `--name value`.
   private static func options(of container: Container) -> [String: String] {
     var variables: [String: String] = [:]
     for variable in container.env ?? [] {

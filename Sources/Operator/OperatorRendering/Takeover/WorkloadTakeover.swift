@@ -43,7 +43,7 @@ package struct WorkloadTakeover: Sendable {
   }
 
   package private(set) var lostSettings: [LostSetting] = []
-  /// The spec of the MetalLB resource extended with the fields that would preserve the lost settings.
+  /// The MetalLB spec, plus the fields needed to preserve the settings that would otherwise be lost.
   package private(set) var suggestedSpec: MetalLB.Spec
 
   private let input: RenderingInput
@@ -85,7 +85,7 @@ package struct WorkloadTakeover: Sendable {
     "FRR_RELOADER_PID_FILE", "GOMAXPROCS", "GOMEMLIMIT", "GOGC", "GODEBUG",
   ]
 
-  /// The values that options have by default or in upstream's manifests.
+  /// The values that count as an option's default: the built-in default and the values in upstream's manifests.
   private static let defaultValuesByOption: [String: Set<String>] = [
     "--port": ["7472", "9120", "29150"], "--health-probe-port": ["17472"],
     "--ml-bindport": ["7946"], "--ml-bindaddr": ["status.podIP", "status.hostIP"],
@@ -125,7 +125,7 @@ package struct WorkloadTakeover: Sendable {
     where value != new.options[name] && !isDefaultOrIgnored(option: name, value: value, of: old) {
       let isKnown = value != ExistingWorkload.unresolvedValue && !value.contains("$(")
       let remediation = isKnown ? preserve(option: name, value) : .unsupported
-      // An unknown option can hold a credential, such as the password in a proxy URL.
+      // Omit the value of an unknown option. It could contain a credential, such as the password in a proxy URL.
       recordLostSetting(
         name, of: old, value: remediation == .unsupported ? nil : value, remediation)
     }
@@ -291,7 +291,7 @@ package struct WorkloadTakeover: Sendable {
   /// The earliest upstream release whose manifests are known to exclude interfaces.
   private static let firstVersionWithExcludedInterfaces = SemanticVersion(0, 13, 12)
 
-  /// Records the defaults that the user has removed from the speakers, and that the operator would restore.
+  /// Records a lost setting for each speaker default that the user removed, because the operator would restore it.
   private mutating func recordRemovedDefaults(_ old: ExistingWorkload) {
     if old.options["--ml-bindaddr"] == nil || old.options["--ml-labels"] == nil {
       recordLostSetting("gossip disabled", of: old, .unsupported)

@@ -33,7 +33,7 @@ package struct HandoverChain: Sendable, Hashable {
     }
   }
 
-  /// The maximum number of members in a chain, which is limited because each member needs a distinct TTL tag.
+  /// The maximum number of members in a chain. The limit exists because each member needs a distinct TTL tag.
   package static let memberLimit = 64
 
   /// The members, sorted by node name.
@@ -104,7 +104,7 @@ package struct HandoverChain: Sendable, Hashable {
   }
 }
 
-/// The rules by which one node handles a packet that has no conntrack entry. See ``HandoverChain``.
+/// A node's rules for packets that have no conntrack entry. See ``HandoverChain``.
 package struct HandoverPolicy: Sendable, Hashable {
   package enum Action: Sendable, Hashable {
     case forward(to: IPAddress)
@@ -114,8 +114,8 @@ package struct HandoverPolicy: Sendable, Hashable {
     case drop
   }
 
-  /// The TTLs that identify the origin of a forwarded packet. Clients start at 64, 128 or 255, so their packets do not
-  /// arrive with these values.
+  /// The TTLs that identify the origin of a forwarded packet. Clients use an initial TTL of 64, 128 or 255, so their
+  /// packets do not arrive with these values.
   package static let tags: ClosedRange<UInt8> = 140...220
   /// The TTLs of packets that have been through a chain and were then routed back. They are not forwarded again,
   /// because raising their TTL could keep them in a routing loop forever.

@@ -1,10 +1,10 @@
 /// The other nodes that take part in connection handover, including those that have just disappeared from gossip.
 ///
-/// | The other speaker | Its place in the chains |
+/// | State of the peer's speaker | Position in the handover chains |
 /// |---|---|
-/// | is a gossip member, even a suspected one | by name |
-/// | is down or starting, and its node is up | by name for 30 s, then as if it had left |
-/// | has left or is dead | at the end for 10 s, then none |
+/// | Gossip member, even if suspected | Sorted by name |
+/// | Down or starting while its node is up | Sorted by name for 30 s, then treated as departed |
+/// | Departed or dead | Last for 10 s, then removed |
 package struct HandoverPeers: Sendable, Hashable {
   package struct Peer: Sendable, Hashable {
     package var links: [LinkAddress]
@@ -19,12 +19,12 @@ package struct HandoverPeers: Sendable, Hashable {
     var lostSince: ContinuousClock.Instant?
   }
 
-  /// The time for which a node that has disappeared from gossip stays at the end of each ``HandoverChain``.
+  /// How long to keep a node at the end of each ``HandoverChain`` after it disappears from gossip.
   package static let silenceTimeout = Duration.seconds(10)
-  /// The time for which a node stays in the chains while its speaker is down. The node's nftables rules remain in place
-  /// for longer than this.
+  /// How long to keep a node in the chains while its speaker is down. The node's nftables rules outlast this
+  /// timeout.
   package static let restartTimeout = Duration.seconds(30)
-  /// The time that gossip may take to catch up after an outage.
+  /// The time allowed for gossip to converge after an outage.
   package static let recoveryTime = Duration.seconds(5)
 
   private var recordsByNode: [String: Record] = [:]
@@ -40,11 +40,11 @@ package struct HandoverPeers: Sendable, Hashable {
   /// peers have taken over its addresses.
   package var mayBeOutdated: Bool { lastOutageTime != nil }
 
-  /// Whether a node that may hold connections has not published its status since the local speaker started.
+  /// Whether the local speaker is still waiting for the first status from a node that may hold connections.
   package var isAwaitingPeers: Bool { !awaitedNodes.isEmpty }
 
-  /// - Parameter awaitedNodes: The other nodes that are expected to publish a status. Each is awaited for at most
-  ///   ``restartTimeout`` after the first update.
+  /// - Parameter awaitedNodes: The other nodes that are expected to publish a status. The speaker stops waiting
+  ///   for them once ``restartTimeout`` has elapsed since the first update.
   package init(awaiting awaitedNodes: Set<String> = []) { self.awaitedNodes = awaitedNodes }
 
   /// The peers, keyed by node name.

@@ -20,8 +20,8 @@ package struct HandoverPlanner: Sendable, Hashable {
   private let localLinks: [LinkAddress]
   /// The nodes that take part in connection handover, including the local node, keyed by name.
   private let participants: [String: HandoverPeers.Peer]
-  /// The addresses whose chain includes every node. This is nil except after an outage in a small cluster, when other
-  /// nodes may have taken over the addresses that the local node holds.
+  /// The addresses whose chain includes every node. After an outage in a small cluster, these are the addresses
+  /// that the local node holds, because other nodes may have taken them over. Otherwise, this is nil.
   private let contestedAddresses: AddressBitmap?
 
   /// - Parameter held: The addresses that the local node has published.
@@ -91,8 +91,8 @@ package struct HandoverPlanner: Sendable, Hashable {
 }
 
 extension ClusterView {
-  /// Returns why a move of the Service could break connections, or nil if it cannot. The result is the same on all
-  /// speakers.
+  /// Returns the reason why moving the Service to another node could break connections, or nil if a move is safe.
+  /// The result is the same on all speakers.
   func handoverLimitation(of service: EligibleService) -> HandoverLimitation? {
     let candidates = members.filter { name in
       nodes[name].map { service.protocols(onNodeWith: $0.labels) != [] } ?? false
@@ -118,8 +118,8 @@ extension ClusterView {
     }
   }
 
-  /// The Service properties that determine whether connection handover covers it. Most Services have the same values,
-  /// so coverage is checked only once for all of them.
+  /// The properties that determine whether connection handover covers a Service. Most Services have the same key,
+  /// and coverage is checked only once per key.
   private struct CoverageKey: Hashable {
     var pool: String
     var advertisementMatches: [Bool]

@@ -1,6 +1,6 @@
 package import NetworkAddresses
 
-/// The part of a speaker's gossip metadata that other nodes need to forward packets to its node.
+/// The connection handover section of a speaker's gossip metadata. Peers use it to forward packets to that node.
 ///
 /// ```
 /// number of links | each: address length, address, prefix length | length of the bitmap (0 or 128) | bitmap | revision
@@ -50,8 +50,8 @@ package struct HandoverStatus: Sendable, Hashable {
 }
 
 extension [LinkAddress] {
-  /// Returns the link on which packets for a Service address are forwarded: the one whose subnet contains the address,
-  /// and otherwise the primary link of its family.
+  /// Returns the link to use when forwarding packets for a Service address. This is the link whose subnet contains
+  /// the address. Falls back to the primary link of the same address family.
   package func link(for address: IPAddress) -> LinkAddress? {
     first { $0.subnet.contains(address) } ?? first { $0.address.family == address.family }
   }

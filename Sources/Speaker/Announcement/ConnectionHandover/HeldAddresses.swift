@@ -1,9 +1,9 @@
 package import NetworkAddresses
 
-/// The addresses for which this node may hold connections. The node must be in the handover chain of each of them.
+/// The addresses that may have open connections on this node. The node must be in each address's handover chain.
 package struct HeldAddresses: Sendable, Hashable {
-  /// The time for which new connections may still arrive after a withdrawal, until routers and neighbor caches have
-  /// caught up.
+  /// The time allowed for routers and neighbor caches to converge after a withdrawal. New connections may still
+  /// arrive during this period.
   package static let convergenceTime = Duration.seconds(10)
 
   private var announcedAddresses: Set<IPAddress> = []

@@ -13,11 +13,11 @@ package struct DuplicateAddressDetector: Sendable {
     package var lastSeen: ContinuousClock.Instant
   }
 
-  /// The time for which a conflict is kept after the last frame from the conflicting host.
+  /// The lifetime of a conflict, measured from the conflicting host's last frame.
   package static let conflictLifetime = Duration.seconds(600)
-  /// The time that must pass without conflicting frames before a different host is reported in a new event.
+  /// The minimum gap between conflicting frames before a different host can trigger a new event.
   private static let quietPeriod = Duration.seconds(60)
-  /// The time for which an address counts as new after it is assigned. Only new addresses are probed.
+  /// How long an address counts as new after it is assigned. Only new addresses are probed.
   package static let newAddressLifetime = Duration.seconds(600)
 
   /// The number of Services that have each address.
@@ -32,8 +32,8 @@ package struct DuplicateAddressDetector: Sendable {
 
   // MARK: Newly assigned addresses
 
-  /// Records that a Service has the addresses. A recently assigned address counts as new, meaning that no node has
-  /// announced it yet, unless another Service already uses it.
+  /// Records that addresses are assigned to a Service. A recently assigned address is treated as new (not yet
+  /// announced by any node) unless another Service already uses it.
   package mutating func recordAssignment(
     of addresses: some Sequence<IPAddress>, isRecent: Bool, now: ContinuousClock.Instant
   ) {

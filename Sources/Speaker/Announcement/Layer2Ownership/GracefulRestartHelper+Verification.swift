@@ -68,15 +68,16 @@ extension GracefulRestartHelper {
       == policy.node
   }
 
-  /// Whether this node answers for an address itself, for example because the helper node's speaker is also down.
+  /// Returns whether this node itself answers for an address. This can happen if the helper node's speaker is also
+  /// down.
   private func isResponding(_ address: IPAddress, _ table: Layer2AnnouncementTable) -> Bool {
     serviceCounts[address] != nil || !table.services(of: address).isEmpty
   }
 
-  /// Records that a node answers for an address, and returns the commands that stop the check.
+  /// Records that a node replied for an address, and returns the commands that stop the verification.
   ///
-  /// A reply from any node counts, because a speaker that has just started has no record of the restarting speaker and
-  /// announces the address as its own.
+  /// A reply from any node counts, because a speaker that has just started has no record of the restarting speaker
+  /// and announces the address as its own.
   mutating func recordReply(for address: IPAddress, table: Layer2AnnouncementTable) -> [Command] {
     guard let check = verifications[address], check.hasReply == nil else { return [] }
     verifications[address]?.hasReply = true

@@ -5,15 +5,16 @@ import NetworkAddresses
 /// Decides when this node answers on behalf of a node whose speaker is temporarily down.
 ///
 /// Such a node still forwards traffic, so its addresses do not have to move. Only ARP and NDP requests would go
-/// unanswered. The next node in the election order, called the helper, answers them with the owner's MAC address. All
-/// speakers compute the same order, so there is exactly one helper. The helper takes over the address instead if:
+/// unanswered. The next node in the election order, called the helper, answers them with the owner's MAC address.
+/// All speakers compute the same order, so there is exactly one helper.
 ///
-/// - it announced the address itself until now, or the last owner was a third node, so the restarting node never owned
-///   it;
-/// - the owner's MAC address is unknown on every link that this node can answer on.
+/// The helper takes over the address instead in either of these cases:
 ///
-/// If the owner fails, is down for too long or becomes ineligible, it stops being a candidate and the election chooses
-/// a new owner.
+/// - The last owner was the helper itself or a third node, not the restarting node.
+/// - The owner has no known MAC address on any link that the helper can use.
+///
+/// If the owner fails, is down for too long or becomes ineligible, it stops being a candidate and the election
+/// chooses a new owner.
 package struct GracefulRestartHelper: Sendable {
   typealias Command = Layer2Ownership.Command
   typealias Outcome = Layer2Ownership.Outcome
@@ -25,7 +26,7 @@ package struct GracefulRestartHelper: Sendable {
     var interfaces: NameSelection
   }
 
-  /// This node's role for a Service whose owner's speaker is down.
+  /// This node's role for a Service while the speaker on the owning node is down.
   enum Role {
     case uninvolved
     /// This node answers for the addresses on behalf of their owners.
@@ -34,7 +35,7 @@ package struct GracefulRestartHelper: Sendable {
     case takeOver(Outcome)
   }
 
-  /// The maximum time for which this node keeps answering on an owner's behalf after the owner's speaker has returned.
+  /// The maximum time to keep answering on an owner's behalf after the owner's speaker has returned.
   package static let maximumOverlap = Duration.seconds(3)
 
   let policy: Layer2Policy
@@ -107,7 +108,7 @@ package struct GracefulRestartHelper: Sendable {
     return .respondForOwners(replies)
   }
 
-  /// Updates the addresses of a Service for which this node answers on behalf of other nodes.
+  /// Updates which of a Service's addresses this node answers for on behalf of other nodes.
   mutating func updateReplies(
     _ new: [IPAddress: ReplySettings], for service: NamespacedName, cluster: ClusterView,
     table: Layer2AnnouncementTable
@@ -169,7 +170,7 @@ extension Layer2Ownership.Outcome {
 }
 
 extension LocalInterfaces {
-  /// The interfaces of a selection on which this node can answer for any of the addresses.
+  /// Returns the names of the selected interfaces that support the family of at least one of the addresses.
   fileprivate func usableNames(
     for addresses: [IPAddress], on selection: NameSelection
   ) -> [String] {

@@ -72,7 +72,7 @@ extension Layer2Ownership {
     guard claim.stage != .watching else { return }
     let isNew = duplicateDetector.recordConflict(claim, now: now)
     reaction.services = announcementTable.services(of: claim.address)
-    // Update the status once the conflicting host has been silent for long enough.
+    // Update the status again when the conflict expires.
     reaction.schedule(
       reaction.services, after: DuplicateAddressDetector.conflictLifetime + .seconds(1))
     if claim.stage == .announcing { reaction.commands = [.defend(claim.address)] }

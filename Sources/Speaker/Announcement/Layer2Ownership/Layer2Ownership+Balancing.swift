@@ -4,7 +4,8 @@ package import NetworkAddresses
 /// Connects the layer 2 decisions to ``AddressOwners``, which balances addresses by recording their owners in status
 /// objects.
 extension Layer2Ownership {
-  /// Updates the ownership records of all nodes for a Service. Returns whether they changed.
+  /// Replaces a Service's ownership records with the current records from all nodes. Returns whether the records
+  /// changed.
   package mutating func setRecords(
     _ records: [AddressOwners.Record], for service: NamespacedName
   ) -> Bool { owners.setRecords(records, for: service) }
@@ -12,7 +13,7 @@ extension Layer2Ownership {
   /// Records that every Service has been reconciled at least once, so that the address counts are complete.
   package mutating func finishInitialSync() { owners.hasSynced = true }
 
-  /// Chooses owners for addresses without one. Returns the Services that have to be reconciled.
+  /// Assigns owners to unowned addresses and returns the Services to reconcile.
   package mutating func assignOwners(_ cluster: ClusterView) -> Set<NamespacedName> {
     isShuttingDown ? [] : owners.assignOwners(cluster, policy: policy)
   }
@@ -38,7 +39,8 @@ extension Layer2Ownership {
 
   /// The desired state of this node's `ServiceL2Status` for a Service.
   package enum DesiredStatus: Sendable, Hashable {
-    /// The node announces addresses. If owners are recorded, the object includes their terms.
+    /// The node announces addresses. If the Service uses recorded ownership, the status object includes the
+    /// ownership term of each address.
     case announced(Layer2Announcement, terms: [IPAddress: Int64])
     /// The node owns addresses that are not announced at the moment.
     case standby([IPAddress: Int64])
@@ -57,8 +59,8 @@ extension Layer2Ownership {
     let terms = owners.recordsOwners(service) ? owners.terms(of: service) : nil
     switch self[service] {
     case .announced(let announcement):
-      // An address that is being probed is not announced yet and needs no object. If owners are recorded, however, the
-      // object is written immediately so that no other node takes the address.
+      // An address that is being probed is not announced yet and needs no status object. With recorded
+      // ownership, however, write the object immediately to prevent other nodes from taking the address.
       guard
         terms != nil || !addresses(of: service).isEmpty
           || !conflicts(of: service, now: now).isEmpty

@@ -2,7 +2,8 @@ import KubernetesAPI
 import NetworkAddresses
 
 extension Layer2Ownership {
-  /// Runs the election for a Service. Partitioned nodes that answer for its addresses on the link are candidates, too.
+  /// Runs the election for a Service. A partitioned node is also a candidate if it answers for the Service's
+  /// addresses on the link.
   mutating func elect(
     _ snapshot: ServiceSnapshot, _ cluster: ClusterView, _ interfaces: LocalInterfaces,
     now: ContinuousClock.Instant

@@ -3,7 +3,7 @@ import MetalLBAPI
 package import NetworkAddresses
 
 extension Layer2Ownership {
-  /// The result of the last decision about a Service.
+  /// The latest layer 2 decision for a Service: either this node's announcement or the reason for not announcing.
   package enum Outcome: Hashable, Sendable {
     case announced(Layer2Announcement)
     case withheld(Layer2WithholdReason)
@@ -32,7 +32,7 @@ extension Layer2Ownership {
       }
     }
 
-    /// The addresses of other nodes that this node watches on the link.
+    /// The addresses that this node watches on the link while other nodes own them.
     package var watchedAddresses: [IPAddress] {
       switch self {
       case .announced(let announcement): announcement.watchedAddresses
@@ -55,7 +55,7 @@ extension Layer2Ownership {
     case stopRespondingForOwner(IPAddress, within: Duration)
   }
 
-  /// The result of reconciling one Service.
+  /// The state transition and link commands produced by reconciling one Service.
   package struct Change: Sendable, Hashable {
     package var commands: [Command] = []
     package var outcome: Outcome

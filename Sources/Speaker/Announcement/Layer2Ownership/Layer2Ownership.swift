@@ -29,10 +29,10 @@ package import NetworkAddresses
 /// This type performs no I/O. It takes cluster state, events and the time as input, and returns link commands and
 /// user-facing events. A speaker has one instance, and the simulator has one per node.
 package struct Layer2Ownership: Sendable {
-  /// The maximum time for which this node keeps answering after another node has become the leader.
+  /// The maximum time to keep answering for an address after another node has become the leader.
   ///
-  /// It stops as soon as the new leader announces the address. A long timeout is harmless, and helps if the new leader
-  /// is busy or its first frames are lost.
+  /// This node stops answering as soon as the new leader announces the address. A long timeout is therefore
+  /// harmless, and helps if the new leader is busy or its first frames are lost.
   package static let handoverTimeout = Duration.seconds(3)
 
   package let policy: Layer2Policy
@@ -45,7 +45,7 @@ package struct Layer2Ownership: Sendable {
   var electionCache = ElectionCache()
   /// The address owners of the Services that use recorded ownership.
   package internal(set) var owners: AddressOwners
-  /// The Services whose owners were recorded at the last decision.
+  /// The Services that used recorded ownership when they were last reconciled.
   var recordedServices: Set<NamespacedName> = []
   var splitBrainResolver = SplitBrainResolver()
   var duplicateDetector = DuplicateAddressDetector()

@@ -10,11 +10,11 @@ package struct SplitBrainResolver: Sendable {
     var isReported = false
   }
 
-  /// The time for which a node counts as answering after its last frame. The node is probed every second.
+  /// The lifetime of an observation, measured from the observed node's last frame. The node is probed every second.
   package static let observationLifetime = Duration.seconds(3)
-  /// The delay after which a Service must be reconciled again to detect that the other node has stopped answering.
+  /// The delay before reconciling a Service again to check whether the other node has stopped answering.
   package static let recheckDelay = observationLifetime + .milliseconds(100)
-  /// The time for which two nodes may announce an address during a move before it counts as a split brain.
+  /// How long two nodes may both announce an address during a move. A longer overlap counts as a split brain.
   static let toleratedOverlap = Duration.seconds(2)
 
   /// The observations by address and node name.
@@ -23,8 +23,7 @@ package struct SplitBrainResolver: Sendable {
 
   package init() {}
 
-  /// Discards the observations of members that have left, so that their last frames do not prevent the next owners from
-  /// announcing.
+  /// Forgets frames seen from departed members, so that those frames do not block the new owners from announcing.
   package mutating func updateMembers(_ members: Set<String>) {
     guard members != self.members else { return }
     let departed = self.members.subtracting(members)
@@ -75,8 +74,8 @@ package struct SplitBrainResolver: Sendable {
     return nodes
   }
 
-  /// Returns the nodes that remain candidates although they are missing from gossip. They must also be proven alive,
-  /// because any host can forge a frame.
+  /// Returns the nodes that are missing from gossip but remain candidates because they answer for the addresses.
+  /// Only nodes that are proven alive qualify, because any host can forge a frame.
   mutating func partitionedCandidates(
     for addresses: [IPAddress], in cluster: ClusterView, now: ContinuousClock.Instant
   ) -> Set<String> {

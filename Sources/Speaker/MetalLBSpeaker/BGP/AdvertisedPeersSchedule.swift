@@ -4,11 +4,11 @@ import KubernetesAPI
 /// Decides when to check which peers have received each Service's routes. Querying the backend about thousands of
 /// Services after every change would delay the BGP sessions too much.
 struct AdvertisedPeersSchedule {
-  /// The time within which a change is expected to reach a peer. The next full check covers slower peers.
+  /// How long a change is expected to take to reach a peer, at most. The next full check covers slower peers.
   private static let deliveryTimeout = Duration.seconds(5)
 
-  /// Whether a peer has been sent all pending changes since the last check. This happens after every batch of UPDATE
-  /// messages.
+  /// Whether any peer has caught up since the last check. A peer catches up when it has been sent all pending
+  /// changes, which happens after every batch of UPDATE messages.
   var hasPeerCaughtUp = false
   /// The Services that have changed since the last check.
   private var changedServices: Set<NamespacedName> = []

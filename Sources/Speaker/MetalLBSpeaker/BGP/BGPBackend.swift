@@ -26,7 +26,8 @@ protocol BGPBackend: Sendable {
   func bfdChanged(peer: String, to change: PathChange)
   /// Signals that the routes of every Service have been set.
   func completeInitialRoutes()
-  /// Returns, for each Service, the peers to which at least one of its routes is advertised.
+  /// Returns the peers that each Service is advertised to. A peer counts if at least one of the Service's routes is
+  /// advertised to it.
   func peers(announcing sources: [RouteSource]) async -> [RouteSource: Set<String>]
   /// Returns the routes advertised to each peer, keyed by peer name.
   func announcedRoutes() async -> [String: [AnnouncedRoute]]

@@ -72,7 +72,7 @@ extension BGPReconciler {
 }
 
 extension PathChange {
-  /// Converts a BFD event. Returns nil if the event implies nothing about the path.
+  /// Converts a BFD event. Returns nil if the event indicates neither a path failure nor a recovery.
   fileprivate init?(_ event: SessionTransition.Event) {
     switch event {
     case .up: self = .up

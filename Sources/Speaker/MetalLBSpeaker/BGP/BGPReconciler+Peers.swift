@@ -13,7 +13,7 @@ extension BGPReconciler {
   var peers: [ConfiguredPeer] { state.withLock { $0.peers } }
 
   func updatePeers(from view: SpeakerView) {
-    // If the Node does not exist, no Service is announced, but sessions with peers that select all nodes remain.
+    // If the Node does not exist, no Service is announced. Sessions stay up for BGPPeers that select all nodes.
     let labels = view.cluster.nodes[view.node]?.labels ?? [:]
     let peers = view.configuration.peers.filter { $0.selectsNode(labels: labels) }
     let addresses = view.nodeAddresses[view.node] ?? []
@@ -32,7 +32,7 @@ extension BGPReconciler {
     reconcileSessions()
   }
 
-  /// Starts the sessions. Call this once no other process has sessions for this node.
+  /// Starts the BGP sessions. Call this only after all other processes have closed their sessions for this node.
   func startSessions() {
     state.withLock { state in
       state.canStartSessions = true

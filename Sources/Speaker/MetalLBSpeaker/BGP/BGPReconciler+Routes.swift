@@ -42,18 +42,18 @@ extension BGPReconciler {
     }
   }
 
-  /// Rereads the networks on this node's links, which are needed only if the configuration has aggregates.
+  /// Refreshes this node's directly connected subnets. Does nothing unless the configuration has aggregates.
   func updateLinkNetworks(from view: SpeakerView) {
     guard view.configuration.hasAggregates else { return }
     let (addresses, networks) = (view.nodeAddresses[view.node] ?? [], Self.readLinkNetworks())
-    // Keep the previous networks if none contains a node address, so that a briefly missing address does not change
-    // routes.
+    // If none of the subnets contains a node address, keep the previous subnets. An address that disappears
+    // briefly must not change the routes.
     guard addresses.contains(where: { address in networks.contains { $0.contains(address) } })
     else { return }
     state.withLock { $0.announcements.policy.localNetworks = networks }
   }
 
-  /// Returns the networks on this node's links, or an empty array if they cannot be read.
+  /// Returns this node's directly connected subnets, or an empty array if they cannot be read.
   static func readLinkNetworks() -> [CIDRBlock] {
     ((try? NetworkInterface.all()) ?? []).flatMap(\.addresses)
       .compactMap { CIDRBlock($0.address, prefixLength: $0.prefixLength) }

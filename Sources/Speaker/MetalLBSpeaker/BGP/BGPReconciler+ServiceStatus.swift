@@ -11,7 +11,7 @@ import Timekeeping
 /// Computes this node's `ServiceBGPStatus` objects, which list the peers that have actually been sent the routes of
 /// each Service.
 extension BGPReconciler {
-  /// The delay that coalesces changes to many Services into one check.
+  /// The debounce interval, which coalesces changes to many Services into one check.
   private static let debounceInterval = Duration.milliseconds(100)
 
   /// Records a change, and schedules ``reconcileAdvertisedPeers()``.
@@ -103,7 +103,7 @@ extension BGPReconciler {
       return isAllowed
     }
 
-    /// Counts the objects by listing one and reading `remainingItemCount`.
+    /// Counts the `ServiceBGPStatus` objects by listing them with a limit of 1 and reading `remainingItemCount`.
     private func countObjects() async throws -> Int {
       var request = APIRequest(
         .get, ServiceBGPStatus.resource.path(namespace: reconciler.options.namespace))

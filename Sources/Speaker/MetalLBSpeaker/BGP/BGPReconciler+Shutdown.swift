@@ -11,7 +11,7 @@ import Timekeeping
 extension BGPReconciler {
   /// The timeout for closing all sessions, including the time that routers need to shift traffic to other nodes.
   private static let closeTimeout = Duration.seconds(3)
-  /// The time that routers get to shift traffic to other nodes before routes are withdrawn. It is shorter than
+  /// How long to let routers shift traffic to other nodes before withdrawing routes. This is shorter than
   /// `closeTimeout`.
   private static let drainPeriod = Duration.milliseconds(2500)
 
@@ -39,12 +39,13 @@ extension BGPReconciler {
     }
   }
 
-  /// Returns whether the native speaker is being stopped although its Pod is not being deleted.
+  /// Returns whether the node may be rebooting: the speaker is being stopped, but its Pod is not being deleted.
   ///
-  /// This combination is the only sign that an uncordoned node is rebooting. With graceful restart, routers would keep
-  /// sending traffic to the node for the whole restart time. A failed liveness probe looks the same, in which case the
-  /// routes are withdrawn until the speaker is back, as with upstream's native backend. The FRR backends are not
-  /// affected, because FRR outlives the speaker process.
+  /// This is the only sign that an uncordoned node is rebooting. If graceful restart were used, routers would keep
+  /// sending traffic to the node for the whole restart time. A failed liveness probe is indistinguishable from a
+  /// reboot, so it also withdraws the routes until the speaker is back. Upstream's native backend does the same.
+  ///
+  /// This check applies only to the native backend, because FRR outlives the speaker process.
   private func mayBeRebooting() async -> Bool {
     guard options.bgpType == .native else { return false }
     let result = try? await time.withTimeout(.seconds(1)) { [pod] in

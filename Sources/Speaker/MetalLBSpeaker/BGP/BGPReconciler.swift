@@ -66,8 +66,8 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
   let backend: any BGPBackend
   /// The BFD daemon, or nil if the backend runs BFD itself.
   let bfdDaemon: BFDDaemon?
-  /// The BFD state has a separate lock, because handling a path failure must not wait for ``state``, which is locked
-  /// while all Services are checked.
+  /// The BFD state. It has its own lock, because ``state`` stays locked during a check of all Services, and a path
+  /// failure must be handled immediately.
   let bfdState = Mutex(BFDState())
   let options: SpeakerOptions
   let client: APIClient

@@ -29,8 +29,8 @@ struct BGPSessionHistory {
     return timestamp
   }
 
-  /// Returns `["password"]` while a session still uses an older password, and nil otherwise. The first call must be
-  /// made when the session is established.
+  /// Returns `["password"]` while a session still uses an older password, and nil otherwise. Call this method as
+  /// soon as the session is established, so that it records the password in use.
   ///
   /// A session keeps its password when the Secret changes, because the router may be updated at a different time.
   mutating func pendingSettings(_ status: PeerStatus, of peer: ConfiguredPeer) -> [String]? {

@@ -28,7 +28,7 @@ struct FRRK8sTakeover: Sendable {
   /// Returns this node's TCP connections.
   let readConnections: @Sendable () -> KernelConnections
 
-  /// Returns when this speaker may open its sessions. Throws `CancellationError`.
+  /// Waits until this speaker may open its sessions. Throws `CancellationError`.
   ///
   /// - Parameter peers: Returns the peers of this node once they are known.
   func perform(peers: () async throws -> [ConfiguredPeer]) async throws {

@@ -1,8 +1,8 @@
-/// Limits the number of `ServiceBGPStatus` objects in a cluster to protect the API server, because every node writes
-/// one for each Service that it announces.
+/// Limits the number of `ServiceBGPStatus` objects in a cluster. Every node writes one object for each Service
+/// that it announces, which could otherwise overload the API server.
 struct ServiceBGPStatusLimit {
   static let maximumObjectCount = 20_000
-  /// The time for which a count is cached. Objects that this speaker creates in the meantime are added to it.
+  /// The lifetime of the cached object count. The count is incremented for each object that this speaker creates.
   private static let countLifetime = Duration.seconds(10)
 
   private var objectCount = 0

@@ -6,7 +6,7 @@ struct AppliedRoutes: Sendable {
   typealias Routes = [RouteSource: [RouteAnnouncement]]
 
   private(set) var routes: Routes = [:]
-  /// The most recent routes that FRR is assumed to have accepted, because it did not reject them in time.
+  /// The most recent routes that count as accepted, because FRR reported no error within the rejection window.
   private var confirmedRoutes: Routes = [:]
   /// The time at which ``routes`` count as accepted.
   private var confirmationTime: ContinuousClock.Instant?

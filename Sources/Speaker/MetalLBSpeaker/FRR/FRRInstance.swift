@@ -9,11 +9,11 @@ protocol FRRInstance: Sendable {
   typealias Outcome = FRRReloaderClient.Outcome
 
   var mode: IntegratedConfiguration.Consumer { get }
-  /// The minimum interval between two configurations. Changes in between are batched.
+  /// The minimum interval between configuration updates. Changes in between are batched.
   var minimumApplyInterval: Duration { get }
-  /// The period after a successful ``apply(_:)`` in which FRR may still report that it rejected the configuration.
+  /// How long FRR may take to report a rejected configuration after ``apply(_:)`` has succeeded.
   var rejectionWindow: Duration { get }
-  /// The object on which errors are reported when they cannot be attributed to a specific resource.
+  /// The fallback object for errors that cannot be attributed to a specific resource.
   var defaultProblemObject: ConfigurationObject { get }
   /// The interval at which to call ``readSessions()``, or nil if ``watches`` report every session change.
   var sessionPollInterval: Duration? { get }

@@ -24,8 +24,8 @@ import Timekeeping
 /// by an object that the speaker did not write.
 final class FRRK8sInstance: FRRInstance {
   private struct State {
-    /// The last spec as it was sent and as the API server stored it. The server adds defaults and prunes fields that
-    /// are not in its schema.
+    /// The last spec that was written, both as sent and as stored. The two can differ, because the API server adds
+    /// defaults and prunes unknown fields.
     var lastWrite: (sent: FRRConfiguration.Spec, stored: FRRConfiguration.Spec?)?
     var rollbackPolicy = FRRK8sRollbackPolicy()
   }
@@ -104,7 +104,7 @@ final class FRRK8sInstance: FRRInstance {
       hostname: labels?["kubernetes.io/hostname"] ?? node, passwords: passwordSource)
     let live = configurations.store[configurationName]
     let current = live.flatMap { currentSpec(of: $0) }
-    // The FRRNodeState error may still refer to the previous spec. If so, frr-k8s updates it again later.
+    // The error in FRRNodeState may still refer to the previous spec. If so, frr-k8s updates the error later.
     let (error, now) = (nodeStates.store.values.first?.lastError, time.now)
     let choice = state.withLock {
       $0.rollbackPolicy.choose(spec, current: current, errorMessage: error, now: now)
@@ -126,7 +126,8 @@ final class FRRK8sInstance: FRRInstance {
     }
   }
 
-  /// Returns the last spec that was sent if the live object is unchanged since that write, and the live spec otherwise.
+  /// Returns the spec to compare with the desired spec. If the live object has not changed since the last write,
+  /// this is the spec as it was sent, without server defaults. Otherwise, it is the live spec.
   private func currentSpec(of live: FRRConfiguration) -> FRRConfiguration.Spec? {
     state.withLock { $0.lastWrite.flatMap { $0.stored == live.spec ? $0.sent : nil } } ?? live.spec
   }

@@ -6,7 +6,7 @@ package struct FRROptions: Sendable, Hashable {
   package var configurationFile = "/etc/frr_reloader/frr.conf"
   /// `FRR_RELOADER_PID_FILE`: the file that contains the reloader's process ID.
   package var reloaderPIDFile = "/etc/frr_reloader/reloader.pid"
-  /// `FRR_LOGGING_LEVEL`, or the equivalent of `--log-level`.
+  /// `FRR_LOGGING_LEVEL`: the log level of FRR. Defaults to the equivalent of `--log-level`.
   package var logLevel = IntegratedConfiguration.LogLevel.informational
   /// `--frrk8s-namespace`, `FRRK8S_NAMESPACE`: the namespace of frr-k8s. If empty, MetalLB's own namespace is used.
   package var frrK8sNamespace = ""

@@ -14,13 +14,13 @@ extension FRRReconciler {
   /// The retry interval for a rejected configuration. A retry can succeed, because the rejection may have been caused
   /// by an object that the speaker does not manage.
   private static let rejectionRetryInterval = Duration.seconds(30)
-  /// The time that FRR may take to start before its failure to respond is reported.
+  /// How long to wait for FRR to start before reporting it as unresponsive.
   private static let startupTimeout = Duration.seconds(30)
   /// The retry interval when FRR does not respond.
   private static let startupRetryInterval = Duration.seconds(1)
   /// The retry interval after `startupTimeout`. It is longer because each attempt starts a process.
   private static let outageRetryInterval = Duration.seconds(10)
-  /// The maximum number of Services on which an event is recorded for one FRR error.
+  /// The maximum number of Services that receive an event for a single FRR error.
   private static let maximumEventsPerError = 20
 
   func reconcileConfiguration() async throws -> ReconcileResult {
@@ -57,7 +57,7 @@ extension FRRReconciler {
         (state.unresponsiveSince, state.reportedError) = (nil, nil)
         state.appliedRoutes.apply(routes, now: now, rejectionWindow: window)
       }
-      // frr-k8s validates a configuration later, so its result is not known yet.
+      // frr-k8s validates configurations asynchronously, so with that backend the result is not known yet.
       if isNew, frr.mode == .frr { logReload(peers: peers, serviceCount: routes.count) }
       if snapshot.appliedRoutes.routes != routes, let peer = peers.first {
         reportContinuation.yield(PeerReport(peer: peer.name, event: .synchronized))
@@ -90,7 +90,7 @@ extension FRRReconciler {
       metadata: [
         LogKey.event: "frrReloaded", LogKey.peers: "\(peers.map(\.name))",
         LogKey.services: "\(serviceCount)",
-        // Upstream's speaker marks the result of a reload with this value.
+        // Upstream's speaker uses this value when it logs the result of a reload.
         LogKey.operation: "reload-validate",
       ])
   }
@@ -117,8 +117,8 @@ extension FRRReconciler {
         name: ConfigurationInformers.frrExtrasName))
     var problems = unsupported
     if let error {
-      // Attribute the error to the extras ConfigMap if it is in use, because it is the only hand-written FRR
-      // configuration.
+      // If the extras ConfigMap is in use, attribute the error to it. No other part of the FRR configuration is
+      // written by hand.
       problems.append(
         ConfigurationProblem(
           object: frr.mode == .frr && hasExtras ? extras : frr.defaultProblemObject,

@@ -113,7 +113,7 @@ final class FRRReconciler: Reconciler, BGPBackend {
     }
   }
 
-  /// Changes the state and schedules a new configuration.
+  /// Updates the state and queues a configuration update.
   private func updateStateAndEnqueue(_ change: (inout State) -> Void) {
     state.withLock { change(&$0) }
     queue.add(.configuration)
@@ -155,7 +155,7 @@ final class FRRReconciler: Reconciler, BGPBackend {
   /// Does nothing, because FRR runs BFD itself.
   func bfdChanged(peer: String, to change: PathChange) {}
 
-  /// Returns the configured routes without next hops, which FRR chooses.
+  /// Returns the configured routes. Next hops are omitted, because FRR chooses them.
   func announcedRoutes() -> [String: [AnnouncedRoute]] {
     let (peers, applied) = state.withLock { ($0.establishedPeers, $0.appliedRoutes.routes) }
     let sources = applied.sorted { $0.key < $1.key }

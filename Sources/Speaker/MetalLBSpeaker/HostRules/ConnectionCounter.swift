@@ -26,10 +26,11 @@ struct ConnectionCounter {
     }
   }
 
-  /// Returns the connection count for each address, excluding connections from this node and its Pods, whose packets
-  /// never arrive at another node.
+  /// Returns the number of external connections to each address. Connections from this node and its Pods are
+  /// excluded, because their packets never arrive at another node.
   ///
-  /// A client counts as a local Pod if it is directly reachable through a veth device or bridge that is not in `links`.
+  /// A client counts as a local Pod if it is directly reachable through a veth device or bridge that is not in
+  /// `links`.
   func externalConnectionCounts(links: [LinkAddress]) throws(LinuxError) -> [IPAddress: Int] {
     guard !countsByAddress.isEmpty else { return [:] }
     let podInterfaces = try NetworkInterface.all().filter { interface in

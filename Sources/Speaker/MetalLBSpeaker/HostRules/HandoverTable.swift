@@ -2,8 +2,8 @@ import Announcement
 import LinuxNetwork
 import NetworkAddresses
 
-/// The nftables table `metallb-handover` of one address family, with a record of the contents that this process has
-/// written.
+/// Manages the nftables table `metallb-handover` for one address family, and tracks what this process has written
+/// to it.
 ///
 /// ```
 /// prerouting  -200  connection tracking
@@ -16,7 +16,7 @@ import NetworkAddresses
 /// Forwarding sends a copy and drops the original. The copy is not tracked and causes no ICMP redirect, and the drop
 /// discards the unconfirmed conntrack entry. `dup` does not exist in the `inet` family, so ``HostTable`` cannot be used.
 ///
-/// The rules apply only to the addresses in the sets, whose elements expire unless a speaker renews them.
+/// The rules apply only to the addresses in the sets. Set elements expire unless a speaker renews them.
 struct HandoverTable: Sendable {
   static let name = "metallb-handover"
   private static let renewalInterval = Duration.seconds(15)
@@ -39,11 +39,11 @@ struct HandoverTable: Sendable {
     var generation: UInt32?
   }
 
-  /// The result of ``update(_:through:now:)``.
+  /// The packet count and repair status that ``update(_:through:now:)`` reports.
   struct UpdateResult {
     /// The number of packets that were forwarded since the last update.
     var forwardedPackets: UInt64 = 0
-    /// Whether another process had removed rules.
+    /// Whether the update restored rules that another process had removed.
     var wasRestored = false
   }
 
@@ -55,7 +55,7 @@ struct HandoverTable: Sendable {
   private let elementLifetime: Duration
   /// The table's contents, or nil if the table has to be written from scratch.
   private var contents: Contents?
-  /// The last value of the counter, or nil before the first update.
+  /// The last value of the forwarded packet counter, or nil before the first update.
   private var lastPacketCount: UInt64?
 
   /// - Parameter elementLifetime: How long the rules apply after their last renewal.
@@ -73,8 +73,8 @@ struct HandoverTable: Sendable {
     return keys?.isEmpty == false
   }
 
-  /// Makes the kernel's table match the policies, and renews its elements if they are due. The table is not created
-  /// before it is needed.
+  /// Updates the kernel's table to match the policies, and renews the set elements when they are due. The table is
+  /// created lazily.
   ///
   /// - Parameter policies: The policies of this table's family, keyed by Service address.
   mutating func update(
@@ -176,19 +176,19 @@ struct HandoverTable: Sendable {
     let (matches, destination) = (
       unknownConnectionMatches, NetfilterExpression.load(.destination(family))
     )
-    // `dup` decrements the TTL, which carries the tag. nftables cannot increment a field, so each tag needs its own
-    // rule to compensate.
+    // The handover tag is stored in the TTL, but `dup` decrements the TTL. To compensate, add 1 beforehand. This
+    // takes one rule per tag, because nftables cannot increment a field.
     let keepTag = HandoverPolicy.tags.map {
       matchTag($0) + [.setHopLimit($0 + 1, family), .verdict(.return)]
     }
     let prerouting = matches.map { $0 + [destination, .dispatch(map: Self.policyMapName)] }
-    // Drop these packets instead of routing them. The router would send them back, and the loop would last longer than
-    // usual because the tag has raised their TTL.
+    // Drop packets that were neither forwarded nor translated. If they were routed, the router would send them
+    // back. That loop would last longer than usual, because the tag has raised their TTL.
     let forward = matches.map {
       $0 + [destination, .lookup(set: Self.addressSetName), .verdict(.drop)]
     }
-    // With br_netfilter, prerouting also sees the frames that a switch floods because the next node is down. Forwarding
-    // such a frame again would create a loop.
+    // When the next node is down, the switch floods the frames addressed to it. With br_netfilter, these frames
+    // reach the prerouting hook, and forwarding them again would create a loop.
     let dropFlooded = bridges.map { index, address -> Rule in
       [
         .load(.inputInterface), .compare(withUnsafeBytes(of: index) { Array($0) }),
@@ -209,10 +209,10 @@ struct HandoverTable: Sendable {
 
   /// The expressions that match packets whose connection has no conntrack entry on this node.
   ///
-  /// Conntrack picks up a plain ACK as a new connection, and classifies FIN, RST and ICMP errors as invalid. An invalid
-  /// ACK is not forwarded, because it is an out-of-window segment of a known connection, to which another node would
-  /// respond with a reset. Invalid ACKs are forwarded only if `nf_conntrack_tcp_loose` is off, because conntrack then
-  /// picks up no connections.
+  /// Conntrack picks up a plain ACK as a new connection, and classifies FIN, RST and ICMP errors as invalid. An
+  /// invalid ACK is normally an out-of-window segment of a known connection. It is not forwarded, because another
+  /// node would respond with a reset. However, if `nf_conntrack_tcp_loose` is off, conntrack does not pick up
+  /// connections midstream, so invalid ACKs are forwarded too.
   private var unknownConnectionMatches: [Rule] {
     let (fin, syn, rst): (UInt8, UInt8, UInt8) = (0x01, 0x02, 0x04)
     func flags(_ mask: UInt8, areClear: Bool) -> Rule {
@@ -256,7 +256,7 @@ struct HandoverTable: Sendable {
 
   private func matchTag(_ tag: UInt8) -> Rule { [.load(.hopLimit(family)), .compare([tag])] }
 
-  /// - Parameter tag: The TTL with which a forwarded packet leaves, or nil if an earlier rule has already set the TTL.
+  /// - Parameter tag: The outgoing TTL of a forwarded packet, or nil if an earlier rule has already set the TTL.
   private func rule(for action: HandoverPolicy.Action, tag: UInt8?) -> Rule {
     switch action {
     case .accept: return [.verdict(.return)]
@@ -271,7 +271,7 @@ struct HandoverTable: Sendable {
 }
 
 extension [NetworkInterface] {
-  /// The value for ``HandoverTable/bridges``.
+  /// The MAC address of each Linux bridge, keyed by interface index. See ``HandoverTable/bridges``.
   var bridgeMACAddresses: [Int32: MACAddress] {
     filter { $0.kind == "bridge" }.reduce(into: [:]) { $0[$1.index] = $1.macAddress }
   }

@@ -3,13 +3,13 @@ import MetalLBAPI
 
 /// The reason why host rules or connection handover are inactive or only partially active on this node.
 enum HostRulesFailure: Sendable, Hashable {
-  /// In IPVS mode, kube-proxy translates connections only after these rules have run, so the rules would reject all of
-  /// them.
+  /// kube-proxy is in IPVS mode. IPVS translates connections after the host rules have run, so the rules would
+  /// reject every connection.
   case ipvs
-  /// Another implementation replaces kube-proxy, and it is unknown at which hook it translates connections.
+  /// The node uses a kube-proxy replacement, which translates connections at an unknown hook.
   case unknownProxy
   case permissionDenied
-  /// The kernel cannot reject packets before routing.
+  /// Only ping replies work, because the kernel cannot reject packets before routing.
   case pingOnly
   case kernel(LinuxError)
 

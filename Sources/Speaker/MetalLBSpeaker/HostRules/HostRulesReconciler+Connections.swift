@@ -90,8 +90,10 @@ extension HostRulesReconciler {
 }
 
 extension [LinkAddress] {
-  /// Selects the links on which a node forwards packets: one per family on the interface that has its `InternalIP`,
-  /// and those whose subnet contains a Service address.
+  /// Selects the links that a node uses to forward packets.
+  ///
+  /// The interface with the node's `InternalIP` provides one link per IP family. Links whose subnet contains a
+  /// Service address are also selected.
   init(interfaces: [NetworkInterface], nodeAddresses: [IPAddress], serviceAddresses: [IPAddress]) {
     var (primary, attached) = (Self(), Self())
     for interface in interfaces

@@ -21,7 +21,7 @@ extension HostRulesReconciler {
     var minimumScanInterval = Duration.zero
     /// The MAC address of each Linux bridge on this node. See ``HandoverTable/bridges``.
     var bridges: [Int32: MACAddress] = [:]
-    /// This node's addresses on the subnets on which it forwards packets, or nil until they have been read.
+    /// This node's addresses on the subnets used for forwarding, or nil until the addresses have been read.
     var links: [LinkAddress]?
     /// The reason handover forwarding is disabled on this node, or nil if it is active.
     var limitation: HandoverLimitation? = .starting
@@ -38,7 +38,7 @@ extension HostRulesReconciler {
     var tables = AddressFamily.allCases.map { HandoverTable(family: $0) }
     /// Whether this process or its predecessor may have created the tables.
     var tablesMayExist = true
-    /// The time at which to try again after the kernel has rejected the rules.
+    /// When to retry after the kernel has rejected the rules.
     var retryTime: ContinuousClock.Instant?
     // The inputs of the last pass.
     var lastView: SpeakerView?
@@ -53,12 +53,13 @@ extension HostRulesReconciler {
   }
 
   private static let handoverCheckInterval = Duration.milliseconds(500)
-  /// The delay that coalesces Service changes.
+  /// The debounce interval for Service changes.
   private static let debounceInterval = Duration.milliseconds(50)
-  /// The longest time that the first announcement is delayed while the handover rules are being installed.
+  /// How long the first announcement may wait for the handover rules to be installed.
   private static let startupTimeout = Duration.seconds(1)
 
-  /// Waits up to a second for the rules that forward other nodes' connections to be installed.
+  /// Waits up to one second until the handover rules are installed. These rules forward connections that belong to
+  /// other nodes.
   func waitForHandoverRules() async throws {
     guard options.hasConnectionHandover else { return }
     queue.add(.handoverTables)
@@ -269,7 +270,7 @@ extension HostRulesReconciler {
     viewStore.scheduleConfigurationCheck()
   }
 
-  /// Returns this node's part of the response to a user's query, or nil if connection handover is disabled.
+  /// Returns the connection handover details for a user's query, or nil if connection handover is disabled.
   func handoverResponse(about service: EligibleService?, in view: SpeakerView) async
     -> SpeakerResponse.Handover?
   {
@@ -283,8 +284,8 @@ extension HostRulesReconciler {
       }
       return planner.coverage(of: service, cluster: view.cluster)
     }
-    // Skip counting connections during startup, when the Services are not loaded yet, and for queries about one
-    // Service, because a conntrack scan can take seconds.
+    // Do not count connections during startup, because the Services are not loaded yet. Also skip the count if
+    // the query is about a single Service, because a conntrack scan can take seconds.
     let connections =
       limitation == .starting || service != nil ? nil : try? await countConnections()
     return SpeakerResponse.Handover(

@@ -22,8 +22,8 @@ extension HostRulesReconciler {
     var failure: HostRulesFailure?
   }
 
-  /// The time to wait for the advertisers' initial sync, so that one stuck advertiser does not block the rules for the
-  /// other protocols.
+  /// The timeout for the advertisers' initial sync. It prevents one stuck advertiser from blocking the rules for
+  /// the other protocols.
   private static let initialSyncTimeout = Duration.seconds(20)
 
   func updateHostRules(of key: NamespacedName) {
@@ -92,13 +92,13 @@ extension HostRulesReconciler {
     }
     let change = state.withLock { $0.hostTable.rules.nextChange(now: time.now) }
     if !change.isEmpty { try socket.commit(table.transaction(change)) }
-    // If another process wrote between reading the generation and committing, the next check detects it.
+    // Another process may have changed the ruleset just before this commit. The next check detects such a change.
     state.withLock { $0.hostTable.generation = change.isEmpty ? generation : generation &+ 1 }
     deleteStaleConnections(socket)
   }
 
-  /// Deletes stale conntrack entries. Otherwise, clients that started before the rules existed and keep sending would
-  /// never get a reply.
+  /// Deletes stale conntrack entries that predate the rules. A client that keeps sending would otherwise keep its
+  /// entry alive and never get a reply.
   private func deleteStaleConnections(_ socket: borrowing NetfilterSocket) {
     guard state.withLock({ $0.hostTable.rules.takeDueConntrackScan(now: time.now) }) else { return }
     do {

@@ -13,10 +13,10 @@ import Timekeeping
 
 /// Reconciles this node's nftables tables with the Services that the nodes announce.
 ///
-/// It implements `hostRules` and `connectionHandover`, each of which works without the other.
+/// It implements two independent features, `hostRules` and `connectionHandover`.
 ///
-/// Twice a second, it also checks that the tables still exist and renews their elements. It does not use the kernel's
-/// change notifications, because they would include everything that kube-proxy writes.
+/// Twice a second, it also checks that the tables still exist and renews their elements. It does not use the
+/// kernel's change notifications, because they would include everything that kube-proxy writes.
 final class HostRulesReconciler: Reconciler {
   enum Key: Hashable, Sendable {
     /// Polls kube-proxy for its mode, which can change when kube-proxy restarts.
@@ -45,8 +45,8 @@ final class HostRulesReconciler: Reconciler {
 
   static let retryInterval = Duration.seconds(10)
   private static let proxyModePollInterval = Duration.seconds(10)
-  /// The time to wait for the first response from kube-proxy, which starts at the same time as the speaker after a
-  /// boot.
+  /// The timeout for the first response from kube-proxy. After a boot, kube-proxy and the speaker start at the same
+  /// time.
   private static let proxyModeTimeout = Duration.seconds(30)
 
   let queue: WorkQueue<Key>
@@ -60,7 +60,7 @@ final class HostRulesReconciler: Reconciler {
   let state = Mutex(State())
   /// The connection handover metrics, or nil if the feature is disabled.
   let handoverMetrics: HandoverMetrics?
-  /// Opens once the first handover rules have been installed or it is clear that they cannot be.
+  /// Opens once the first handover rules have been installed, or once installing them has proved impossible.
   let handoverStarted = Latch()
   private let recorder: EventRecorder
   private let shutdownInspector: ShutdownInspector
@@ -131,7 +131,8 @@ final class HostRulesReconciler: Reconciler {
     return .requeue(after: Self.proxyModePollInterval)
   }
 
-  /// Runs nftables requests on a thread that may block, because a transaction can have tens of thousands of elements.
+  /// Runs nftables requests on a thread where blocking is safe. A transaction can be slow, because it can have tens
+  /// of thousands of elements.
   func onNetfilterThread<Value: Sendable>(
     _ body: @escaping @Sendable () throws -> Value
   ) async throws -> Value {
@@ -170,10 +171,11 @@ final class HostRulesReconciler: Reconciler {
 
   // MARK: Shutdown
 
-  /// Removes the tables when the process exits. Add it to the manager before the reconciler, so that it stops afterward.
+  /// Removes the tables that are no longer needed when the process exits.
   ///
-  /// A table stays in place for the next speaker, unless this speaker is shutting down permanently or its successor has
-  /// the feature disabled.
+  /// A table stays in place for the next speaker, unless this speaker is shutting down permanently or its successor
+  /// has the feature disabled. Add this service to the manager before the reconciler, so that the reconciler stops
+  /// first.
   struct Cleanup: ServiceLifecycle.Service {
     let reconciler: HostRulesReconciler
 

@@ -7,9 +7,9 @@ import NetworkAddresses
 /// ```
 /// prerouting  -200  connection tracking
 ///             -150  echo      drops echo requests to announced addresses without a working Service
-///             -105  answer    translates the others to this node, which replies to them
+///             -105  answer    redirects the remaining echo requests to this node, which replies to them
 ///             -100  kube-proxy translates connections to Services
-///              -95  refuse    rejects new connections that still have an announced address and a port that no Service has
+///              -95  refuse    rejects new, untranslated connections to closed ports of announced addresses
 /// ```
 ///
 /// The same chains exist for locally generated packets. A connection that kube-proxy has translated or that is already
@@ -213,7 +213,7 @@ package struct HostTable: Sendable {
     return rules + dropEchoRules + (rejectsClosedPorts ? rejectRules : [])
   }
 
-  /// The rules that drop echo requests that must not get a reply.
+  /// The rules that drop unwanted echo requests.
   private var dropEchoRules: [Rule] {
     var rules = [NetfilterExpression.isLocalDestination + [.verdict(.return)]]
     for family in AddressFamily.allCases {
@@ -245,7 +245,7 @@ package struct HostTable: Sendable {
     ]
   }
 
-  /// Matches packets whose source is not allowed by any Service at the destination.
+  /// Matches packets from sources that none of the Services on the destination address allows.
   private func matchExcludedSource(_ family: AddressFamily) -> [NetfilterExpression] {
     matchDestination(in: .restricted, family)
       + (rejectsClosedPorts

@@ -2,8 +2,8 @@ import LinuxNetwork
 import MetalLBAPI
 import NetworkAddresses
 
-/// Finds nftables rules from other software on this node, including rules added through iptables, that may drop packets
-/// to a Service. Docker, for example, forwards only its own traffic.
+/// Finds third-party nftables rules on this node that may drop packets to a Service. This includes rules added
+/// through iptables. For example, Docker's rules allow forwarding only for Docker's own traffic.
 enum ThirdPartyFilters {
   /// The maximum number of chains to report.
   private static let maximumChains = 5

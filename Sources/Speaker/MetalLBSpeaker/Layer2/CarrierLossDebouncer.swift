@@ -2,16 +2,16 @@ import Layer2
 import Layer2Transport
 import NetworkAddresses
 
-/// Delays the publication of this node's interfaces while the interface that carries gossip has no carrier.
+/// Delays gossip updates about this node's interfaces while the gossip interface has no carrier.
 ///
-/// The kernel would queue such an update and deliver it when the carrier returns, and other nodes would then take over
-/// the addresses of a node that has recovered.
+/// Without the delay, the kernel would queue an update and deliver it when the carrier returns. Other nodes would
+/// then take over this node's addresses just after it has recovered.
 struct CarrierLossDebouncer {
-  /// The longest time that an update is held back. The limit matters only if gossip still works over another path.
-  /// Otherwise, other nodes detect the failure themselves.
+  /// The maximum delay of an update. This limit matters only if gossip still works over another path. If gossip is
+  /// down, other nodes detect the failure themselves.
   private static let maximumDelay = Duration.seconds(4)
 
-  /// The time at which the interface that carries gossip lost its carrier.
+  /// The time when the gossip interface lost its carrier.
   private var carrierLossTime: ContinuousClock.Instant?
 
   /// Returns how long to wait before calling this method again, or nil if the interfaces can be published now.

@@ -3,8 +3,7 @@ import Layer2
 import Layer2Transport
 import NetworkAddresses
 
-/// The interface through which ``Layer2Reconciler`` controls the ARP and NDP responder. Synchronous methods do not
-/// block.
+/// The API that ``Layer2Reconciler`` uses to control the ARP and NDP responder. Synchronous methods do not block.
 protocol Layer2Backend: Sendable {
   /// Yields the interfaces once they have been read and after each change. Supports a single consumer.
   var interfaceChanges: AsyncStream<[InterfaceStatus]> { get }
@@ -14,8 +13,8 @@ protocol Layer2Backend: Sendable {
   var kernelAddresses: KernelAddresses { get }
   /// Events about addresses, such as claims by other hosts and completed handovers. Supports a single consumer.
   var events: AsyncStream<AddressEvent> { get }
-  /// Answers ARP or NDP requests for the address, and sends gratuitous frames on the interfaces where it was not
-  /// announced before.
+  /// Starts replying to ARP or NDP requests for the address. Also sends gratuitous ARP or unsolicited neighbor
+  /// advertisements on each interface where the address is newly announced.
   func announce(_ address: IPAddress, interfaces: NameSelection, options: AddressOptions)
   /// Stops answering for the address. When this returns, no further reply is sent.
   func withdraw(_ address: IPAddress)
@@ -23,7 +22,7 @@ protocol Layer2Backend: Sendable {
   func handOver(_ address: IPAddress, within duration: Duration)
   /// Stops answering for the address, and periodically probes it to report which host answers.
   func watch(_ address: IPAddress, interfaces: NameSelection)
-  /// Repeats the gratuitous frames of an announced address.
+  /// Resends gratuitous ARP or unsolicited neighbor advertisements for an announced address.
   func defend(_ address: IPAddress)
   /// Answers on behalf of a node whose speaker is temporarily down, using that node's MAC addresses.
   func respond(
@@ -32,11 +31,12 @@ protocol Layer2Backend: Sendable {
   func stopRespondingForOwner(of address: IPAddress, within duration: Duration)
   /// Sets the other nodes, which may legitimately answer for the same addresses.
   func setPeers(_ peers: Layer2Peers)
-  /// Finds the hosts that answer for addresses on the links, and checks whether their ports accept connections.
+  /// Probes this node's links to find the hosts that answer for the requested addresses. Also checks whether these
+  /// hosts accept connections on the requested ports.
   func probeLinks(_ request: LinkProbeRequest) async -> LinkProbeResult
   /// Returns the number of frames sent for the addresses since startup.
   func sentFrameCount(for addresses: [IPAddress]) -> SentFrameCount
-  /// Returns the frames recorded around the last move of the addresses to this node.
+  /// Returns the frames captured around the time when the addresses last moved to this node.
   func recordedFrames(for addresses: [IPAddress]) -> [LinkFrame]
   /// Announces addresses until the task is canceled or ``stop()`` is called.
   func run() async throws

@@ -35,7 +35,8 @@ struct Layer2EventRecorder: Sendable {
 
   // MARK: Services
 
-  /// Reports a change in this node's announcement of a Service, and any lost replies sent on another node's behalf.
+  /// Reports a change in this node's announcement of a Service. Also logs a warning if replies sent on behalf of a
+  /// restarting speaker were lost.
   func record(_ change: Layer2Ownership.Change, of key: NamespacedName) {
     if change.hasChanged { recordTransition(change, of: key, services[key]) }
     if change.didReplyVerificationTimeOut {
@@ -100,7 +101,7 @@ struct Layer2EventRecorder: Sendable {
     }
   }
 
-  /// Reports that this node has stopped announcing a Service in favor of a node that is not a gossip member.
+  /// Reports that this node has yielded a Service to a node outside the gossip cluster.
   func recordYield(of key: NamespacedName, to leader: String) {
     announcementRecorder.record(
       .warning, .splitBrain,
@@ -108,7 +109,7 @@ struct Layer2EventRecorder: Sendable {
       on: services[key])
   }
 
-  /// Counts a move of a Service to this node.
+  /// Increments the move counter when a Service moves to this node.
   func recordMove(_ move: Layer2Move) {
     for address in move.addresses {
       incrementCounter(

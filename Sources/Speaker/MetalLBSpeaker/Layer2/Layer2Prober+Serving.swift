@@ -7,8 +7,8 @@ import NetworkAddresses
 import Synchronization
 import Timekeeping
 
-/// Sends the TCP probes, and uses gossip to report address owners whose speaker is down and whose node no longer serves
-/// traffic.
+/// Sends TCP probes to check that address owners still serve traffic while their speaker is down. Owners that
+/// fail the check are reported through gossip.
 extension Layer2Prober {
   func updateUnavailableSpeakers() {
     let speakers = gossip.servingSummary?.unavailableSpeakers ?? [:]
@@ -97,7 +97,7 @@ extension Layer2Prober {
   }
 }
 
-/// The TCP probes that are due. Urgent probes are sent first, and a probe is never sent concurrently with itself.
+/// The TCP probes that are due. Urgent probes are sent first. At most one instance of each probe is in flight.
 struct ProbeBacklog {
   private var urgentProbes: [ServingProbePolicy.Probe] = []
   private var routineProbes: [ServingProbePolicy.Probe] = []

@@ -11,20 +11,21 @@ import Timekeeping
 
 /// Runs the slow checks for ``Layer2Reconciler``, so that they never delay an announcement.
 ///
-/// This node probes each Service that it would take over if the current owner failed. `OwnerProbeSchedule` schedules
-/// the ARP and NDP probes of their owners. `ServingProbePolicy` schedules the TCP probes that detect when an owner
-/// whose speaker is down no longer serves traffic.
+/// This node probes each Service that it would take over if the current owner failed. `OwnerProbeSchedule`
+/// schedules ARP and NDP probes of the current owners. `ServingProbePolicy` schedules TCP probes, which check that
+/// an owner still serves traffic while its speaker is down.
 final class Layer2Prober: Reconciler {
   typealias Probe = ServingProbePolicy.Probe
 
   enum Key: Hashable, Sendable {
     /// Send the ARP or NDP probes that are due.
     case ownerProbes
-    /// Read from gossip which speakers are down.
+    /// Refresh the set of unavailable speakers from gossip.
     case unavailableSpeakers
     /// Add a TCP probe to the backlog once its delay has passed.
     case due(Probe)
-    /// Send the next TCP probe of a kind in the backlog. The number of these keys limits the concurrency of each kind.
+    /// Send the next backlogged TCP probe of the given kind. There is one key per worker, which limits the number of
+    /// concurrent probes of each kind.
     case send(Probe.Kind, worker: Int)
     /// Check whether the kernel answers ARP requests for Service addresses.
     case strictARP
@@ -42,7 +43,8 @@ final class Layer2Prober: Reconciler {
   static let healthCheckWorkers = 8
   /// The approximate maximum number of addresses in one batch of ARP and NDP probes.
   private static let ownerBatchSize = 32
-  /// The interval at which the kernel's addresses are checked, because not every address change triggers an event.
+  /// The polling interval for the kernel's addresses. Polling is needed because some address changes trigger no
+  /// event.
   private static let kernelPollInterval = Duration.seconds(60)
 
   let queue: WorkQueue<Key>

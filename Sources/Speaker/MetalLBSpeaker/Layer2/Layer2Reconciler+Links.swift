@@ -12,7 +12,7 @@ import Timekeeping
 extension Layer2Reconciler {
   /// Runs the backend and passes its events to the reconciler.
   ///
-  /// The events bypass the queue, because they must be handled in order, and also before the initial sync has finished.
+  /// The events bypass the queue, because they must be handled in order and cannot wait for the initial sync.
   struct BackendRunner: ServiceLifecycle.Service {
     let reconciler: Layer2Reconciler
 
@@ -88,7 +88,7 @@ extension Layer2Reconciler {
     }
   }
 
-  /// Returns warnings about the interfaces in advertisements that are missing or unusable on this node.
+  /// Returns warnings if advertisements name interfaces that are missing or unusable on this node.
   func warnings(
     about configuration: ValidatedConfiguration, labels: [String: String]
   ) -> [ConfigurationWarning] {

@@ -50,7 +50,7 @@ extension Layer2Reconciler {
     let outcome = target.flatMap { target in
       state.withLock { $0.ownership[target.service.info.key] }
     }
-    // A node that is partitioned or whose speaker is down keeps its addresses, but gossip does not reach it.
+    // A node keeps its addresses during a partition or while its speaker is down, but gossip cannot reach it.
     let members = view.cluster.members.subtracting(view.cluster.restartingMembers.keys)
       .subtracting(view.cluster.partitionedMembers)
     var status = SpeakerResponse.State(

@@ -58,7 +58,8 @@ extension Layer2Reconciler {
       service.recordsOwners
       ? statusCache.objects(about: service.key).compactMap { AddressOwners.Record($0) } : []
     let (change, recordsChanged, needsOwners) = state.withLock { state in
-      // Read the interfaces under the lock, so that a later interface change finds this outcome and queues the Service.
+      // Read the interfaces while holding the lock. If they change later, the change handler is then guaranteed to
+      // see this Service's outcome and can queue the Service again.
       let interfaces = backend.interfaces
       if state.interfaces.statuses != interfaces {
         state.interfaces = (interfaces, LocalInterfaces(interfaces))
@@ -117,7 +118,7 @@ extension Layer2Reconciler {
     statusWriter.start(source: self)
   }
 
-  /// Chooses owners for addresses without one, and queues the Services that this affects.
+  /// Assigns owners to unowned addresses, and queues the affected Services.
   func assignOwners(in cluster: ClusterView) {
     for name in state.withLock({ $0.ownership.assignOwners(cluster) }) { queue.add(.service(name)) }
   }
@@ -144,8 +145,8 @@ extension Layer2Reconciler.State {
 }
 
 extension SpeakerInformers {
-  /// Returns the addresses of a Service, or none if it belongs to another load balancer, which may use the same
-  /// addresses on another network.
+  /// Returns the addresses of a Service, or an empty array if the Service belongs to another load balancer. That
+  /// load balancer may use the same addresses on a different network.
   func handledAddresses(of service: KubernetesAPI.Service) -> [IPAddress] {
     guard service.spec?.loadBalancerClass == handledLoadBalancerClass else { return [] }
     return service.ingressIPs.compactMap { IPAddress($0)?.unmapped }

@@ -4,13 +4,13 @@ import Synchronization
 import Timekeeping
 
 extension Layer2Reconciler {
-  /// The time that other speakers get to start answering on this speaker's behalf before it stops. The overlap is
-  /// harmless because the replies are identical.
+  /// How long this speaker keeps answering before a restart, so that other speakers can start answering on its
+  /// behalf. The overlap is harmless because the replies are identical.
   private static let restartOverlap = Duration.milliseconds(300)
   private static let statusCleanupTimeout = Duration.seconds(2)
 
-  /// Starts handing over the addresses. This node answers for each of them until its next owner announces it or the
-  /// timeout expires.
+  /// Starts handing over the addresses. This node keeps answering for each address until the next owner announces
+  /// it or the timeout expires.
   func beginShutdown(within timeout: Duration, cause: ShutdownCause) {
     let isRestarting = isGracefulRestart(cause)
     let count = state.withLock { state in

@@ -77,8 +77,8 @@ extension Layer2Reconciler: NodeStatusSource {
     guard state.withLock({ $0.ownership.owners.isOutdated(record, for: service) }) else {
       return .keep
     }
-    // Do not delete a ready node's object. The node removes the object itself or, if it is only partitioned, needs the
-    // record when it returns.
+    // Do not delete the status object of a ready node. Normally, that node deletes the object itself. If the node
+    // is only partitioned, it needs the ownership record when it returns.
     let node = informers.node(named: record.node)
     return node?.isReady == true ? .checkLater : .delete
   }

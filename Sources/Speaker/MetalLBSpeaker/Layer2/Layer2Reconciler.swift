@@ -28,7 +28,8 @@ final class Layer2Reconciler: Advertiser {
     case service(NamespacedName)
     /// Choose owners for the addresses that have none.
     case assignOwners
-    /// Repeat the gratuitous frames of all addresses, because another node may have announced them for a while.
+    /// Resend gratuitous ARP or unsolicited neighbor advertisements for all addresses, because another node may have
+    /// announced these addresses for a while.
     case reannounce
     /// Publish an interface update that was delayed because of a carrier loss.
     case publishInterfaces
@@ -43,12 +44,12 @@ final class Layer2Reconciler: Advertiser {
     /// The Services that this node stopped announcing because of a split brain, with the start time and whether the
     /// split brain has been reported.
     var yieldedServices: [NamespacedName: (since: ContinuousClock.Instant, isReported: Bool)] = [:]
-    /// The backend's interfaces, cached in the form that every decision needs.
+    /// The backend's interfaces, with a cached `LocalInterfaces` value that is reused for every Service.
     var interfaces = (statuses: [InterfaceStatus](), local: LocalInterfaces([:]))
   }
 
-  /// The delay between a possible split brain and reannouncing this node's addresses, which gives members time to agree
-  /// on owners.
+  /// The delay before reannouncing this node's addresses after a possible split brain. It gives members time to
+  /// agree on owners.
   private static let reannounceDelay = Duration.seconds(1)
   private static let gracefulRestartPauseDuration = Duration.seconds(600)
 
@@ -69,7 +70,7 @@ final class Layer2Reconciler: Advertiser {
   let time: TimeSource
   /// Opens once the backend has read the interfaces.
   let interfacesLoaded = Latch()
-  /// Opens during shutdown, once no address is waiting for its next owner.
+  /// Opens during shutdown, once no address handovers are pending.
   let handoverComplete = Latch()
   let state: Mutex<State>
 
@@ -157,11 +158,11 @@ final class Layer2Reconciler: Advertiser {
     queue.add(key, after: delay, priority: 1)
   }
 
-  /// Temporarily disables graceful restart in the whole cluster, after replies sent on behalf of a restarting speaker
-  /// were lost.
+  /// Temporarily disables graceful restart in the whole cluster. Called when replies sent on behalf of a restarting
+  /// speaker are lost.
   ///
-  /// Switches that inspect ARP always drop such replies. A briefly overloaded node has the same symptom, however, and
-  /// must not disable graceful restart permanently.
+  /// Switches with dynamic ARP inspection always drop such replies. The pause is only temporary because a briefly
+  /// overloaded node causes the same symptom.
   func pauseGracefulRestart() {
     gossip.updateMetadata { $0.capabilities.remove(.gracefulRestart) }
     schedule(.resumeGracefulRestart, after: Self.gracefulRestartPauseDuration)
