@@ -64,7 +64,7 @@ package struct OutgoingFrames: ~Copyable {
       do {
         sent += Int(try LinuxError.check(result, "send frames"))
       } catch {
-        guard error.isWouldBlock || error.isNoBufferSpace else { throw error }
+        guard error.wouldBlock || error.isOutOfBufferSpace else { throw error }
         break
       }
     }

@@ -41,7 +41,7 @@ package struct InterfaceMonitor: ~Copyable {
         changes += messages.compactMap { table.apply($0.body) }
       }
     } catch {
-      guard error.isNoBufferSpace else { throw error }
+      guard error.isOutOfBufferSpace else { throw error }
       changes += try resynchronize()
     }
     return changes
@@ -77,7 +77,7 @@ package struct InterfaceMonitor: ~Copyable {
         }
         messages = received
       } catch {
-        guard error.isNoBufferSpace else { throw error }
+        guard error.isOutOfBufferSpace else { throw error }
         // Only notifications were dropped. The kernel writes dump messages only when the socket buffer has room.
         isConsistent = false
         continue

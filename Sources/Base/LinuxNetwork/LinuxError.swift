@@ -15,9 +15,9 @@ package struct LinuxError: Error, Hashable, Sendable {
   /// Whether the process lacks the required privilege.
   package var isPermissionDenied: Bool { code == EPERM || code == EACCES }
   /// Whether the operation would block, because there is no data to read or no space to write.
-  package var isWouldBlock: Bool { code == EAGAIN }
+  package var wouldBlock: Bool { code == EAGAIN }
   /// Whether the kernel ran out of buffer space or dropped messages for this socket.
-  package var isNoBufferSpace: Bool { code == ENOBUFS }
+  package var isOutOfBufferSpace: Bool { code == ENOBUFS }
   /// Whether the kernel is out of memory or the socket's memory quota is exhausted.
   package var isOutOfMemory: Bool { code == ENOMEM || code == ENOBUFS }
   /// Whether the interface is down or no longer exists.

@@ -34,7 +34,7 @@ package struct ConfigurationAdmission: Sendable {
     denial = problemInObject?.error.description ?? blocking.first?.summary
     warnings = isNew ? [] : newProblems.filter(\.error.isMissingReference).map(\.summary)
     warnings += assessment.warnings.filter {
-      !existingWarnings.contains($0) && !(isNew && $0.reason.dependsOnLaterChanges)
+      !existingWarnings.contains($0) && !(isNew && $0.reason.mayResolveLater)
     }.map(\.description)
   }
 

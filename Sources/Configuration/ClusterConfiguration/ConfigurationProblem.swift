@@ -193,7 +193,7 @@ package struct ConfigurationWarning: Sendable, Hashable {
     case noHostRules = "NoHostRules"
 
     /// Whether the warning is typically resolved by a later change, such as creating a referenced object.
-    var dependsOnLaterChanges: Bool {
+    var mayResolveLater: Bool {
       switch self {
       case .unknownPool, .unknownPeer, .noPeer, .familyNotCarried, .noPoolSelected, .noNodeSelected,
         .poolNotAdvertised, .poolReplaced:

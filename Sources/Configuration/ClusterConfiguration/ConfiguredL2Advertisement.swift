@@ -23,7 +23,7 @@ package struct ConfiguredL2Advertisement: Sendable, Hashable {
   /// Whether `ownership` is spelled `Balanced` rather than `balanced`. Older speakers treat `Balanced` as `Upstream`.
   package var needsCamelCaseSupport = false
   /// Whether a node keeps its addresses while its speaker restarts.
-  package var staysOnRestart = true
+  package var isStickyAcrossRestarts = true
   /// Whether nodes answer ARP and NDP for the addresses.
   package var respondsToAddressResolution = true
   /// The endpoint to call whenever an address moves to another node.
@@ -76,7 +76,7 @@ package struct ConfiguredL2Advertisement: Sendable, Hashable {
       && refreshInterval == other.refreshInterval
       && drainTriggers == other.drainTriggers && isBalanced == other.isBalanced
       && needsCamelCaseSupport == other.needsCamelCaseSupport
-      && staysOnRestart == other.staysOnRestart
+      && isStickyAcrossRestarts == other.isStickyAcrossRestarts
       && respondsToAddressResolution == other.respondsToAddressResolution
       && floatingIPHook == other.floatingIPHook
   }

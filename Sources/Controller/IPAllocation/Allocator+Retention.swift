@@ -163,7 +163,7 @@ extension Allocator {
   ///
   /// - Parameter isRequested: Whether the Service requests the address explicitly. Such a request overrides a retention
   ///   for the same namespace.
-  func checkUnclaimed(
+  func checkRetentionAndExternalUse(
     _ address: IPAddress, for service: ServiceKey, isRequested: Bool
   ) throws(AllocationError) {
     let (retaining, users) = (retainingServices[address], externalUsers[address])

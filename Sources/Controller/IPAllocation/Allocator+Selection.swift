@@ -30,7 +30,8 @@ extension Allocator {
       guard let slot = selectableSlot(of: address, for: request), !slots.contains(slot),
         table.pool(of: slot) == table.pool(of: slots.first ?? slot),
         held.contains(address)
-          || (try? checkUnclaimed(address, for: request.service, isRequested: false)) != nil
+          || (try? checkRetentionAndExternalUse(address, for: request.service, isRequested: false))
+            != nil
       else { continue }
       slots.append(slot)
       counts[address.family] += 1
@@ -65,7 +66,7 @@ extension Allocator {
   func firstPlacement(
     for request: ServiceRequest, in pool: Int
   ) throws(AllocationError) -> Placement {
-    try checkCompatibility(request, pool: pool)
+    try checkServiceAllocation(request, pool: pool)
     let found = request.families.firstResult { placement(for: request, in: pool, $0) }
     if let found { return found }
     // Throw the error that explains why the full requirement cannot be met.
@@ -87,7 +88,7 @@ extension Allocator {
     let placement = try placement(of: ordered, requestedPool: request.requestedPool)
     try checkCanHold(request, at: placement)
     for address in ordered where !held.contains(address) {
-      try checkUnclaimed(address, for: request.service, isRequested: true)
+      try checkRetentionAndExternalUse(address, for: request.service, isRequested: true)
     }
     return placement
   }
@@ -96,7 +97,7 @@ extension Allocator {
     _ request: ServiceRequest
   ) throws(AllocationError) -> Placement {
     var pinned = table.pinnedPools(for: request.service.namespace)
-    pinned.removeAll { pool in (try? checkCompatibility(request, pool: pool)) == nil }
+    pinned.removeAll { pool in (try? checkServiceAllocation(request, pool: pool)) == nil }
     if !pinned.isEmpty {
       let found = request.families.firstResult { choice in
         pinned.lazy.compactMap { placement(for: request, in: $0, choice) }.first

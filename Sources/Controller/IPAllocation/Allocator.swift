@@ -357,14 +357,14 @@ extension Allocator {
 
   /// Checks that the Service may hold the addresses at these slots.
   func checkCanHold(_ request: ServiceRequest, at placement: Placement) throws(AllocationError) {
-    try checkCompatibility(request, pool: table.pool(of: placement.first))
+    try checkServiceAllocation(request, pool: table.pool(of: placement.first))
     for slot in placement.all where !table.isFree(slot) {
       try holders.check(table.address(at: slot), for: request)
     }
   }
 
   /// Throws unless the pool's `serviceAllocation` matches the Service's namespace and labels.
-  func checkCompatibility(_ request: ServiceRequest, pool: Int) throws(AllocationError) {
+  func checkServiceAllocation(_ request: ServiceRequest, pool: Int) throws(AllocationError) {
     let pool = table.pool(pool)
     guard let allocation = pool.serviceAllocation else { return }
     guard allocation.matches(namespace: request.service.namespace) else {

@@ -96,7 +96,7 @@ extension Allocator {
   }
 
   private func isEligible(_ pool: Int, for request: ServiceRequest) -> Bool {
-    table.pool(pool).autoAssign && (try? checkCompatibility(request, pool: pool)) != nil
+    table.pool(pool).autoAssign && (try? checkServiceAllocation(request, pool: pool)) != nil
   }
 
   private func evaluate(pool: Int, for request: ServiceRequest) -> PoolEvaluation {

@@ -134,7 +134,7 @@ struct PoolTable: Sendable {
             last: range.last.number - range.first.number,
             firstAddressLastOctet: avoids ? octet : nil),
           isReserved: reservedNetworks.contains { $0.contains(range) }))
-      let usable = range.count - (avoids ? Self.avoidedCount(in: range) : 0)
+      let usable = range.count - (avoids ? Self.buggyIPCount(in: range) : 0)
       let (sum, overflow) = capacity.addingReportingOverflow(usable)
       capacity = overflow ? .max : sum
     }
@@ -160,7 +160,7 @@ struct PoolTable: Sendable {
   }
 
   /// Returns how many addresses in an IPv4 block end in `.0` or `.255`.
-  private static func avoidedCount(in range: CIDRBlock) -> UInt128 {
+  private static func buggyIPCount(in range: CIDRBlock) -> UInt128 {
     // Count the .0 and .255 addresses below `end`: two for each full run of 256, plus the .0 of a partial run.
     let upTo = { (end: UInt128) in end / 256 * 2 + (end % 256 == 0 ? 0 : 1) }
     return upTo(range.last.number + 1) - upTo(range.first.number)
@@ -265,7 +265,7 @@ extension PoolTable {
   func avoidsAnyAddress(in pool: Int, _ families: [AddressFamily]) -> Bool {
     guard poolStates[pool].pool.avoidBuggyIPs, families.contains(.ipv4) else { return false }
     return blocks[poolStates[pool].families.ipv4.blocks].contains {
-      Self.avoidedCount(in: $0.range) > 0
+      Self.buggyIPCount(in: $0.range) > 0
     }
   }
 

@@ -10,7 +10,7 @@ import ServiceAssignment
 /// Reports the reconciler's decisions in Kubernetes events and log messages.
 extension ServiceReconciler {
   /// Reports that another client keeps overwriting the status, and names that client if possible.
-  func reportConflict(on service: Service, with update: Service) async {
+  func reportStatusContention(on service: Service, with update: Service) async {
     let name = service.namespacedName
     let reason = ServiceEvent.Reason.statusOverwritten.rawValue
     guard service.ingressIPs != update.ingressIPs else {

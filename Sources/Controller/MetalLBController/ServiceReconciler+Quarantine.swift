@@ -34,7 +34,8 @@ extension ServiceReconciler {
         guard let stored = services[service],
           state.convergence.allocator.services(on: address).contains(key),
           !state.bgpPoolNames.contains(state.convergence.allocator.pool(of: address) ?? ""),
-          state.convergence.hasAlternative(to: address, for: state.latestVersion(of: stored)),
+          state.convergence.hasAlternativeAddress(
+            to: address, for: state.latestVersion(of: stored)),
           state.recentAssignments.tryReplace(address, of: key, now: now)
         else { return [] }
         state.reportedQuarantines.insert(address)

@@ -257,7 +257,7 @@ final class ServiceReconciler: Reconciler {
       let writeDecision = state.withLock {
         $0.contentionTracker.decideWrite(for: service, now: time.now)
       }
-      if writeDecision.isNewConflict { await reportConflict(on: service, with: update) }
+      if writeDecision.isNewConflict { await reportStatusContention(on: service, with: update) }
       // The address stays allocated to the Service while the write is postponed.
       guard writeDecision.delay == .zero else { return .requeue(after: writeDecision.delay) }
       guard try await writeStatus(update, for: name) else {

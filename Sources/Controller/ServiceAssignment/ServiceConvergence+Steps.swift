@@ -24,7 +24,7 @@ extension ServiceConvergence {
     if case .assigned(let assignment) = outcome {
       configuredOnNodes = configuredOnNodesAnnotation(for: assignment.addresses, intent)
       if records[key]?.pendingEvent == nil {
-        warnIfOccupied(assignment.addresses, configuredOnNodes, &context)
+        warnIfUsedByCluster(assignment.addresses, configuredOnNodes, &context)
       }
       if records[key]?.pendingEvent == nil, !context.statusView.unmanagedAddresses.isEmpty {
         let entries = context.statusView.unmanagedAddresses.map { "\"\($0)\"" }.joined(
@@ -91,7 +91,7 @@ extension ServiceConvergence {
   }
 
   /// Records a warning for the first address that the cluster itself uses, such as a node or API server address.
-  private mutating func warnIfOccupied(
+  private mutating func warnIfUsedByCluster(
     _ addresses: [IPAddress], _ configured: ConfiguredOnNodesAnnotation,
     _ context: inout DecisionContext
   ) {

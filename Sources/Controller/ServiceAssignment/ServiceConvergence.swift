@@ -173,7 +173,7 @@ package struct ServiceConvergence: Sendable {
 
   /// Returns whether the Service could get a replacement for `address`. Returns `false` if the Service requests
   /// `address` explicitly.
-  package func hasAlternative(to address: IPAddress, for service: Service) -> Bool {
+  package func hasAlternativeAddress(to address: IPAddress, for service: Service) -> Bool {
     guard var request = request(of: service), !request.requestedAddresses.contains(address) else {
       return false
     }

@@ -27,7 +27,7 @@ extension LabScenario {
     }
     let loads = addresses.map { (LoadGenerator(), $0) }
     let churn = ServiceChurn(scenario: self)
-    let crashing = try await nodesWithoutLeaders()
+    let crashing = try await crashableNodes()
     var tasks: [BackgroundTask] = [{ try await churn.run() }]
     for (load, address) in loads {
       tasks.append { try await load.run(clientHost, address, pause: Self.requestInterval) }
@@ -80,7 +80,7 @@ extension LabScenario {
 
   /// Returns the nodes that run neither the operator nor the controller. Only these nodes may be crashed, because both
   /// processes must run for the whole test.
-  private func nodesWithoutLeaders() async throws -> [String] {
+  private func crashableNodes() async throws -> [String] {
     let pods = try await client.list(Pod.self, namespace: objects.operatorNamespace).items
     let leaders = pods.filter { pod in
       ["controller-", "metallb-operator-controller-manager-"].contains {

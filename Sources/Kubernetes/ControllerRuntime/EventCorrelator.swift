@@ -57,8 +57,10 @@ struct EventCorrelator {
   }
 
   mutating func decide(_ content: EventContent, now: Instant, wallTime: Timestamp) -> Decision {
-    guard tryConsumeBudget(for: content.object.withoutVersion, now: now) else { return .drop }
-    let content = content.withoutVersion
+    guard tryConsumeBudget(for: content.object.withoutResourceVersion, now: now) else {
+      return .drop
+    }
+    let content = content.withoutResourceVersion
     let namespace = content.namespace
     if var entry = entries[content], entry.lastUsed.duration(to: now) < Self.entryLifetime {
       entry.count += 1
@@ -133,15 +135,15 @@ extension EventContent {
   }
 
   /// A copy without the resource version, so that events about different versions of an object compare equal.
-  var withoutVersion: EventContent {
+  var withoutResourceVersion: EventContent {
     var content = self
-    content.object = object.withoutVersion
+    content.object = object.withoutResourceVersion
     return content
   }
 }
 
 extension ObjectReference {
-  var withoutVersion: ObjectReference {
+  var withoutResourceVersion: ObjectReference {
     var reference = self
     reference.resourceVersion = nil
     return reference

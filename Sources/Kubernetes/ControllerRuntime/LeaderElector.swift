@@ -58,7 +58,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
     /// Whether the Lease may list this process as its holder. A write can succeed even if its response is lost.
     var mayHoldLease = false
     /// Whether this process runs without an election, because access to Leases is forbidden.
-    var isUnelected = false
+    var runsWithoutElection = false
   }
 
   /// Creates an elector.
@@ -94,7 +94,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
 
   /// Returns whether this process is the leader at the given instant of the monotonic clock.
   package func isLeader(at instant: ContinuousClock.Instant) -> Bool {
-    state.withLock { $0.isUnelected || $0.election.isLeader(at: instant) }
+    state.withLock { $0.runsWithoutElection || $0.election.isLeader(at: instant) }
   }
 
   /// Whether this process is currently the leader.
@@ -147,7 +147,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
         guard try await mayRunUnelected() else {
           throw LeaderElectionError.forbidden(lease: lease, error)
         }
-        state.withLock { $0.isUnelected = true }
+        state.withLock { $0.runsWithoutElection = true }
         logger.warning(
           "not permitted to use Leases; running without leader election",
           metadata: ["error": "\(error)"])
@@ -165,7 +165,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
   }
 
   private func renewUntilLost() async throws {
-    if state.withLock({ $0.isUnelected }) {
+    if state.withLock({ $0.runsWithoutElection }) {
       while true { try await time.sleep(for: .seconds(3600)) }
     }
     while let deadline = state.withLock({ $0.election.leadershipDeadline }) {

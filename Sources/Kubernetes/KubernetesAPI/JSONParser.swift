@@ -217,7 +217,7 @@ struct JSONParser: ~Escapable {
       skipPlainCharacters()
       switch try peek() {
       case UInt8(ascii: "\""):
-        if !isASCII { try checkUTF8(start..<offset) }
+        if !isASCII { try validateUTF8(start..<offset) }
         appendToken(kind, from: start)
         offset += 1
         return
@@ -255,7 +255,7 @@ struct JSONParser: ~Escapable {
     offset = end
   }
 
-  private func checkUTF8(_ range: Range<Int>) throws(JSONParsingError) {
+  private func validateUTF8(_ range: Range<Int>) throws(JSONParsingError) {
     do {
       _ = try UTF8Span(validating: bytes.extracting(range))
     } catch {

@@ -131,7 +131,7 @@ package struct APIClient: Sendable {
       do {
         response = try await transport.send(request, until: alarm)
       } catch let error as KubernetesError
-        where error.isClosedConnection && request.method == .get && attempts < Self.maximumAttempts
+        where error.isConnectionClosed && request.method == .get && attempts < Self.maximumAttempts
       {
         continue
       }

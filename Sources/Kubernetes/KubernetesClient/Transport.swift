@@ -211,7 +211,7 @@ final class Transport: Sendable {
 
 extension KubernetesError {
   /// Whether the peer closed or reset an established connection.
-  var isClosedConnection: Bool {
+  var isConnectionClosed: Bool {
     guard failure == .connection else { return false }
     return switch cause {
     case let error as HTTPClientError: error == .remoteConnectionClosed

@@ -16,7 +16,7 @@ final class InstallationReconciler: SingletonReconciler {
   private let settings: OperatorSettings
   private let installer: WorkloadInstaller
   private let imagePullTracker: ImagePullTracker
-  private let speakers: RunningSpeakers
+  private let speakers: RunningSpeakerLookup
   private let podDiagnoser: PodDiagnoser
   private let frrConfigurationCleaner: FRRConfigurationCleaner
   private let frrK8sCRDInstaller: FRRK8sCRDInstaller
@@ -63,7 +63,7 @@ final class InstallationReconciler: SingletonReconciler {
         reporter.recorder.record(
           .warning, reason: EventReason.imagePullTimedOut.rawValue, message, on: metalLB)
       })
-    speakers = RunningSpeakers(objects: objects, client: client, namespace: namespace)
+    speakers = RunningSpeakerLookup(objects: objects, client: client, namespace: namespace)
     podDiagnoser = PodDiagnoser(
       objects: objects, client: client, namespace: namespace,
       interval: options.podDiagnosisInterval, time: time)
@@ -280,7 +280,7 @@ final class InstallationReconciler: SingletonReconciler {
     if case .failed(let reason) = pull { return .init(reason: .imageUnavailable, message: reason) }
     let environment = settings.environment
     if backend == .frrK8sExternal, environment.usesNetworkOperatorFRRK8s,
-      let problem = try await networkOperator?.requestFRRK8s(
+      let problem = try await networkOperator?.enableFRRK8s(
         minimum: environment.minimumNetworkOperatorVersion)
     {
       return problem

@@ -13,7 +13,7 @@ struct NetworkOperatorClient: Sendable {
   /// Enables frr-k8s if the network operator's version is at least `minimum`.
   ///
   /// - Returns: The reason why frr-k8s cannot be enabled yet, or `nil` if it is enabled.
-  func requestFRRK8s(minimum: SemanticVersion?) async throws -> MetalLBConditions.Problem? {
+  func enableFRRK8s(minimum: SemanticVersion?) async throws -> MetalLBConditions.Problem? {
     switch NetworkOperator.frrK8sSupport(of: openShift.networkOperator, minimumVersion: minimum) {
     case .tooOld(let text), .unknown(let text):
       return .init(reason: .waitingForNetworkOperator, message: text)

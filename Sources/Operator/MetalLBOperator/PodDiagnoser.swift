@@ -106,7 +106,7 @@ final class PodDiagnoser: Sendable {
     stalls.withLock { $0[workload.metadata.name]?.wasRejected = error != nil }
     // Treat server errors as rejections too, because an unavailable admission webhook causes a server error.
     let rejections: [KubernetesError.Failure] = [.forbidden, .invalid, .badRequest, .serverError]
-    guard let error, rejections.contains(error.failure), !error.deniesPodCreation else {
+    guard let error, rejections.contains(error.failure), !error.isPodCreationForbidden else {
       return workload.podCreationFailure
     }
     return workload.podCreationFailure ?? error.message
@@ -185,5 +185,5 @@ extension APIClient {
 
 extension KubernetesError {
   /// Whether RBAC denied the request to create a Pod. Such a request never reaches admission control.
-  var deniesPodCreation: Bool { isForbidden && message.contains("cannot create resource") }
+  var isPodCreationForbidden: Bool { isForbidden && message.contains("cannot create resource") }
 }

@@ -61,7 +61,7 @@ struct PriorityClassResolver: Sendable {
     guard fallbacks.contains(where: { sample($0("")) != pod }),
       let error = try await client.dryRun(pod: pod.jsonValue())
     else { return best }
-    guard !error.deniesPodCreation else { return current }
+    guard !error.isPodCreationForbidden else { return current }
     for fallback in fallbacks where !error.isTransient {
       let reduced = sample(fallback(""))
       guard reduced != pod else { continue }

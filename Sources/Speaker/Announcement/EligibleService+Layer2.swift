@@ -19,7 +19,7 @@ extension [ConfiguredL2Advertisement] {
   }
 
   /// Whether addresses stay on their node while its speaker restarts. True only if all advertisements enable this.
-  var usesGracefulRestart: Bool { allSatisfy(\.staysOnRestart) }
+  var usesGracefulRestart: Bool { allSatisfy(\.isStickyAcrossRestarts) }
 
   /// The union of the advertisements' interfaces.
   var interfaceSelection: NameSelection {

@@ -38,7 +38,7 @@ package struct EligibleService: Sendable, Hashable {
         })
     else { throw .otherLoadBalancerClass }
     guard !service.addresses.isEmpty else {
-      throw service.entriesWithoutAddress.isEmpty ? .noIPAllocated : .invalidIP
+      throw service.nonIPIngressEntries.isEmpty ? .noIPAllocated : .invalidIP
     }
     var found: ConfiguredPool?
     var addresses: [IPAddress] = []
@@ -66,7 +66,7 @@ package struct EligibleService: Sendable, Hashable {
     pool = found
     self.addresses = addresses
     self.primaryAddress = first
-    ignoredEntries += service.entriesWithoutAddress
+    ignoredEntries += service.nonIPIngressEntries
   }
 
   /// The pool's BGPAdvertisements that select the Service, regardless of which nodes they select.

@@ -7,7 +7,7 @@ package struct LocalInterfaces: Sendable, Hashable {
     /// The interface supports these address families. The set is never empty.
     case usable(Set<AddressFamily>)
     /// The interface supports no address family.
-    case unusable(UnusableInterface, master: String?)
+    case unusable(UnusableInterfaceReason, master: String?)
   }
 
   /// The supported families, keyed by interface name.
@@ -75,7 +75,7 @@ package struct LocalInterfaces: Sendable, Hashable {
 package enum InterfaceProblem: Sendable, Hashable {
   /// The interface does not exist on the node, or is excluded by name.
   case missing(String)
-  case unusable(String, UnusableInterface, master: String?)
+  case unusable(String, UnusableInterfaceReason, master: String?)
   case lacksFamily(String, AddressFamily)
 }
 

@@ -13,7 +13,7 @@ package struct ServiceInfo: Sendable, Hashable {
   /// The addresses in `status.loadBalancer.ingress`, in their original order.
   package var addresses: [IPAddress]
   /// The ingress entries that are not valid IP addresses, such as hostnames.
-  package var entriesWithoutAddress: [String]
+  package var nonIPIngressEntries: [String]
   /// Whether `externalTrafficPolicy` is `Local`, so that only nodes with a local endpoint receive traffic.
   package var hasLocalTrafficPolicy: Bool
   /// Whether a sharing annotation is present, whatever its value.
@@ -43,7 +43,7 @@ package struct ServiceInfo: Sendable, Hashable {
   package init(
     key: NamespacedName, labels: [String: String] = [:], isLoadBalancer: Bool = true,
     loadBalancerClass: String? = nil, addresses: [IPAddress] = [],
-    entriesWithoutAddress: [String] = [], hasLocalTrafficPolicy: Bool = false,
+    nonIPIngressEntries: [String] = [], hasLocalTrafficPolicy: Bool = false,
     hasSharingAnnotation: Bool = false
   ) {
     self.key = key
@@ -51,7 +51,7 @@ package struct ServiceInfo: Sendable, Hashable {
     self.isLoadBalancer = isLoadBalancer
     self.loadBalancerClass = loadBalancerClass
     self.addresses = addresses
-    self.entriesWithoutAddress = entriesWithoutAddress
+    self.nonIPIngressEntries = nonIPIngressEntries
     self.hasLocalTrafficPolicy = hasLocalTrafficPolicy
     self.hasSharingAnnotation = hasSharingAnnotation
   }
@@ -73,13 +73,13 @@ package struct ServiceInfo: Sendable, Hashable {
       healthCheck: service.spec?.healthCheckNodePort.flatMap { UInt16(exactly: $0) })
     hasOnlyTCPPorts = (service.spec?.ports ?? []).allSatisfy { $0.effectiveProtocol == .tcp }
     addresses = []
-    entriesWithoutAddress = []
+    nonIPIngressEntries = []
     ports.sourceRanges = service.spec?.loadBalancerSourceRanges ?? []
     for entry in service.status?.loadBalancer?.ingress ?? [] {
       if let address = entry.ip.flatMap({ IPAddress($0) })?.unmapped {
         addresses.append(address)
       } else {
-        entriesWithoutAddress.append(entry.ip ?? entry.hostname ?? "")
+        nonIPIngressEntries.append(entry.ip ?? entry.hostname ?? "")
       }
     }
   }

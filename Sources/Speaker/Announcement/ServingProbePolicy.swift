@@ -85,7 +85,7 @@ package struct ServingProbePolicy: Sendable {
   package static let probeInterval = Duration.seconds(120)
   /// How long SYN probes may keep timing out before the owner is marked as failed. This is long enough to ride out
   /// a brief network outage without a failover.
-  private static let toleratedTimeoutDuration = Duration.seconds(4)
+  private static let synTimeoutGracePeriod = Duration.seconds(4)
 
   private var ownersByService: [NamespacedName: String] = [:]
   /// All targets, keyed by owner.
@@ -219,7 +219,7 @@ package struct ServingProbePolicy: Sendable {
     case .timedOut:
       return health?.lastResult == .refused
         || (syn.consecutiveFailures > 2
-          && now - (syn.firstFailureTime ?? now) >= Self.toleratedTimeoutDuration)
+          && now - (syn.firstFailureTime ?? now) >= Self.synTimeoutGracePeriod)
     case .success, .stalled, .notSent, nil: return false
     }
   }

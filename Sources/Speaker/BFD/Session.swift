@@ -25,7 +25,7 @@ struct Session: Sendable {
 
   private var detectionDeadline: Instant?
   /// The number of consecutive received packets whose kind did not match `kind`.
-  private var otherKindPacketCount = 0
+  private var kindMismatchCount = 0
   /// The number of AdminDown packets that remain to be sent before the session is removed.
   private var remainingAdminDownPackets = 0
 
@@ -97,13 +97,13 @@ struct Session: Sendable {
   /// swapping kinds.
   mutating func accepts(_ arriving: SessionKind) -> Bool {
     guard arriving != kind else {
-      otherKindPacketCount = 0
+      kindMismatchCount = 0
       return true
     }
     guard sessionState == .down else { return false }
-    otherKindPacketCount += 1
-    guard otherKindPacketCount >= (kind == .singleHop ? 1 : 3) else { return false }
-    otherKindPacketCount = 0
+    kindMismatchCount += 1
+    guard kindMismatchCount >= (kind == .singleHop ? 1 : 3) else { return false }
+    kindMismatchCount = 0
     kind = arriving
     return true
   }

@@ -251,7 +251,7 @@ package struct BGPStateMachine: Sendable {
   }
 
   /// Updates this node's addresses, and therefore the next hops, without resetting the session.
-  package mutating func addressesChanged(
+  package mutating func updateLocalAddresses(
     of connection: ConnectionID, to addresses: ConnectionAddresses, now: ContinuousClock.Instant
   ) -> [Action] {
     withPeer(connection.peer, now: now) { peer, routes, _ in

@@ -244,7 +244,7 @@ extension Peer {
   }
 }
 
-extension MessageCounters.Direction {
+extension MessageCounters.CountsByType {
   fileprivate mutating func record(_ message: BGPMessage) {
     switch message {
     case .open: opens += 1

@@ -71,7 +71,7 @@ extension NotificationMessage {
 
 /// Counts of messages and routes since the peer was added.
 package struct MessageCounters: Sendable, Hashable {
-  package struct Direction: Sendable, Hashable {
+  package struct CountsByType: Sendable, Hashable {
     package var opens = 0
     package var updates = 0
     package var notifications = 0
@@ -81,8 +81,8 @@ package struct MessageCounters: Sendable, Hashable {
     package var total: Int { opens + updates + notifications + keepalives + routeRefreshes }
   }
 
-  package var sent = Direction()
-  package var received = Direction()
+  package var sent = CountsByType()
+  package var received = CountsByType()
   /// The number of routes that the peer announced. Routes are not stored, so a repeated route is counted again.
   package var receivedAnnouncements = 0
   package var receivedWithdrawals = 0

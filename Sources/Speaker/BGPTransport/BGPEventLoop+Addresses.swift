@@ -48,7 +48,7 @@ extension BGPEventLoop {
       let settings = stateMachine.settings(of: id.peer),
       let new = addresses(of: channel, settings, since: old, interfaces), new != old
     else { return }
-    dispatch { $0.addressesChanged(of: id, to: new, now: $1) }
+    dispatch { $0.updateLocalAddresses(of: id, to: new, now: $1) }
   }
 
   /// Returns the connection's local address, remote address and next hops, or nil if the connection has closed.

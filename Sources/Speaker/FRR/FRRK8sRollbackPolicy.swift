@@ -46,7 +46,7 @@ package struct FRRK8sRollbackPolicy: Sendable {
   /// - Parameters:
   ///   - current: The object's current spec.
   ///   - errorMessage: The error that frr-k8s reports for the node's objects, or nil if it accepts them.
-  package mutating func choose(
+  package mutating func chooseSpec(
     _ desired: Spec, current: Spec?, errorMessage: String?, now: ContinuousClock.Instant
   ) -> (spec: Spec, errorMessage: String?) {
     if errorMessage == nil, let current {

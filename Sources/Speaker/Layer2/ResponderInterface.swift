@@ -52,7 +52,7 @@ package struct ResponderInterface: Hashable, Sendable {
 }
 
 /// The reason why an interface is unusable, other than being excluded by name.
-package enum UnusableInterface: String, Error, Hashable, Sendable {
+package enum UnusableInterfaceReason: String, Error, Hashable, Sendable {
   /// The interface is administratively down.
   case isDown
   /// The interface is a member of a bridge, bond or VRF. The master device receives the interface's frames.

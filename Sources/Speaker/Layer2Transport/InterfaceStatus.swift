@@ -12,7 +12,7 @@ package struct InterfaceStatus: Hashable, Sendable {
 
   package enum Usability: Hashable, Sendable {
     case usable(ResponderInterface)
-    case unusable(UnusableInterface)
+    case unusable(UnusableInterfaceReason)
   }
 
   package init(index: Int32, name: String, masterName: String? = nil, usability: Usability) {

@@ -12,7 +12,7 @@ package struct MemberAddress: Sendable {
   private var isIPv4: Bool { ipValue >> 32 == 0xffff }
 
   /// Returns whether both addresses are in the same IP family, so that one can send to the other.
-  package func isOfSameFamily(as other: MemberAddress) -> Bool { isIPv4 == other.isIPv4 }
+  package func hasSameFamily(as other: MemberAddress) -> Bool { isIPv4 == other.isIPv4 }
 
   /// Creates an address from 4 or 16 bytes in network byte order. Returns nil for any other length.
   package init?(bytes: [UInt8], port: UInt16) {

@@ -65,7 +65,7 @@ extension MembershipStateMachine {
       return context.report(.ignored(.invalidVersions(alive.node), from: nil))
     }
     guard alive.node != name else { return handleAliveAboutSelf(alive, from: source, &context) }
-    guard alive.address.isOfSameFamily(as: localMember.address) else {
+    guard alive.address.hasSameFamily(as: localMember.address) else {
       return context.report(.ignored(.otherFamily(alive.node), from: nil))
     }
     if let known = table[alive.node] {
@@ -328,7 +328,7 @@ extension MembershipStateMachine {
     let departed = rows.filter { $0.state == .left && table[$0.alive.node] == nil }
     if !departed.isEmpty {
       let metadata = departed.map { ($0.alive.node, $0.alive.metadata ?? []) }
-      metadataOfDepartedMembers = Dictionary(metadata) { _, last in last }
+      departedMemberMetadata = Dictionary(metadata) { _, last in last }
     }
     for row in rows {
       let (node, incarnation) = (row.alive.node, row.alive.incarnation)

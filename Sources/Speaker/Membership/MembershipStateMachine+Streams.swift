@@ -23,7 +23,7 @@ extension MembershipStateMachine {
   /// A push/pull exchange with each missing peer starts immediately and is retried every
   /// ``MemberlistParameters/rejoinInterval``. Each attempt results in ``Event/peerJoined(_:)`` or
   /// ``Event/peerFailed(_:_:)``. A peer that is already a member is reported as joined immediately. Addresses in the
-  /// other IP family are skipped; see ``MemberAddress/isOfSameFamily(as:)``.
+  /// other IP family are skipped; see ``MemberAddress/hasSameFamily(as:)``.
   ///
   /// - Parameter names: The expected address of each member name. This lets a replacement machine reuse a name at a new
   ///   address immediately.
@@ -35,7 +35,7 @@ extension MembershipStateMachine {
     return perform(now: now, using: &generator) { machine, context in
       let localAddress = machine.localMember.address
       machine.seedPeers.addresses = addresses.subtracting([localAddress]).filter {
-        $0.isOfSameFamily(as: localAddress)
+        $0.hasSameFamily(as: localAddress)
       }
       machine.seedPeers.addressesByName = names
       guard machine.phase == .running else { return }

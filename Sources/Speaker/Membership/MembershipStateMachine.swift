@@ -90,7 +90,7 @@ package struct MembershipStateMachine: Sendable {
   package var isFastRejoinEnabled = false
   /// The final metadata of members that left before this member joined, keyed by member name. It is learned from
   /// push/pull exchanges.
-  package internal(set) var metadataOfDepartedMembers: [String: [UInt8]] = [:]
+  package internal(set) var departedMemberMetadata: [String: [UInt8]] = [:]
   private var lastEventTime: ContinuousClock.Instant?
 
   package init(_ configuration: Configuration) throws(ConfigurationError) {

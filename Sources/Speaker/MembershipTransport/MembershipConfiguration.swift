@@ -80,7 +80,7 @@ package struct MembershipView: Sendable, Hashable {
   /// liveness has to come from another source.
   package var unreachablePeers: Set<MemberAddress> = []
   /// The final metadata of members that left before this member joined, keyed by member name.
-  package var metadataOfDepartedMembers: [String: [UInt8]] = [:]
+  package var departedMemberMetadata: [String: [UInt8]] = [:]
   /// Whether the initial join has finished. A peer that has not joined by then is assumed not to be running.
   package var isInitialJoinComplete = false
   /// The local health score. It is 0 when this member is healthy, and rises when outgoing probes fail.

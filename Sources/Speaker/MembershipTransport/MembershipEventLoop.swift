@@ -193,7 +193,7 @@ actor MembershipEventLoop {
     }
     self.peers = peers
     self.addressesByName = names
-    let unreachable = peers.filter { !$0.isOfSameFamily(as: advertisedAddress) }
+    let unreachable = peers.filter { !$0.hasSameFamily(as: advertisedAddress) }
     if !unreachable.isSubset(of: unreachablePeers) { eventLogger.logUnreachablePeers(unreachable) }
     let isNew = unreachable != unreachablePeers
     unreachablePeers = unreachable
@@ -338,7 +338,7 @@ actor MembershipEventLoop {
     var view = MembershipView()
     view.members = stateMachine.members.sorted { $0.name < $1.name }
     view.nodeHealth = stateMachine.nodeHealth
-    view.metadataOfDepartedMembers = stateMachine.metadataOfDepartedMembers
+    view.departedMemberMetadata = stateMachine.departedMemberMetadata
     view.lastSeen = lastSeenTracker.pruneAndEstimateLastSeen(of: view.members)
       .merging(view.deadNodes, uniquingKeysWith: max)
     view.unreachablePeers = unreachablePeers

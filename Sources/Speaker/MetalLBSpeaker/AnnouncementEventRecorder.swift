@@ -40,7 +40,7 @@ struct AnnouncementEventRecorder: Sendable {
 
   /// Reports ingress entries in a Service's status that are outside all pools. Such entries come from another
   /// controller.
-  func recordIgnoredIngress(
+  func recordIgnoredLoadBalancerIngress(
     _ entries: [String], of key: NamespacedName, _ service: KubernetesAPI.Service?
   ) {
     let list = entries.map { "\"\($0)\"" }.joined(separator: ", ")

@@ -152,7 +152,7 @@ actor NodeStateReconciler: Reconciler {
 
   /// This speaker's `ConfigurationState`, or nil if it does not exist.
   private var configurationState: ConfigurationState? {
-    informers.configurationStates.store[options.stateName]
+    informers.configurationStates.store[options.configurationStateName]
   }
 
   // MARK: Nodes
@@ -198,7 +198,8 @@ actor NodeStateReconciler: Reconciler {
     _ field: String, to value: JSONValue, using client: APIClient
   ) async throws {
     _ = try await client.patch(
-      ConfigurationState.resource, options.stateName.name, namespace: options.namespace,
+      ConfigurationState.resource, options.configurationStateName.name,
+      namespace: options.namespace,
       .merge(["status": ["extensions": [field: value]]]), subresource: "status")
   }
 
@@ -267,7 +268,7 @@ actor NodeStateReconciler: Reconciler {
 
 extension SpeakerOptions {
   /// The name of this speaker's `ConfigurationState`.
-  var stateName: NamespacedName {
+  var configurationStateName: NamespacedName {
     NamespacedName(
       namespace: namespace, name: ConfigurationStateWriter.Component.speaker(node: nodeName).name)
   }

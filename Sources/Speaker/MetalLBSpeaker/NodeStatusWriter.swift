@@ -19,9 +19,9 @@ protocol NodeStatusSource<Object>: Sendable {
   /// Whether the object for a subject outlives this process's Pod. If not, it is deleted with the Pod.
   func outlivesPod(_ subject: Object.Subject) -> Bool
   /// Decides what to do with another node's object when this node has an object for the same subject.
-  func disposition(
+  func cleanupAction(
     of object: Object, about subject: Object.Subject
-  ) -> NodeStatusWriter<Object>.Disposition
+  ) -> NodeStatusWriter<Object>.CleanupAction
   /// Called when the API server denies permission to write these objects.
   func didLoseAccess()
 }
@@ -29,9 +29,9 @@ protocol NodeStatusSource<Object>: Sendable {
 extension NodeStatusSource {
   func mayCreate() async throws -> Bool { true }
   func outlivesPod(_ subject: Object.Subject) -> Bool { false }
-  func disposition(
+  func cleanupAction(
     of object: Object, about subject: Object.Subject
-  ) -> NodeStatusWriter<Object>.Disposition { .keep }
+  ) -> NodeStatusWriter<Object>.CleanupAction { .keep }
   func didLoseAccess() {}
 }
 
@@ -51,7 +51,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   }
 
   /// What to do with another node's object.
-  enum Disposition: Sendable {
+  enum CleanupAction: Sendable {
     case keep
     case delete
     /// Give the other node time to delete the object itself.
@@ -299,7 +299,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     for other in own where other.metadata.uid != object.metadata.uid { try await delete(other) }
     var result = ReconcileResult.done
     for other in others {
-      switch source.disposition(of: other, about: subject) {
+      switch source.cleanupAction(of: other, about: subject) {
       case .keep: break
       case .delete: try await delete(other)
       case .checkLater: result = .requeue(after: Self.recheckInterval)

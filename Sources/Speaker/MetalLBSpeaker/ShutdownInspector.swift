@@ -37,7 +37,7 @@ struct ShutdownInspector: Sendable {
   let podName: String
   let namespace: String
   /// The Pods of all speakers, or nil if they are not tracked.
-  let speakerPods: SpeakerPods?
+  let speakerPods: SpeakerPodTracker?
   let time: TimeSource
 
   func determineCause(_ view: SpeakerView?) async -> ShutdownCause {

@@ -58,7 +58,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   private let nodeName: String
   private let informers: SpeakerInformers
   /// The Pods of all speakers, or nil if every Node is assumed to have one.
-  private let speakerPods: SpeakerPods?
+  private let speakerPods: SpeakerPodTracker?
   private let parameters: MemberlistParameters
   private let metrics: MembershipMetrics?
   private let time: TimeSource
@@ -121,8 +121,8 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   var suspects: Set<String> { state.withLock { $0.view }?.suspects ?? [] }
 
   /// The last metadata of the speakers that left before this speaker joined, by node name.
-  var metadataOfDepartedMembers: [String: [UInt8]] {
-    state.withLock { $0.view }?.metadataOfDepartedMembers ?? [:]
+  var departedMemberMetadata: [String: [UInt8]] {
+    state.withLock { $0.view }?.departedMemberMetadata ?? [:]
   }
 
   /// A summary of the members' reports about nodes that do not serve traffic, or nil if gossip is not running.

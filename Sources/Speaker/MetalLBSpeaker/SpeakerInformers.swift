@@ -30,7 +30,7 @@ struct SpeakerInformers: Sendable {
   let endpointSlices: Informer<EndpointSlice>
   let nodes: Informer<Node>
   /// The speakers' Pods, or nil if every Node is assumed to run a speaker.
-  let speakerPods: SpeakerPods?
+  let speakerPods: SpeakerPodTracker?
   let configuration: ConfigurationInformers
   /// This speaker's own `ConfigurationState`.
   let configurationStates: Informer<ConfigurationState>
@@ -84,7 +84,7 @@ struct SpeakerInformers: Sendable {
     speakerPods =
       options.speakerLabels.isEmpty
       ? nil
-      : SpeakerPods(
+      : SpeakerPodTracker(
         client: client, namespace: namespace, labelSelector: options.speakerLabels,
         pollInterval: options.gossip == nil ? .seconds(10) : .seconds(60), listPolicy: compressed,
         time: time, logger: logger)
@@ -99,7 +99,7 @@ struct SpeakerInformers: Sendable {
       time: time, logger: logger)
     configurationStates = Informer(
       client: client, namespace: namespace,
-      fieldSelector: "metadata.name=\(options.stateName.name)",
+      fieldSelector: "metadata.name=\(options.configurationStateName.name)",
       isOptional: true, time: time, logger: logger)
   }
 

@@ -212,7 +212,7 @@ actor SpeakerViewReconciler: Reconciler {
       self.startupGracePeriod = startup
       let node = options.nodeName
       let restarting = startup.restartingSpeakers(
-        among: gossip.metadataOfDepartedMembers, members: metadata, now: now)
+        among: gossip.departedMemberMetadata, members: metadata, now: now)
       metadata = startup.addingAwaitedSpeakers(to: metadata, localNode: node, now: now).merging(
         restarting
       ) { $1 }

@@ -153,7 +153,8 @@ import Testing
     let survey = ServiceInventory([shop.service, second], in: cluster)
     let report = StatusReport(cluster, inventory: survey, plan: plan)
     let next = try #require(plan.moves.first?.to)
-    let shares = Dictionary(uniqueKeysWithValues: report.nodes.map { ($0.name, $0.evenShareCount) })
+    let shares = Dictionary(
+      uniqueKeysWithValues: report.nodes.map { ($0.name, $0.balancedAddressCount) })
     #expect(shares["worker-2"] == 1 && shares[next] == 1)
     #expect(report.problems.map(\.reason) == [.unevenShare])
     #expect(report.problems.first?.message.mentions(next, "worker-2", "2 of 2") == true)

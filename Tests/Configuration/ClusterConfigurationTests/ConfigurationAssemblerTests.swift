@@ -384,7 +384,7 @@ struct ValidatedConfigurationTests {
         $0.extensions = .init()
         $0.extensions?.onRestart = onRestart.map(L2Advertisement.RestartPolicy.init(rawValue:))
       })
-    #expect(parsed.configured.staysOnRestart == stays)
+    #expect(parsed.configured.isStickyAcrossRestarts == stays)
   }
 
   @Test(arguments: [

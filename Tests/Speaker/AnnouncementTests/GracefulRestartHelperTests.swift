@@ -135,7 +135,7 @@ import Testing
   @Test func `The address moves on restart if the advertisement requests it`() throws {
     var ownership = ownership()
     var advertisement = ConfiguredL2Advertisement.everywhere
-    advertisement.staysOnRestart = false
+    advertisement.isStickyAcrossRestarts = false
     let change = try reconcile(
       &ownership, restarting: ["node3": ownerMACAddresses], advertisement: advertisement)
     #expect(change.commands == [.announce(address, .all, .init())])
@@ -167,7 +167,7 @@ import Testing
     for stays in [true, false] {
       var ownership = ownership("node3")
       var advertisement = ConfiguredL2Advertisement.everywhere
-      advertisement.staysOnRestart = stays
+      advertisement.isStickyAcrossRestarts = stays
       _ = try reconcile(&ownership, advertisement: advertisement)
       let commands = ownership.beginShutdown(within: .seconds(2), isRestarting: true)
       #expect(commands == (stays ? [] : [.handOver(address, within: .seconds(2))]))

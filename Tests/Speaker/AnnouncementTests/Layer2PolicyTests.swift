@@ -168,14 +168,14 @@ extension ServiceInfo {
     },
     Layer2Scenario("no ingress entry is an IP address", .withhold(.ineligible(.invalidIP))) {
       $0.service?.addresses = []
-      $0.service?.entriesWithoutAddress = ["lb.example"]
+      $0.service?.nonIPIngressEntries = ["lb.example"]
     },
     Layer2Scenario(
       "has unrelated ingress entries",
       Layer2Scenario.announced(ignoring: ["10.9.9.9", "lb.example"])
     ) {
       $0.service?.addresses = ["10.9.9.9", "192.168.1.240"].compactMap { IPAddress($0) }
-      $0.service?.entriesWithoutAddress = ["lb.example"]
+      $0.service?.nonIPIngressEntries = ["lb.example"]
     },
     Layer2Scenario("address is in no pool", .withhold(.ineligible(.ipNotAllowed))) {
       $0.service?.addresses = [IPAddress("192.168.2.1")].compactMap(\.self)

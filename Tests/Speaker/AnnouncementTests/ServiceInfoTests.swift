@@ -39,7 +39,7 @@ import Testing
       ])
     }
     #expect(info.addresses.map(\.description) == ["10.0.0.5"])
-    #expect(info.entriesWithoutAddress == ["lb.example", "10.0.0.05", ""])
+    #expect(info.nonIPIngressEntries == ["lb.example", "10.0.0.05", ""])
   }
 
   @Test(arguments: ["metallb.io/allow-shared-ip", "metallb.universe.tf/allow-shared-ip"])

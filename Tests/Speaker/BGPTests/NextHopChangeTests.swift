@@ -29,7 +29,7 @@ struct NextHopChangeTests {
     var addresses = TestSession.addresses
     addresses.ipv6 = ipv6
     let id = session.connection
-    session.perform { $0.addressesChanged(of: id, to: addresses, now: $1) }
+    session.perform { $0.updateLocalAddresses(of: id, to: addresses, now: $1) }
   }
 
   @Test func `Routes without a next hop are reported once`() {

@@ -15,7 +15,7 @@ import Testing
       _ asn: UInt32, errorMessage: String? = nil, after seconds: Int = 0
     ) -> [String] {
       now += .seconds(seconds)
-      let result = policy.choose(
+      let result = policy.chooseSpec(
         FRRK8sRollbackPolicyTests.spec(asn), current: appliedSpec, errorMessage: errorMessage,
         now: now)
       appliedSpec = result.spec

@@ -12,7 +12,7 @@ import Testing
 
   struct UnusableCase: CustomTestStringConvertible {
     var testDescription: String
-    var expectedReason: UnusableInterface
+    var expectedReason: UnusableInterfaceReason
     var makeUnusable: @Sendable (inout NetworkInterface) -> Void
   }
 

@@ -28,7 +28,7 @@ extension SpeakerSimulation {
     fresh.responder.setLocalMACAddresses([node.macAddress])
     fresh.readyNodes = readyNodes
     let peers = speakers.map(\.address).filter { $0 != node.address }
-    fresh.pendingPeers = Set(peers.filter { $0.isOfSameFamily(as: node.address) })
+    fresh.pendingPeers = Set(peers.filter { $0.hasSameFamily(as: node.address) })
     fresh.hasJoined = fresh.pendingPeers.isEmpty
     speakers[index] = fresh
     updateInterface(index)

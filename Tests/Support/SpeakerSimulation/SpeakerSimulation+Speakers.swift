@@ -180,7 +180,7 @@ extension SpeakerSimulation {
     let metadataByNode = Dictionary(present.map { ($0.name, $0.metadata) }) { first, seenBy in first
     }
     let silent = speakers[index].readyNodes.map { speakers[$0] }
-      .filter { !$0.address.isOfSameFamily(as: speakers[index].address) }
+      .filter { !$0.address.hasSameFamily(as: speakers[index].address) }
     return metadataByNode.merging(silent.map { ($0.name, []) }) { metadataByNode, seenBy in
       metadataByNode
     }
@@ -209,7 +209,7 @@ extension SpeakerSimulation {
     guard speakers[index].hasJoined else { return ClusterView(nodes: info) }
     let restarting =
       speakers[index].startupGracePeriod?.restartingSpeakers(
-        among: speakers[index].membership?.metadataOfDepartedMembers ?? [:],
+        among: speakers[index].membership?.departedMemberMetadata ?? [:],
         members: memberMetadata(seenBy: index),
         now: now) ?? [:]
     return ClusterView(

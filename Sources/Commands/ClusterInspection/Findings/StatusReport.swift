@@ -45,7 +45,7 @@ package struct StatusReport: Sendable {
     package var addressCount: Int
     /// The number of addresses that the node would announce after rebalancing. Nil if no Service uses Balanced
     /// ownership.
-    package var evenShareCount: Int?
+    package var balancedAddressCount: Int?
     /// The number of established sessions. Nil if no state is known.
     package var establishedSessionCount: Int?
     package var sessionCount: Int
@@ -122,7 +122,7 @@ package struct StatusReport: Sendable {
     }
     let total = nodes.map(\.addressCount).reduce(0, +)
     var text =
-      "addresses are unevenly distributed: \(busiest.name) announces \(busiest.addressCount) of \(total) (an even share is \(busiest.evenShareCount ?? 0))"
+      "addresses are unevenly distributed: \(busiest.name) announces \(busiest.addressCount) of \(total) (an even share is \(busiest.balancedAddressCount ?? 0))"
     if let empty = nodes.first(where: {
       $0.addressCount == 0 && plan.netAddressChange(for: $0.name) > 0
     }) {
@@ -177,7 +177,7 @@ package struct StatusReport: Sendable {
         name: name,
         speaker: cluster.speakers == nil
           ? .unknown : pod.map { $0.isReady ? .ready : .notReady($0.notReadyReason) } ?? .missing,
-        addressCount: addressCount, evenShareCount: change.map { addressCount + $0 },
+        addressCount: addressCount, balancedAddressCount: change.map { addressCount + $0 },
         establishedSessionCount: nodeSessions.isEmpty
           || nodeSessions.contains { $0.reportedState != nil }
           ? nodeSessions.count(where: \.isEstablished) : nil,
@@ -216,7 +216,7 @@ extension StatusReport.Node: ReportRow {
     .init(key: "sessions") { .number($0.sessionCount) },
     .init(key: "sessionsUp") { .number($0.establishedSessionCount) },
     .init(column: "EVEN SHARE", key: "evenShare", minimumDetail: .list) {
-      .number($0.evenShareCount)
+      .number($0.balancedAddressCount)
     },
     .init(column: "INTERFACES", key: "interfaces", minimumDetail: .list) { .list($0.interfaces) },
     .init(column: "MEMBERS", key: "members", minimumDetail: .list) { .number($0.memberCount) },

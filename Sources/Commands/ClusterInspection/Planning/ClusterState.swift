@@ -53,7 +53,7 @@ extension ClusterState {
       try sources.apply(change, namespace: namespace)
       return
     }
-    let metalLB = try object.decodeChanged(MetalLB.self, namespace: namespace)
+    let metalLB = try object.decodeChangedObject(MetalLB.self, namespace: namespace)
     let name = metalLB.metadata.name
     guard name == MetalLB.singletonName else { throw .wrongName(name) }
     loadBalancerClass = metalLB.spec?.loadBalancerClass ?? ""

@@ -38,7 +38,7 @@ extension ConfigurationChange {
 extension JSONValue {
   /// Decodes the object of a proposed change. A namespaced object must specify either MetalLB's namespace or no
   /// namespace.
-  func decodeChanged<R: KubernetesResource>(
+  func decodeChangedObject<R: KubernetesResource>(
     _ type: R.Type, namespace: String
   ) throws(ConfigurationChangeError) -> R {
     let name = self[path: ["metadata", "name"]]?.stringValue ?? ""
@@ -125,7 +125,7 @@ extension ConfigurationSources {
   private mutating func put<Kind: AnyConfigurationKind>(
     _ object: JSONValue, namespace: String, kind: Kind
   ) throws(ConfigurationChangeError) {
-    var decoded = try object.decodeChanged(Kind.Object.self, namespace: namespace)
+    var decoded = try object.decodeChangedObject(Kind.Object.self, namespace: namespace)
     let stored = self[keyPath: kind.objects].first { $0.namespacedName == decoded.namespacedName }
     decoded.metadata.creationTimestamp = stored?.metadata.creationTimestamp
     decoded.metadata.uid = stored?.metadata.uid

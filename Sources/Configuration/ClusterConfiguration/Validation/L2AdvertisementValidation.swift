@@ -25,7 +25,7 @@ struct ParsedL2Advertisement: Sendable, Hashable {
     configured.drainTriggers = DrainTrigger.parse(extensions?.drainOn)
     configured.isBalanced = extensions?.ownership?.value == .balanced
     configured.needsCamelCaseSupport = extensions?.ownership == AnySpelling(.balanced)
-    configured.staysOnRestart = extensions?.onRestart != .move
+    configured.isStickyAcrossRestarts = extensions?.onRestart != .move
     configured.respondsToAddressResolution = extensions?.addressResolution != .disabled
     configured.floatingIPHook = extensions?.floatingIPHook
 

@@ -114,7 +114,8 @@ extension ClusterView {
     var checked: Set<CoverageKey> = []
     return services.allSatisfy { service in
       service.l2Advertisements.isEmpty || !checked.insert(CoverageKey(service, subnets)).inserted
-        || handoverLimitation(of: service) == nil && service.fitsInChain(nodeCount: members.count)
+        || handoverLimitation(of: service) == nil
+          && service.fitsInHandoverChain(nodeCount: members.count)
     }
   }
 
@@ -156,7 +157,7 @@ extension ServiceSnapshot {
       let service = try? eligibility.get(), service.info.hasLocalTrafficPolicy,
       cluster.nodesWithAddresses(of: service).isEmpty,
       cluster.handoverLimitation(of: service) == nil,
-      service.fitsInChain(nodeCount: endpoints.nodes.count),
+      service.fitsInHandoverChain(nodeCount: endpoints.nodes.count),
       // Handover does not cover UDP. A UDP Service that shares the address would therefore not move, and two nodes
       // would announce the address.
       service.addresses.flatMap(servicesWithAddress).allSatisfy(\.hasOnlyTCPPorts)
@@ -187,7 +188,7 @@ extension EligibleService {
   /// Returns whether a chain has room for all nodes that may advertise the Service with BGP, plus one draining node.
   ///
   /// - Parameter nodeCount: The number of nodes that could advertise the Service without `maxNextHops`.
-  fileprivate func fitsInChain(nodeCount: Int) -> Bool {
+  fileprivate func fitsInHandoverChain(nodeCount: Int) -> Bool {
     let nextHops = bgpAdvertisements.reduce(0) { $0 + ($1.maxNextHops ?? nodeCount) }
     return min(nextHops, nodeCount) < HandoverChain.memberLimit
   }

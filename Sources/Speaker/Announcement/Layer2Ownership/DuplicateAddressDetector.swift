@@ -18,7 +18,7 @@ package struct DuplicateAddressDetector: Sendable {
   /// The minimum gap between conflicting frames before a different host can trigger a new event.
   private static let quietPeriod = Duration.seconds(60)
   /// How long an address counts as new after it is assigned. Only new addresses are probed.
-  package static let newAddressLifetime = Duration.seconds(600)
+  package static let newAddressProbeWindow = Duration.seconds(600)
 
   /// The number of Services that have each address.
   private var serviceCounts: [IPAddress: Int] = [:]
@@ -58,7 +58,7 @@ package struct DuplicateAddressDetector: Sendable {
   }
 
   package func isNew(_ address: IPAddress, now: ContinuousClock.Instant) -> Bool {
-    assignmentTimes[address].map { now - $0 < Self.newAddressLifetime } ?? false
+    assignmentTimes[address].map { now - $0 < Self.newAddressProbeWindow } ?? false
   }
 
   package mutating func beginProbing(_ address: IPAddress) { probingAddresses.insert(address) }

@@ -24,7 +24,7 @@ extension Layer2Ownership {
   /// - Returns: Whether owner recording was turned on or off for the Service since the last call.
   mutating func recordOwnership(_ outcome: Outcome, of snapshot: ServiceSnapshot) -> Bool {
     guard owners.recordsOwners(snapshot.key) else {
-      return recordedServices.remove(snapshot.key) != nil
+      return servicesWithRecordedOwners.remove(snapshot.key) != nil
     }
     switch outcome {
     case .announced(let announcement):
@@ -34,7 +34,7 @@ extension Layer2Ownership {
       owners.release(snapshot.info?.addresses ?? [])
     case .withheld, .interfacesMissing: break
     }
-    return recordedServices.insert(snapshot.key).inserted
+    return servicesWithRecordedOwners.insert(snapshot.key).inserted
   }
 
   /// The desired state of this node's `ServiceL2Status` for a Service.

@@ -46,7 +46,7 @@ package struct Layer2Ownership: Sendable {
   /// The address owners of the Services that use recorded ownership.
   package internal(set) var owners: AddressOwners
   /// The Services that used recorded ownership when they were last reconciled.
-  var recordedServices: Set<NamespacedName> = []
+  var servicesWithRecordedOwners: Set<NamespacedName> = []
   var splitBrainResolver = SplitBrainResolver()
   var duplicateDetector = DuplicateAddressDetector()
   var restartHelper: GracefulRestartHelper

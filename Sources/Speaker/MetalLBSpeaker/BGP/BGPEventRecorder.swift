@@ -20,7 +20,7 @@ struct BGPEventRecorder: Sendable {
       if !announcement.ignoredEntries.isEmpty,
         announcement.ignoredEntries != change.previousOutcome?.announcement?.ignoredEntries
       {
-        announcementRecorder.recordIgnoredIngress(
+        announcementRecorder.recordIgnoredLoadBalancerIngress(
           announcement.ignoredEntries, of: name, services[name])
       }
       let removed = old.filter { !new.contains($0) }

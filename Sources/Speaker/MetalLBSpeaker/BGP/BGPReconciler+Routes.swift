@@ -43,9 +43,9 @@ extension BGPReconciler {
   }
 
   /// Refreshes this node's directly connected subnets. Does nothing unless the configuration has aggregates.
-  func updateLinkNetworks(from view: SpeakerView) {
+  func updateConnectedSubnets(from view: SpeakerView) {
     guard view.configuration.hasAggregates else { return }
-    let (addresses, networks) = (view.nodeAddresses[view.node] ?? [], Self.readLinkNetworks())
+    let (addresses, networks) = (view.nodeAddresses[view.node] ?? [], Self.readConnectedSubnets())
     // If none of the subnets contains a node address, keep the previous subnets. An address that disappears
     // briefly must not change the routes.
     guard addresses.contains(where: { address in networks.contains { $0.contains(address) } })
@@ -54,7 +54,7 @@ extension BGPReconciler {
   }
 
   /// Returns this node's directly connected subnets, or an empty array if they cannot be read.
-  static func readLinkNetworks() -> [CIDRBlock] {
+  static func readConnectedSubnets() -> [CIDRBlock] {
     ((try? NetworkInterface.all()) ?? []).flatMap(\.addresses)
       .compactMap { CIDRBlock($0.address, prefixLength: $0.prefixLength) }
   }

@@ -122,7 +122,7 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
 
     var policy = BGPAnnouncementPolicy(
       node: options.nodeName, ignoresExclusionLabel: options.ignoresExclusionLabel)
-    policy.localNetworks = Self.readLinkNetworks()
+    policy.localNetworks = Self.readConnectedSubnets()
     state = Mutex(
       State(
         announcements: BGPAnnouncementTracker(policy: policy),
@@ -148,7 +148,7 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
   func apply(_ view: SpeakerView) {
     updatePeers(from: view)
     peersLoaded.open()
-    updateLinkNetworks(from: view)
+    updateConnectedSubnets(from: view)
   }
 
   func didCompleteInitialSync() {

@@ -107,7 +107,7 @@ final class FRRK8sInstance: FRRInstance {
     // The error in FRRNodeState may still refer to the previous spec. If so, frr-k8s updates the error later.
     let (error, now) = (nodeStates.store.values.first?.lastError, time.now)
     let choice = state.withLock {
-      $0.rollbackPolicy.choose(spec, current: current, errorMessage: error, now: now)
+      $0.rollbackPolicy.chooseSpec(spec, current: current, errorMessage: error, now: now)
     }
     do {
       if current != choice.spec { try await write(choice.spec, over: live) }

@@ -59,7 +59,7 @@ struct Layer2EventRecorder: Sendable {
       }
       let ignored = announcement.ignoredEntries
       if !ignored.isEmpty, ignored != change.previousOutcome?.announcement?.ignoredEntries {
-        announcementRecorder.recordIgnoredIngress(ignored, of: key, service)
+        announcementRecorder.recordIgnoredLoadBalancerIngress(ignored, of: key, service)
       }
       let lost = change.previousAddresses.filter { !announcement.addresses.contains($0) }
       if !lost.isEmpty {

@@ -42,7 +42,7 @@ final class Layer2Prober: Reconciler {
   /// The number of concurrent health checks. The backend sends only one SYN probe at a time.
   static let healthCheckWorkers = 8
   /// The approximate maximum number of addresses in one batch of ARP and NDP probes.
-  private static let ownerBatchSize = 32
+  private static let ownerProbeBatchSize = 32
   /// The polling interval for the kernel's addresses. Polling is needed because some address changes trigger no
   /// event.
   private static let kernelPollInterval = Duration.seconds(60)
@@ -127,7 +127,9 @@ final class Layer2Prober: Reconciler {
 
   /// Probes one batch of owners, and counts the addresses that get no reply.
   private func probeOwners() async -> ReconcileResult {
-    let due = state.withLock { $0.ownerProbes.dueProbes(limit: Self.ownerBatchSize, now: time.now) }
+    let due = state.withLock {
+      $0.ownerProbes.dueProbes(limit: Self.ownerProbeBatchSize, now: time.now)
+    }
     if let interfaces = due.first?.target.interfaces {
       var request = LinkProbeRequest(
         addresses: due.flatMap { $0.target.addresses }, ports: [], interfaces: interfaces)

@@ -69,9 +69,9 @@ extension Layer2Reconciler: NodeStatusSource {
     state.withLock { $0.ownership.owners.recordsOwners(service) }
   }
 
-  func disposition(
+  func cleanupAction(
     of object: ServiceL2Status, about service: NamespacedName
-  ) -> NodeStatusWriter<ServiceL2Status>.Disposition {
+  ) -> NodeStatusWriter<ServiceL2Status>.CleanupAction {
     guard outlivesPod(service) else { return .delete }
     guard let record = AddressOwners.Record(object) else { return .checkLater }
     guard state.withLock({ $0.ownership.owners.isOutdated(record, for: service) }) else {

@@ -8,7 +8,7 @@ import Timekeeping
 
 /// Tracks the Pods of all speakers. It watches the Pods if RBAC permits, and otherwise polls them. Upstream's RBAC
 /// rules permit only polling.
-final class SpeakerPods: ServiceLifecycle.Service {
+final class SpeakerPodTracker: ServiceLifecycle.Service {
   private struct State {
     /// The result of the last list request, or nil while the Pods are being watched.
     var polledPods: [Pod]?

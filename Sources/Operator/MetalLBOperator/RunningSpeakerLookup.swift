@@ -3,7 +3,7 @@ import KubernetesClient
 import OperatorRendering
 
 /// Looks up the running speakers, whether this operator or a previous installation created them.
-struct RunningSpeakers: Sendable {
+struct RunningSpeakerLookup: Sendable {
   let objects: OwnedObjects
   let client: APIClient
   let namespace: String
