@@ -12,7 +12,7 @@ struct WriteWatcher {
 
   init(_ kind: ResourceKind, in namespace: String, client: APIClient) async throws {
     var list = APIRequest(.get, kind.path(namespace: namespace))
-    list.addQuery("limit", "1")
+    list.addQueryItem("limit", "1")
     resourceVersion = try await client.send(list)[path: ["metadata", "resourceVersion"]]?
       .stringValue
     startWatch = { resourceVersion in

@@ -20,7 +20,7 @@ package struct Certificate: Sendable {
   }
 
   /// Returns all certificates in PEM text, ignoring any other content. The result may be empty.
-  package static func all(inPEM text: [UInt8]) throws(CryptographyError) -> [Certificate] {
+  package static func parseAll(fromPEM text: [UInt8]) throws(CryptographyError) -> [Certificate] {
     var certificates: [Certificate] = []
     let isComplete = withMemoryBIO(text) { file in
       while let certificate = PEM_read_bio_X509(file, nil, libcrypto_no_password, nil) {

@@ -49,9 +49,9 @@ package struct CertificateTemplate: Sendable {
       && addSubject(to: X509_get_subject_name(certificate))
     let isIssued: Bool
     if let issuer {
-      isIssued = issuer.withX509 { signAndFinalize(certificate, by: $0, signer: signer) } ?? false
+      isIssued = issuer.withX509 { finalizeAndSign(certificate, by: $0, signer: signer) } ?? false
     } else {
-      isIssued = signAndFinalize(certificate, by: certificate, signer: signer)
+      isIssued = finalizeAndSign(certificate, by: certificate, signer: signer)
     }
     guard isComplete, isIssued, let result = certificate.flatMap(Certificate.init) else {
       throw CryptographyError("cannot issue the certificate")
@@ -59,7 +59,7 @@ package struct CertificateTemplate: Sendable {
     return result
   }
 
-  private func signAndFinalize(
+  private func finalizeAndSign(
     _ certificate: OpaquePointer?, by issuer: OpaquePointer?, signer: PrivateKey
   ) -> Bool {
     X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) == 1

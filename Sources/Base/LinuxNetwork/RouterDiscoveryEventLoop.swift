@@ -3,7 +3,7 @@ import Synchronization
 
 /// The event loop that runs on the dedicated thread of a ``RouterDiscoveryDaemon``.
 final class RouterDiscoveryEventLoop {
-  private final class Search {
+  private final class LinkDiscovery {
     let interface: NetworkInterface
     let socket: RouterDiscoverySocket
     var stateMachine: RouterDiscoveryStateMachine
@@ -18,7 +18,7 @@ final class RouterDiscoveryEventLoop {
   private let daemon: RouterDiscoveryDaemon
   private let poller: Poller
   private var monitor: InterfaceMonitor
-  private var searches: [String: Search] = [:]
+  private var discoveriesByInterface: [String: LinkDiscovery] = [:]
   private var failuresByInterface: [String: (error: LinuxError, retry: ContinuousClock.Instant)] =
     [:]
 
@@ -39,7 +39,7 @@ final class RouterDiscoveryEventLoop {
     var tokens: [UInt64] = []
     while !daemon.signal.isStopped {
       reconcileInterfaces()
-      for search in searches.values { sendDueMessages(for: search) }
+      for discovery in discoveriesByInterface.values { sendDueMessages(for: discovery) }
       publishLinkStates()
       try poller.wait(timeout: pollTimeout, into: &tokens)
       for token in tokens {
@@ -54,7 +54,7 @@ final class RouterDiscoveryEventLoop {
 
   private var pollTimeout: Duration? {
     let due =
-      searches.values.map(\.stateMachine.nextAdvertisementTime)
+      discoveriesByInterface.values.map(\.stateMachine.nextAdvertisementTime)
       + failuresByInterface.values.map(\.retry)
     return due.min().map { $0 - ContinuousClock.now }
   }
@@ -66,22 +66,24 @@ final class RouterDiscoveryEventLoop {
       requested.contains(interface.name) && interface.flags.isSuperset(of: [.up, .running])
         && interface.linkLocalAddress != nil
     }
-    for (name, search) in searches
-    where !usable.contains(where: { $0.name == name && $0.index == search.interface.index }) {
-      poller.remove(search.socket.descriptor)
-      searches[name] = nil
+    for (name, discovery) in discoveriesByInterface
+    where !usable.contains(where: { $0.name == name && $0.index == discovery.interface.index }) {
+      poller.remove(discovery.socket.descriptor)
+      discoveriesByInterface[name] = nil
     }
     let now = ContinuousClock.now
     failuresByInterface = failuresByInterface.filter {
       requested.contains($0.key) && $0.value.retry > now
     }
     for interface in usable
-    where searches[interface.name] == nil && failuresByInterface[interface.name] == nil {
+    where discoveriesByInterface[interface.name] == nil
+      && failuresByInterface[interface.name] == nil
+    {
       do throws(LinuxError) {
-        let search = try Search(interface, now: now)
+        let discovery = try LinkDiscovery(interface, now: now)
         try poller.add(
-          search.socket.descriptor, token: UInt64(UInt32(bitPattern: interface.index)))
-        searches[interface.name] = search
+          discovery.socket.descriptor, token: UInt64(UInt32(bitPattern: interface.index)))
+        discoveriesByInterface[interface.name] = discovery
       } catch {
         failuresByInterface[interface.name] = (error, now + Self.retryInterval)
       }
@@ -90,15 +92,15 @@ final class RouterDiscoveryEventLoop {
 
   /// Sends an advertisement if one is due, plus a solicitation while no router is known. A failed send is retried at
   /// the next interval.
-  private func sendDueMessages(for search: Search) {
-    guard search.stateMachine.takeDueAdvertisement(now: ContinuousClock.now) else { return }
-    try? search.socket.send(.advertisement)
-    guard search.stateMachine.router == nil else { return }
-    try? search.socket.send(.solicitation)
+  private func sendDueMessages(for discovery: LinkDiscovery) {
+    guard discovery.stateMachine.takeDueAdvertisement(now: ContinuousClock.now) else { return }
+    try? discovery.socket.send(.advertisement)
+    guard discovery.stateMachine.router == nil else { return }
+    try? discovery.socket.send(.solicitation)
     let neighbors = (try? NetworkNeighbor.all()) ?? []
-    search.stateMachine.inferRouter(
+    discovery.stateMachine.inferRouter(
       from: neighbors.compactMap { neighbor in
-        guard neighbor.interfaceIndex == search.interface.index,
+        guard neighbor.interfaceIndex == discovery.interface.index,
           case .v6(let address) = neighbor.address
         else { return nil }
         return address.isLinkLocal ? address : nil
@@ -106,18 +108,19 @@ final class RouterDiscoveryEventLoop {
   }
 
   private func receiveMessages(token: UInt64) {
-    // The search may have been stopped earlier in this iteration.
+    // Discovery on this link may have been stopped earlier in this iteration.
     guard
-      let search = searches.values.first(where: {
+      let discovery = discoveriesByInterface.values.first(where: {
         $0.interface.index == Int32(truncatingIfNeeded: token)
       })
     else { return }
     // Errors are ignored: they mean that the link went down, which the interface monitor also reports.
-    try? search.socket.receive { message, source in
+    try? discovery.socket.receive { message, source in
       switch (message, source) {
-      case (.advertisement, .v6(let router)): search.stateMachine.handleAdvertisement(from: router)
+      case (.advertisement, .v6(let router)):
+        discovery.stateMachine.handleAdvertisement(from: router)
       case (.advertisement, .v4): break
-      case (.solicitation, _): search.stateMachine.handleSolicitation(now: ContinuousClock.now)
+      case (.solicitation, _): discovery.stateMachine.handleSolicitation(now: ContinuousClock.now)
       }
     }
   }
@@ -128,8 +131,8 @@ final class RouterDiscoveryEventLoop {
       var links: [String: RouterDiscoveryDaemon.LinkState] = [:]
       for name in state.requestedInterfaces {
         links[name] =
-          if let search = searches[name] {
-            search.stateMachine.router.map { .found($0, interface: search.interface.index) }
+          if let discovery = discoveriesByInterface[name] {
+            discovery.stateMachine.router.map { .found($0, interface: discovery.interface.index) }
               ?? .searching
           } else if let failure = failuresByInterface[name] {
             .failed(failure.error)

@@ -13,7 +13,7 @@ package enum TCPMD5Signature {
   package static let maximumKeyLength = Int(CLN_TCP_KEY_LIMIT)
 
   /// The peers to which a key applies.
-  package struct Peers: Hashable, Sendable {
+  package struct PeerRange: Hashable, Sendable {
     /// The peers' addresses. If several blocks contain a peer, the most specific block applies.
     package var block: CIDRBlock
     /// The interface index of the VRF device, or 0 for no VRF.
@@ -28,7 +28,7 @@ package enum TCPMD5Signature {
   /// Sets a key. From then on, segments from these peers with a different key or no key are ignored. Errors never
   /// include the key.
   package static func setKey(
-    _ key: String, for peers: Peers, on descriptor: Int32
+    _ key: String, for peers: PeerRange, on descriptor: Int32
   ) throws(LinuxError) {
     let bytes = Array(key.utf8)
     let operation = "set TCP MD5 key for \(peers.block)"
@@ -42,13 +42,13 @@ package enum TCPMD5Signature {
 
   /// Removes a key. The socket accepts unsigned connections from these peers again, unless a less specific CIDR
   /// block has a key.
-  package static func removeKey(for peers: Peers, on descriptor: Int32) throws(LinuxError) {
+  package static func removeKey(for peers: PeerRange, on descriptor: Int32) throws(LinuxError) {
     try updateKey(
       [], for: peers, on: descriptor, operation: "remove TCP MD5 key for \(peers.block)")
   }
 
   private static func updateKey(
-    _ key: [UInt8], for peers: Peers, on descriptor: Int32, operation: String
+    _ key: [UInt8], for peers: PeerRange, on descriptor: Int32, operation: String
   ) throws(LinuxError) {
     var address = TransportAddress(peers.block.address, port: 0).cAddress
     try LinuxError.check(

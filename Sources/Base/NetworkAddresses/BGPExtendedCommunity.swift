@@ -79,7 +79,7 @@ extension BGPExtendedCommunity {
   ///
   /// The transitive form is used because several router releases ignore the non-transitive form when it comes from
   /// another AS.
-  package static func linkBandwidth(_ bandwidth: Float, of number: ASNumber) -> Self {
+  package static func linkBandwidth(_ bandwidth: Float, asNumber number: ASNumber) -> Self {
     Self(
       rawValue: 0x0004 << 48 | UInt64(number.twoOctetValue) << 32 | UInt64(bandwidth.bitPattern))
   }

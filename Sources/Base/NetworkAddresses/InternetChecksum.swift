@@ -3,10 +3,10 @@
 /// The result is 0 if the bytes contain a correct checksum. If the checksum field is zero, the result is the value to
 /// store in that field.
 package enum InternetChecksum {
-  package static func of(_ bytes: RawSpan) -> UInt16 { foldAndComplement(sumOfWords(bytes)) }
+  package static func compute(_ bytes: RawSpan) -> UInt16 { foldAndComplement(sumOfWords(bytes)) }
 
   /// The checksum of a message with its pseudo-header (RFC 8200 §8.1, RFC 9293 §3.1).
-  package static func of(
+  package static func compute(
     _ message: RawSpan, from source: IPAddress, to destination: IPAddress, protocolNumber: UInt8
   ) -> UInt16 {
     var total = sumOfWords(message) + UInt32(message.byteCount) + UInt32(protocolNumber)

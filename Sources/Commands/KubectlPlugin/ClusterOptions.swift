@@ -80,7 +80,7 @@ package struct ClusterOptions: ParsableArguments {
   }
 
   func makeInspector(
-    _ commandName: String, sendsProbes: Bool = true
+    commandName: String, sendsProbes: Bool = true
   ) throws -> Inspector {
     Inspector(
       client: try makeClient(commandName), commands: commandBuilder, sendsProbes: sendsProbes,
@@ -130,9 +130,9 @@ struct InspectionOptions: ParsableArguments {
   }
 
   /// - Throws: `ExitCode` if no cluster connection is configured.
-  func makeInspector(_ commandName: String) throws -> Inspector {
+  func makeInspector(commandName: String) throws -> Inspector {
     do {
-      return try cluster.makeInspector(commandName, sendsProbes: !noProbe)
+      return try cluster.makeInspector(commandName: commandName, sendsProbes: !noProbe)
     } catch {
       writeToStandardError("error: \(error.plainText)")
       throw ExitCode(InspectionResult.unclear.exitStatus)

@@ -64,7 +64,7 @@ package struct ConvertCommand: AsyncParsableCommand {
 
   package func run() async throws {
     do {
-      try await readInput().writeConverted(
+      try await readInput().writeConvertedResources(
         namespace: namespace, createsSecrets: secrets, to: output.map { URL(filePath: $0) })
     } catch {
       writeToStandardError("error: \(error.plainText)")
@@ -120,7 +120,8 @@ package struct ConfigMapToCRsCommand: ParsableCommand {
       }
       let text = try readText(url.path)
       let input = onlyData ? ConversionInput(data: text) : try ConversionInput(manifests: text)
-      try input.writeConverted(to: stdout ? nil : Self.directory.appending(path: "resources.yaml"))
+      try input.writeConvertedResources(
+        to: stdout ? nil : Self.directory.appending(path: "resources.yaml"))
     } catch {
       writeToStandardError("error: \(error.plainText)")
       throw ExitCode.failure
@@ -157,7 +158,7 @@ extension ConversionInput {
   /// Converts the input and writes any diagnostics to standard error.
   ///
   /// - Parameter file: The output file, or nil for standard output. An existing file is replaced atomically.
-  fileprivate func writeConverted(
+  fileprivate func writeConvertedResources(
     namespace: String? = nil, createsSecrets: Bool = false, to file: URL?
   ) throws {
     var options = LegacyConversion.Options()

@@ -65,7 +65,7 @@ package struct ExplainCommand: AsyncParsableCommand {
   }
 
   package func run() async throws {
-    let inspector = try options.makeInspector("explain")
+    let inspector = try options.makeInspector(commandName: "explain")
     let subject = ExplainTarget(
       target, namespace: scope.namespace ?? inspector.namespace)
     let (isWide, style) = (options.isWide, TerminalStyle.standardOutput())
@@ -95,24 +95,28 @@ package struct ExplainCommand: AsyncParsableCommand {
         guard !names.isEmpty else {
           return InspectionOutput(
             try await inspector.status(fallbackNamespace: namespace).explanation(
-              ofUnused: address, style, inspector.commands))
+              ofUnusedAddress: address, style: style, commands: inspector.commands))
         }
         for name in names { explanations.append(try await inspector.explain(name)) }
       case .gateway(let name): explanations = try await inspector.explain(gateway: name)
       case .pool(let name):
         return InspectionOutput(
-          try await inspector.status().explanation(ofPool: name, style, inspector.commands))
+          try await inspector.status().explanation(
+            ofPool: name, style: style, commands: inspector.commands))
       case .node(let name):
         return InspectionOutput(
           try await inspector.status(queriesSpeakers: true).explanation(
-            ofNode: name, style, inspector.commands))
+            ofNode: name, style: style, commands: inspector.commands))
       }
-      return try await InspectionOutput(explanations, isWide: isWide, style, inspector.commands)
-        .adding(
-          history: history, save: save, of: explanations.map(\.service.service), style, inspector)
+      return try await InspectionOutput(
+        explanations, isWide: isWide, style: style, commands: inspector.commands
+      )
+      .addingMoveDetails(
+        includesHistory: history, capturePath: save, services: explanations.map(\.service.service),
+        style: style, inspector: inspector)
     }
     try await options.present(
-      "Checking \(target)", changes: changes,
+      "Checking \(target)", watcher: changes,
       preview: { try await inspect(inspector.withoutProbes) }
     ) { try await inspect(inspector) }
   }
@@ -121,9 +125,9 @@ package struct ExplainCommand: AsyncParsableCommand {
 extension InspectionOutput {
   /// Adds each Service's move history to the output. If `path` is set, also saves a packet capture from the first
   /// Service that has one. The capture covers that Service's last move between nodes.
-  fileprivate func adding(
-    history includesHistory: Bool, save path: String?, of services: [NamespacedName],
-    _ style: TerminalStyle, _ inspector: Inspector
+  fileprivate func addingMoveDetails(
+    includesHistory: Bool, capturePath path: String?, services: [NamespacedName],
+    style: TerminalStyle, inspector: Inspector
   ) async throws -> InspectionOutput {
     // With `--no-probe`, no speaker is queried.
     guard includesHistory || path != nil, inspector.sendsProbes else { return self }
@@ -141,12 +145,12 @@ extension InspectionOutput {
       objects[index]["history"] = history.json
     }
     inspection.json = objects.count == 1 ? objects[0] : .array(objects)
-    if let path { try Self.save(capture, queryFailure, to: path) }
+    if let path { try Self.save(capture, queryFailure: queryFailure, to: path) }
     return inspection
   }
 
   private static func save(
-    _ capture: PacketCapture?, _ queryFailure: ProbeReport.QueryFailure?, to path: String
+    _ capture: PacketCapture?, queryFailure: ProbeReport.QueryFailure?, to path: String
   ) throws {
     guard let capture, !capture.frames.isEmpty else {
       let reason =
@@ -167,8 +171,8 @@ extension InspectionOutput {
   /// Combines the explanations of Services that share an address. They are printed in sequence, and the worst result
   /// determines the exit status.
   init(
-    _ explanations: [Inspector.Explanation], isWide: Bool, _ style: TerminalStyle,
-    _ commands: CommandBuilder
+    _ explanations: [Inspector.Explanation], isWide: Bool, style: TerminalStyle,
+    commands: CommandBuilder
   ) {
     let order: [InspectionResult] = [.broken, .unclear, .looksHealthy, .works]
     result =
@@ -176,7 +180,7 @@ extension InspectionOutput {
         explanations.contains { $0.service.result == result }
       } ?? .unclear
     text = explanations.map { $0.service.text(style, isWide: isWide) }.joined(separator: "\n")
-    text += explanations.first?.readIssues.text(commands, style) ?? ""
+    text += explanations.first?.readIssues.text(commands: commands, style: style) ?? ""
     let objects = explanations.map { explanation in
       var object = explanation.service.json
       object["unreadable"] = explanation.readIssues.json

@@ -42,8 +42,8 @@ package struct GatherCommand: AsyncParsableCommand {
 
   package func run() async throws {
     try await cluster.exitingOnError {
-      let inspector = try cluster.makeInspector("gather")
-      let bundle = try await ProgressIndicator.showing("Collecting diagnostic data") {
+      let inspector = try cluster.makeInspector(commandName: "gather")
+      let bundle = try await ProgressIndicator.withProgress("Collecting diagnostic data") {
         try await inspector.gatherSupportBundle(sizeLimit: limit * 1_000_000)
       }
       let now = Timestamp(seconds: Int64(Date().timeIntervalSince1970))

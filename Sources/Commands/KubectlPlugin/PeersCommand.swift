@@ -39,13 +39,13 @@ package struct PeersCommand: AsyncParsableCommand {
   package init() {}
 
   package func run() async throws {
-    let inspector = try options.makeInspector("peers")
+    let inspector = try options.makeInspector(commandName: "peers")
     let (selection, routes, isWide) = (selection, routes, options.isWide)
     let namespace = scope.allNamespaces ? nil : scope.namespace
     let style = TerminalStyle.standardOutput()
     let changes = ClusterWatcher(
       client: inspector.client, kinds: [BGPSessionState.resource, BGPPeer.resource, Node.resource])
-    try await options.present("Querying the speakers", changes: changes) {
+    try await options.present("Querying the speakers", watcher: changes) {
       let (sessions, readIssues) = try await inspector.sessions()
       var report = sessions
       if let selection { try report.filter(matching: selection) }
@@ -56,7 +56,8 @@ package struct PeersCommand: AsyncParsableCommand {
       var json = report.json
       json["unreadable"] = readIssues.json
       return InspectionOutput(
-        result: report.result, text: text + readIssues.text(inspector.commands, style), json: json)
+        result: report.result,
+        text: text + readIssues.text(commands: inspector.commands, style: style), json: json)
     }
   }
 }

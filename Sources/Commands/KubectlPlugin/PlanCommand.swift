@@ -83,7 +83,7 @@ package struct PlanCommand: AsyncParsableCommand {
   }
 
   package func run() async throws {
-    if let drain { return try await showDrain(of: drain) }
+    if let drain { return try await showDrainPlan(of: drain) }
     let report = try await cluster.exitingOnError {
       let changes = try readChanges()
       let client = try cluster.makeClient("plan")
@@ -96,13 +96,13 @@ package struct PlanCommand: AsyncParsableCommand {
     if report.isDisruptive { throw ExitCode(2) }
   }
 
-  private func showDrain(of node: String) async throws {
+  private func showDrainPlan(of node: String) async throws {
     let plan = try await cluster.exitingOnError {
       var cluster = cluster
       if let namespace { cluster.metalLBNamespace = namespace }
-      let inspector = try cluster.makeInspector("plan")
+      let inspector = try cluster.makeInspector(commandName: "plan")
       guard let timeout = wait?.duration else { return try await inspector.drainPlan(for: node) }
-      return try await ProgressIndicator.showing("Waiting for \(node) to drain") {
+      return try await ProgressIndicator.withProgress("Waiting for \(node) to drain") {
         try await inspector.waitUntilDrained(node, timeout: timeout)
       }
     }

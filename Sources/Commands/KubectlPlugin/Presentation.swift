@@ -26,20 +26,21 @@ extension InspectionOptions {
   /// With `--watch`, prints a new report after every change.
   ///
   /// - Parameters:
-  ///   - changes: The watcher that triggers each new inspection in `--watch` mode.
+  ///   - watcher: The watcher that triggers each new inspection in `--watch` mode.
   ///   - preview: A faster inspection to show first in `--watch` mode, because `inspect` may take seconds.
   /// - Throws: `ExitCode` if the exit status is not 0.
   func present(
-    _ activity: String, changes: ClusterWatcher, preview: InspectionStep? = nil,
+    _ activity: String, watcher: ClusterWatcher, preview: InspectionStep? = nil,
     _ inspect: @escaping InspectionStep
   ) async throws {
     let (output, wait) = (output, wait?.duration)
     let status: Int32 = try await cluster.exitingOnError {
       guard !watch else {
-        try await Self.watchChanges(changes, output, preview, inspect)
+        try await Self.watchChanges(
+          using: watcher, format: output, preview: preview, inspect: inspect)
         return 0
       }
-      let inspection = try await ProgressIndicator.showing(activity) {
+      let inspection = try await ProgressIndicator.withProgress(activity) {
         try await Self.retry(inspect, for: wait)
       }
       writeToStandardOutput(try inspection.formatted(as: output))
@@ -68,8 +69,8 @@ extension InspectionOptions {
   }
 
   private static func watchChanges(
-    _ changes: ClusterWatcher, _ output: OutputFormat, _ preview: InspectionStep?,
-    _ inspect: @escaping InspectionStep
+    using watcher: ClusterWatcher, format output: OutputFormat, preview: InspectionStep?,
+    inspect: @escaping InspectionStep
   ) async throws {
     let style = TerminalStyle.standardOutput()
     var (lastPreview, lastReport) = ("", "")
@@ -77,7 +78,7 @@ extension InspectionOptions {
       // On a terminal, each report replaces the previous one.
       writeToStandardOutput(style.isTerminal ? "\u{1B}[H\u{1B}[J\(text)" : "\(text)\n")
     }
-    try await changes.forEachChange(
+    try await watcher.forEachChange(
       onInterruption: { writeToStandardError("warning: \($0.plainText); retrying") }
     ) {
       if let preview {
@@ -102,7 +103,7 @@ extension InspectionOptions {
 enum ProgressIndicator {
   private static let delay = Duration.milliseconds(500)
 
-  static func showing<Value: Sendable>(
+  static func withProgress<Value: Sendable>(
     _ activity: String, _ body: () async throws -> Value
   ) async throws -> Value {
     let style = TerminalStyle.standardError()

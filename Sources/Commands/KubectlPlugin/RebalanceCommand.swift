@@ -34,7 +34,8 @@ package struct RebalanceCommand: AsyncParsableCommand {
   package func run() async throws {
     var hasPendingMoves = false
     try await cluster.exitingOnError {
-      try await cluster.makeInspector("rebalance", sendsProbes: false).rebalance { plan in
+      try await cluster.makeInspector(commandName: "rebalance", sendsProbes: false).rebalance {
+        plan in
         hasPendingMoves = !plan.moves.isEmpty && !yes
         let text = plan.text(.standardOutput())
         print(try output.render(text: text, json: plan.json), terminator: "")

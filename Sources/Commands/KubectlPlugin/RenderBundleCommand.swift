@@ -16,7 +16,8 @@ struct RenderBundleCommand: ParsableCommand {
   @OptionGroup var destination: RenderDestination
 
   func run() throws {
-    try destination.write(OperatorBundle.files(options.installation(options.readValues())))
+    try destination.write(
+      OperatorBundle.files(options.makeInstallation(values: options.readValues())))
   }
 }
 

@@ -91,7 +91,7 @@ struct RenderOptions: ParsableArguments {
   }
 
   /// Returns the installation to render. Command-line options override the Helm values.
-  func installation(_ values: ChartValues?) throws -> Installation {
+  func makeInstallation(values: ChartValues?) throws -> Installation {
     let options = values?.options ?? .init()
     var installation = Installation(
       platform: platform,
@@ -122,7 +122,7 @@ struct RenderOptions: ParsableArguments {
   }
 
   /// Returns the MetalLB resource from `--file`, falling back to the Helm values and then to an empty resource.
-  func metalLB(_ values: ChartValues?, namespace: String) throws -> MetalLB {
+  func makeMetalLB(values: ChartValues?, namespace: String) throws -> MetalLB {
     var object = values?.metalLB ?? MetalLB(metadata: ObjectMeta(name: MetalLB.singletonName))
     if let path = file {
       try parseFile(path) { text in

@@ -34,8 +34,8 @@ struct RenderInstallCommand: ParsableCommand {
 
   func run() throws {
     let values = try options.readValues()
-    var installation = try options.installation(values)
-    let metalLB = try options.metalLB(values, namespace: installation.namespace)
+    var installation = try options.makeInstallation(values: values)
+    let metalLB = try options.makeMetalLB(values: values, namespace: installation.namespace)
     installation.metalLBSpec = metalLB.spec ?? MetalLB.Spec()
     installation.createsNamespace =
       createNamespace ?? (values == nil && installation.namespace == Installation.defaultNamespace)

@@ -27,7 +27,7 @@ struct RenderLeftoversCommand: ParsableCommand {
 
   func run() throws {
     let objects = try readObjects()
-    let installation = try options.installation(options.readValues())
+    let installation = try options.makeInstallation(values: options.readValues())
     for reference in try installation.obsoleteObjects(in: objects) {
       print("---\n\(try reference.yamlText())", terminator: "")
     }

@@ -21,8 +21,8 @@ struct RenderWorkloadsCommand: ParsableCommand {
 
   func run() throws {
     let values = try options.readValues()
-    let installation = try options.installation(values)
-    let metalLB = try options.metalLB(values, namespace: installation.namespace)
+    let installation = try options.makeInstallation(values: values)
+    let metalLB = try options.makeMetalLB(values: values, namespace: installation.namespace)
     let environment: OperatorEnvironment
     do {
       environment = try OperatorEnvironment(variables: installation.operatorVariables)

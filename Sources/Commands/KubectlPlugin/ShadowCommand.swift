@@ -52,7 +52,7 @@ package struct ShadowCommand: AsyncParsableCommand {
     var options = options
     if externalEvents != nil { options.watch = true }
     let proposed = try filename.map(Self.readMetalLB)
-    let inspector = try options.makeInspector("shadow")
+    let inspector = try options.makeInspector(commandName: "shadow")
     let style = TerminalStyle.standardOutput()
     let changes = ClusterWatcher(
       client: inspector.client,
@@ -60,7 +60,7 @@ package struct ShadowCommand: AsyncParsableCommand {
         Service.resource, IPAddressPool.resource, L2Advertisement.resource,
         BGPAdvertisement.resource, ServiceL2Status.resource, Node.resource,
       ], externalEvents: externalEvents)
-    try await options.present("Reading cluster state", changes: changes) {
+    try await options.present("Reading cluster state", watcher: changes) {
       var report = try await inspector.shadowReport(with: proposed)
       report.record(moves())
       return InspectionOutput(

@@ -44,7 +44,7 @@ package struct StatusCommand: AsyncParsableCommand {
   package init() {}
 
   package func run() async throws {
-    let inspector = try options.makeInspector("status")
+    let inspector = try options.makeInspector(commandName: "status")
     let serviceNamespace = scope.namespace ?? inspector.namespace
     let namespace = scope.allNamespaces ? nil : serviceNamespace
     let (view, name, isWide, showsProblems) = (view, name, options.isWide, problems)
@@ -56,7 +56,7 @@ package struct StatusCommand: AsyncParsableCommand {
         BGPAdvertisement.resource, ServiceL2Status.resource, ServiceBGPStatus.resource,
         BGPSessionState.resource, Node.resource,
       ])
-    try await options.present("Reading cluster state", changes: changes) {
+    try await options.present("Reading cluster state", watcher: changes) {
       let report = try await inspector.status(
         queriesSpeakers: view == .nodes, fallbackNamespace: serviceNamespace)
       let text =

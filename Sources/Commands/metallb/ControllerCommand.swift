@@ -86,7 +86,7 @@ struct ControllerCommand: AsyncParsableCommand {
       options: options, client: client, metrics: registry, logger: logger
     ) { failure in
       if let failure {
-        readiness.markFailing("controller", failure)
+        readiness.markFailing("controller", detail: failure)
       } else {
         readiness.markReady("controller")
       }
@@ -117,7 +117,8 @@ struct ControllerCommand: AsyncParsableCommand {
     options.webhookMode = webhookMode
     options.bgpType = environment("METALLB_BGP_TYPE")
     options.marksDeadNodePods =
-      MetalLBAPI.MetalLB.NodeFailureMode(anySpelling: environment("METALLB_NODE_FAILURE")) == .fast
+      MetalLBAPI.MetalLB.NodeFailureDetectionMode(anySpelling: environment("METALLB_NODE_FAILURE"))
+      == .fast
     return options
   }
 }

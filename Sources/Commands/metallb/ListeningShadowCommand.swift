@@ -11,7 +11,7 @@ import Timekeeping
 struct ListeningShadowCommand: AsyncParsableCommand {
   static let configuration = ShadowCommand.configuration
   /// The maximum number of stored moves. Older moves are discarded, because the command may run for weeks.
-  private static let moveLimit = 10_000
+  private static let maximumStoredMoves = 10_000
 
   @OptionGroup var shadow: ShadowCommand
 
@@ -41,7 +41,9 @@ struct ListeningShadowCommand: AsyncParsableCommand {
       group.addTask { @Sendable in
         try await listener.watchMoves { move in
           moves.withLock { moves in
-            if moves.count >= Self.moveLimit { moves.removeFirst(Self.moveLimit / 10) }
+            if moves.count >= Self.maximumStoredMoves {
+              moves.removeFirst(Self.maximumStoredMoves / 10)
+            }
             moves.append(ObservedMove(time: TimeSource.system.wallClock, move: move))
           }
           continuation.yield()

@@ -105,7 +105,8 @@ struct SpeakerCommand: AsyncParsableCommand {
       MetalLBAPI.MetalLB.BFDScheduling(anySpelling: environment("METALLB_BFD_SCHEDULING"))
       == .realtime
     options.reportsDeadNodes =
-      MetalLBAPI.MetalLB.NodeFailureMode(anySpelling: environment("METALLB_NODE_FAILURE")) == .fast
+      MetalLBAPI.MetalLB.NodeFailureDetectionMode(anySpelling: environment("METALLB_NODE_FAILURE"))
+      == .fast
     options.hasHostRules =
       environment(SpeakerOptions.hostRulesVariable) == FeatureState.enabled.rawValue
     options.hasConnectionHandover =

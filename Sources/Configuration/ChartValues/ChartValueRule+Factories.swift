@@ -15,14 +15,14 @@ extension ChartValueRule {
   }
 
   /// Returns a rule that copies a string value into an environment variable of the operator.
-  static func environmentVariable(_ path: String, _ name: String) -> ChartValueRule {
+  static func environmentVariable(_ path: String, name: String) -> ChartValueRule {
     .custom(path) { builder, value, _ throws(ChartValueError) in
       let text = try value.requireStrings().joined(separator: ",")
       if !text.isEmpty { builder.options.environment[name] = text }
     }
   }
 
-  static func port(_ path: String, _ name: String, defaultValue: Int) -> ChartValueRule {
+  static func port(_ path: String, variable name: String, defaultValue: Int) -> ChartValueRule {
     .custom(path) { builder, value, _ throws(ChartValueError) in
       let port = try value.requirePort()
       if port != defaultValue { builder.options.environment[name] = String(port) }

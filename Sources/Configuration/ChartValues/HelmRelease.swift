@@ -61,7 +61,8 @@ struct HelmRelease {
     self.init(kind, document[path: ["metadata", "name"]]?.stringValue ?? "", documents)
     let spec = document["spec"] ?? .null
     switch kind {
-    case .helmRelease: try readFlux(spec, document[path: ["metadata", "namespace"]]?.stringValue)
+    case .helmRelease:
+      try readFlux(spec, namespace: document[path: ["metadata", "namespace"]]?.stringValue)
     case .helmChart, .helmChartConfig: try readK3s(spec)
     case .application: try readArgo(spec)
     case .kustomization: try readKustomize(document)
@@ -115,7 +116,7 @@ struct HelmRelease {
   // MARK: Tools
 
   /// Reads a Flux HelmRelease. The objects in `spec.valuesFrom` are merged in order, and `spec.values` overrides them.
-  private mutating func readFlux(_ spec: JSONValue, _ namespace: String?) throws {
+  private mutating func readFlux(_ spec: JSONValue, namespace: String?) throws {
     chart =
       [spec[path: ["chart", "spec", "chart"]], spec[path: ["chartRef", "name"]]]
       .compactMap { $0?.stringValue }.joined(separator: " ")
@@ -124,7 +125,7 @@ struct HelmRelease {
       in: spec[path: ["chart", "spec"]], keys: ["valuesFiles"], at: "spec.chart.spec")
     for (index, reference) in (spec["valuesFrom"]?.arrayValue ?? []).enumerated() {
       let location = "spec.valuesFrom[\(index)]"
-      guard let text = try text(referencedBy: reference, location) else { continue }
+      guard let text = try text(referencedBy: reference, at: location) else { continue }
       if let target = reference["targetPath"]?.stringValue, !target.isEmpty {
         try set(target, to: .scalar(text), location: location)
       } else {
@@ -152,7 +153,7 @@ struct HelmRelease {
           "kind": "Secret", "name": secret["name"] ?? "", "valuesKey": key,
         ]
         let location = "spec.valuesSecrets[\(index)]"
-        guard let text = try text(referencedBy: reference, location) else { continue }
+        guard let text = try text(referencedBy: reference, at: location) else { continue }
         try merge(yaml: text, at: location)
       }
     }
@@ -264,7 +265,7 @@ struct HelmRelease {
   /// Returns the text of a referenced ConfigMap or Secret in the same file, or nil if the reference is optional and the
   /// object is missing.
   private mutating func text(
-    referencedBy reference: JSONValue, _ location: String
+    referencedBy reference: JSONValue, at location: String
   ) throws(ChartProblem) -> String? {
     let key = reference["valuesKey"]?.stringValue ?? "values.yaml"
     let name = reference["name"]?.stringValue ?? ""

@@ -21,9 +21,9 @@ enum UpstreamChart {
     .ignored("fullnameOverride", default: "", "object names are not configurable"),
     .string("loadBalancerClass") { $0.spec.loadBalancerClass = $1 },
     .ignored("rbac.create", default: true, "RBAC objects are always created"),
-    .environmentVariable("tls.cipherSuites", "TLS_CIPHER_SUITES"),
-    .environmentVariable("tls.curvePreferences", "TLS_CURVE_PREFERENCES"),
-    .environmentVariable("tls.minVersion", "TLS_MIN_VERSION"),
+    .environmentVariable("tls.cipherSuites", name: "TLS_CIPHER_SUITES"),
+    .environmentVariable("tls.curvePreferences", name: "TLS_CURVE_PREFERENCES"),
+    .environmentVariable("tls.minVersion", name: "TLS_MIN_VERSION"),
     .ignored("tls.controllerMetricsTLSSecret", default: "", metricsCertificatesMessage),
     .ignored("tls.speakerMetricsTLSSecret", default: "", metricsCertificatesMessage),
     .ignored("crds.enabled", default: true, "CRDs are always installed"),
@@ -51,7 +51,7 @@ enum UpstreamChart {
       .ignored(
         "prometheus.scrapeAnnotations", default: false,
         "use prometheus.serviceMonitor.enabled instead"),
-      .port("prometheus.metricsPort", "METRICS_PORT", defaultValue: 9120),
+      .port("prometheus.metricsPort", variable: "METRICS_PORT", defaultValue: 9120),
       .ignored("prometheus.rbacPrometheus", default: true, manualRBACMessage),
       .ignored("prometheus.serviceAccount", default: "", manualRBACMessage),
       .ignored("prometheus.namespace", default: "", manualRBACMessage),
@@ -71,7 +71,7 @@ enum UpstreamChart {
       }
     ]
     let groups = [path, "\(path).speaker", "\(path).controller"]
-    rules += groups.map { labelsRule(in: $0, of: kind) }
+    rules += groups.map { labelsRule(group: $0, kind: kind) }
     rules += [
       .ignored("\(path).jobLabel", default: "app.kubernetes.io/name", fixedMonitorsMessage),
       .ignored("\(path).interval", default: .null, fixedMonitorsMessage),
@@ -87,7 +87,7 @@ enum UpstreamChart {
     return rules
   }
 
-  private static func labelsRule(in group: String, of kind: String) -> ChartValueRule {
+  private static func labelsRule(group: String, kind: String) -> ChartValueRule {
     .custom("\(group).additionalLabels") { builder, value, _ throws(ChartValueError) in
       guard !value.isEmptyValue else { return }
       guard let labels = value.objectValue else {
@@ -102,7 +102,7 @@ enum UpstreamChart {
   private static let alertingRules: [ChartValueRule] =
     [
       ChartValueRule.flag("prometheus.prometheusRule.enabled") { $0.hasPrometheusRules = $1 },
-      labelsRule(in: "prometheus.prometheusRule", of: "prometheusRule"),
+      labelsRule(group: "prometheus.prometheusRule", kind: "prometheusRule"),
       .ignored("prometheus.prometheusRule.annotations", default: [:], fixedRulesMessage),
       .ignored("prometheus.prometheusRule.extraAlerts", default: [], fixedRulesMessage),
       .custom("prometheus.prometheusRule.addressPoolUsage.thresholds") {
@@ -134,7 +134,7 @@ enum UpstreamChart {
       "networkpolicies.defaultDeny", default: false,
       "the NetworkPolicies select only MetalLB's own Pods"),
     // The chart's default port may be wrong for this cluster. Omit the default and let the operator detect the port.
-    .port("networkpolicies.apiPort", "KUBERNETES_API_PORT", defaultValue: 6443),
+    .port("networkpolicies.apiPort", variable: "KUBERNETES_API_PORT", defaultValue: 6443),
   ]
 
   private static let controllerRules: [ChartValueRule] =
@@ -168,7 +168,7 @@ enum UpstreamChart {
         "speaker.tolerateMaster", default: true, "speakers always tolerate the control plane taints"
       ),
       .ignored("speaker.memberlist.enabled", default: true, "memberlist is always enabled"),
-      .port("speaker.memberlist.mlBindPort", "MEMBER_LIST_BIND_PORT", defaultValue: 7946),
+      .port("speaker.memberlist.mlBindPort", variable: "MEMBER_LIST_BIND_PORT", defaultValue: 7946),
       .ignored(
         "speaker.memberlist.mlBindAddrOverride", default: "",
         "memberlist always binds to the Pod IP"),
@@ -200,7 +200,7 @@ enum UpstreamChart {
 
   private static let backendRules: [ChartValueRule] = [
     .flag("speaker.frr.enabled") { $0.isFRREnabled = $1 },
-    .port("speaker.frr.metricsPort", "FRR_METRICS_PORT", defaultValue: 9121),
+    .port("speaker.frr.metricsPort", variable: "FRR_METRICS_PORT", defaultValue: 9121),
     .ignored(
       "speaker.frr.secureMetricsPort", default: 9121,
       "metrics are always served over HTTPS on speaker.frr.metricsPort"),

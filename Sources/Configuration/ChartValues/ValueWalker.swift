@@ -52,20 +52,22 @@ struct ValueWalker {
   ///
   /// - Parameter prefix: The path of the tree within the file.
   func walk(_ values: JSONValue, prefix: [String], into builder: inout ChartValuesBuilder) {
-    visit(values, [], prefix, &builder)
+    visit(values, at: [], prefix: prefix, into: &builder)
   }
 
   private func visit(
-    _ value: JSONValue, _ path: [String], _ prefix: [String], _ builder: inout ChartValuesBuilder
+    _ value: JSONValue, at path: [String], prefix: [String], into builder: inout ChartValuesBuilder
   ) {
     guard !value.isNull else { return }
     let location = (prefix + path).joined(separator: ".")
     if let effect = rules[path] {
-      apply(effect, value, location, &builder)
+      apply(effect, to: value, at: location, into: &builder)
     } else if knownPrefixes.contains(path) {
       guard let members = builder.requireMapping(value, at: location) else { return }
       let initialProblemCount = builder.problems.count
-      for (key, member) in members { visit(member, path + [key], prefix, &builder) }
+      for (key, member) in members {
+        visit(member, at: path + [key], prefix: prefix, into: &builder)
+      }
       if toggledGroups.contains(path), members["enabled"] != true {
         let remaining = builder.problems[initialProblemCount...].filter {
           $0.reason != .withoutEffect
@@ -80,8 +82,8 @@ struct ValueWalker {
   }
 
   private func apply(
-    _ effect: ChartValueRule.Effect, _ value: JSONValue, _ location: String,
-    _ builder: inout ChartValuesBuilder
+    _ effect: ChartValueRule.Effect, to value: JSONValue, at location: String,
+    into builder: inout ChartValuesBuilder
   ) {
     switch effect {
     case .ignored(let defaultValue, let reason):

@@ -47,11 +47,11 @@ struct ValuesFile {
         releases.append(release)
       }
     }
-    let chosen = try Self.selectRelease(releases, documents)
+    let chosen = try Self.selectRelease(from: releases, documents: documents)
     (values, namespace) = (chosen.values, chosen.namespace)
     problems = chosen.problems
     for document in documents where !HelmRelease.isRelease(document) {
-      addCompanionObject(document, chosen)
+      addCompanionObject(document, for: chosen)
     }
   }
 
@@ -74,7 +74,7 @@ struct ValuesFile {
 
   /// Selects the MetalLB release from a file that may also contain releases of other charts.
   private static func selectRelease(
-    _ releases: [HelmRelease], _ documents: [JSONValue]
+    from releases: [HelmRelease], documents: [JSONValue]
   ) throws(ChartProblem) -> HelmRelease {
     let matching = releases.filter(\.isMetalLBRelease)
     let candidates = matching.isEmpty ? releases : matching
@@ -107,7 +107,7 @@ struct ValuesFile {
 
   /// Handles another object in the same file as the release. MetalLB configuration resources are kept. Other objects
   /// are reported as having no effect.
-  private mutating func addCompanionObject(_ document: JSONValue, _ release: HelmRelease) {
+  private mutating func addCompanionObject(_ document: JSONValue, for release: HelmRelease) {
     let kind = document["kind"]?.stringValue ?? ""
     let group = (document["apiVersion"]?.stringValue ?? "").prefix { $0 != "/" }
     let name = "\(kind) \(document[path: ["metadata", "name"]]?.stringValue ?? "")"

@@ -8,7 +8,7 @@ extension ChartValuesBuilder {
   /// Reads a whole file in any of the supported layouts.
   mutating func read(_ document: JSONValue) {
     let initialProblemCount = problems.count
-    defer { rejectUnrelatedFile(document, initialProblemCount) }
+    defer { rejectUnrelatedFile(document, initialProblemCount: initialProblemCount) }
     var rest = document
     if let pack = rest["pack"] {
       Self.packWalker.walk(pack, prefix: ["pack"], into: &self)
@@ -31,7 +31,7 @@ extension ChartValuesBuilder {
   }
 
   /// Rejects a file that has no known keys. Such a file probably belongs to another chart or tool.
-  private mutating func rejectUnrelatedFile(_ document: JSONValue, _ initialProblemCount: Int) {
+  private mutating func rejectUnrelatedFile(_ document: JSONValue, initialProblemCount: Int) {
     let keys = document.objectValue?.keys ?? []
     let unknown = Set(problems[initialProblemCount...].filter { $0.reason == .unknown }.map(\.path))
     guard !keys.isEmpty, unknown.isSuperset(of: keys), document.containsEnabledValue else { return }
@@ -59,7 +59,7 @@ extension ChartValuesBuilder {
       }
       for (part, value) in parts {
         switch part {
-        case "configuration": readConfiguration(value, "\(path).\(part)")
+        case "configuration": readConfiguration(value, at: "\(path).\(part)")
         case "metallb":
           UpstreamChart.walker.walk(value, prefix: ["charts", name, part], into: &self)
         default: report(.unknown, "\(path).\(part)")
@@ -69,7 +69,7 @@ extension ChartValuesBuilder {
   }
 
   /// Reads objects that are keyed by the plural name of their kind and then by object name.
-  private mutating func readConfiguration(_ configuration: JSONValue, _ path: String) {
+  private mutating func readConfiguration(_ configuration: JSONValue, at path: String) {
     guard let kinds = requireMapping(configuration, at: path) else { return }
     for (plural, byName) in kinds {
       guard let kind = Self.configurationKinds.first(where: { $0.plural == plural }) else {
@@ -82,13 +82,13 @@ extension ChartValuesBuilder {
         continue
       }
       for (name, object) in named where !object.isNull {
-        addObject(object, name, kind, "\(path).\(plural).\(name)")
+        addObject(object, name: name, kind: kind, at: "\(path).\(plural).\(name)")
       }
     }
   }
 
   private mutating func addObject(
-    _ object: JSONValue, _ name: String, _ kind: ResourceKind, _ path: String
+    _ object: JSONValue, name: String, kind: ResourceKind, at path: String
   ) {
     guard let members = requireMapping(object, at: path) else { return }
     var result: JSONValue = [
@@ -144,13 +144,13 @@ extension ChartValuesBuilder {
     .custom("content") { _, _, _ in },
     .string("namespace") { $0.options.namespace = $1 },
     .custom("namespaceLabels") { builder, value, path throws(ChartValueError) in
-      try builder.addNamespaceLabels(value, path)
+      try builder.addNamespaceLabels(value, at: path)
     },
   ])
 
   /// Reads labels in the form `"metallb-system": "a=b,c=d"`. A label that contains a vendor template is reported and
   /// skipped.
-  private mutating func addNamespaceLabels(_ value: JSONValue, _ path: String)
+  private mutating func addNamespaceLabels(_ value: JSONValue, at path: String)
     throws(ChartValueError)
   {
     guard let members = value.objectValue else {

@@ -39,7 +39,7 @@ package struct AddressPoolAdmission: Sendable {
     for candidate in candidates where candidate.isUpToDate { decisions.append(decide(candidate)) }
     for pool in ipAddressPools.sortedByPrecedence {
       // Skip invalid or conflicting IPAddressPools, because the controller reports their errors.
-      guard let parsed = try? ParsedPool(pool), conflict(of: parsed) == nil else { continue }
+      guard let parsed = try? ParsedPool(pool), conflict(for: parsed) == nil else { continue }
       accept(parsed, from: ConfigurationObject(pool))
     }
     for candidate in candidates where !candidate.isUpToDate { decisions.append(decide(candidate)) }
@@ -100,7 +100,7 @@ package struct AddressPoolAdmission: Sendable {
     let error: FieldError
     switch candidate.version {
     case .success(let version):
-      guard let conflict = conflict(of: version.parsed) else {
+      guard let conflict = conflict(for: version.parsed) else {
         accept(version.parsed, from: source)
         return Decision(pool: candidate.pool, error: nil, entry: version.entry)
       }
@@ -108,14 +108,14 @@ package struct AddressPoolAdmission: Sendable {
     case .failure(let validationError):
       error = validationError
     }
-    guard let previous = candidate.previousVersion, conflict(of: previous.parsed) == nil else {
+    guard let previous = candidate.previousVersion, conflict(for: previous.parsed) == nil else {
       return Decision(pool: candidate.pool, error: error, entry: nil)
     }
     accept(previous.parsed, from: source)
     return Decision(pool: candidate.pool, error: error, entry: previous.entry)
   }
 
-  private func conflict(of pool: ParsedPool) -> FieldError? {
+  private func conflict(for pool: ParsedPool) -> FieldError? {
     if let other = sourcesByPoolName[pool.name] {
       return FieldError(
         .duplicateName, field: "metadata.name",

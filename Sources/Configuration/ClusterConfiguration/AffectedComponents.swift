@@ -33,7 +33,7 @@ struct AffectedComponents: Sendable, Hashable {
     let specified: [LabelSelector]
     let effective: [[LabelSelector]]
     if let peer = sources.bgpPeers?.first(where: { object.refers(to: $0) })
-      ?? legacy?.peer(object)
+      ?? legacy?.peer(for: object)
     {
       specified = peer.spec.nodeSelectors ?? []
       effective = configuration.peers.filter { $0.source == object }.map(\.nodeSelectors)
@@ -60,7 +60,7 @@ struct AffectedComponents: Sendable, Hashable {
 
 extension ConfigurationAssessment {
   /// Returns the assessment with only the problems that affect a component.
-  package func affecting(_ consumer: ConfigurationConsumer) -> ConfigurationAssessment {
+  package func filteringProblems(for consumer: ConfigurationConsumer) -> ConfigurationAssessment {
     var assessment = self
     assessment.problems = problems.filter { isAffected(consumer, by: $0) }
     return assessment
@@ -88,7 +88,7 @@ extension ConfigurationObject {
 
 extension LegacySource {
   /// Returns the ConfigMap's peer entry as a BGPPeer, or nil if `source` does not refer to a readable peer entry.
-  fileprivate func peer(_ source: ConfigurationObject) -> BGPPeer? {
+  fileprivate func peer(for source: ConfigurationObject) -> BGPPeer? {
     document.peers.first { configurationObject(forEntry: "peers[\($0.index)]") == source }?
       .bgpPeer(name: "", namespace: "")
   }

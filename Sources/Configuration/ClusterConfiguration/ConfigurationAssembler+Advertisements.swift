@@ -4,8 +4,8 @@ import NetworkAddresses
 
 extension ConfigurationAssembler {
   mutating func attachL2Advertisements(
-    of sources: ConfigurationSources, to pools: inout [String: AcceptedPool],
-    _ nodes: inout NodeSelection, _ assessment: inout ConfigurationAssessment
+    from sources: ConfigurationSources, to pools: inout [String: AcceptedPool],
+    nodes: inout NodeSelection, assessment: inout ConfigurationAssessment
   ) {
     // L2Advertisements never conflict, so the order only decides which of two equal advertisements is kept.
     let candidates = sources.l2Advertisements.sorted { $0.namespacedName < $1.namespacedName }
@@ -14,7 +14,7 @@ extension ConfigurationAssembler {
     var warnings: [ConfigurationWarning] = []
     assessment.problems += l2Advertisements.accept(candidates) { parsed, object in
       let configured = parsed.configured
-      let selected = parsed.poolSelection.pools(of: pools)
+      let selected = parsed.poolSelection.selectedPoolNames(in: pools)
       for name in selected {
         guard let pool = pools[name] else { continue }
         if let index = pool.configured.l2Advertisements.firstIndex(where: configured.isEquivalent) {
@@ -28,17 +28,17 @@ extension ConfigurationAssembler {
         }
       }
       warnings += parsed.poolSelection.warnings(
-        object, selected: selected, pools, stored: storedPools)
-      warnings += nodes.warnings(object, configured.nodeSelectors)
+        for: object, selected: selected, pools: pools, stored: storedPools)
+      warnings += nodes.warnings(for: object, selectors: configured.nodeSelectors)
       return nil
     }
     assessment.warnings += warnings
   }
 
   mutating func attachBGPAdvertisements(
-    of sources: ConfigurationSources, to pools: inout [String: AcceptedPool],
-    communities: [String: BGPCommunity], peers: [ConfiguredPeer], _ nodes: inout NodeSelection,
-    _ assessment: inout ConfigurationAssessment
+    from sources: ConfigurationSources, to pools: inout [String: AcceptedPool],
+    communities: [String: BGPCommunity], peers: [ConfiguredPeer], nodes: inout NodeSelection,
+    assessment: inout ConfigurationAssessment
   ) {
     let candidates = sources.bgpAdvertisements.sortedByPrecedence.map { advertisement in
       Candidate(advertisement, .bgpAdvertisement) { (advertisement) throws(FieldError) in
@@ -56,16 +56,18 @@ extension ConfigurationAssembler {
     assessment.problems += bgpAdvertisements.accept(candidates) { parsed, object in
       var configured = parsed.configured
       configured.source = object
-      let selected = parsed.poolSelection.pools(of: pools).sorted()
+      let selected = parsed.poolSelection.selectedPoolNames(in: pools).sorted()
       for name in selected {
         guard let pool = pools[name]?.configured else { continue }
-        if let error = Self.attributeConflict(of: configured, on: pool, &nodes) { return error }
+        if let error = Self.attributeConflict(for: configured, on: pool, nodes: &nodes) {
+          return error
+        }
       }
       for name in selected {
         guard let pool = pools[name] else { continue }
         let error =
           AggregationLength.validationError(of: configured, on: pool.version.pool)
-          ?? Self.echoModeError(of: configured, on: pool.configured, echoModePeers)
+          ?? Self.echoModeError(for: configured, on: pool.configured, echoModePeers: echoModePeers)
         if let error {
           poolProblems.append(
             ConfigurationProblem(object: object, error: error, consequence: .exceptPool(name)))
@@ -78,8 +80,8 @@ extension ConfigurationAssembler {
         }
       }
       warnings += parsed.poolSelection.warnings(
-        object, selected: selected, pools, stored: storedPools)
-      warnings += nodes.warnings(object, configured.nodeSelectors)
+        for: object, selected: selected, pools: pools, stored: storedPools)
+      warnings += nodes.warnings(for: object, selectors: configured.nodeSelectors)
       if let storedPeers {
         for name in configured.peers where !peerNames.contains(name) && !storedPeers.contains(name)
         {
@@ -107,8 +109,8 @@ extension ConfigurationAssembler {
   /// Checks for conflicting route attributes. Advertisements with Service selectors are skipped, because the speakers
   /// compare those for each Service.
   private static func attributeConflict(
-    of advertisement: ConfiguredBGPAdvertisement, on pool: ConfiguredPool,
-    _ nodes: inout NodeSelection
+    for advertisement: ConfiguredBGPAdvertisement, on pool: ConfiguredPool,
+    nodes: inout NodeSelection
   ) -> FieldError? {
     guard advertisement.serviceSelectors.isEmpty else { return nil }
     let families = pool.families
@@ -131,8 +133,8 @@ extension ConfigurationAssembler {
   }
 
   private static func echoModeError(
-    of advertisement: ConfiguredBGPAdvertisement, on pool: ConfiguredPool,
-    _ echoModePeers: [ConfiguredPeer]
+    for advertisement: ConfiguredBGPAdvertisement, on pool: ConfiguredPool,
+    echoModePeers: [ConfiguredPeer]
   ) -> FieldError? {
     guard !echoModePeers.isEmpty, pool.families.contains(.ipv6),
       let peer = echoModePeers.first(where: { advertisement.selectsPeer($0.name) })
@@ -146,7 +148,7 @@ extension ConfigurationAssembler {
 
 extension PoolSelection {
   /// Returns the names of the selected pools.
-  fileprivate func pools(of pools: [String: AcceptedPool]) -> [String] {
+  fileprivate func selectedPoolNames(in pools: [String: AcceptedPool]) -> [String] {
     // If pools are selected only by name, there is no need to scan all pools.
     let candidates = !names.isEmpty && selectors.isEmpty ? names : Array(pools.keys)
     return candidates.filter { name in

@@ -5,8 +5,8 @@ import NetworkAddresses
 
 extension ConfigurationAssembler {
   mutating func acceptProfiles(
-    of sources: ConfigurationSources, _ legacy: LegacySource?,
-    _ assessment: inout ConfigurationAssessment
+    from sources: ConfigurationSources, legacy: LegacySource?,
+    assessment: inout ConfigurationAssessment
   ) -> [String: ConfiguredBFDProfile] {
     var candidates: [Candidate<ConfiguredBFDProfile>] = []
     if let legacy {
@@ -50,8 +50,8 @@ extension ConfigurationAssembler {
   }
 
   mutating func acceptCommunities(
-    of sources: ConfigurationSources, _ legacy: LegacySource?,
-    _ assessment: inout ConfigurationAssessment
+    from sources: ConfigurationSources, legacy: LegacySource?,
+    assessment: inout ConfigurationAssessment
   ) -> AcceptedCommunities {
     var candidates: [Candidate<CommunityNames>] = []
     if let legacy, !legacy.document.communities.isEmpty {
@@ -77,9 +77,9 @@ extension ConfigurationAssembler {
   }
 
   mutating func acceptPeers(
-    of sources: ConfigurationSources, _ legacy: LegacySource?,
-    _ profiles: [String: ConfiguredBFDProfile], _ nodes: inout NodeSelection,
-    _ assessment: inout ConfigurationAssessment
+    from sources: ConfigurationSources, legacy: LegacySource?,
+    profiles: [String: ConfiguredBFDProfile], nodes: inout NodeSelection,
+    assessment: inout ConfigurationAssessment
   ) -> [ConfiguredPeer] {
     let references = ConfiguredPeer.References(profiles: profiles, secrets: sources.secrets)
     var candidates: [Candidate<ConfiguredPeer>] = []

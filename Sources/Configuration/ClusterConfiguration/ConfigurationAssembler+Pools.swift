@@ -6,8 +6,8 @@ import NetworkAddresses
 extension ConfigurationAssembler {
   /// Returns the accepted pools, keyed by object name.
   mutating func acceptPools(
-    of sources: ConfigurationSources, _ legacy: LegacySource?,
-    communities: [String: BGPCommunity], _ assessment: inout ConfigurationAssessment
+    from sources: ConfigurationSources, legacy: LegacySource?,
+    communities: [String: BGPCommunity], assessment: inout ConfigurationAssessment
   ) -> [String: AcceptedPool] {
     var candidates: [Candidate<PoolVersion>] = []
     if let legacy {
@@ -109,12 +109,12 @@ private struct AcceptedPools {
   ) -> FieldError? {
     let (key, pool) = (version.objectName, version.pool)
     if let existingKey = keysByPoolName[pool.name], existingKey != key {
-      return duplicateNameError(pool, of: existingKey)
+      return duplicateNameError(for: pool, existingKey: existingKey)
     }
     if let other = pools[key] {
       if object.isConfigMap { return addOrphanedEntry(version, object, for: other) }
       guard let entry = other.legacyEntry, !other.isSelectableByAdvertisements else {
-        return duplicateNameError(pool, of: key)
+        return duplicateNameError(for: pool, existingKey: key)
       }
       if let difference = difference(of: version, from: other) {
         return difference.conflictError(owner: entry.source)
@@ -126,7 +126,8 @@ private struct AcceptedPools {
         guard let other = addressSpace.claim(overlapping: range) else { continue }
         let field = "spec.addresses[\(index)]"
         return overlapError(
-          of: pool, index, in: object.isConfigMap ? field.legacyKeyPath : field, with: other,
+          for: pool, rangeIndex: index, field: object.isConfigMap ? field.legacyKeyPath : field,
+          claim: other,
           canReplace: version.legacy == nil)
       }
       for (range, notation) in zip(pool.ranges, pool.notations) {
@@ -136,7 +137,7 @@ private struct AcceptedPools {
     keysByPoolName[pool.name] = key
     let legacy = version.legacy.map { (pool: $0, source: object) } ?? pools[key]?.legacyEntry
     pools[key] = AcceptedPool(
-      version: version, configured: pool.configured(source: object, &namespaces),
+      version: version, configured: pool.configuredPool(source: object, namespaces: &namespaces),
       legacyEntry: legacy)
     return nil
   }
@@ -148,7 +149,7 @@ private struct AcceptedPools {
     guard other.isSelectableByAdvertisements,
       other.version.pool.difference(from: version.pool) == nil,
       let legacy = version.legacy
-    else { return duplicateNameError(version.pool, of: version.objectName) }
+    else { return duplicateNameError(for: version.pool, existingKey: version.objectName) }
     pools[version.objectName]?.legacyEntry = (legacy, object)
     pools[version.objectName]?.replacesDeletedEntry = true
     return nil
@@ -172,7 +173,7 @@ private struct AcceptedPools {
     return EntryDifference(field: "spec.bgpAdvertisements", entryValue: .other)
   }
 
-  private func duplicateNameError(_ pool: ParsedPool, of key: String) -> FieldError {
+  private func duplicateNameError(for pool: ParsedPool, existingKey key: String) -> FieldError {
     let owner = pools[key].map { "\($0.configured.source)" } ?? key
     return FieldError(
       .duplicateName, field: "metadata.name",
@@ -180,7 +181,7 @@ private struct AcceptedPools {
   }
 
   private func overlapError(
-    of pool: ParsedPool, _ index: Int, in field: String, with claim: AddressSpace.Claim,
+    for pool: ParsedPool, rangeIndex index: Int, field: String, claim: AddressSpace.Claim,
     canReplace: Bool
   ) -> FieldError {
     let other = pools[claim.pool]

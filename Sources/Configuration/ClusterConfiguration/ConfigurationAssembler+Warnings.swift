@@ -5,7 +5,7 @@ import MetalLBAPI
 extension ConfigurationAssembler {
   /// Returns warnings about likely mistakes in valid pools.
   func warnings(
-    about pools: [String: AcceptedPool], peers: [ConfiguredPeer], _ sources: ConfigurationSources
+    about pools: [String: AcceptedPool], peers: [ConfiguredPeer], sources: ConfigurationSources
   ) -> [ConfigurationWarning] {
     let hasPeers = !peers.isEmpty || sources.bgpPeers?.isEmpty != true
     let sorted = pools.values.sorted { $0.configured.name < $1.configured.name }
@@ -118,7 +118,7 @@ extension PoolSelection {
   ///
   /// - Parameter stored: The names of all IPAddressPools, including invalid ones.
   func warnings(
-    _ object: ConfigurationObject, selected: [String], _ pools: [String: AcceptedPool],
+    for object: ConfigurationObject, selected: [String], pools: [String: AcceptedPool],
     stored: Set<String>
   ) -> [ConfigurationWarning] {
     var warnings: [ConfigurationWarning] = []
@@ -152,7 +152,7 @@ extension PoolSelection {
 extension NodeSelection {
   /// Returns a warning if the node selectors of an advertisement or peer match no node.
   mutating func warnings(
-    _ object: ConfigurationObject, _ selectors: [LabelSelector],
+    for object: ConfigurationObject, selectors: [LabelSelector],
     consequence: String = "the advertisement has no effect"
   ) -> [ConfigurationWarning] {
     guard matchesNoNode(selectors) else { return [] }

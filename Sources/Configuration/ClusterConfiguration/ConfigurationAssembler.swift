@@ -48,21 +48,26 @@ package struct ConfigurationAssembler: Sendable {
       }
       assessment.problems += legacy.documentProblems(hasUnreadablePools: hasUnreadablePools)
     }
-    let profiles = acceptProfiles(of: sources, legacy, &assessment)
-    let communities = acceptCommunities(of: sources, legacy, &assessment)
+    let profiles = acceptProfiles(from: sources, legacy: legacy, assessment: &assessment)
+    let communities = acceptCommunities(from: sources, legacy: legacy, assessment: &assessment)
     let names = communities.values
-    let peers = acceptPeers(of: sources, legacy, profiles, &nodes, &assessment)
+    let peers = acceptPeers(
+      from: sources, legacy: legacy, profiles: profiles, nodes: &nodes, assessment: &assessment)
     assessment.warnings += peers.flatMap { peer in
-      nodes.warnings(peer.source, peer.nodeSelectors, consequence: "no node connects to this peer")
+      nodes.warnings(
+        for: peer.source, selectors: peer.nodeSelectors,
+        consequence: "no node connects to this peer")
     }
-    var pools = acceptPools(of: sources, legacy, communities: names, &assessment)
+    var pools = acceptPools(
+      from: sources, legacy: legacy, communities: names, assessment: &assessment)
     for name in pools.keys {
       pools[name]?.configured.formerNames = replacements.formerNames(of: name)
     }
     attachLegacyAdvertisements(to: &pools, communities: names, &assessment)
-    attachL2Advertisements(of: sources, to: &pools, &nodes, &assessment)
+    attachL2Advertisements(from: sources, to: &pools, nodes: &nodes, assessment: &assessment)
     attachBGPAdvertisements(
-      of: sources, to: &pools, communities: names, peers: peers, &nodes, &assessment)
+      from: sources, to: &pools, communities: names, peers: peers, nodes: &nodes,
+      assessment: &assessment)
     attachDeletedConfigMapAdvertisements(to: &pools, communities: names, &assessment)
     if let legacy, legacy.isUserManaged {
       assessment.unmigratedEntries = unmigratedEntries(
@@ -76,7 +81,7 @@ package struct ConfigurationAssembler: Sendable {
       assessment.affectedComponents[problem] = AffectedComponents(
         by: problem, in: assessment.configuration, sources, legacy)
     }
-    assessment.warnings += warnings(about: pools, peers: peers, sources)
+    assessment.warnings += warnings(about: pools, peers: peers, sources: sources)
     assessment.warnings += sources.occupiedAddresses.warnings(about: assessment.configuration)
     assessment.retainedAddresses = sources.retainedAddresses
     assessment.occupiedAddresses = sources.occupiedAddresses.relevant(to: assessment.configuration)

@@ -115,7 +115,7 @@ extension ConfiguredPeer {
     comparison.compare("localASN", localASN, entry.localASN)
     comparison.compare("sourceAddress", sourceAddress, entry.sourceAddress)
     comparison.compare("routerID", routerID, entry.routerID)
-    if !usesDefaultTimers(like: entry) {
+    if !sharesDefaultTimers(with: entry) {
       comparison.compare(
         "holdTime", timers.hold?.goDurationString, entry.timers.hold?.goDurationString)
       comparison.compare(
@@ -141,7 +141,7 @@ extension ConfiguredPeer {
 
   /// Returns whether both peers use default timers: this peer leaves them unset, and the entry has the ConfigMap's
   /// defaults.
-  private func usesDefaultTimers(like entry: ConfiguredPeer) -> Bool {
+  private func sharesDefaultTimers(with entry: ConfiguredPeer) -> Bool {
     timers.hold == nil && timers.keepalive == nil && entry.timers.hold == .seconds(90)
       && entry.timers.keepalive == .seconds(30)
   }

@@ -22,7 +22,7 @@ struct NodeSelection {
 
   /// Returns whether the first list matches every node that the second list matches. If there are no nodes, only the
   /// selectors are compared.
-  mutating func covers(_ left: [LabelSelector], _ right: [LabelSelector]) -> Bool {
+  mutating func selectsSuperset(_ left: [LabelSelector], of right: [LabelSelector]) -> Bool {
     if left.isEmpty || left == right { return true }
     guard nodes?.isEmpty == false else { return false }
     return nodeIndices(matching: right).isSubset(of: nodeIndices(matching: left))

@@ -48,12 +48,16 @@ struct PeerConflictChecker {
     for other in peersByRouter[peer.router] ?? [] where isSameSession(peer, other) {
       let sharesNodes = nodes.haveCommonNode(peer.nodeSelectors, other.nodeSelectors)
       guard sharesNodes != false else { continue }
-      let error = duplicateSessionError(peer, other)
-      if nodes.covers(other.nodeSelectors, peer.nodeSelectors) { return .rejected(error) }
+      let error = duplicateSessionError(for: peer, existing: other)
+      if nodes.selectsSuperset(other.nodeSelectors, of: peer.nodeSelectors) {
+        return .rejected(error)
+      }
       excludedNodeSelectors.append(other.nodeSelectors)
       if sharesNodes == true { overlap = overlap ?? error }
     }
-    if backend == .frr, let error = frrConflict(of: peer, excludedNodeSelectors, &nodes) {
+    if backend == .frr,
+      let error = frrConflict(for: peer, excluding: excludedNodeSelectors, nodes: &nodes)
+    {
       return .rejected(error)
     }
     return .accepted(excludedNodeSelectors: excludedNodeSelectors, overlap)
@@ -69,7 +73,7 @@ struct PeerConflictChecker {
   }
 
   private func duplicateSessionError(
-    _ peer: ConfiguredPeer, _ other: ConfiguredPeer
+    for peer: ConfiguredPeer, existing other: ConfiguredPeer
   ) -> FieldError {
     var remedy = "remove one of the peers"
     if peer.families.count == 1, other.families.count == 1 {
@@ -92,8 +96,8 @@ struct PeerConflictChecker {
   }
 
   private func frrConflict(
-    of peer: ConfiguredPeer, _ excludedNodeSelectors: [[LabelSelector]],
-    _ nodes: inout NodeSelection
+    for peer: ConfiguredPeer, excluding excludedNodeSelectors: [[LabelSelector]],
+    nodes: inout NodeSelection
   ) -> FieldError? {
     guard
       !routerIDs.isSubset(of: [peer.routerID])

@@ -29,7 +29,8 @@ extension ConfigurationSources {
       let objects =
         isRequired && onReadFailure == nil
         ? try await client.list(Kind.Object.self, namespace: namespace).items
-        : try await client.listIfReadable(Kind.Object.self, namespace, onReadFailure: onReadFailure)
+        : try await client.listIfReadable(
+          Kind.Object.self, namespace: namespace, onReadFailure: onReadFailure)
       return { sources in
         if let objects { sources[keyPath: keyPath] = objects }
       }
@@ -40,21 +41,24 @@ extension ConfigurationSources {
       }
       return try await group.reduce(into: []) { $0.append($1) }
     }
-    async let configMaps = client.configMaps(
-      configured: configMapName, namespace, onReadFailure: onReadFailure)
+    async let configMaps = client.listConfigMaps(
+      configuredName: configMapName, namespace: namespace, onReadFailure: onReadFailure)
     async let nodes =
-      readsNodes ? client.listIfReadable(Node.self, nil, onReadFailure: onReadFailure) : nil
+      readsNodes
+      ? client.listIfReadable(Node.self, namespace: nil, onReadFailure: onReadFailure) : nil
     // These objects only refine warnings and predictions, so a missing permission is not reported.
     let ignored: ReadFailureHandler = { _, _ in }
-    async let serviceCIDRs = client.listIfReadable(ServiceCIDR.self, nil, onReadFailure: ignored)
+    async let serviceCIDRs = client.listIfReadable(
+      ServiceCIDR.self, namespace: nil, onReadFailure: ignored)
     async let apiServerSlices = client.listIfReadable(
-      EndpointSlice.self, OccupiedAddresses.apiServerSlice.namespace,
+      EndpointSlice.self, namespace: OccupiedAddresses.apiServerSlice.namespace,
       fieldSelector: OccupiedAddresses.apiServerSlice.selector, onReadFailure: ignored)
     async let retainedEntries = client.listIfReadable(
-      ConfigMap.self, namespace, fieldSelector: "metadata.name=\(RetainedAddresses.configMapName)",
+      ConfigMap.self, namespace: namespace,
+      fieldSelector: "metadata.name=\(RetainedAddresses.configMapName)",
       onReadFailure: ignored)
     async let metalLBs = client.listIfReadable(
-      MetalLB.self, namespace, onReadFailure: onReadFailure)
+      MetalLB.self, namespace: namespace, onReadFailure: onReadFailure)
     // A ConfigMap that the operator rendered only duplicates the AddressPools, so it is ignored.
     let configMap = try await configMaps?.legacyConfiguration(named: configMapName)
     let legacy = configMap.flatMap { $0.isRendered ? nil : $0 }
@@ -108,7 +112,7 @@ extension APIClient {
   /// Lists objects, or returns `nil` if the kind is unknown or forbidden. If `onReadFailure` is set, other errors that
   /// are specific to this request also return `nil`.
   package func listIfReadable<R: KubernetesResource>(
-    _ type: R.Type, _ namespace: String?, fieldSelector: String? = nil,
+    _ type: R.Type, namespace: String?, fieldSelector: String? = nil,
     onReadFailure: ConfigurationSources.ReadFailureHandler? = nil
   ) async throws -> [R]? {
     do {
@@ -126,19 +130,19 @@ extension APIClient {
 
   /// Lists all ConfigMaps in the namespace, because legacy Helm charts name the ConfigMap differently. If that is
   /// forbidden, lists only the ConfigMap with the given name.
-  fileprivate func configMaps(
-    configured name: String, _ namespace: String,
+  fileprivate func listConfigMaps(
+    configuredName name: String, namespace: String,
     onReadFailure: ConfigurationSources.ReadFailureHandler?
   ) async throws -> [ConfigMap]? {
     // Even if listing fails, the single ConfigMap may still be readable.
     let ignored: ConfigurationSources.ReadFailureHandler = { _, _ in }
     if let all = try await listIfReadable(
-      ConfigMap.self, namespace, onReadFailure: onReadFailure == nil ? nil : ignored)
+      ConfigMap.self, namespace: namespace, onReadFailure: onReadFailure == nil ? nil : ignored)
     {
       return all
     }
     return try await listIfReadable(
-      ConfigMap.self, namespace, fieldSelector: "metadata.name=\(name)",
+      ConfigMap.self, namespace: namespace, fieldSelector: "metadata.name=\(name)",
       onReadFailure: onReadFailure)
   }
 }

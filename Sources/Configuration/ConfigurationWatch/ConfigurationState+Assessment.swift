@@ -16,7 +16,7 @@ extension ConfigurationState.Status {
       self.init(result: "Unknown")
       return
     }
-    func condition(_ type: String, _ isTrue: Bool, _ reason: String, _ messages: [String])
+    func condition(type: String, isTrue: Bool, reason: String, messages: [String])
       -> Condition
     {
       let status = ConditionStatus(isTrue)
@@ -27,32 +27,36 @@ extension ConfigurationState.Status {
         message: Self.conditionMessage(joining: messages))
     }
     let validity = condition(
-      "\(component.reconcilerName)Valid", assessment.isValid,
-      assessment.isValid ? "Reconciled" : "ConfigurationError",
-      assessment.problems.map(\.description))
+      type: "\(component.reconcilerName)Valid", isTrue: assessment.isValid,
+      reason: assessment.isValid ? "Reconciled" : "ConfigurationError",
+      messages: assessment.problems.map(\.description))
     // Warnings do not make the configuration invalid, so they have a condition of their own.
     let hasWarnings = !assessment.warnings.isEmpty
     let warnings = condition(
-      "\(component.reconcilerName)Warnings", hasWarnings,
-      hasWarnings ? "LikelyMistakes" : "NoWarnings", assessment.warnings.map(\.description))
+      type: "\(component.reconcilerName)Warnings", isTrue: hasWarnings,
+      reason: hasWarnings ? "LikelyMistakes" : "NoWarnings",
+      messages: assessment.warnings.map(\.description))
     var conditions = [validity]
     /// Adds a condition that is present only while there are messages to report.
-    func add(_ type: String, _ reason: String, _ messages: [String]) {
-      if !messages.isEmpty { conditions.append(condition(type, true, reason, messages)) }
+    func addCondition(type: String, reason: String, messages: [String]) {
+      if !messages.isEmpty {
+        conditions.append(condition(type: type, isTrue: true, reason: reason, messages: messages))
+      }
     }
     if component.acceptsQueries {
-      add(
-        ConfigurationState.acceptsQueriesCondition, "Supported",
-        ["the speaker responds to queries from the metallb command"])
+      addCondition(
+        type: ConfigurationState.acceptsQueriesCondition, reason: "Supported",
+        messages: ["the speaker responds to queries from the metallb command"])
     }
     conditions.append(warnings)
-    add(
-      ConfigurationState.rejectedByFRRCondition, FieldError.Reason.refusedByFRR.rawValue,
-      assessment.problems.filter { $0.error.reason == .refusedByFRR }.map(\.description))
-    add(
-      ConfigurationState.withoutHostRulesCondition,
-      ConfigurationWarning.Reason.noHostRules.rawValue,
-      assessment.warnings.filter { $0.reason == .noHostRules }.map(\.message))
+    addCondition(
+      type: ConfigurationState.rejectedByFRRCondition,
+      reason: FieldError.Reason.refusedByFRR.rawValue,
+      messages: assessment.problems.filter { $0.error.reason == .refusedByFRR }.map(\.description))
+    addCondition(
+      type: ConfigurationState.missingHostRulesCondition,
+      reason: ConfigurationWarning.Reason.noHostRules.rawValue,
+      messages: assessment.warnings.filter { $0.reason == .noHostRules }.map(\.message))
     self.init(
       result: assessment.isValid ? .valid : .invalid,
       errorSummary: assessment.isValid ? nil : validity.message, conditions: conditions)

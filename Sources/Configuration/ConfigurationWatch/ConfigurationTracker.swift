@@ -74,12 +74,13 @@ package final class ConfigurationTracker: Sendable {
       var sources = sources()
       if current == nil { sources.retainedAddresses = retainedAddresses() }
       var new = state.assembler.assemble(sources)
-      if let consumer { new = new.affecting(consumer) }
+      if let consumer { new = new.filteringProblems(for: consumer) }
       let old = assessment.withLock { exchange(&$0, with: new) }
       let persistent = new.problems.filter { !$0.error.isTransient }
       let problems =
         persistent.filter { !state.reportedProblems.contains($0) }
-        + state.transientProblems.takeDue(new.problems.filter(\.error.isTransient), now: time.now)
+        + state.transientProblems.takeDueReports(
+          from: new.problems.filter(\.error.isTransient), now: time.now)
       state.reportedProblems = Set(persistent)
       return Update(
         assessment: new,

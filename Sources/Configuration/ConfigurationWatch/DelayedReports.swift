@@ -17,7 +17,9 @@ package struct DelayedReports<Report: Hashable & Sendable>: Sendable {
 
   /// - Parameter reports: All current conditions.
   /// - Returns: The conditions to report now.
-  package mutating func takeDue(_ reports: [Report], now: ContinuousClock.Instant) -> [Report] {
+  package mutating func takeDueReports(from reports: [Report], now: ContinuousClock.Instant)
+    -> [Report]
+  {
     var current: [Report: ContinuousClock.Instant?] = [:]
     var due: [Report] = []
     for item in reports where current[item] == nil {
@@ -33,6 +35,6 @@ package struct DelayedReports<Report: Hashable & Sendable>: Sendable {
     return due
   }
 
-  /// Whether any condition has not been reported yet. If so, call ``takeDue(_:now:)`` again after ``delay``.
+  /// Whether any condition has not been reported yet. If so, call ``takeDueReports(from:now:)`` again after ``delay``.
   package var hasPendingReports: Bool { firstSeenTimes.values.contains { $0 != nil } }
 }

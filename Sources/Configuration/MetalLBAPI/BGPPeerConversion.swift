@@ -71,9 +71,11 @@ package enum BGPPeerConversion {
     var extras = spec
     for field in sharedFields {
       let value = spec[field]
-      let downgraded = downgraded(value, of: field)
+      let downgraded = downgraded(value, forField: field)
       result[field] = downgraded
-      if upgraded(downgraded, of: field) == value, value != nil || !durationFields.contains(field) {
+      if upgraded(downgraded, forField: field) == value,
+        value != nil || !durationFields.contains(field)
+      {
         extras[field] = nil
       } else {
         extras[field] = value ?? .null
@@ -87,12 +89,12 @@ package enum BGPPeerConversion {
     for field in sharedFields {
       if let extra = extras[field] {
         let original: JSONValue? = extra.isNull ? .none : .some(extra)
-        if areEquivalent(spec[field], downgraded(original, of: field), of: field) {
+        if areEquivalent(spec[field], downgraded(original, forField: field), forField: field) {
           result[field] = original
           continue
         }
       }
-      result[field] = upgraded(spec[field], of: field)
+      result[field] = upgraded(spec[field], forField: field)
     }
     for (field, value) in extras where !sharedFields.contains(field) { result[field] = value }
     // A v1beta1 object may contain v1beta2 fields, because the OLM bundle's v1beta1 schema preserves them.
@@ -100,7 +102,7 @@ package enum BGPPeerConversion {
     return result
   }
 
-  private static func downgraded(_ value: JSONValue?, of field: String) -> JSONValue? {
+  private static func downgraded(_ value: JSONValue?, forField field: String) -> JSONValue? {
     switch field {
     case "peerASN": value ?? 0
     case "peerAddress": value ?? ""
@@ -109,7 +111,7 @@ package enum BGPPeerConversion {
     }
   }
 
-  private static func upgraded(_ value: JSONValue?, of field: String) -> JSONValue? {
+  private static func upgraded(_ value: JSONValue?, forField field: String) -> JSONValue? {
     field == "nodeSelectors" ? value.map { settingPlaceholderValues(.none, in: $0) } : value
   }
 
@@ -131,7 +133,7 @@ package enum BGPPeerConversion {
   }
 
   /// Returns whether two v1beta1 values are equivalent. An absent duration is treated as `0s`.
-  private static func areEquivalent(_ left: JSONValue?, _ right: JSONValue?, of field: String)
+  private static func areEquivalent(_ left: JSONValue?, _ right: JSONValue?, forField field: String)
     -> Bool
   {
     if left == right { return true }

@@ -45,7 +45,7 @@ extension MetalLB {
   }
 
   /// The values of `spec.extensions.nodeFailure`.
-  package enum NodeFailureMode: String, CamelCaseValue {
+  package enum NodeFailureDetectionMode: String, CamelCaseValue {
     case fast = "Fast"
   }
 }

@@ -11,7 +11,7 @@ extension ConfigurationState {
   /// The condition type that a speaker sets while FRR rejects its configuration.
   package static let rejectedByFRRCondition = "refusedByFRR"
   /// The condition type that a speaker sets while `hostRules` is enabled but the rules are not installed on its node.
-  package static let withoutHostRulesCondition = "withoutHostRules"
+  package static let missingHostRulesCondition = "withoutHostRules"
   /// The condition type that a speaker sets to advertise support for ``SpeakerQuery``.
   package static let acceptsQueriesCondition = "acceptsQueries"
 
@@ -25,7 +25,7 @@ extension ConfigurationState {
   package var frrRejection: String? { conditionMessage(ofType: Self.rejectedByFRRCondition) }
 
   /// The reason why the speaker's node has no host rules. Nil if the rules are installed or not enabled.
-  package var hostRulesFailure: String? { conditionMessage(ofType: Self.withoutHostRulesCondition) }
+  package var hostRulesFailure: String? { conditionMessage(ofType: Self.missingHostRulesCondition) }
 
   private func conditionMessage(ofType type: String) -> String? {
     status?.conditions?.first { $0.type == type && $0.status == .true }?.message

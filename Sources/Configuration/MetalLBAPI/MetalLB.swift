@@ -53,7 +53,7 @@ package struct MetalLB: KubernetesResource {
     package var bfdScheduling: AnySpelling<BFDScheduling>?
     /// With `Fast`, Services stop sending traffic to a node's Pods as soon as the node is declared dead. If omitted,
     /// traffic continues until Kubernetes detects the failure, up to 50 seconds later.
-    package var nodeFailure: AnySpelling<NodeFailureMode>?
+    package var nodeFailure: AnySpelling<NodeFailureDetectionMode>?
     /// `Disabled` (the default) or `Enabled`, which makes announced addresses reply to ping and reject connections to
     /// closed ports.
     package var hostRules: FeatureState?
@@ -69,7 +69,7 @@ package struct MetalLB: KubernetesResource {
     package init(
       gossipProfile: AnySpelling<GossipProfile>? = nil, bmpCollector: BMPCollector? = nil,
       bfdScheduling: AnySpelling<BFDScheduling>? = nil,
-      nodeFailure: AnySpelling<NodeFailureMode>? = nil, hostRules: FeatureState? = nil,
+      nodeFailure: AnySpelling<NodeFailureDetectionMode>? = nil, hostRules: FeatureState? = nil,
       connectionHandover: FeatureState? = nil
     ) {
       self.gossipProfile = gossipProfile

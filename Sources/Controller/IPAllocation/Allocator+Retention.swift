@@ -96,7 +96,7 @@ extension Allocator {
 
   /// Returns a placement that uses the longest-retained addresses. This is the fallback when no pool has enough free
   /// addresses.
-  func placementFromRetained(_ request: ServiceRequest) -> Placement? {
+  func placementFromRetainedAddresses(for request: ServiceRequest) -> Placement? {
     // Filter before sorting: a Service that keeps failing typically cannot use any retained address.
     let candidates = retentions.values.compactMap { retention in
       let slots = retention.addresses.compactMap { address in

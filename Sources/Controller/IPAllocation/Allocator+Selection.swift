@@ -8,21 +8,23 @@ extension Allocator {
   func chooseAddresses(
     for request: ServiceRequest, held: [IPAddress] = []
   ) throws(AllocationError) -> Placement {
-    if !request.requestedAddresses.isEmpty { return try requestedPlacement(request, held: held) }
-    if let preferred = preferredPlacement(request, held: held) { return preferred }
+    if !request.requestedAddresses.isEmpty {
+      return try requestedPlacement(for: request, held: held)
+    }
+    if let preferred = preferredPlacement(for: request, held: held) { return preferred }
     do throws(AllocationError) {
-      guard let name = request.requestedPool else { return try automaticPlacement(request) }
+      guard let name = request.requestedPool else { return try automaticPlacement(for: request) }
       guard let pool = table.index(ofPool: name) else { throw .unknownPool(name) }
       return try firstPlacement(for: request, in: pool)
     } catch {
-      guard let placement = placementFromRetained(request) else { throw error }
+      guard let placement = placementFromRetainedAddresses(for: request) else { throw error }
       return placement
     }
   }
 
   /// Chooses the Service's retained addresses if they are available. Falls back to its preferred addresses. If an IP
   /// family is still missing, adds an address of that family from the same pool.
-  func preferredPlacement(_ request: ServiceRequest, held: [IPAddress] = []) -> Placement? {
+  func preferredPlacement(for request: ServiceRequest, held: [IPAddress] = []) -> Placement? {
     let candidates = (retentions[request.service]?.addresses ?? []) + request.preferredAddresses
     var slots: [PoolSlot] = []
     var counts = PerFamily(ipv4: 0, ipv6: 0)
@@ -74,7 +76,7 @@ extension Allocator {
   }
 
   private func requestedPlacement(
-    _ request: ServiceRequest, held: [IPAddress]
+    for request: ServiceRequest, held: [IPAddress]
   ) throws(AllocationError) -> Placement {
     let expected = request.families.families
     let addresses = request.requestedAddresses
@@ -94,7 +96,7 @@ extension Allocator {
   }
 
   private func automaticPlacement(
-    _ request: ServiceRequest
+    for request: ServiceRequest
   ) throws(AllocationError) -> Placement {
     var pinned = table.pinnedPools(for: request.service.namespace)
     pinned.removeAll { pool in (try? checkServiceAllocation(request, pool: pool)) == nil }
@@ -104,19 +106,23 @@ extension Allocator {
       }
       if let found { return found }
     }
-    let found = request.families.firstResult { choice in unpinnedPlacement(request, choice) }
+    let found = request.families.firstResult { choice in
+      unpinnedPlacement(for: request, choice: choice)
+    }
     if let found { return found }
-    let shortage = shortageError(of: request.families.families, pinned: pinned)
+    let shortage = exhaustionError(for: request.families.families, pinnedPools: pinned)
     guard case .exhausted(let families) = shortage else { throw shortage }
     let eligible = pinned + table.unpinnedPools
-    if eligible.count == 1 { throw conflict(of: request, in: eligible[0], families) ?? shortage }
+    if eligible.count == 1 {
+      throw conflict(for: request, in: eligible[0], families: families) ?? shortage
+    }
     throw eligible.lazy.compactMap { exclusionError(in: $0, families) }.first ?? shortage
   }
 
   /// Searches the unpinned pools. The first pool with free addresses is used, unless an earlier pool has an address
   /// that the Service can share.
   private func unpinnedPlacement(
-    _ request: ServiceRequest, _ choice: FamilyChoice
+    for request: ServiceRequest, choice: FamilyChoice
   ) -> Placement? {
     let available = table.firstAvailableUnpinnedPool(choice)
     if let sharing = request.sharing {
@@ -166,7 +172,8 @@ extension Allocator {
     let missing = choice.families.filter { !table.hasFamily($0, pool: pool) }
     guard missing.isEmpty else { throw .poolMissingFamilies(pool: name, missing) }
     let exhausted = choice.families.filter { firstAvailableSlot(for: request, in: pool, $0) == nil }
-    throw conflict(of: request, in: pool, exhausted) ?? .poolExhausted(pool: name, exhausted)
+    throw conflict(for: request, in: pool, families: exhausted)
+      ?? .poolExhausted(pool: name, exhausted)
   }
 
   /// Returns a more specific error than "pool exhausted", if there is one.
@@ -174,7 +181,7 @@ extension Allocator {
   /// First checks one address per family for a conflict: the pool's only address or, in a larger pool, the first
   /// address with the Service's sharing key. Then checks the addresses that automatic allocation skips.
   private func conflict(
-    of request: ServiceRequest, in pool: Int, _ families: [AddressFamily]
+    for request: ServiceRequest, in pool: Int, families: [AddressFamily]
   ) -> AllocationError? {
     for family in families {
       let shared = request.sharing.flatMap { holders.firstSlot(sharedBy: $0, in: pool, family) }
@@ -192,7 +199,9 @@ extension Allocator {
   }
 
   /// Returns the error that explains why no eligible pool has addresses of these families.
-  private func shortageError(of families: [AddressFamily], pinned: [Int]) -> AllocationError {
+  private func exhaustionError(for families: [AddressFamily], pinnedPools pinned: [Int])
+    -> AllocationError
+  {
     guard !pinned.isEmpty || !table.unpinnedPools.isEmpty else { return .noEligiblePool }
     let offers = { (expected: [AddressFamily]) in
       let offered = { (pool: Int) in expected.allSatisfy { table.hasFamily($0, pool: pool) } }

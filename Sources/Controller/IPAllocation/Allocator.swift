@@ -118,7 +118,7 @@ package struct Allocator: Sendable {
     try checkCanHold(request, at: placement)
     let claim = Claim(addresses: addresses, ports: request.ports, sharing: request.sharing)
     if let previous = claims[request.service], previous != claim {
-      removeClaim(request.service)
+      removeClaim(for: request.service)
       availabilityGeneration += 1
     }
     return commit(request.service, claim, at: placement)
@@ -136,7 +136,7 @@ package struct Allocator: Sendable {
     _ request: ServiceRequest
   ) throws(AllocationError) -> Assignment {
     for address in request.requestedAddresses { endQuarantine(of: address) }
-    let previous = removeClaim(request.service)
+    let previous = removeClaim(for: request.service)
     let held = previous?.addresses ?? []
     // A Service may be allocated its own external IPs, so unblock them during this allocation.
     let ownExternalAddresses = externalUses[request.service]?.addresses.filter {
@@ -175,7 +175,7 @@ package struct Allocator: Sendable {
 
   /// Returns whether ``allocate(_:)`` would choose retained or preferred addresses for a Service without a claim.
   package func canAllocatePreferredAddresses(for request: ServiceRequest) -> Bool {
-    preferredPlacement(request) != nil
+    preferredPlacement(for: request) != nil
   }
 
   package mutating func clearDisplacedRetentions(for service: ServiceKey) {
@@ -315,7 +315,7 @@ package struct Allocator: Sendable {
   /// Releases the addresses of the Service, and returns them.
   @discardableResult
   package mutating func release(_ service: ServiceKey) -> Assignment? {
-    guard let claim = removeClaim(service) else { return nil }
+    guard let claim = removeClaim(for: service) else { return nil }
     clearDisplacedRetentions(for: service)
     availabilityGeneration += 1
     return assignment(for: claim)
@@ -404,7 +404,7 @@ extension Allocator {
   }
 
   @discardableResult
-  private mutating func removeClaim(_ service: ServiceKey) -> Claim? {
+  private mutating func removeClaim(for service: ServiceKey) -> Claim? {
     guard let claim = claims.removeValue(forKey: service) else { return nil }
     for address in claim.addresses {
       guard let slot = table.slot(of: address) else { continue }

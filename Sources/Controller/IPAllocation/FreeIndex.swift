@@ -63,12 +63,12 @@ struct FreeIndex: Sendable {
     guard position <= last else { return false }
     var node: Int32 = 0
     for level in stride(from: levelCount - 1, to: 0, by: -1) {
-      node = children[Int(node) * 64 + digit(position, level)]
+      node = children[Int(node) * 64 + digit(of: position, level: level)]
       if node == Self.noChild { break }
     }
     let taken =
       node == Self.noChild ? initialBitmap(level: 0, prefix: position >> 6) : leaves[Int(node)]
-    return taken >> UInt64(digit(position, 0)) & 1 == 0
+    return taken >> UInt64(digit(of: position, level: 0)) & 1 == 0
   }
 
   /// Marks a position as taken. Does nothing if it is already taken.
@@ -85,7 +85,7 @@ struct FreeIndex: Sendable {
 
   /// Marks a position in a node's subtree as taken, and returns whether the subtree is now full.
   private mutating func markUsed(_ position: UInt128, level: Int, node: Int32) -> Bool {
-    let digit = digit(position, level)
+    let digit = digit(of: position, level: level)
     guard level > 0 else {
       leaves[Int(node)] |= 1 << UInt64(digit)
       return leaves[Int(node)] == .max
@@ -103,7 +103,7 @@ struct FreeIndex: Sendable {
 
   /// Marks a position in a node's subtree as free, and returns whether the subtree is back in its initial state.
   private mutating func markFree(_ position: UInt128, level: Int, node: Int32) -> Bool {
-    let digit = digit(position, level)
+    let digit = digit(of: position, level: level)
     guard level > 0 else {
       leaves[Int(node)] &= ~(1 << UInt64(digit))
       return leaves[Int(node)] == initialBitmap(level: 0, prefix: position >> 6)
@@ -120,7 +120,7 @@ struct FreeIndex: Sendable {
     return innerNodes[Int(node)].childCount == 0
   }
 
-  private func digit(_ position: UInt128, _ level: Int) -> Int {
+  private func digit(of position: UInt128, level: Int) -> Int {
     Int(truncatingIfNeeded: position >> UInt128(6 * level)) & 63
   }
 
@@ -129,7 +129,7 @@ struct FreeIndex: Sendable {
   private func initialBitmap(level: Int, prefix: UInt128) -> UInt64 {
     var taken: UInt64 = 0
     if prefix == last >> UInt128(6 * (level + 1)) {
-      taken = ~0 << UInt64(digit(last, level) + 1)
+      taken = ~0 << UInt64(digit(of: last, level: level) + 1)
     }
     if level == 0, let firstAddressLastOctet {
       let octet = firstAddressLastOctet &+ UInt8(truncatingIfNeeded: prefix << 6)

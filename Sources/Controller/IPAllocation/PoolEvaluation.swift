@@ -108,7 +108,8 @@ extension Allocator {
       let placement = try firstPlacement(for: request, in: pool)
       return PoolEvaluation(pool: name, outcome: .available(table.addresses(at: placement)))
     } catch {
-      return PoolEvaluation(pool: name, outcome: .rejected(rejection(error, pool: pool, request)))
+      return PoolEvaluation(
+        pool: name, outcome: .rejected(rejection(for: error, pool: pool, request: request)))
     }
   }
 
@@ -116,7 +117,7 @@ extension Allocator {
   ///
   /// - Parameter error: The error that ``firstPlacement(for:in:)`` threw for the pool.
   private func rejection(
-    _ error: AllocationError, pool: Int, _ request: ServiceRequest
+    for error: AllocationError, pool: Int, request: ServiceRequest
   ) -> PoolRejection {
     let expected = request.families.families
     switch error {

@@ -64,7 +64,7 @@ final class ConfigurationReconciler: SingletonReconciler {
   }
 
   func waitUntilReady() async throws {
-    try await informers.waitForOccupiedAddresses(time)
+    try await informers.waitForOccupiedAddresses(time: time)
     trigger.schedule()
   }
 
@@ -72,7 +72,7 @@ final class ConfigurationReconciler: SingletonReconciler {
     // The controller records events for all problems, but its ConfigurationState lists only those that affect the
     // controller.
     let update = tracker.update()
-    let assessment = update.assessment.affecting(.controller)
+    let assessment = update.assessment.filteringProblems(for: .controller)
     if update.hasChanged {
       logger.info(
         "configuration applied",
@@ -88,7 +88,10 @@ final class ConfigurationReconciler: SingletonReconciler {
   /// Logs new problems and records events for them. Returns whether any delayed reports are still pending.
   private func reportProblems(_ update: ConfigurationTracker.Update) -> Bool {
     let (due, hasPendingReports) = delayedWarnings.withLock { warnings in
-      (warnings.takeDue(update.assessment.warnings, now: time.now), warnings.hasPendingReports)
+      (
+        warnings.takeDueReports(from: update.assessment.warnings, now: time.now),
+        warnings.hasPendingReports
+      )
     }
     for problem in update.newProblems {
       // Do not change this message, because the MetalLB documentation quotes it.

@@ -40,8 +40,8 @@ extension ConfigurationWebhooks {
   func disruptionWarnings(
     from before: ConfigurationSources, to after: ConfigurationSources
   ) async throws -> [String] {
-    async let allNamespaces = client.listIfReadable(Namespace.self, nil)
-    async let metalLBs = client.listIfReadable(MetalLB.self, options.namespace)
+    async let allNamespaces = client.listIfReadable(Namespace.self, namespace: nil)
+    async let metalLBs = client.listIfReadable(MetalLB.self, namespace: options.namespace)
     let metalLB = try await metalLBs?.first { $0.metadata.name == MetalLB.singletonName }
     guard let namespaces = try await allNamespaces else { return [] }
     var (before, after) = (before, after)
@@ -51,7 +51,7 @@ extension ConfigurationWebhooks {
     let old = assembler.assemble(before)
     let new = assembler.assemble(after)
     guard old.configuration != new.configuration,
-      let services = try await client.listIfReadable(Service.self, nil)
+      let services = try await client.listIfReadable(Service.self, namespace: nil)
     else { return [] }
     let plan = AssignmentPlan(
       services: services, before: old, after: new,

@@ -96,12 +96,12 @@ package struct ConfigurationWebhooks: Sendable {
           await validate(profile, request, \.bfdProfiles)
         }
       }
-      return await validateDeletion(ofBFDProfile: request)
+      return await validateBFDProfileDeletion(request)
     }
   }
 
   /// Denies deleting a BFDProfile that is in use, because its peers would be left without a session.
-  private func validateDeletion(ofBFDProfile request: AdmissionRequest) async -> AdmissionResponse {
+  private func validateBFDProfileDeletion(_ request: AdmissionRequest) async -> AdmissionResponse {
     guard request.namespace == options.namespace else { return .allowed() }
     let peers: [BGPPeer]
     do {

@@ -108,7 +108,7 @@ struct ControllerInformers: Sendable {
   }
 
   /// Waits for the caches behind ``occupiedAddresses`` to sync. A short timeout avoids holding up address assignment.
-  func waitForOccupiedAddresses(_ time: TimeSource) async throws {
+  func waitForOccupiedAddresses(time: TimeSource) async throws {
     _ = try await time.withTimeout(.seconds(5)) {
       [nodes, speakerStates, serviceCIDRs, apiServerSlices] in
       try await speakerStates.waitForSync()

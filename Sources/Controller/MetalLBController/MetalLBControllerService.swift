@@ -86,7 +86,7 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
           client: client, lease: options.lease, identity: identity, timing: leaseTiming, time: time,
           logger: logger,
           owner: { [self] in if let owner { owner } else { await fetchLeaseOwner() } },
-          mayRunUnelected: mayRunUnelected, onRoleChange: reportReadiness))
+          mayLeadWithoutLease: mayLeadWithoutLease, onRoleChange: reportReadiness))
     }
   }
 
@@ -119,7 +119,7 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
 
   /// Returns whether the controller may run without leader election, which requires a single-replica Deployment.
   /// Called when access to Leases is forbidden, as in upstream installations.
-  @Sendable private func mayRunUnelected() async throws -> Bool {
+  @Sendable private func mayLeadWithoutLease() async throws -> Bool {
     guard !options.deploymentName.isEmpty else { return false }
     let deployment = try await client.find(
       Deployment.self, options.deploymentName, namespace: options.namespace)

@@ -25,7 +25,8 @@ extension ServiceReconciler {
       state.withLock { state in
         let held = state.convergence.allocator.assignment(of: key)?.addresses ?? []
         state.recentAssignments.recordAnnouncement(
-          of: key, held, isConfirmed: status.status?.extensions?.addresses == nil, now: now)
+          of: key, addresses: held, isConfirmed: status.status?.extensions?.addresses == nil,
+          now: now)
       }
     }
     for conflict in conflicts {
@@ -36,7 +37,7 @@ extension ServiceReconciler {
           !state.bgpPoolNames.contains(state.convergence.allocator.pool(of: address) ?? ""),
           state.convergence.hasAlternativeAddress(
             to: address, for: state.latestVersion(of: stored)),
-          state.recentAssignments.tryReplace(address, of: key, now: now)
+          state.recentAssignments.tryRecordReplacement(of: address, for: key, now: now)
         else { return [] }
         state.reportedQuarantines.insert(address)
         return state.convergence.quarantine(address)
@@ -81,13 +82,13 @@ extension ServiceReconciler {
     guard advertised.items.isEmpty else {
       return state.withLock {
         $0.recentAssignments.recordAnnouncement(
-          of: key, addresses, isConfirmed: true, now: time.now)
+          of: key, addresses: addresses, isConfirmed: true, now: time.now)
       }
     }
     for address in addresses {
       let isReleased = state.withLock { state in
         state.convergence.allocator.services(on: address) == [key]
-          && state.recentAssignments.tryReplace(address, of: key, now: time.now)
+          && state.recentAssignments.tryRecordReplacement(of: address, for: key, now: time.now)
           && !state.convergence.quarantine(address).isEmpty
       }
       guard isReleased else { continue }

@@ -264,7 +264,7 @@ final class ServiceReconciler: Reconciler {
         return .requeue(after: Self.conflictRetryDelay)
       }
     }
-    state.withLock { $0.convergence.confirm(ServiceKey(name)) }
+    state.withLock { $0.convergence.confirmDecision(for: ServiceKey(name)) }
     report(decision, on: service)
     return decision.retryAfter.map { .requeue(after: $0) } ?? .done
   }

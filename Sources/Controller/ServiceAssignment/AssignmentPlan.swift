@@ -214,7 +214,7 @@ private struct AssignmentSimulation {
     guard let service = services[name] else { return [] }
     let decision = convergence.converge(service)
     if let update = decision.update { services[name] = update }
-    convergence.confirm(ServiceKey(name))
+    convergence.confirmDecision(for: ServiceKey(name))
     for event in decision.events where event.reason == .clearAssignment {
       changeReasons[name] = event.message
     }

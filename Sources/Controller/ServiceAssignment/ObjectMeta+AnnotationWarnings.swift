@@ -6,13 +6,13 @@ extension ObjectMeta {
   /// suggested fix.
   var annotationWarnings: [String] {
     let groups = ["metallb.io", ServiceAnnotation.deprecatedPrefix]
-    func name(_ key: String) -> String? {
+    func unprefixedName(of key: String) -> String? {
       let parts = key.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
       return parts.count == 2 && groups.contains(String(parts[0])) ? String(parts[1]) : nil
     }
     let unknown = annotations.keys.filter(ServiceAnnotation.hasMetalLBPrefix).sorted().compactMap {
       key -> String? in
-      guard let name = name(key) else { return nil }
+      guard let name = unprefixedName(of: key) else { return nil }
       let known = ServiceAnnotation(rawValue: name)
       guard known?.key != key, known == nil || known?.deprecatedKey == nil else { return nil }
       let remedy =
@@ -21,7 +21,7 @@ extension ObjectMeta {
     }
     let misplaced = labels.keys.filter(ServiceAnnotation.hasMetalLBPrefix).sorted().compactMap {
       key -> String? in
-      guard let name = name(key) else { return nil }
+      guard let name = unprefixedName(of: key) else { return nil }
       let annotation = ServiceAnnotation(rawValue: name) ?? ServiceAnnotation(closestTo: name)
       return annotation.map { "label \(key) has no effect: use the annotation \($0.key) instead" }
     }

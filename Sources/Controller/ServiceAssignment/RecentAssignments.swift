@@ -47,7 +47,7 @@ package struct RecentAssignments: Sendable {
 
   /// Records that a speaker is announcing a Service. If `isConfirmed` is `false`, the announcement is still pending.
   package mutating func recordAnnouncement(
-    of service: ServiceKey, _ addresses: some Sequence<IPAddress>, isConfirmed: Bool,
+    of service: ServiceKey, addresses: some Sequence<IPAddress>, isConfirmed: Bool,
     now: ContinuousClock.Instant
   ) {
     for address in addresses where entries[address]?.service == service {
@@ -70,8 +70,8 @@ package struct RecentAssignments: Sendable {
 
   /// Returns whether a Service's address may be replaced because another host uses it. If so, the replacement is
   /// counted toward the limit.
-  package mutating func tryReplace(
-    _ address: IPAddress, of service: ServiceKey, now: ContinuousClock.Instant
+  package mutating func tryRecordReplacement(
+    of address: IPAddress, for service: ServiceKey, now: ContinuousClock.Instant
   ) -> Bool {
     guard isRecentAndUnannounced(address, of: service, now: now) else { return false }
     let recent = (replacementTimes[service] ?? []).filter { now - $0 < Self.lifetime }

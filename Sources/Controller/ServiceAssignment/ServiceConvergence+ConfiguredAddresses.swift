@@ -23,7 +23,7 @@ extension ServiceConvergence {
   /// Returns the annotation that lists which nodes have the Service's addresses configured on an interface. Only those
   /// nodes may announce the addresses.
   mutating func configuredOnNodesAnnotation(
-    for addresses: [IPAddress], _ intent: ServiceIntent
+    for addresses: [IPAddress], intent: ServiceIntent
   ) -> ConfiguredOnNodesAnnotation {
     let previous = ConfiguredOnNodesAnnotation(intent.annotations)
     var annotation = ConfiguredOnNodesAnnotation()

@@ -29,7 +29,7 @@ extension ServiceConvergence {
   /// The request is unchanged if it already specifies addresses, a pool or several addresses per family, or if the
   /// pool does not accept `externalIPs` as requests. If the `externalIPs` cover only one of two IP families, the other
   /// family is added later.
-  func requestingExternalIPs(of service: Service, _ request: ServiceRequest) -> ServiceRequest {
+  func applyingExternalIPs(of service: Service, to request: ServiceRequest) -> ServiceRequest {
     guard let texts = service.spec?.externalIPs, request.requestedAddresses.isEmpty,
       request.requestedPool == nil, request.addressesPerFamily == 1
     else { return request }

@@ -18,20 +18,21 @@ extension ServiceConvergence {
     records[key]?.pendingEvent = nil
     let intent = intent(of: service)
     var context = DecisionContext(
-      service: service, key: key, intent: intent, statusView: statusView(of: service, intent))
+      service: service, key: key, intent: intent,
+      statusView: statusView(of: service, intent: intent))
     let outcome = decide(&context)
     var configuredOnNodes = ConfiguredOnNodesAnnotation()
     if case .assigned(let assignment) = outcome {
-      configuredOnNodes = configuredOnNodesAnnotation(for: assignment.addresses, intent)
+      configuredOnNodes = configuredOnNodesAnnotation(for: assignment.addresses, intent: intent)
       if records[key]?.pendingEvent == nil {
-        warnIfUsedByCluster(assignment.addresses, configuredOnNodes, &context)
+        warnIfUsedByCluster(assignment.addresses, configuredOnNodes: configuredOnNodes, &context)
       }
       if records[key]?.pendingEvent == nil, !context.statusView.unmanagedAddresses.isEmpty {
         let entries = context.statusView.unmanagedAddresses.map { "\"\($0)\"" }.joined(
           separator: ", ")
         reportOnce(
           .foreignIngress,
-          "status.loadBalancer.ingress also contains \(entries). MetalLB does not manage or announce addresses outside its pools. If no other load balancer controller is in use, clean up the status with: \(statusCleanupCommand(key, assignment.addresses))",
+          "status.loadBalancer.ingress also contains \(entries). MetalLB does not manage or announce addresses outside its pools. If no other load balancer controller is in use, clean up the status with: \(statusCleanupCommand(for: key, addresses: assignment.addresses))",
           &context)
       }
     }
@@ -62,7 +63,7 @@ extension ServiceConvergence {
         decision.update = context.statusView.clearingAddresses()
       }
     }
-    decision.events += newWarnings(for: context, outcome)
+    decision.events += newWarnings(for: context, outcome: outcome)
     if decision.update != nil {
       records[key]?.isStatusStale = true
       decision.events += service.metadata.deprecatedAnnotationKeys.map {
@@ -92,7 +93,7 @@ extension ServiceConvergence {
 
   /// Records a warning for the first address that the cluster itself uses, such as a node or API server address.
   private mutating func warnIfUsedByCluster(
-    _ addresses: [IPAddress], _ configured: ConfiguredOnNodesAnnotation,
+    _ addresses: [IPAddress], configuredOnNodes configured: ConfiguredOnNodesAnnotation,
     _ context: inout DecisionContext
   ) {
     let advice = "request a different address unless this is intended"
@@ -125,7 +126,7 @@ extension ServiceConvergence {
 
   /// Returns a warning for each annotation or external IP that has no effect, unless it was already reported.
   private mutating func newWarnings(
-    for context: DecisionContext, _ outcome: ServiceDecision.Outcome
+    for context: DecisionContext, outcome: ServiceDecision.Outcome
   ) -> [ServiceEvent] {
     guard let reported = records[context.key]?.reportedWarnings else { return [] }
     var warnings = context.service.metadata.annotationWarnings.map {
@@ -230,7 +231,8 @@ extension ServiceConvergence {
     if !requested.isEmpty, Set(requested) != Set(current) { current = [] }
     let request = intent.allocatorRequest(families, addresses: requested)
     guard !current.isEmpty else {
-      return allocate(request, as: requestingExternalIPs(of: context.service, request), &context)
+      return allocate(
+        request, initialRequest: applyingExternalIPs(of: context.service, to: request), &context)
     }
     return addMissingAddresses(request, isNew: false, &context)
   }
@@ -314,7 +316,8 @@ extension ServiceConvergence {
   /// - Parameter first: The request to use for the initial allocation, if it differs from `request` because of
   ///   `externalIPs`.
   private mutating func allocate(
-    _ request: ServiceRequest, as first: ServiceRequest? = nil, _ context: inout DecisionContext
+    _ request: ServiceRequest, initialRequest first: ServiceRequest? = nil,
+    _ context: inout DecisionContext
   ) -> ServiceDecision.Outcome {
     var first = first ?? request
     // Prefer the existing claim to the last-addresses annotation. The claim is newer, and also covers a Service that
@@ -432,7 +435,7 @@ extension ServiceConvergence {
   }
 
   /// Returns a `kubectl` command that resets the Service's status to the addresses that MetalLB assigned.
-  private func statusCleanupCommand(_ key: ServiceKey, _ addresses: [IPAddress]) -> String {
+  private func statusCleanupCommand(for key: ServiceKey, addresses: [IPAddress]) -> String {
     let entries = addresses.map { "{\"ip\":\"\($0)\"}" }.joined(separator: ",")
     return """
       kubectl -n \(key.namespace) patch service \(key.name) --subresource=status --type=merge \

@@ -16,8 +16,8 @@ package import NetworkAddresses
 /// ```
 ///
 /// This value type does not read a clock, and uses no logger or network. The caller writes each decision and then calls
-/// ``confirm(_:)``. A claim (the allocator's record of a Service's addresses) remains valid for the next decision even
-/// if it is unconfirmed, so a failed write or a stale Service does not lose an address.
+/// ``confirmDecision(for:)``. A claim (the allocator's record of a Service's addresses) remains valid for the next
+/// decision even if it is unconfirmed, so a failed write or a stale Service does not lose an address.
 package struct ServiceConvergence: Sendable {
   /// The load balancer class to handle, or empty to handle Services without a class.
   private let loadBalancerClass: String
@@ -118,7 +118,7 @@ package struct ServiceConvergence: Sendable {
       // A Service whose status has only another load balancer's entries is treated as having no address.
       if service.status?.loadBalancer?.ingress != nil {
         let intent = intent(of: service)
-        let current = statusView(of: service, intent).addresses
+        let current = statusView(of: service, intent: intent).addresses
         if case .held(let addresses) = current, case .success(let families) = intent.families {
           _ = try? allocator.assign(intent.allocatorRequest(families), to: addresses)
         }
@@ -193,7 +193,7 @@ package struct ServiceConvergence: Sendable {
   }
 
   /// Confirms that the last decision for the Service has been written and its events have been recorded.
-  package mutating func confirm(_ key: ServiceKey) {
+  package mutating func confirmDecision(for key: ServiceKey) {
     guard var record = records[key] else { return }
     record.needsStatusWrite = false
     record.isStatusStale = false
@@ -247,8 +247,8 @@ package struct ServiceConvergence: Sendable {
     guard let families = try? intent.families.get(),
       let addresses = try? intent.requestedAddresses.get()
     else { return nil }
-    return requestingExternalIPs(
-      of: service, intent.allocatorRequest(families, addresses: addresses))
+    return applyingExternalIPs(
+      of: service, to: intent.allocatorRequest(families, addresses: addresses))
   }
 
   /// Returns a Service's address requirements, with the requested pool name resolved.
@@ -267,10 +267,10 @@ package struct ServiceConvergence: Sendable {
   }
 
   package func statusView(of service: Service) -> ServiceStatusView {
-    statusView(of: service, ServiceIntent(service))
+    statusView(of: service, intent: ServiceIntent(service))
   }
 
-  func statusView(of service: Service, _ intent: ServiceIntent) -> ServiceStatusView {
+  func statusView(of service: Service, intent: ServiceIntent) -> ServiceStatusView {
     let held = allocator.assignment(of: ServiceKey(service.namespacedName))?.addresses ?? []
     return ServiceStatusView(
       service, intent, isKnown: { held.contains($0) || allocator.pool(of: $0) != nil },

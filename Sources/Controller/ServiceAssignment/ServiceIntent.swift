@@ -41,7 +41,7 @@ package struct ServiceIntent: Sendable, Hashable {
     self.annotations = annotations
     families = Result { () throws(FamilyError) in try Self.families(of: spec) }
     requestedAddresses = Result { () throws(RequestError) in
-      try Self.requestedAddresses(spec.loadBalancerIP, annotations)
+      try Self.requestedAddresses(loadBalancerIP: spec.loadBalancerIP, annotations: annotations)
     }
     baseRequest = ServiceRequest(
       service: ServiceKey(service.namespacedName), labels: service.metadata.labels,
@@ -111,7 +111,7 @@ package struct ServiceIntent: Sendable, Hashable {
   }
 
   private static func requestedAddresses(
-    _ field: String?, _ annotations: ServiceAnnotations
+    loadBalancerIP field: String?, annotations: ServiceAnnotations
   ) throws(RequestError) -> [IPAddress] {
     let field = field.flatMap { $0.isEmpty ? nil : $0 }
     let annotation = annotations.addresses

@@ -49,7 +49,7 @@ package struct ServiceStatusView: Sendable {
     let withAddress = entries.filter { $0.ip?.isEmpty == false }
     let known = withAddress.filter { $0.address.map(isKnown) ?? true }
     let hasPoolAnnotation = intent.annotations.allocatedFromPool != nil
-    let isWellFormed = Self.isWellFormed(withAddress, limit)
+    let isWellFormed = Self.isWellFormed(withAddress, addressLimit: limit)
     let managesAll =
       known.isEmpty
       ? hasPoolAnnotation || mayBeMissingPools && isWellFormed
@@ -68,7 +68,9 @@ package struct ServiceStatusView: Sendable {
   private static let cloudFinalizer = "service.kubernetes.io/load-balancer-cleanup"
 
   /// Returns whether all entries are IP addresses and no family exceeds the limit.
-  private static func isWellFormed(_ entries: [Service.LoadBalancerIngress], _ limit: Int) -> Bool {
+  private static func isWellFormed(
+    _ entries: [Service.LoadBalancerIngress], addressLimit limit: Int
+  ) -> Bool {
     let families = entries.compactMap { $0.address?.family }
     return families.count == entries.count
       && AddressFamily.allCases.allSatisfy { family in families.count { $0 == family } <= limit }

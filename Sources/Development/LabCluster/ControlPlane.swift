@@ -17,12 +17,12 @@ struct ControlPlane: Sendable {
     let pki = "\(directory)/pki"
     let shared = ControlPlaneCommands(
       pkiDirectory: pki, etcdURL: "http://127.0.0.1:2379", serviceCIDRs: serviceCIDRs)
-    func client(_ name: String) -> [String] {
+    func clientFlags(for name: String) -> [String] {
       ["kubeconfig", "authentication-kubeconfig", "authorization-kubeconfig"]
         .map { "--\($0)=\(pki)/\(name).conf" } + ["--leader-elect=false"]
     }
     return [
-      shared.etcd(directory: "\(directory)/etcd", peers: "http://127.0.0.1:2380"),
+      shared.etcd(directory: "\(directory)/etcd", peerURL: "http://127.0.0.1:2380"),
       shared.apiServer(address: "\(address)", port: 6443, authorization: "Node,RBAC") + [
         "--kubelet-client-certificate=\(pki)/admin.crt", "--kubelet-client-key=\(pki)/admin.key",
         "--kubelet-preferred-address-types=InternalIP",
@@ -30,7 +30,7 @@ struct ControlPlane: Sendable {
         // Send webhook requests directly to endpoints, because this host has no kube-proxy to route cluster IPs.
         "--enable-aggregator-routing=true",
       ],
-      ["kube-controller-manager"] + client("manager") + [
+      ["kube-controller-manager"] + clientFlags(for: "manager") + [
         "--use-service-account-credentials=true",
         "--service-account-private-key-file=\(pki)/accounts.key",
         "--root-ca-file=\(pki)/ca.crt", "--flex-volume-plugin-dir=\(directory)/plugins",
@@ -40,7 +40,7 @@ struct ControlPlane: Sendable {
             "--node-monitor-grace-period=\($0.components.seconds)s", "--node-monitor-period=1s",
           ]
         } ?? []),
-      ["kube-scheduler"] + client("scheduler"),
+      ["kube-scheduler"] + clientFlags(for: "scheduler"),
     ]
   }
 

@@ -17,11 +17,11 @@ package struct ControlPlaneCommands: Sendable {
   ///
   /// - Parameters:
   ///   - directory: The data directory. The data does not need to survive a crash of the machine.
-  ///   - peers: The peer URL. etcd listens on it even in a single-member cluster.
-  package func etcd(directory: String, peers: String) -> [String] {
+  ///   - peerURL: The peer URL. etcd listens on it even in a single-member cluster.
+  package func etcd(directory: String, peerURL: String) -> [String] {
     [
       "etcd", "--data-dir=\(directory)", "--unsafe-no-fsync", "--listen-client-urls=\(etcdURL)",
-      "--advertise-client-urls=\(etcdURL)", "--listen-peer-urls=\(peers)",
+      "--advertise-client-urls=\(etcdURL)", "--listen-peer-urls=\(peerURL)",
     ]
   }
 

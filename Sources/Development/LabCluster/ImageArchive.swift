@@ -82,11 +82,11 @@ package struct ImageArchive: Sendable {
       let manifest = try await writeBlob(
         [
           "schemaVersion": 2, "mediaType": "application/vnd.oci.image.manifest.v1+json",
-          "config": config.descriptor("application/vnd.oci.image.config.v1+json"),
+          "config": config.descriptor(mediaType: "application/vnd.oci.image.config.v1+json"),
           "layers": .array(
-            layers.map { $0.descriptor("application/vnd.oci.image.layer.v1.tar") }),
+            layers.map { $0.descriptor(mediaType: "application/vnd.oci.image.layer.v1.tar") }),
         ], in: blobs)
-      var entry = manifest.descriptor("application/vnd.oci.image.manifest.v1+json")
+      var entry = manifest.descriptor(mediaType: "application/vnd.oci.image.manifest.v1+json")
       entry["annotations"] = ["io.containerd.image.name": .string(image.name)]
       manifests.append(entry)
     }
@@ -101,7 +101,7 @@ package struct ImageArchive: Sendable {
     var digest: String
     var size: Int
 
-    func descriptor(_ type: String) -> JSONValue {
+    func descriptor(mediaType type: String) -> JSONValue {
       ["mediaType": .string(type), "digest": .string(digest), "size": .integer(Int64(size))]
     }
   }

@@ -142,7 +142,7 @@ package final class KubernetesCluster: Sendable {
   /// Restarts a node's kubelet with a different node IP, which host-network Pods then use.
   ///
   /// - Parameter address: The new address, or nil to restore the node's original addresses.
-  package func setAddress(of name: String, _ address: IPAddress?) async throws {
+  package func setAddress(of name: String, to address: IPAddress?) async throws {
     let node = try node(name)
     try await node.set(.address, to: address.map { "\($0)" } ?? node.spec.kubeletNodeIPs)
   }

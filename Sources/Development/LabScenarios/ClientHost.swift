@@ -62,11 +62,11 @@ struct ClientHost: Sendable {
     if result.status.isSuccess, let response = EchoResponse(result.output) {
       return .succeeded(response)
     }
-    return Self.hasConnected(curl: result.error) ? .interrupted : .failedToConnect
+    return Self.didConnect(curlOutput: result.error) ? .interrupted : .failedToConnect
   }
 
   /// Returns whether curl established a connection, based on its `time_connect` output, such as `0.000642`.
-  static func hasConnected(curl text: String) -> Bool {
+  static func didConnect(curlOutput text: String) -> Bool {
     (Double(text.split(whereSeparator: \.isWhitespace).last ?? "") ?? 0) > 0
   }
 
@@ -102,11 +102,11 @@ struct ClientHost: Sendable {
     let result = try await namespace.runUnchecked([
       "arping", "-c", "3", "-w", "2", "-I", "eth0", address,
     ])
-    return Self.responders(inArping: result.output)
+    return Self.responders(inArpingOutput: result.output)
   }
 
   /// Extracts the MAC addresses from lines such as `Unicast reply from 192.0.2.1 [02:00:00:00:00:01]  0.7ms`.
-  static func responders(inArping output: String) -> Set<MACAddress> {
+  static func responders(inArpingOutput output: String) -> Set<MACAddress> {
     let matches = output.matches(of: /reply from [^\[\n]*\[([^\]\n]*)\]/)
     return Set(matches.compactMap { MACAddress($0.1.lowercased()) })
   }

@@ -53,7 +53,7 @@ package enum LabImages {
   /// Describes the archive with upstream's controller and speaker images.
   ///
   /// - Parameter directory: The directory that contains the `controller` and `speaker` binaries.
-  package static func archive(ofUpstream directory: String) -> ImageArchive {
+  package static func upstreamArchive(from directory: String) -> ImageArchive {
     ImageArchive(
       layers: [
         .init(files: ["/controller": "\(directory)/controller", "/speaker": "\(directory)/speaker"])

@@ -11,12 +11,12 @@ private import Synchronization
 extension LabScenario {
   /// Switches the BGP backend to FRR and back to native, and returns the results of both switches.
   func switchBackends(
-    _ address: IPAddress, _ router: LabRouter
+    address: IPAddress, router: LabRouter
   ) async throws -> [RouterResults.BackendSwitch] {
     var switches: [RouterResults.BackendSwitch] = []
     for backend in ["frr", "native"] {
       try await timeline.perform("switch backend to \(backend)") {
-        let results = try await measureBackendSwitch(to: backend, address, router)
+        let results = try await measureBackendSwitch(to: backend, address: address, router: router)
         switches.append(results)
         return .init(results.text, results.measurements)
       }
@@ -25,7 +25,7 @@ extension LabScenario {
   }
 
   private func measureBackendSwitch(
-    to backend: String, _ address: IPAddress, _ router: LabRouter
+    to backend: String, address: IPAddress, router: LabRouter
   ) async throws -> RouterResults.BackendSwitch {
     let load = LoadGenerator()
     let routes = RouteMonitor()
@@ -38,7 +38,7 @@ extension LabScenario {
         let begin = ContinuousClock.now
         try await setBackend(backend)
         _ = try await waitForNextHops(
-          of: address, router, nodes: session.topology.nodes.map(\.name))
+          of: address, on: router, nodes: session.topology.nodes.map(\.name))
         // A route does not prove that a node has reconnected, because the router keeps routes during a graceful restart.
         try await poll(for: "a new BGP session from each node", every: .milliseconds(100)) {
           let count = CapturedSessions(in: capture.frames, with: router.configuration.address)

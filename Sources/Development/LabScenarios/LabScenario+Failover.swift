@@ -48,7 +48,7 @@ extension LabScenario {
   }
 
   /// Powers the crashed node back on and waits until everything on it is running again.
-  func restartCrashedNode(_ node: String, _ address: String) async throws {
+  func restartCrashedNode(_ node: String, serviceAddress address: String) async throws {
     try await timeline.perform("restart \(node)") {
       try await powerOnAndWait(for: node)
       _ = try await clientHost.fetchUntilSuccess(address)
@@ -80,13 +80,13 @@ extension LabScenario {
 
   /// Deletes the MetalLB object and checks that nothing remains.
   func uninstall(
-    _ metalLB: MetalLB, _ before: ObjectSnapshot, _ address: String,
+    _ metalLB: MetalLB, baseline before: ObjectSnapshot, address: String,
     _ summary: inout ScenarioSummary
   ) async throws {
     try await timeline.perform("delete MetalLB resource") {
       let begin = ContinuousClock.now
       try await client.delete(metalLB)
-      let left = try await waitForCleanup(of: metalLB, before)
+      let left = try await waitForCleanup(of: metalLB, baseline: before)
       let elapsed = ContinuousClock.now - begin
       let binaries = runningBinaries()
       guard left.isEmpty, binaries.isEmpty else {
@@ -118,7 +118,7 @@ extension LabScenario {
   /// Waits for the deletion of all objects created since the MetalLB object was created. Returns any objects that
   /// remain after the timeout.
   private func waitForCleanup(
-    of metalLB: MetalLB, _ before: ObjectSnapshot
+    of metalLB: MetalLB, baseline before: ObjectSnapshot
   ) async throws -> [ObjectSnapshot.Entry] {
     let deadline = ContinuousClock.now + .stepTimeout
     while true {

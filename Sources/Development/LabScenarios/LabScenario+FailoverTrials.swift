@@ -28,7 +28,7 @@ extension LabScenario {
     for cause in causes {
       for round in 1...max(1, rounds) {
         try await timeline.perform("\(cause.rawValue) \(round) of \(rounds)") {
-          let trial = try await self.runFailoverTrial(cause, address, owner)
+          let trial = try await self.runFailoverTrial(cause, address: address, owner: owner)
           results.trials[cause, default: []].append(trial)
           return .init(
             "announced after \(trial.timeToAnnouncement.millisecondsText), response after \(trial.timeToResponse.millisecondsText)\nfailover: \(trial.failover.text)\nfailback: \(trial.failback.lossText)"
@@ -39,7 +39,7 @@ extension LabScenario {
     for fault in faults {
       for round in 1...max(1, rounds) {
         try await timeline.perform("\(fault.rawValue) \(round) of \(rounds)") {
-          let requests = try await runFaultTrial(fault, address, owner)
+          let requests = try await runFaultTrial(fault, address: address, owner: owner)
           results.faultTrials[fault, default: []].append(requests)
           return .init("no speaker exited; \(requests.text)")
         }
@@ -62,7 +62,7 @@ extension LabScenario {
   }
 
   private func runFailoverTrial(
-    _ cause: FailoverResults.Cause, _ address: String, _ owner: String
+    _ cause: FailoverResults.Cause, address: String, owner: String
   ) async throws -> FailoverResults.Trial {
     let macAddress = try await self.owner(of: address).macAddress
     let trial = try await clientHost.withARPCapture { capture in

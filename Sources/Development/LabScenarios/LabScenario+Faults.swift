@@ -13,7 +13,7 @@ extension LabScenario {
   private static let gossipPort = 7946
 
   func runFaultTrial(
-    _ fault: FailoverResults.Fault, _ address: String, _ owner: String
+    _ fault: FailoverResults.Fault, address: String, owner: String
   ) async throws -> RequestCounts {
     let services = try await serviceAddresses()
     var speakers = try speakerProcesses()
@@ -25,10 +25,10 @@ extension LabScenario {
         try await Task.sleep(for: .milliseconds(700))
         try await session.cluster.setLink(of: owner, up: true)
       case .refusal:
-        try await withGossipBlocked(of: owner) { try await Task.sleep(for: .seconds(3)) }
+        try await withGossipBlocked(on: owner) { try await Task.sleep(for: .seconds(3)) }
       case .otherFamily:
         let node = session.topology.nodes.first { $0.name != owner }?.name ?? owner
-        try await withIPv6Gossip(node) { try await Task.sleep(for: Self.recoveryTime) }
+        try await withIPv6Gossip(on: node) { try await Task.sleep(for: Self.recoveryTime) }
         speakers[node] = nil
       case .lateInterface: try await addInterfaceAfterAssignment()
       }
@@ -53,7 +53,7 @@ extension LabScenario {
   // MARK: Faults
 
   /// Runs `body` while an nftables rule drops a node's outgoing gossip packets.
-  private func withGossipBlocked(of node: String, _ body: () async throws -> Void) async throws {
+  private func withGossipBlocked(on node: String, _ body: () async throws -> Void) async throws {
     guard let namespace = session.network.nodes[node] else { return }
     try await namespace.nft(
       """
@@ -71,16 +71,16 @@ extension LabScenario {
 
   /// Restarts a node's speaker with an IPv6 address and runs `body`. Then restarts the speaker with its original
   /// address.
-  private func withIPv6Gossip(_ node: String, _ body: () async throws -> Void) async throws {
+  private func withIPv6Gossip(on node: String, _ body: () async throws -> Void) async throws {
     guard let namespace = session.network.nodes[node], let ip = IPAddress("fd4c:4200::6") else {
       return
     }
     try await namespace.addAddress(LabAddress(ip, prefixLength: 64), to: "eth0")
-    try await session.cluster.setAddress(of: node, ip)
+    try await session.cluster.setAddress(of: node, to: ip)
     try await replaceSpeaker(on: node)
     try await waitForSpeakers()
     try await body()
-    try await session.cluster.setAddress(of: node, nil)
+    try await session.cluster.setAddress(of: node, to: nil)
     try await replaceSpeaker(on: node)
     try await waitForSpeakers()
     try await namespace.removeAddress(LabAddress(ip, prefixLength: 64), from: "eth0")

@@ -10,7 +10,7 @@ extension LabScenario {
     try await timeline.perform("switch kube-proxy mode") {
       let begin = ContinuousClock.now
       try await session.cluster.setProxyMode(mode)
-      for node in session.topology.nodes { try await waitForProxy(of: node.name, mode) }
+      for node in session.topology.nodes { try await waitForProxy(on: node.name, mode: mode) }
       let elapsed = ContinuousClock.now - begin
       return .init(
         "all nodes use only \(mode.rawValue) rules after \(elapsed.secondsText)",
@@ -19,11 +19,11 @@ extension LabScenario {
     var summary = ScenarioSummary()
     let owner = try await verifyReachability(address, since: nil, &summary)
     try await failOver(address, from: owner, &summary)
-    try await restartCrashedNode(owner, address)
+    try await restartCrashedNode(owner, serviceAddress: address)
   }
 
   /// Waits until a node's kube-proxy reports the given mode and no kernel rules from other modes remain.
-  private func waitForProxy(of node: String, _ mode: ProxyMode) async throws {
+  private func waitForProxy(on node: String, mode: ProxyMode) async throws {
     guard let namespace = session.network.nodes[node] else { return }
     let what = "kube-proxy on \(node) to switch to \(mode.rawValue) mode"
     try await poll(for: what, every: .milliseconds(200)) {

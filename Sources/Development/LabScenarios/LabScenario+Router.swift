@@ -19,10 +19,11 @@ extension LabScenario {
     try await verifyECMP(address)
     let nodes = session.topology.nodes.map(\.name)
     let crash = try await measureNodeLoss(
-      nodes[0], of: address, router, by: "crash", session.cluster.crash,
+      nodes[0], address: address, router: router, cause: "crash", session.cluster.crash,
       restore: session.cluster.restart)
     let last = nodes[nodes.count - 1]
-    let drain = try await measureNodeLoss(last, of: address, router, by: "drain") { node in
+    let drain = try await measureNodeLoss(last, address: address, router: router, cause: "drain") {
+      node in
       try await setCordoned(node, to: true)
     } restore: { node in
       try await setCordoned(node, to: false)
@@ -30,7 +31,7 @@ extension LabScenario {
     return RouterResults(
       address: address, timeToRoutes: timeToRoutes, crash: crash, drain: drain,
       backendSwitches: settingSwitches.contains(.backend)
-        ? try await switchBackends(address, router) : [])
+        ? try await switchBackends(address: address, router: router) : [])
   }
 
   func advertiseService(to router: LabRouter) async throws -> (IPAddress, Duration) {
@@ -40,10 +41,11 @@ extension LabScenario {
       _ = try await create(objects.peer)
       _ = try await create(objects.pool)
       _ = try await create(objects.advertisement)
-      let service = try await client.create(objects.service(like: self.objects.service))
+      let service = try await client.create(objects.service(basedOn: self.objects.service))
       let (address, assigned) = try await client.waitForAddress(of: service)
       let elapsed =
-        try await waitForNextHops(of: address, router, nodes: session.topology.nodes.map(\.name))
+        try await waitForNextHops(
+          of: address, on: router, nodes: session.topology.nodes.map(\.name))
         - assigned
       try await waitForBFD()
       return (
@@ -87,7 +89,7 @@ extension LabScenario {
 
   /// Takes one node out of service while the client sends requests continuously.
   private func measureNodeLoss(
-    _ node: String, of address: IPAddress, _ router: LabRouter, by cause: String,
+    _ node: String, address: IPAddress, router: LabRouter, cause: String,
     _ leave: (String) async throws -> Void, restore: (String) async throws -> Void
   ) async throws -> RouterResults.NodeLoss {
     let all = session.topology.nodes.map(\.name)
@@ -96,7 +98,8 @@ extension LabScenario {
         _ = load.takeCounts()
         let begin = ContinuousClock.now
         try await leave(node)
-        let gone = try await waitForNextHops(of: address, router, nodes: all.filter { $0 != node })
+        let gone = try await waitForNextHops(
+          of: address, on: router, nodes: all.filter { $0 != node })
         // Allow for connections that were already in flight to the node.
         try await Task.sleep(for: .seconds(1))
         try await load.waitForResponse()
@@ -109,7 +112,7 @@ extension LabScenario {
     try await timeline.perform("restore \(node)") {
       let begin = ContinuousClock.now
       try await restore(node)
-      let back = try await waitForNextHops(of: address, router, nodes: all)
+      let back = try await waitForNextHops(of: address, on: router, nodes: all)
       return .init("next hop restored after \((back - begin).secondsText)")
     }
     return loss
@@ -123,7 +126,7 @@ extension LabScenario {
 
   /// Waits until the router sends packets for an address to exactly these nodes.
   func waitForNextHops(
-    of address: IPAddress, _ router: LabRouter, nodes: [String]
+    of address: IPAddress, on router: LabRouter, nodes: [String]
   ) async throws -> ContinuousClock.Instant {
     let wanted = Set(
       session.topology.nodes.filter { nodes.contains($0.name) }.map(\.address.address))
@@ -140,10 +143,10 @@ extension LabScenario {
   }
 
   /// Waits until the router has removed the route after MetalLB was uninstalled.
-  func verifyRouteWithdrawn(_ address: IPAddress, _ router: LabRouter) async throws {
+  func verifyRouteWithdrawn(_ address: IPAddress, from router: LabRouter) async throws {
     try await timeline.perform("check the router") {
       let begin = ContinuousClock.now
-      let gone = try await waitForNextHops(of: address, router, nodes: [])
+      let gone = try await waitForNextHops(of: address, on: router, nodes: [])
       return .init("the route to \(address) was withdrawn after \((gone - begin).secondsText)")
     }
   }

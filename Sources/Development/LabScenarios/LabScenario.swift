@@ -64,12 +64,12 @@ package struct LabScenario: Sendable {
     let owner = try await verifyReachability(address, since: assigned, &summary)
     try await measureMemory(&summary)
     try await failOver(address, from: owner, &summary)
-    try await restartCrashedNode(owner, address)
+    try await restartCrashedNode(owner, serviceAddress: address)
     if let router = session.router { summary.router = try await runRouterSteps(router) }
     if settingSwitches.contains(.proxy) { try await switchProxyMode(address) }
-    try await uninstall(metalLB, before, address, &summary)
+    try await uninstall(metalLB, baseline: before, address: address, &summary)
     if let router = session.router, let address = summary.router?.address {
-      try await verifyRouteWithdrawn(address, router)
+      try await verifyRouteWithdrawn(address, from: router)
     }
     return summary
   }

@@ -46,7 +46,7 @@ struct RoutedObjects: Sendable {
   }
 
   /// Returns a Service with `externalTrafficPolicy: Local` that selects the same Pods as `other`.
-  func service(like other: Service) -> Service {
+  func service(basedOn other: Service) -> Service {
     var service = other
     service.metadata = ObjectMeta(
       name: Self.serviceName, namespace: other.metadata.namespace,

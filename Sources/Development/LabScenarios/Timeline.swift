@@ -83,7 +83,8 @@ package final class Timeline: Sendable {
       group.addTask { [self] in
         while !Task.isCancelled {
           let now = ContinuousClock.now
-          let line = TimelineText.line(at: now - start, duration: now - begin, title, "…")
+          let line = TimelineText.line(
+            at: now - start, duration: now - begin, title: title, result: "…")
           write(style.progressLine(line))
           try? await Task.sleep(for: .milliseconds(100))
         }
@@ -141,7 +142,7 @@ enum TimelineText {
   static let header = "  ELAPSED  DURATION  " + pad("STEP", toWidth: titleWidth) + "RESULT"
 
   static func line(
-    at end: Duration, duration: Duration, _ title: String, _ result: String
+    at end: Duration, duration: Duration, title: String, result: String
   ) -> String {
     pad(end.secondsText, toWidth: 9, alignRight: true)
       + pad(duration.secondsText, toWidth: 10, alignRight: true) + "  "
@@ -153,8 +154,8 @@ enum TimelineText {
     let indent = String(repeating: " ", count: 9 + 10 + 2 + titleWidth)
     let results = step.result.split(separator: "\n", omittingEmptySubsequences: false)
     let first = line(
-      at: step.end, duration: step.duration, step.title,
-      (step.isSuccess ? "" : "FAILED: ") + (results.first ?? ""))
+      at: step.end, duration: step.duration, title: step.title,
+      result: (step.isSuccess ? "" : "FAILED: ") + (results.first ?? ""))
     return ([first] + results.dropFirst().map { indent + $0 }).joined(separator: "\n")
   }
 

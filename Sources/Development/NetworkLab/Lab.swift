@@ -33,7 +33,7 @@ package actor Lab {
       .process(id: process, startTime: LabJournal.startTime(ofProcess: process) ?? 0))
     try journal.append(.directory(directory))
     try LabFiles.makeDirectory(directory)
-    try LabFiles.changeMode(directory, 0o711)
+    try LabFiles.changeMode(of: directory, to: 0o711)
   }
 
   /// Creates a namespace whose loopback interface is up.
@@ -59,8 +59,8 @@ package actor Lab {
         "link add name \(left.interface) \(left.macAddressArgument)type veth "
           + "peer name \(right.interface) \(right.macAddressArgument)"
           + "netns \(right.namespace.name)"
-      ] + left.setUpCommands)
-    try await right.namespace.ip(right.setUpCommands)
+      ] + left.setupCommands)
+    try await right.namespace.ip(right.setupCommands)
     try await left.waitForCarrier()
     try await right.waitForCarrier()
   }
@@ -80,7 +80,7 @@ package actor Lab {
         link set dev \(interface) up
 
         """)
-    try await end.namespace.ip(end.setUpCommands)
+    try await end.namespace.ip(end.setupCommands)
     try await end.waitForCarrier()
     return interface
   }
@@ -155,7 +155,7 @@ package struct LinkEnd: Sendable, Hashable {
 
   var macAddressArgument: String { macAddress.map { "address \($0) " } ?? "" }
 
-  var setUpCommands: [String] {
+  var setupCommands: [String] {
     (bridge.map { ["link set dev \(interface) master \($0)"] } ?? [])
       + addresses.map { LabNamespace.addAddressCommand($0, to: interface) }
       + ["link set dev \(interface) up"]

@@ -26,7 +26,7 @@ package enum LabFiles {
   package static func write(_ text: String, to path: String, mode: UInt32 = 0o644) throws(LabError)
   {
     try write(text, to: path, flags: O_TRUNC, mode: mode)
-    try changeMode(path, mode)
+    try changeMode(of: path, to: mode)
   }
 
   /// Appends to a file, creating it if it does not exist.
@@ -145,7 +145,7 @@ package enum LabFiles {
     try resolve("/proc/self/exe").split(separator: "/").dropLast().map { "/\($0)" }.joined()
   }
 
-  package static func changeMode(_ path: String, _ mode: UInt32) throws(LabError) {
+  package static func changeMode(of path: String, to mode: UInt32) throws(LabError) {
     guard chmod(path, mode) == 0 else {
       throw errnoError(path: path, operation: "change the mode of")
     }

@@ -98,7 +98,7 @@ extension LabJournal {
   ///
   /// The cleanup is a shell script so that the lab's guardian process needs only a shell. The script finds
   /// processes by namespace, so it cannot kill processes outside the lab.
-  static let cleanUpScript = #"""
+  static let cleanupScript = #"""
     export PATH="$PATH:/usr/sbin:/sbin:/usr/bin:/bin"
     journal=$1
     # After a lab is killed, its guardian and `metallb-lab down` can both get here. Only the first one cleans up.
@@ -149,11 +149,11 @@ extension LabJournal {
 
   /// A script that waits for end of file on its input and then cleans up, unless it reads `done`.
   static let guardianScript =
-    "trap '' INT TERM HUP; read -r word; [ \"$word\" = done ] && exit 0\n" + cleanUpScript
+    "trap '' INT TERM HUP; read -r word; [ \"$word\" = done ] && exit 0\n" + cleanupScript
 
   /// Removes every resource listed in the journal, even if the process that owns the lab is still running.
   package func cleanUp() async throws {
-    let result = try await CommandRunner.runUnchecked(["sh", "-c", Self.cleanUpScript, "sh", path])
+    let result = try await CommandRunner.runUnchecked(["sh", "-c", Self.cleanupScript, "sh", path])
     guard result.status.isSuccess else {
       throw LabError.commandFailed(
         command: "cleaning up lab \(labName)", status: "\(result.status)",

@@ -95,7 +95,7 @@ struct LabOptions: ParsableArguments {
       images: [
         try await LabImages.archive(
           metallb: metallbPath(), names: [Installation.defaultImage] + image, hasFRR: hasFRR)
-      ] + (upstream.map { [LabImages.archive(ofUpstream: $0)] } ?? []))
+      ] + (upstream.map { [LabImages.upstreamArchive(from: $0)] } ?? []))
     cluster.proxyMode = proxy
     cluster.nodeGracePeriod = nodeGracePeriod.map { .seconds($0) }
     var options = LabSession.Options(cluster: cluster)

@@ -77,7 +77,7 @@ struct EventCorrelator {
   mutating func makeEvent(_ content: EventContent, now: Instant, wallTime: Timestamp)
     -> Event
   {
-    let name = nextName(content, wallTime: wallTime)
+    let name = nextName(for: content, wallTime: wallTime)
     if entries.count >= Self.capacity { evictOldest(now: now) }
     entries[content] = Entry(name: name, count: 1, lastUsed: now)
     var event = Event(
@@ -97,7 +97,7 @@ struct EventCorrelator {
 
   /// Returns a name for a new Event: the involved object's name plus a unique suffix. As in other Kubernetes
   /// components, the suffix is the time in nanoseconds. A counter fills in the sub-microsecond part.
-  private mutating func nextName(_ content: EventContent, wallTime: Timestamp) -> String {
+  private mutating func nextName(for content: EventContent, wallTime: Timestamp) -> String {
     nameCounter += 1
     let number = UInt64(bitPattern: wallTime.microseconds) &* 1000 &+ nameCounter % 1000
     let suffix = ".\(String(number, radix: 16))"

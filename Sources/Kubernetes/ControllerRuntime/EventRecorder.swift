@@ -87,7 +87,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
     _ type: EventType, reason: String, _ message: String, on object: ObjectReference
   ) {
     // The API accepts messages of up to 1024 bytes.
-    let message = message.utf8.count <= 1024 ? message : message.truncated(utf8: 1021) + "…"
+    let message = message.utf8.count <= 1024 ? message : message.truncated(toUTF8Count: 1021) + "…"
     let content = EventContent(object: object, type: type, reason: reason, message: message)
     state.withLock { state in
       if state.queue.count >= capacity {
@@ -218,7 +218,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
 
 extension String {
   /// Returns the longest prefix of whole characters that fits in `limit` UTF-8 bytes.
-  fileprivate func truncated(utf8 limit: Int) -> String {
+  fileprivate func truncated(toUTF8Count limit: Int) -> String {
     var end = startIndex
     var size = 0
     for character in self {

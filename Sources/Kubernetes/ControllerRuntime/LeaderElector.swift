@@ -46,7 +46,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
   private let time: TimeSource
   private let logger: Logger
   private let owner: @Sendable () async throws -> OwnerReference?
-  private let mayRunUnelected: @Sendable () async throws -> Bool
+  private let mayLeadWithoutLease: @Sendable () async throws -> Bool
   private let onRoleChange: @Sendable (Role) -> Void
   private let leadershipAcquired = Latch()
   private let state: Mutex<State>
@@ -67,14 +67,14 @@ package final class LeaderElector: ServiceLifecycle.Service {
   ///   - client: A client without a write guard.
   ///   - identity: A name that is unique among the running candidates, normally the Pod name.
   ///   - owner: Returns the owner reference to set on a lease that has none, so that the lease is garbage collected.
-  ///   - mayRunUnelected: Called if the server forbids access to Leases. Return `true` to lead without a lease for the
-  ///     lifetime of the process, or `false` to throw `LeaderElectionError.forbidden`.
+  ///   - mayLeadWithoutLease: Called if the server forbids access to Leases. Return `true` to lead without a lease for
+  ///     the lifetime of the process, or `false` to throw `LeaderElectionError.forbidden`.
   ///   - onRoleChange: Called with each new role. It receives `leader` before ``waitForLeadership()`` returns.
   package init(
     client: APIClient, lease: NamespacedName, identity: String,
     timing: LeaseTiming = LeaseTiming(), time: TimeSource = .system, logger: Logger,
     owner: @escaping @Sendable () async throws -> OwnerReference? = { nil },
-    mayRunUnelected: @escaping @Sendable () async throws -> Bool = { false },
+    mayLeadWithoutLease: @escaping @Sendable () async throws -> Bool = { false },
     onRoleChange: @escaping @Sendable (Role) -> Void = { _ in }
   ) {
     self.client = client.withTimeout(timing.requestTimeout)
@@ -86,7 +86,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
     logger[metadataKey: "lease"] = "\(lease)"
     self.logger = logger
     self.owner = owner
-    self.mayRunUnelected = mayRunUnelected
+    self.mayLeadWithoutLease = mayLeadWithoutLease
     self.onRoleChange = onRoleChange
     state = Mutex(
       State(election: LeaseElection(lease: lease, identity: identity, timing: timing)))
@@ -144,7 +144,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
         }
         logger.debug("another process is the leader", metadata: ["holder": "\(holder ?? "")"])
       } catch let error as KubernetesError where error.isForbidden {
-        guard try await mayRunUnelected() else {
+        guard try await mayLeadWithoutLease() else {
           throw LeaderElectionError.forbidden(lease: lease, error)
         }
         state.withLock { $0.runsWithoutElection = true }
@@ -192,20 +192,20 @@ package final class LeaderElector: ServiceLifecycle.Service {
       if let record = state.withLock({
         $0.election.leadershipDeadline == nil ? nil : $0.lastWrittenLease
       }) {
-        return try await write(record)
+        return try await writeLease(replacing: record)
       }
     } catch let error as KubernetesError where error.isConflict || error.isNotFound {
       state.withLock { $0.lastWrittenLease = nil }
     }
     let current = try await client.find(Lease.self, lease.name, namespace: lease.namespace)
     do {
-      return try await write(current)
+      return try await writeLease(replacing: current)
     } catch let error as KubernetesError where error.isConflict || error.isAlreadyExists {
       return false
     }
   }
 
-  private func write(_ current: Lease?) async throws -> Bool {
+  private func writeLease(replacing current: Lease?) async throws -> Bool {
     let sentAt = time.now
     let wallTime = time.wallClock
     let isHeld = state.withLock { $0.election.leadershipDeadline != nil }

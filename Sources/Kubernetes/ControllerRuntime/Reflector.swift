@@ -203,7 +203,7 @@ actor Reflector<R: KubernetesResource> {
   /// Reads a watch until the state machine requests another operation or `timeout` has elapsed.
   private func watch(_ options: WatchOptions, timeout: Duration) async throws -> Action? {
     let operation = try await withThrowingTaskGroup(of: Action?.self) { group in
-      group.addTask { try await self.read(options) }
+      group.addTask { try await self.readWatch(options) }
       group.addTask { [time] in
         try await time.sleep(for: timeout)
         return nil
@@ -221,7 +221,7 @@ actor Reflector<R: KubernetesResource> {
     return perform(step(.watchTimedOut))
   }
 
-  private func read(_ options: WatchOptions) async throws -> Action? {
+  private func readWatch(_ options: WatchOptions) async throws -> Action? {
     var options = options
     options.labelSelector = selection.labelSelector
     options.fieldSelector = selection.fieldSelector
@@ -256,7 +256,7 @@ actor Reflector<R: KubernetesResource> {
   private func readInitialEvents(_ events: inout WatchStream.Iterator) async throws -> Action? {
     while stateMachine.isStreamingList {
       guard let event = try await events.next(isolation: self) else { return try handleWatchEnd() }
-      if let operation = perform(step(.received(read(event)))) { return operation }
+      if let operation = perform(step(.received(decodeEvent(event)))) { return operation }
     }
     return nil
   }
@@ -265,7 +265,7 @@ actor Reflector<R: KubernetesResource> {
     var (events, idleSince) = (events, time.now)
     while let event = try await events.next(isolation: self) {
       let hasWaited = time.now - idleSince > .milliseconds(1)
-      if let operation = perform(step(.received(read(event)))) { return operation }
+      if let operation = perform(step(.received(decodeEvent(event)))) { return operation }
       if hasWaited, ownWrites?.hasBacklog() == true {
         try await time.sleep(for: Self.batchInterval)
       }
@@ -279,7 +279,7 @@ actor Reflector<R: KubernetesResource> {
     return perform(step(.watchEnded))
   }
 
-  private func read(_ event: WatchEvent) -> DecodedWatchEvent<R> {
+  private func decodeEvent(_ event: WatchEvent) -> DecodedWatchEvent<R> {
     switch event {
     case .added(let object), .modified(let object):
       guard let ownWrites, !stateMachine.isStreamingList else { return decode(object) }

@@ -61,8 +61,8 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
   func forget(_ key: Key) { state.withLock { $0.core.forget(key) } }
 
   /// Returns how many times the key has failed since the last call to `forget(_:)`.
-  func failureCount(_ key: Key) -> Int {
-    state.withLock { $0.core.failureCount(key) }
+  func failureCount(for key: Key) -> Int {
+    state.withLock { $0.core.failureCount(for: key) }
   }
 
   /// The number of keys waiting to be processed, excluding delayed keys.

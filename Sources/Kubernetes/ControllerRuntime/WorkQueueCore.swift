@@ -103,7 +103,7 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
     return min(baseDelay * (1 << count), maximumDelay)
   }
 
-  func failureCount(_ key: Key) -> Int { failureCounts[key, default: 0] }
+  func failureCount(for key: Key) -> Int { failureCounts[key, default: 0] }
 
   mutating func forget(_ key: Key) {
     // Skip hashing the key in the common case of no failures.

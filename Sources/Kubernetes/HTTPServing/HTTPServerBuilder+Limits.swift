@@ -12,7 +12,8 @@ extension HTTPServerBuilder {
       let plain = HTTP1Channel(
         responder: responder,
         configuration: HTTP1Channel.Configuration(
-          additionalChannelHandlers: IdleTimeoutHandler.handlers(limits.idleTimeout),
+          additionalChannelHandlers: IdleTimeoutHandler.makeHandlers(
+            idleTimeout: limits.idleTimeout),
           idleTimeout: TimeAmount(limits.idleTimeout)))
       guard let tls else { return RetainingChildChannel(plain) }
       return RetainingChildChannel(try TLSChannel(plain, tlsConfiguration: tls))

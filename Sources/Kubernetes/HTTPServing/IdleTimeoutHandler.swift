@@ -7,7 +7,7 @@ final class IdleTimeoutHandler: ChannelInboundHandler, RemovableChannelHandler {
   typealias InboundOut = Any
 
   /// Returns the handlers that implement the idle timeout, in pipeline order.
-  static func handlers(_ idleTimeout: Duration) -> [any RemovableChannelHandler] {
+  static func makeHandlers(idleTimeout: Duration) -> [any RemovableChannelHandler] {
     [IdleStateHandler(allTimeout: TimeAmount(idleTimeout)), IdleTimeoutHandler()]
   }
 

@@ -54,7 +54,7 @@ package final class MetricsAuthorizer: Sendable {
   }
 
   /// The number of cached decisions. Tests use it to check the size limit.
-  var cachedCount: Int { cache.withLock { $0.count } }
+  var cacheEntryCount: Int { cache.withLock { $0.count } }
 
   /// Decides whether a request may read the metrics.
   ///

@@ -24,7 +24,7 @@ package final class Readiness: Sendable {
     failureDetailsByCheck.withLock { $0[check] = nil }
   }
 
-  package func markFailing(_ check: String, _ detail: String) {
+  package func markFailing(_ check: String, detail: String) {
     failureDetailsByCheck.withLock { $0[check] = detail }
   }
 

@@ -38,41 +38,41 @@ final class JSONByteEncoder: Encoder {
   }
 
   func container<Key: CodingKey>(keyedBy type: Key.Type) -> KeyedEncodingContainer<Key> {
-    if closingBrackets.count == valueDepth { openContainer("{", "}") }
+    if closingBrackets.count == valueDepth { openContainer(with: "{", closedBy: "}") }
     return KeyedEncodingContainer(JSONKeyedEncodingContainer(output: self, depth: valueDepth + 1))
   }
 
   func unkeyedContainer() -> any UnkeyedEncodingContainer {
-    if closingBrackets.count == valueDepth { openContainer("[", "]") }
+    if closingBrackets.count == valueDepth { openContainer(with: "[", closedBy: "]") }
     return JSONUnkeyedEncodingContainer(output: self, depth: valueDepth + 1)
   }
 
   func singleValueContainer() -> any SingleValueEncodingContainer { self }
 
   fileprivate func openNestedObject<Key: CodingKey>() -> KeyedEncodingContainer<Key> {
-    openContainer("{", "}")
+    openContainer(with: "{", closedBy: "}")
     return KeyedEncodingContainer(
       JSONKeyedEncodingContainer(output: self, depth: closingBrackets.count))
   }
 
   fileprivate func openNestedArray() -> any UnkeyedEncodingContainer {
-    openContainer("[", "]")
+    openContainer(with: "[", closedBy: "]")
     return JSONUnkeyedEncodingContainer(output: self, depth: closingBrackets.count)
   }
 
-  private func openContainer(_ opening: Unicode.Scalar, _ closing: Unicode.Scalar) {
+  private func openContainer(with opening: Unicode.Scalar, closedBy closing: Unicode.Scalar) {
     bytes.append(UInt8(ascii: opening))
     closingBrackets.append(UInt8(ascii: closing))
   }
 
-  private func closeContainers(below depth: Int) {
+  private func closeContainers(deeperThan depth: Int) {
     while closingBrackets.count > depth { bytes.append(closingBrackets.removeLast()) }
   }
 
   /// Starts a new element in the container at `depth`. Pass `name` for an object member, or `nil` for an array
   /// element.
   fileprivate func beginElement(_ name: String? = nil, depth: Int) -> JSONByteEncoder {
-    closeContainers(below: depth)
+    closeContainers(deeperThan: depth)
     let last = bytes.last
     if last != UInt8(ascii: "{"), last != UInt8(ascii: "[") { bytes.append(UInt8(ascii: ",")) }
     if let name {
@@ -96,15 +96,15 @@ extension JSONByteEncoder: SingleValueEncodingContainer {
     defer { valueDepth = outerDepth }
     if Value.self == [String: String].self, let strings = value as? [String: String] {
       // Sort the keys so that the output is deterministic.
-      openContainer("{", "}")
+      openContainer(with: "{", closedBy: "}")
       for (name, text) in strings.sorted(by: { $0.key < $1.key }) {
         beginElement(name, depth: valueDepth + 1).encode(text)
       }
     } else {
       try value.encode(to: self)
     }
-    if bytes.count == start { openContainer("{", "}") }
-    closeContainers(below: valueDepth)
+    if bytes.count == start { openContainer(with: "{", closedBy: "}") }
+    closeContainers(deeperThan: valueDepth)
   }
 
   /// Encodes an integer. This one method satisfies the protocol's requirements for all integer types.

@@ -56,7 +56,7 @@ private struct JSONTextDecoder: Decoder {
     return path
   }
 
-  func decoder(of inner: JSONText) -> Self { Self(text: inner, rootIndex: rootIndex) }
+  func decoder(for inner: JSONText) -> Self { Self(text: inner, rootIndex: rootIndex) }
 
   func container<Key: CodingKey>(keyedBy type: Key.Type) throws -> KeyedDecodingContainer<Key> {
     KeyedDecodingContainer(JSONKeyedDecodingContainer(members: try JSONMembers(self)))
@@ -70,19 +70,23 @@ private struct JSONTextDecoder: Decoder {
 
   var elements: JSONText.Contents {
     get throws {
-      guard text.token.kind == .array else { throw typeMismatch([JSONValue].self, "a list") }
+      guard text.token.kind == .array else {
+        throw typeMismatch([JSONValue].self, expected: "a list")
+      }
       return text.contents
     }
   }
 
   var members: JSONText.Contents {
     get throws {
-      guard text.token.kind == .object else { throw typeMismatch(JSONObject.self, "an object") }
+      guard text.token.kind == .object else {
+        throw typeMismatch(JSONObject.self, expected: "an object")
+      }
       return text.contents
     }
   }
 
-  private func typeMismatch(_ type: Any.Type, _ expected: String) -> DecodingError {
+  private func typeMismatch(_ type: Any.Type, expected: String) -> DecodingError {
     let found =
       switch text.token.kind {
       case .null: "null"
@@ -101,17 +105,17 @@ extension JSONTextDecoder: SingleValueDecodingContainer {
   func decodeNil() -> Bool { text.token.kind == .null }
 
   func decode(_ type: Bool.Type) throws -> Bool {
-    guard let value = text.value.boolValue else { throw typeMismatch(type, "a boolean") }
+    guard let value = text.value.boolValue else { throw typeMismatch(type, expected: "a boolean") }
     return value
   }
 
   func decode(_ type: String.Type) throws -> String {
-    guard let value = text.stringValue else { throw typeMismatch(type, "a string") }
+    guard let value = text.stringValue else { throw typeMismatch(type, expected: "a string") }
     return value
   }
 
   func decode(_ type: Double.Type) throws -> Double {
-    guard let value = text.value.doubleValue else { throw typeMismatch(type, "a number") }
+    guard let value = text.value.doubleValue else { throw typeMismatch(type, expected: "a number") }
     return value
   }
 
@@ -119,7 +123,9 @@ extension JSONTextDecoder: SingleValueDecodingContainer {
 
   /// Decodes an integer. This one method satisfies the protocol's requirements for all integer types.
   func decode<Value: FixedWidthInteger & Decodable>(_ type: Value.Type) throws -> Value {
-    guard let wide = text.value.integerValue else { throw typeMismatch(type, "an integer") }
+    guard let wide = text.value.integerValue else {
+      throw typeMismatch(type, expected: "an integer")
+    }
     guard let narrow = Value(exactly: wide) else {
       throw DecodingError.dataCorrupted(
         .init(codingPath: codingPath, debugDescription: "\(wide) is out of range"))
@@ -132,7 +138,7 @@ extension JSONTextDecoder: SingleValueDecodingContainer {
     // library decodes them several times more slowly.
     if type == [String: String].self { return try cast(decodeStringDictionary()) }
     if type == [String].self {
-      return try cast(elements.map { try decoder(of: $0).decode(String.self) })
+      return try cast(elements.map { try decoder(for: $0).decode(String.self) })
     }
     return try Value(from: self)
   }
@@ -147,7 +153,7 @@ extension JSONTextDecoder: SingleValueDecodingContainer {
   private func decodeStringDictionary() throws -> [String: String] {
     var (strings, rest) = ([String: String](), try members)
     while let (name, value) = rest.nextMember() {
-      strings[name] = try decoder(of: value).decode(String.self)
+      strings[name] = try decoder(for: value).decode(String.self)
     }
     return strings
   }
@@ -182,7 +188,7 @@ private struct JSONMembers {
     guard let value = lookupTable == nil ? object.text[name] : lookupTable?[name] else {
       return nil
     }
-    return object.decoder(of: value)
+    return object.decoder(for: value)
   }
 }
 
@@ -264,7 +270,7 @@ private struct JSONUnkeyedDecodingContainer: UnkeyedDecodingContainer {
         JSONValue.self, .init(codingPath: path, debugDescription: "unexpected end of list"))
     }
     currentIndex += 1
-    return array.decoder(of: element)
+    return array.decoder(for: element)
   }
 
   mutating func decodeNil() throws -> Bool {

@@ -45,7 +45,7 @@ extension JSONValue {
   }
 
   private func writePretty(to bytes: inout [UInt8], level: Int) {
-    func newline(_ level: Int) {
+    func writeNewline(indentLevel level: Int) {
       bytes.append(UInt8(ascii: "\n"))
       bytes.append(contentsOf: repeatElement(UInt8(ascii: " "), count: 2 * level))
     }
@@ -54,21 +54,21 @@ extension JSONValue {
       bytes.append(UInt8(ascii: "["))
       for (index, value) in values.enumerated() {
         if index > 0 { bytes.append(UInt8(ascii: ",")) }
-        newline(level + 1)
+        writeNewline(indentLevel: level + 1)
         value.writePretty(to: &bytes, level: level + 1)
       }
-      newline(level)
+      writeNewline(indentLevel: level)
       bytes.append(UInt8(ascii: "]"))
     case .object(let object) where !object.isEmpty:
       bytes.append(UInt8(ascii: "{"))
       for (index, (key, value)) in object.enumerated() {
         if index > 0 { bytes.append(UInt8(ascii: ",")) }
-        newline(level + 1)
+        writeNewline(indentLevel: level + 1)
         Self.write(key, to: &bytes)
         bytes.append(contentsOf: ": ".utf8)
         value.writePretty(to: &bytes, level: level + 1)
       }
-      newline(level)
+      writeNewline(indentLevel: level)
       bytes.append(UInt8(ascii: "}"))
     case .null, .bool, .integer, .double, .string, .array, .object: write(to: &bytes)
     }
@@ -93,7 +93,7 @@ extension JSONValue {
       var rest = utf8[...]
       while let index = rest.firstIndex(where: needsEscape) {
         bytes.append(contentsOf: rest[..<index])
-        writeEscape(of: rest[index], to: &bytes)
+        writeEscapeSequence(for: rest[index], to: &bytes)
         rest = rest[(index + 1)...]
       }
       bytes.append(contentsOf: UnsafeBufferPointer(rebasing: rest))
@@ -105,7 +105,7 @@ extension JSONValue {
     byte < 0x20 || byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "\\")
   }
 
-  private static func writeEscape(of byte: UInt8, to bytes: inout [UInt8]) {
+  private static func writeEscapeSequence(for byte: UInt8, to bytes: inout [UInt8]) {
     switch byte {
     case 0x08: bytes.append(contentsOf: "\\b".utf8)
     case 0x09: bytes.append(contentsOf: "\\t".utf8)

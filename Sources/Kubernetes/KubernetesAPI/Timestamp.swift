@@ -37,7 +37,7 @@ package struct Timestamp: Sendable, Hashable, Comparable {
     let (year, month, day) = Self.civilDate(fromDays: days)
     var text: [UInt8] = []
     text.reserveCapacity(27)
-    func add(_ value: Int64, digits: Int, then separator: Unicode.Scalar) {
+    func appendNumber(_ value: Int64, digits: Int, followedBy separator: Unicode.Scalar) {
       // Clamp to zero, because RFC 3339 cannot represent negative years.
       var rest = max(0, value)
       let start = text.count
@@ -48,13 +48,13 @@ package struct Timestamp: Sendable, Hashable, Comparable {
       text[start...].reverse()
       text.append(UInt8(ascii: separator))
     }
-    add(year, digits: 4, then: "-")
-    add(month, digits: 2, then: "-")
-    add(day, digits: 2, then: "T")
-    add(secondOfDay / 3600, digits: 2, then: ":")
-    add(secondOfDay / 60 % 60, digits: 2, then: ":")
-    add(secondOfDay % 60, digits: 2, then: withMicroseconds ? "." : "Z")
-    if withMicroseconds { add(micros, digits: 6, then: "Z") }
+    appendNumber(year, digits: 4, followedBy: "-")
+    appendNumber(month, digits: 2, followedBy: "-")
+    appendNumber(day, digits: 2, followedBy: "T")
+    appendNumber(secondOfDay / 3600, digits: 2, followedBy: ":")
+    appendNumber(secondOfDay / 60 % 60, digits: 2, followedBy: ":")
+    appendNumber(secondOfDay % 60, digits: 2, followedBy: withMicroseconds ? "." : "Z")
+    if withMicroseconds { appendNumber(micros, digits: 6, followedBy: "Z") }
     return String(decoding: text, as: UTF8.self)
   }
 
@@ -63,7 +63,7 @@ package struct Timestamp: Sendable, Hashable, Comparable {
   package init?(_ text: some StringProtocol) {
     let bytes = Array(text.utf8)
     var offset = 0
-    func number(_ width: Int) -> Int64? {
+    func readNumber(width: Int) -> Int64? {
       guard offset + width <= bytes.count else { return nil }
       var value: Int64 = 0
       for byte in bytes[offset..<offset + width] {
@@ -73,29 +73,34 @@ package struct Timestamp: Sendable, Hashable, Comparable {
       offset += width
       return value
     }
-    func skip(_ allowed: String) -> Bool {
+    func skip(oneOf allowed: String) -> Bool {
       guard offset < bytes.count, allowed.utf8.contains(bytes[offset]) else { return false }
       offset += 1
       return true
     }
-    guard let year = number(4), skip("-"), let month = number(2), skip("-"), let day = number(2),
-      skip("Tt "), let hour = number(2), skip(":"), let minute = number(2), skip(":"),
-      let second = number(2), 1...12 ~= month, 1...31 ~= day, hour < 24, minute < 60, second < 61
+    guard let year = readNumber(width: 4), skip(oneOf: "-"), let month = readNumber(width: 2),
+      skip(oneOf: "-"), let day = readNumber(width: 2),
+      skip(oneOf: "Tt "), let hour = readNumber(width: 2), skip(oneOf: ":"),
+      let minute = readNumber(width: 2), skip(oneOf: ":"),
+      let second = readNumber(width: 2), 1...12 ~= month, 1...31 ~= day, hour < 24, minute < 60,
+      second < 61
     else { return nil }
     var micros: Int64 = 0
-    if skip(".") {
+    if skip(oneOf: ".") {
       var weight: Int64 = 100_000
       let start = offset
-      while let digit = number(1) {
+      while let digit = readNumber(width: 1) {
         micros += digit * weight
         weight /= 10
       }
       guard offset > start else { return nil }
     }
     var zone: Int64 = 0
-    if !skip("Zz") {
+    if !skip(oneOf: "Zz") {
       let negative = offset < bytes.count && bytes[offset] == UInt8(ascii: "-")
-      guard skip("+-"), let hours = number(2), skip(":"), let minutes = number(2) else {
+      guard skip(oneOf: "+-"), let hours = readNumber(width: 2), skip(oneOf: ":"),
+        let minutes = readNumber(width: 2)
+      else {
         return nil
       }
       zone = (hours * 3600 + minutes * 60) * (negative ? -1 : 1)

@@ -141,15 +141,15 @@ extension APIRequest {
     var request = APIRequest(.get, kind.path(namespace: namespace?.percentEncoded))
     request.accept = options.representation.acceptHeader(isList: true)
     request.acceptsGzip = options.acceptsGzip
-    request.addQuery("labelSelector", options.labelSelector)
-    request.addQuery("fieldSelector", options.fieldSelector)
+    request.addQueryItem("labelSelector", options.labelSelector)
+    request.addQueryItem("fieldSelector", options.fieldSelector)
     if let version = options.minimumResourceVersion {
-      request.addQuery("resourceVersion", version)
-      request.addQuery("resourceVersionMatch", "NotOlderThan")
+      request.addQueryItem("resourceVersion", version)
+      request.addQueryItem("resourceVersionMatch", "NotOlderThan")
     } else if options.limit > 0 {
-      request.addQuery("limit", String(options.limit))
+      request.addQueryItem("limit", String(options.limit))
     }
-    request.addQuery("continue", token)
+    request.addQueryItem("continue", token)
     return request
   }
 
@@ -161,7 +161,7 @@ extension APIRequest {
     var request = APIRequest(.patch, path, json: patch.body, contentType: patch.contentType)
     request.add(options)
     if case .apply(_, let force) = patch {
-      request.addQuery("force", force)
+      request.addQueryItem("force", force)
       guard options.fieldManager != nil else {
         throw KubernetesError(
           .invalidRequest, request: request.summary,
@@ -172,9 +172,9 @@ extension APIRequest {
   }
 
   mutating func add(_ options: WriteOptions) {
-    addQuery("fieldManager", options.fieldManager)
-    if options.dryRun { addQuery("dryRun", "All") }
-    addQuery("fieldValidation", options.fieldValidation)
+    addQueryItem("fieldManager", options.fieldManager)
+    if options.dryRun { addQueryItem("dryRun", "All") }
+    addQueryItem("fieldValidation", options.fieldValidation)
   }
 }
 

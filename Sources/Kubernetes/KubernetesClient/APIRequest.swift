@@ -55,13 +55,13 @@ package struct APIRequest: Sendable, Hashable {
   }
 
   /// Adds `name=value` unless `value` is `nil`.
-  package mutating func addQuery(_ name: String, _ value: String?) {
+  package mutating func addQueryItem(_ name: String, _ value: String?) {
     guard let value else { return }
     query.append(QueryItem(name: name, value: value))
   }
 
-  package mutating func addQuery(_ name: String, _ value: Bool) {
-    if value { addQuery(name, "true") }
+  package mutating func addQueryItem(_ name: String, _ value: Bool) {
+    if value { addQueryItem(name, "true") }
   }
 
   /// The HTTP request target: the path and the encoded query.

@@ -137,16 +137,16 @@ extension APIRequest {
   ) -> APIRequest {
     var request = APIRequest(.get, kind.path(namespace: namespace?.percentEncoded))
     request.accept = options.representation.acceptHeader(isList: false)
-    request.addQuery("watch", "true")
-    request.addQuery("allowWatchBookmarks", "true")
-    request.addQuery("labelSelector", options.labelSelector)
-    request.addQuery("fieldSelector", options.fieldSelector)
-    request.addQuery("resourceVersion", options.resourceVersion)
+    request.addQueryItem("watch", "true")
+    request.addQueryItem("allowWatchBookmarks", "true")
+    request.addQueryItem("labelSelector", options.labelSelector)
+    request.addQueryItem("fieldSelector", options.fieldSelector)
+    request.addQueryItem("resourceVersion", options.resourceVersion)
     if options.sendsInitialEvents {
-      request.addQuery("sendInitialEvents", "true")
-      request.addQuery("resourceVersionMatch", "NotOlderThan")
+      request.addQueryItem("sendInitialEvents", "true")
+      request.addQueryItem("resourceVersionMatch", "NotOlderThan")
     }
-    request.addQuery("timeoutSeconds", options.timeoutSeconds.map(String.init))
+    request.addQueryItem("timeoutSeconds", options.timeoutSeconds.map(String.init))
     return request
   }
 }

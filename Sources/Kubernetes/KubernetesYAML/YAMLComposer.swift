@@ -10,7 +10,7 @@ extension YAMLNode {
   package static func documents(
     in text: String, limit: Int = .max
   ) throws(YAMLError) -> [YAMLNode] {
-    guard YAMLAliasGuard(text).isWithinLimit else { throw .aliasing }
+    guard YAMLAliasGuard(text).isWithinLimit else { throw .excessiveAliasing }
     var text = text
     return try text.withUTF8 { bytes in
       Result { () throws(YAMLError) in
@@ -97,7 +97,7 @@ private final class YAMLComposer {
     case .streamEnd, .end, .other:
       throw YAMLError(message: "a value is missing", line: event.line)
     }
-    guard composed.valueCount <= maximumNodeCount else { throw .aliasing }
+    guard composed.valueCount <= maximumNodeCount else { throw .excessiveAliasing }
     if let anchor = event.anchor { anchors[anchor] = composed }
     return composed
   }

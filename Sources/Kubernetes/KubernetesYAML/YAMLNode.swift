@@ -47,7 +47,7 @@ package struct YAMLError: Error, Hashable, Sendable, CustomStringConvertible {
 }
 
 extension YAMLError {
-  static let aliasing = YAMLError(
+  static let excessiveAliasing = YAMLError(
     message:
       "excessive aliasing: replace the aliases (*name) with the values of their anchors (&name)",
     kind: .aliasing)

@@ -62,9 +62,9 @@ private final class YAMLEmitter {
 
   private func emit(_ value: JSONValue) throws {
     switch value {
-    case .null: try emit("null", YAML_PLAIN_SCALAR_STYLE)
-    case .bool(let flag): try emit(flag ? "true" : "false", YAML_PLAIN_SCALAR_STYLE)
-    case .integer, .double: try emit(value.jsonText, YAML_PLAIN_SCALAR_STYLE)
+    case .null: try emitScalar("null", style: YAML_PLAIN_SCALAR_STYLE)
+    case .bool(let flag): try emitScalar(flag ? "true" : "false", style: YAML_PLAIN_SCALAR_STYLE)
+    case .integer, .double: try emitScalar(value.jsonText, style: YAML_PLAIN_SCALAR_STYLE)
     case .string(let text): try emit(text: text)
     case .array(let elements):
       let style = elements.isEmpty ? YAML_FLOW_SEQUENCE_STYLE : YAML_BLOCK_SEQUENCE_STYLE
@@ -87,10 +87,10 @@ private final class YAMLEmitter {
       text.contains("\n")
       ? YAML_LITERAL_SCALAR_STYLE
       : YAMLScalar.isString(text) ? YAML_ANY_SCALAR_STYLE : YAML_DOUBLE_QUOTED_SCALAR_STYLE
-    try emit(text, style)
+    try emitScalar(text, style: style)
   }
 
-  private func emit(_ text: String, _ style: yaml_scalar_style_t) throws {
+  private func emitScalar(_ text: String, style: yaml_scalar_style_t) throws {
     try text.utf8CString.withUnsafeBytes { bytes in
       try emit {
         yaml_scalar_event_initialize(

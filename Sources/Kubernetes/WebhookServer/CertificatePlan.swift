@@ -78,7 +78,7 @@ struct CertificatePlanner: Sendable {
       certificate.validity.contains(now), now < renewalTime(of: certificate),
       // An externally issued CA may have an unsupported key type, in which case a new CA replaces it.
       let renewed = try? issueCertificates(
-        by: SigningAuthority(certificate: certificate, key: key),
+        signedBy: SigningAuthority(certificate: certificate, key: key),
         previous: Array(stored.authorities.dropFirst()), now: now)
     {
       return renewed
@@ -90,11 +90,11 @@ struct CertificatePlanner: Sendable {
       previous.append(certificate)
     }
     let authority = try SigningAuthority(now: now, policy: policy)
-    return try issueCertificates(by: authority, previous: previous, now: now)
+    return try issueCertificates(signedBy: authority, previous: previous, now: now)
   }
 
   private func issueCertificates(
-    by authority: SigningAuthority, previous: [Certificate], now: Int64
+    signedBy authority: SigningAuthority, previous: [Certificate], now: Int64
   ) throws -> WebhookCertificates {
     let leaf = try authority.issue(names: dnsNames, now: now, policy: policy)
     return WebhookCertificates(

@@ -121,7 +121,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
 
   package func reconcile() async throws -> ReconcileResult {
     if let error = secrets.unavailableError {
-      disable(because: error)
+      disable(after: error)
       return .requeue(after: Self.accessRetryInterval)
     }
     let secret = secrets.store[secretName]
@@ -132,7 +132,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
     case .write(let certificates, let reason):
       let delay = state.withLock { $0.secretBackoff.delay(at: time.now) }
       guard delay == .zero else { return .requeue(after: delay) }
-      guard try await store(certificates, in: secret, because: reason) else {
+      guard try await store(certificates, in: secret, reason: reason) else {
         // Another replica wrote the Secret first. The informer will deliver that version shortly.
         return .requeue(after: .milliseconds(200))
       }
@@ -153,7 +153,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
   }
 
   /// Disables webhooks because this service account cannot read the Secret, as in installations that predate webhooks.
-  private func disable(because error: KubernetesError) {
+  private func disable(after error: KubernetesError) {
     guard !state.withLock({ exchange(&$0.isDisabled, with: true) }) else { return }
     logger.warning("not serving webhooks", metadata: ["reason": "\(error)"])
     if servedCertificate.certificates == nil { onDisabled() }
@@ -163,7 +163,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
 
   /// Writes the certificates to the Secret. Returns `false` if another replica changed the Secret first.
   private func store(
-    _ certificates: WebhookCertificates, in existing: Secret?, because reason: String
+    _ certificates: WebhookCertificates, in existing: Secret?, reason: String
   ) async throws -> Bool {
     let data = certificates.secretData
     let stored: Secret
@@ -204,7 +204,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
     var wait: Duration?
     for (target, informer) in targets {
       guard let object = informer.store.values.first,
-        let changed = object.injecting(bundle, service: target.service)
+        let changed = object.injectingCABundle(bundle, service: target.service)
       else {
         // The target is gone or up to date, so clear any earlier permission error.
         _ = state.withLock { $0.forbiddenTargets.remove(target) }

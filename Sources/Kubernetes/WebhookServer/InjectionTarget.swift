@@ -41,7 +41,7 @@ extension LiveObject {
 
   /// Returns the object with `bundle` in every `caBundle` field and `service` as its conversion webhook's Service, or
   /// `nil` if it is already up to date.
-  func injecting(_ bundle: String, service: NamespacedName? = nil) -> JSONValue? {
+  func injectingCABundle(_ bundle: String, service: NamespacedName? = nil) -> JSONValue? {
     let encoded = JSONValue.string(encodeBase64(Array(bundle.utf8)))
     let hasOtherService = service.map(hasConversionService(otherThan:)) ?? false
     guard hasOtherService || caBundles.contains(where: { $0 != bundle }) else {

@@ -91,7 +91,7 @@ struct StoredCertificates: Sendable {
 
   private static func decodeCertificates(_ value: String?) -> [Certificate] {
     guard let bytes = value.flatMap({ decodeBase64($0) }) else { return [] }
-    return (try? Certificate.all(inPEM: bytes)) ?? []
+    return (try? Certificate.parseAll(fromPEM: bytes)) ?? []
   }
 
   /// Whether the first CA has a matching private key and can therefore sign certificates.

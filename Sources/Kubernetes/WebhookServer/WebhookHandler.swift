@@ -25,12 +25,12 @@ package enum WebhookHandler: Sendable {
       return await validate(request).reviewBody(uid: request.uid)
     case .conversion(let convert):
       let request = try ConversionRequest(review: body)
-      return Self.convert(request, convert).reviewBody(uid: request.uid)
+      return Self.convert(request, using: convert).reviewBody(uid: request.uid)
     }
   }
 
   private static func convert(
-    _ request: ConversionRequest, _ convert: (JSONValue, String) throws -> JSONValue
+    _ request: ConversionRequest, using convert: (JSONValue, String) throws -> JSONValue
   ) -> ConversionResponse {
     var converted: [JSONValue] = []
     converted.reserveCapacity(request.objects.count)

@@ -89,13 +89,13 @@ package struct WebhookService: ServiceLifecycle.Service {
   }
 
   private func makeEndpoint(
-    _ source: CertificateSource, ready: @escaping @Sendable () async throws -> Void
+    _ source: CertificateSource, waitUntilReady: @escaping @Sendable () async throws -> Void
   ) -> WebhookEndpoint {
     WebhookEndpoint(
       address: options.address, certificateSource: source, tlsOptions: options.tlsOptions,
       usesHTTP2: options.usesHTTP2, handlers: handlers, shutdownDelay: options.shutdownDelay,
       time: time,
-      logger: logger, waitUntilReady: ready
+      logger: logger, waitUntilReady: waitUntilReady
     ) { port in
       readiness.markReady(Check.listening)
       await onListening(port)
@@ -104,7 +104,7 @@ package struct WebhookService: ServiceLifecycle.Service {
 
   private func reportReadiness(_ failure: String?) {
     if let failure {
-      readiness.markFailing(Check.certificates, failure)
+      readiness.markFailing(Check.certificates, detail: failure)
     } else {
       readiness.markReady(Check.certificates)
     }
@@ -122,7 +122,7 @@ package struct WebhookService: ServiceLifecycle.Service {
         _ = try source.load()
         return readiness.markReady(Check.certificates)
       } catch {
-        readiness.markFailing(Check.certificates, error.description)
+        readiness.markFailing(Check.certificates, detail: error.description)
       }
       try await time.sleep(for: .seconds(1))
     }

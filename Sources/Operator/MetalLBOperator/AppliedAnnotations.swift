@@ -25,7 +25,9 @@ enum AppliedAnnotations {
   ///
   /// - Parameter wasApplied: Whether `object` is the content that this process last applied. This is used as a fallback
   ///   if an admission policy removes the annotations.
-  static func isCurrent(_ live: LiveObject, _ object: RenderedObject, wasApplied: Bool) -> Bool {
+  static func isCurrent(_ live: LiveObject, desired object: RenderedObject, wasApplied: Bool)
+    -> Bool
+  {
     let manager = FieldManager.renderedObjects
     // Objects applied by earlier operator versions have no annotations. Avoid rewriting them just to add the
     // annotations.

@@ -14,11 +14,16 @@ enum AppliedState {
   ///   - desired: The object that would be applied.
   static func isCurrent(_ live: JSONValue, desired: JSONValue, manager: String) -> Bool {
     guard let fields = ManagedFields(live).fieldsApplied(by: manager) else { return false }
-    return membersMatch(of: .object(fields), live, desired, skipping: ["apiVersion", "kind"]) {
+    return objectsMatch(
+      live: live, desired: desired, managedFields: .object(fields),
+      skipping: ["apiVersion", "kind"]
+    ) {
       key, fields, live, desired in
       // The name and namespace are not managed fields.
       key == "metadata"
-        ? membersMatch(of: fields, live, desired, skipping: ["name", "namespace"], fieldMatches)
+        ? objectsMatch(
+          live: live, desired: desired, managedFields: fields, skipping: ["name", "namespace"],
+          by: fieldMatches)
         : fieldMatches(key, fields: fields, live: live, desired: desired)
     }
   }
@@ -32,25 +37,28 @@ enum AppliedState {
   ) -> Bool {
     // There are no nested fields, so this is a scalar, an empty value, or an atomic value.
     guard fields.objectValue?.isEmpty == false else {
-      return equalsIgnoringDefaults(live, desired, isQuantity: false)
+      return equalsIgnoringDefaults(live: live, desired: desired, isQuantity: false)
     }
     switch desired {
     case .object:
       let isQuantities = key == "limits" || key == "requests"
-      return membersMatch(of: fields, live, desired) { key, fields, live, desired in
+      return objectsMatch(live: live, desired: desired, managedFields: fields) {
+        key, fields, live, desired in
         isQuantities
-          ? equalsIgnoringDefaults(live, desired, isQuantity: true)
+          ? equalsIgnoringDefaults(live: live, desired: desired, isQuantity: true)
           : fieldMatches(key, fields: fields, live: live, desired: desired)
       }
-    case .array(let items): return elementsMatch(of: fields, live.arrayValue ?? [], items)
+    case .array(let items):
+      return listsMatch(live: live.arrayValue ?? [], desired: items, managedFields: fields)
     case .null, .bool, .integer, .double, .string: return false
     }
   }
 
   /// Compares the members of an object. In `managedFields`, each member has its own `f:name` entry.
-  private static func membersMatch(
-    of fields: JSONValue, _ live: JSONValue, _ desired: JSONValue, skipping: Set<String> = [],
-    _ compare: FieldComparison
+  private static func objectsMatch(
+    live: JSONValue, desired: JSONValue, managedFields fields: JSONValue,
+    skipping: Set<String> = [],
+    by compare: FieldComparison
   ) -> Bool {
     guard let desiredMembers = desired.objectValue, let owned = fields.objectValue else {
       return false
@@ -68,8 +76,8 @@ enum AppliedState {
 
   /// Compares the items of a list. In `managedFields`, each item is identified by its keys (`k:{…}`) or by its value
   /// (`v:…`).
-  private static func elementsMatch(
-    of fields: JSONValue, _ live: [JSONValue], _ desired: [JSONValue]
+  private static func listsMatch(
+    live: [JSONValue], desired: [JSONValue], managedFields fields: JSONValue
   ) -> Bool {
     var owned = fields.objectValue ?? [:]
     owned.removeValue(forKey: ".")
@@ -100,14 +108,15 @@ enum AppliedState {
   /// Returns whether `live` equals `desired`, ignoring server-side defaults. An empty desired object matches any live
   /// value.
   private static func equalsIgnoringDefaults(
-    _ live: JSONValue, _ desired: JSONValue, isQuantity: Bool
+    live: JSONValue, desired: JSONValue, isQuantity: Bool
   ) -> Bool {
     switch desired {
     case .object(let object):
       let isComplete = object.allSatisfy { key, value in
         live[key].map {
           equalsIgnoringDefaults(
-            $0, value, isQuantity: isQuantity || key == "limits" || key == "requests")
+            live: $0, desired: value, isQuantity: isQuantity || key == "limits" || key == "requests"
+          )
         } ?? false
       }
       // An extra field in the live object counts as a difference, such as a label that was removed from a selector.
@@ -116,7 +125,9 @@ enum AppliedState {
           || live.objectValue?.allSatisfy { object[$0] != nil || serverDefaults[$0] == $1 } ?? false)
     case .array(let items):
       guard let live = live.arrayValue, live.count == items.count else { return false }
-      return zip(live, items).allSatisfy { equalsIgnoringDefaults($0, $1, isQuantity: isQuantity) }
+      return zip(live, items).allSatisfy {
+        equalsIgnoringDefaults(live: $0, desired: $1, isQuantity: isQuantity)
+      }
     case .null, .bool, .integer, .double, .string:
       return live == desired || (isQuantity && Quantity(live) == Quantity(desired))
     }

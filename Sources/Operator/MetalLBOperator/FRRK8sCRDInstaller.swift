@@ -28,8 +28,9 @@ final class FRRK8sCRDInstaller: Sendable {
     for (plural, text) in CustomResourceDefinitions.frrK8s {
       let name = "\(plural).\(frrK8sGroup)"
       do {
-        try await install(
-          name, try JSONValue(yaml: text), force: Self.needsSchema(of: plural, backend))
+        try await installCRD(
+          named: name, definition: try JSONValue(yaml: text),
+          force: Self.needsBundledSchema(forResource: plural, backend: backend))
       } catch let error as KubernetesError where error.isConflict {
         // Another installation has taken over the CRD.
       } catch let error as KubernetesError where !error.isTransient {
@@ -45,7 +46,7 @@ final class FRRK8sCRDInstaller: Sendable {
 
   /// Returns whether the backend needs the bundled schema for this kind. It does if operator-managed Pods write
   /// objects of this kind.
-  private static func needsSchema(of plural: String, _ backend: BGPBackend?) -> Bool {
+  private static func needsBundledSchema(forResource plural: String, backend: BGPBackend?) -> Bool {
     switch backend {
     case .frrK8s: true
     case .native, .frr: plural == BGPSessionState.resource.plural
@@ -54,7 +55,7 @@ final class FRRK8sCRDInstaller: Sendable {
   }
 
   /// - Parameter force: Whether to update the CRD even if the operator did not install it.
-  private func install(_ name: String, _ definition: JSONValue, force: Bool) async throws {
+  private func installCRD(named name: String, definition: JSONValue, force: Bool) async throws {
     let resource = CustomResourceDefinitions.resource
     do {
       let live = try await client.get(resource, name)

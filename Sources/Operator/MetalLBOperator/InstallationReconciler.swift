@@ -187,12 +187,13 @@ final class InstallationReconciler: SingletonReconciler {
         ?? (rolloutState == .noMatchingNodes ? .noMatchingNodes(spec) : nil)
       let problem =
         try await installationProblem(backend: backend, unknownKinds: unknownKinds, imagePull: pull)
-        ?? installer.nodeFailureProblem(metalLB, backend).map {
+        ?? installer.nodeFailureProblem(for: metalLB, backend: backend).map {
           .init(reason: .nodeFailureUnavailable, message: $0)
         }
       if rolloutState.isRolledOut { try await frrConfigurationCleaner.finishRollout(for: backend) }
       let (conflict, timeout) = (
-        self.conflictProblem(), self.deadlineProblem(of: metalLB, rolloutState)
+        self.conflictProblem(),
+        self.progressDeadlineProblem(for: metalLB, rolloutState: rolloutState)
       )
       // Report only the highest-ranked problem. An exceeded progress deadline is only a symptom, so it ranks below its
       // possible causes but above problems that do not affect the rollout.
@@ -207,7 +208,7 @@ final class InstallationReconciler: SingletonReconciler {
       let isKindMissing = !unknownKinds.isEmpty || problem?.reason == .nodeFailureUnavailable
       return isKindMissing || conflict != nil ? .requeue(after: .seconds(60)) : .done
     } catch let error where !(error is CancellationError) {
-      await reportFailure(of: metalLB, error)
+      await reportFailure(error, on: metalLB)
       throw error
     }
   }
@@ -255,7 +256,7 @@ final class InstallationReconciler: SingletonReconciler {
   }
 
   /// Returns a problem if the rollout has stopped making progress.
-  private func deadlineProblem(of metalLB: MetalLB, _ rolloutState: RolloutState)
+  private func progressDeadlineProblem(for metalLB: MetalLB, rolloutState: RolloutState)
     -> MetalLBConditions.Problem?
   {
     let isExceeded = progressDeadline.withLock {
@@ -303,7 +304,7 @@ final class InstallationReconciler: SingletonReconciler {
 
   /// Reports the error in the status, on a best-effort basis. Even if the status update fails, the original error is
   /// still logged and the reconcile is retried.
-  private func reportFailure(of metalLB: MetalLB, _ error: any Error) async {
+  private func reportFailure(_ error: any Error, on metalLB: MetalLB) async {
     let reason = MetalLBReason.failedToSync
     var problem = MetalLBConditions.Problem(
       reason: reason, message: "\(reason.rawValue): \(error.plainText)")

@@ -106,7 +106,7 @@ final class OwnedObjects: Sendable {
     let live = self.object(key)
     let wasApplied = applyHistory.withLock { $0[key]?.lastAppliedObject == object }
     if let live, !ManagedFields(live.value).hasLegacyManager,
-      AppliedAnnotations.isCurrent(live, object, wasApplied: wasApplied)
+      AppliedAnnotations.isCurrent(live, desired: object, wasApplied: wasApplied)
     {
       return
     }

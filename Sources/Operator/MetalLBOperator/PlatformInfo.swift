@@ -48,7 +48,8 @@ struct PlatformInfo: Sendable, Hashable {
     }
     let isOwn =
       metadata.namespacedName == NamespacedName(namespace: namespace, name: ComponentName.speaker)
-    if kind.kind == "DaemonSet", !isOwn, Self.isSpeaker(template, containers) {
+    if kind.kind == "DaemonSet", !isOwn, Self.isSpeaker(template: template, containers: containers)
+    {
       otherSpeakerDaemonSet = Self.firstInSortOrder(otherSpeakerDaemonSet, name)
     }
   }
@@ -86,7 +87,7 @@ struct PlatformInfo: Sendable, Hashable {
   }
 
   /// Recognizes a speaker by its image, or by the labels that the manifests, the operator or the chart set.
-  private static func isSpeaker(_ template: JSONValue?, _ containers: [JSONValue]) -> Bool {
+  private static func isSpeaker(template: JSONValue?, containers: [JSONValue]) -> Bool {
     let labels = template?[path: ["metadata", "labels"]]
     let isLabeled =
       labels?["app"] == "metallb" && labels?["component"] == "speaker"

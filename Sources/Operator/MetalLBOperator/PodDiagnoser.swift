@@ -29,7 +29,7 @@ final class PodDiagnoser: Sendable {
     var startTime: ContinuousClock.Instant
     var wasRejected = false
 
-    func continues(in other: LiveWorkload) -> Bool {
+    func stillApplies(to other: LiveWorkload) -> Bool {
       workload.metadata.uid == other.metadata.uid && workload.template == other.template
         && workload.createdCount == other.createdCount
         && workload.updatedCount == other.updatedCount
@@ -53,7 +53,7 @@ final class PodDiagnoser: Sendable {
     let now = time.now
     let current = stalls.withLock { stalls in
       let current = incomplete.map { workload in
-        stalls[workload.metadata.name].flatMap { $0.continues(in: workload) ? $0 : nil }
+        stalls[workload.metadata.name].flatMap { $0.stillApplies(to: workload) ? $0 : nil }
           ?? Stall(workload: workload, startTime: now)
       }
       stalls = Dictionary(uniqueKeysWithValues: current.map { ($0.workload.metadata.name, $0) })

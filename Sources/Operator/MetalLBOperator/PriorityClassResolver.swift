@@ -47,7 +47,7 @@ struct PriorityClassResolver: Sendable {
     }
     if current != .unknown, live?.hasAllPods == true { return current }
 
-    func sample(_ admission: PriorityAdmission) -> Pod {
+    func samplePod(for admission: PriorityAdmission) -> Pod {
       var input = input
       input.priorityAdmissions[component] = admission
       return Workloads.dryRunPod(of: component, input)
@@ -57,13 +57,13 @@ struct PriorityClassResolver: Sendable {
     let fallbacks: [(String) -> PriorityAdmission] = [
       PriorityAdmission.requestRejected, PriorityAdmission.classRejected,
     ]
-    var pod = sample(best)
-    guard fallbacks.contains(where: { sample($0("")) != pod }),
+    var pod = samplePod(for: best)
+    guard fallbacks.contains(where: { samplePod(for: $0("")) != pod }),
       let error = try await client.dryRun(pod: pod.jsonValue())
     else { return best }
     guard !error.isPodCreationForbidden else { return current }
     for fallback in fallbacks where !error.isTransient {
-      let reduced = sample(fallback(""))
+      let reduced = samplePod(for: fallback(""))
       guard reduced != pod else { continue }
       if try await client.dryRun(pod: reduced.jsonValue()) == nil {
         // Repeat the rejected dry run, in case it failed for an unrelated reason that has since been fixed.

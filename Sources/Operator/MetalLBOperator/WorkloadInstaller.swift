@@ -30,7 +30,7 @@ struct WorkloadInstaller: Sendable {
     isAwaitingImage: Bool,
     pausesSpeakerRollout: Bool
   ) async throws -> [String] {
-    var input = renderingInput(metalLB, backend)
+    var input = renderingInput(for: metalLB, backend: backend)
     try await priorityClassResolver.resolve(&input, runningSpeakers: running)
     input.capabilitiesInUse = capabilitiesInUse(by: running)
     input.prepullsSpeakerImage = isAwaitingImage
@@ -112,7 +112,7 @@ struct WorkloadInstaller: Sendable {
     return unknownKinds.sorted()
   }
 
-  private func renderingInput(_ metalLB: MetalLB, _ backend: BGPBackend) -> RenderingInput {
+  private func renderingInput(for metalLB: MetalLB, backend: BGPBackend) -> RenderingInput {
     var input = RenderingInput(
       metalLB: metalLB, environment: settings.environment, platform: clusterInfo.platform,
       backend: backend, apiServerPorts: clusterInfo.apiServerPorts,
@@ -124,8 +124,8 @@ struct WorkloadInstaller: Sendable {
   }
 
   /// Returns the reason if the resource sets `nodeFailure` but the option cannot be enabled, or `nil` otherwise.
-  func nodeFailureProblem(_ metalLB: MetalLB, _ backend: BGPBackend) -> String? {
-    NodeFailure.unsupportedReason(renderingInput(metalLB, backend))
+  func nodeFailureProblem(for metalLB: MetalLB, backend: BGPBackend) -> String? {
+    NodeFailure.unsupportedReason(for: renderingInput(for: metalLB, backend: backend))
   }
 
   // MARK: Switching backends

@@ -54,8 +54,8 @@ enum AffinityValidation {
   }
 
   private static func nodeTermProblems(_ term: FieldValue) -> [MetalLBProblem] {
-    operatorProblems(term["matchExpressions"], nodeOperators)
-      + operatorProblems(term["matchFields"], ["In", "NotIn"])
+    operatorProblems(in: term["matchExpressions"], allowed: nodeOperators)
+      + operatorProblems(in: term["matchFields"], allowed: ["In", "NotIn"])
   }
 
   private static func podTermProblems(_ term: FieldValue) -> [MetalLBProblem] {
@@ -64,12 +64,12 @@ enum AffinityValidation {
     let isMissing = topology.value?.stringValue?.isEmpty ?? true
     return (isMissing ? [topology.problem("must be set to a node label key")] : [])
       + ["labelSelector", "namespaceSelector"].flatMap {
-        operatorProblems(term[$0]["matchExpressions"], labelOperators)
+        operatorProblems(in: term[$0]["matchExpressions"], allowed: labelOperators)
       }
   }
 
   private static func operatorProblems(
-    _ expressions: FieldValue, _ allowed: [String]
+    in expressions: FieldValue, allowed: [String]
   ) -> [MetalLBProblem] {
     expressions.items.compactMap { expression in
       let operatorField = expression["operator"]

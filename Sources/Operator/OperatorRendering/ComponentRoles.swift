@@ -24,7 +24,7 @@ extension Roles {
           .allow(["create", "patch"], "configmaps", named: [IPAddressPool.retentionConfigMapName]),
           .allow(["get"], "deployments", group: "apps", named: [name]),
           .allow(Verbs.lease, "leases", group: "coordination.k8s.io"),
-          readConfigurationRule,
+          configurationReadRule,
           .allow(
             ["patch", "update"], "bfdprofiles/status", "bgpadvertisements/status",
             "bgppeers/status", "communities/status", "ipaddresspools/status",
@@ -80,13 +80,13 @@ extension Roles {
           .allow(Verbs.read, "pods", "secrets", "configmaps"),
           .allow(
             ["*"], "servicebgpstatuses", "servicebgpstatuses/status", group: metalLBGroup),
-          readConfigurationRule,
+          configurationReadRule,
         ])
       + role(name, accounts: [name], rules)
   }
 
   /// The rule for reading the kinds that configure MetalLB.
-  var readConfigurationRule: PolicyRule {
+  var configurationReadRule: PolicyRule {
     .allow(
       Verbs.read, "bfdprofiles", "bgpadvertisements", "bgppeers", "communities",
       "ipaddresspools", "l2advertisements", group: metalLBGroup)

@@ -24,8 +24,8 @@ enum ControllerDeployment {
       + input.metricsCertificateVolumes(for: .controller)
     pod.apply(configuration)
 
-    let labels = ObjectLabel.pod(ComponentName.controller)
-    if input.usesFastNodeFailure { NodeFailure.addTopologySpread(&pod, labels: labels) }
+    let labels = ObjectLabels.pod(ComponentName.controller)
+    if input.usesFastNodeFailure { NodeFailure.addTopologySpread(to: &pod, labels: labels) }
     var spec = Deployment.Spec(
       selector: LabelSelector(matchLabels: labels),
       template: PodTemplateSpec(

@@ -20,9 +20,9 @@ enum FRRK8sDaemonSet {
     pod.tolerations = Toleration.controlPlane + (input.spec.speakerTolerations ?? [])
     pod.initContainers = [
       parts.copyFilesContainer,
-      copyToolContainer("cp-reloader", "/frr-reloader.sh", to: .reloader, input),
-      copyToolContainer("cp-metrics", "/frr-metrics", to: .metrics, input),
-      copyToolContainer("cp-frr-status", "/frr-status", to: .status, input),
+      copyToolContainer(named: "cp-reloader", file: "/frr-reloader.sh", to: .reloader, input),
+      copyToolContainer(named: "cp-metrics", file: "/frr-metrics", to: .metrics, input),
+      copyToolContainer(named: "cp-frr-status", file: "/frr-status", to: .status, input),
     ]
     pod.containers = [
       container(input, resources: configuration?.resources ?? priority.resources),
@@ -36,14 +36,14 @@ enum FRRK8sDaemonSet {
       + input.metricsCertificateVolumes(for: .frrK8s)
     pod.apply(configuration)
 
-    let labels = ObjectLabel.frrK8sPod
+    let labels = ObjectLabels.frrK8sPod
     var spec = DaemonSet.Spec(
       selector: LabelSelector(matchLabels: labels),
       template: PodTemplateSpec(metadata: ObjectMeta(labels: labels), spec: pod))
     spec.updateStrategy = ["type": "RollingUpdate"]
     return DaemonSet(
       metadata: ObjectMeta(
-        name: ComponentName.frrK8s, namespace: input.namespace, labels: ObjectLabel.frrK8sObject,
+        name: ComponentName.frrK8s, namespace: input.namespace, labels: ObjectLabels.frrK8sObject,
         annotations: priority.annotations),
       spec: spec)
   }
@@ -99,7 +99,7 @@ enum FRRK8sDaemonSet {
   }
 
   private static func copyToolContainer(
-    _ name: String, _ file: String, to directory: FRRContainers.Directory, _ input: RenderingInput
+    named name: String, file: String, to directory: FRRContainers.Directory, _ input: RenderingInput
   ) -> Container {
     var container = Container(name: name, image: input.environment.images.effectiveFRRK8sImage)
     container.command = ["/bin/sh", "-c", "cp -f \(file) \(directory.path)/"]

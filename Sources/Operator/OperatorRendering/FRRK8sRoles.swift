@@ -39,7 +39,7 @@ extension Roles {
       + clusterRole(
         "\(namespace):frr-k8s-proxy", accounts: accounts,
         PolicyRule.authDelegationRules)
-      + securityContextRoles(accounts)
+      + privilegedSCCRoles(for: accounts)
   }
 
   /// The rules that let the status cleaner inject its CA certificate into its webhook configuration.
@@ -54,7 +54,7 @@ extension Roles {
   }
 
   /// Returns the roles that let FRR run privileged on OpenShift, as it does upstream.
-  private func securityContextRoles(_ accounts: [String]) throws -> [RenderedObject] {
+  private func privilegedSCCRoles(for accounts: [String]) throws -> [RenderedObject] {
     guard platform == .openshift else { return [] }
     let resource = SecurityContextConstraints.resource
     return try role(

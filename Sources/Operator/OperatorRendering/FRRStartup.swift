@@ -6,7 +6,7 @@ enum FRRStartup {
   static func configMap(_ input: RenderingInput) -> ConfigMap {
     let labels =
       input.backend == .frrK8s
-      ? ObjectLabel.frrK8sObject : ObjectLabel.object(ComponentName.speaker)
+      ? ObjectLabels.frrK8sObject : ObjectLabels.object(ComponentName.speaker)
     return ConfigMap(
       metadata: ObjectMeta(
         name: ObjectName.frrStartupConfigMap, namespace: input.namespace, labels: labels),

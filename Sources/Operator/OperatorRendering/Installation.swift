@@ -78,9 +78,9 @@ package struct Installation: Sendable {
       ("webhook-service", WebhookServerDeployment.labels),
     ].map { name, pods in
       NetworkPolicies.policy(
-        name, namespace: namespace, pods: pods,
+        name, namespace: namespace, podSelector: pods,
         egress: [.apiServer(apiServerPorts), .dns(platform)],
-        ingress: ["webhook", "metricshttps"])
+        ingressPorts: ["webhook", "metricshttps"])
     }
     policies.append(NetworkPolicies.toolsPolicy(namespace: namespace))
     let namespaces = createsNamespace ? [try RenderedObject(namespaceObject)] : []

@@ -50,15 +50,15 @@ enum MetricsTarget: String, CaseIterable {
 
   var podLabels: [String: String] {
     switch self {
-    case .controller, .speaker: ObjectLabel.pod(rawValue)
-    case .frrK8s: ObjectLabel.frrK8sPod
+    case .controller, .speaker: ObjectLabels.pod(rawValue)
+    case .frrK8s: ObjectLabels.frrK8sPod
     }
   }
 
   var objectLabels: [String: String] {
     switch self {
-    case .controller, .speaker: ObjectLabel.object(rawValue)
-    case .frrK8s: ObjectLabel.frrK8sObject
+    case .controller, .speaker: ObjectLabels.object(rawValue)
+    case .frrK8s: ObjectLabels.frrK8sObject
     }
   }
 

@@ -3,15 +3,15 @@ import MetalLBAPI
 
 /// Renders the monitors and alerting rules for the Prometheus Operator (`monitoring.coreos.com/v1`).
 package enum Monitors {
-  package static let serviceMonitor = resource("ServiceMonitor", "servicemonitors")
-  package static let podMonitor = resource("PodMonitor", "podmonitors")
-  package static let prometheusRule = resource("PrometheusRule", "prometheusrules")
+  package static let serviceMonitor = resource(kind: "ServiceMonitor", plural: "servicemonitors")
+  package static let podMonitor = resource(kind: "PodMonitor", plural: "podmonitors")
+  package static let prometheusRule = resource(kind: "PrometheusRule", plural: "prometheusrules")
   package static let group = "monitoring.coreos.com"
 
   /// The Prometheus Operator kinds, in apply order.
   package static let kinds = [podMonitor, serviceMonitor, prometheusRule]
 
-  private static func resource(_ kind: String, _ plural: String) -> ResourceKind {
+  private static func resource(kind: String, plural: String) -> ResourceKind {
     ResourceKind(group: group, version: "v1", kind: kind, plural: plural)
   }
 

@@ -39,29 +39,29 @@ enum NetworkPolicies {
     let endpoints = input.floatingIPPorts
     return policy(
       ComponentName.controller, namespace: input.namespace,
-      pods: ObjectLabel.pod(ComponentName.controller),
+      podSelector: ObjectLabels.pod(ComponentName.controller),
       egress: [.apiServer(input.apiServerPorts), .dns(input.platform)]
         + (endpoints.isEmpty ? [] : [.floatingIPEndpoints(endpoints)]),
-      ingress: ["metricshttps"])
+      ingressPorts: ["metricshttps"])
   }
 
   /// Returns the policy for a Pod that runs commands such as `metallb status`. The policy is needed if the namespace
   /// denies traffic by default. It selects the label that `kubectl run metallb-tools` sets.
   static func toolsPolicy(namespace: String) -> NetworkPolicy {
     policy(
-      "metallb-tools", namespace: namespace, pods: ["run": "metallb-tools"], egress: [.all],
-      ingress: [])
+      "metallb-tools", namespace: namespace, podSelector: ["run": "metallb-tools"], egress: [.all],
+      ingressPorts: [])
   }
 
   static func policy(
-    _ name: String, namespace: String, pods: [String: String], egress: [EgressDestination],
-    ingress: [IntOrString]
+    _ name: String, namespace: String, podSelector: [String: String], egress: [EgressDestination],
+    ingressPorts: [IntOrString]
   ) -> NetworkPolicy {
     NetworkPolicy(
       metadata: ObjectMeta(name: name, namespace: namespace),
       spec: .init(
-        podSelector: LabelSelector(matchLabels: pods), policyTypes: ["Egress", "Ingress"],
-        ingress: ingress.isEmpty ? nil : [.init(ports: ingress.map { .init(port: $0) })],
+        podSelector: LabelSelector(matchLabels: podSelector), policyTypes: ["Egress", "Ingress"],
+        ingress: ingressPorts.isEmpty ? nil : [.init(ports: ingressPorts.map { .init(port: $0) })],
         egress: egress.map(\.rule)))
   }
 }

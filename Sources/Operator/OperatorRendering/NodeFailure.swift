@@ -20,7 +20,7 @@ package enum NodeFailure {
   static let name = "metallb-node-failure"
   /// The environment variable that enables the option in the controller and the speakers.
   static let environmentVariable = EnvVar(
-    name: "METALLB_NODE_FAILURE", value: MetalLB.NodeFailureMode.fast.lowercaseValue)
+    name: "METALLB_NODE_FAILURE", value: MetalLB.NodeFailureDetectionMode.fast.lowercaseValue)
 
   /// Renders the admission policy, its binding and the ClusterRoleBinding. The policy comes first, so that the
   /// controller never has unrestricted permission to update Pod status.
@@ -66,7 +66,7 @@ package enum NodeFailure {
 
   /// Spreads the controller's Pods across nodes, so that a replica survives if the leader's node fails. The
   /// constraint ignores nodes with untolerated taints. If only one node is usable, both Pods run there.
-  static func addTopologySpread(_ pod: inout PodSpec, labels: [String: String]) {
+  static func addTopologySpread(to pod: inout PodSpec, labels: [String: String]) {
     pod.topologySpreadConstraints = [
       [
         "maxSkew": 1, "topologyKey": "kubernetes.io/hostname",
@@ -123,7 +123,7 @@ package enum NodeFailure {
 
 extension NodeFailure {
   /// Returns why `nodeFailure: Fast` cannot be enabled, or `nil` if it is enabled or was not requested.
-  package static func unsupportedReason(_ input: RenderingInput) -> String? {
+  package static func unsupportedReason(for input: RenderingInput) -> String? {
     guard input.requestsFastNodeFailure, !input.usesFastNodeFailure else { return nil }
     let cause =
       input.supportsAdmissionPolicies

@@ -58,7 +58,7 @@ package enum Inventory {
   package static func selector(namespace: String) -> String { "\(label)=\(namespace)" }
 }
 
-enum ObjectLabel {
+enum ObjectLabels {
   /// Returns the labels for objects that belong to the controller or the speaker.
   static func object(_ component: String) -> [String: String] {
     [

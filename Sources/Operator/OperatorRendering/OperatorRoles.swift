@@ -92,7 +92,7 @@ extension Roles {
         group: Monitors.group),
       // Before it adopts a user's legacy ConfigMap, the operator checks that every entry has an equivalent custom
       // resource.
-      readConfigurationRule,
+      configurationReadRule,
       // Speakers use ConfigurationState objects to report that FRR has rejected their configuration.
       .allow(Verbs.read, "configurationstates", group: metalLBGroup),
       .allow(Verbs.lease, "leases", group: "coordination.k8s.io"),

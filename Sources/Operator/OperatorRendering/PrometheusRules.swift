@@ -4,7 +4,7 @@ import KubernetesAPI
 enum PrometheusRules {
   static func render(_ input: RenderingInput) -> RenderedObject {
     let alerts = rules.map { $0.render(runbooksURL: input.environment.runbooksURL) }
-    let labels = ObjectLabel.object(ComponentName.controller)
+    let labels = ObjectLabels.object(ComponentName.controller)
       .merging(input.environment.prometheusRuleLabels) { $1 }
     return RenderedObject(
       Monitors.prometheusRule,

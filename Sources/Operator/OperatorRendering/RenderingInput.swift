@@ -60,7 +60,7 @@ package struct RenderingInput: Sendable, Hashable {
     -> ObjectMeta
   {
     ObjectMeta(
-      name: name, namespace: namespace, labels: ObjectLabel.object(component),
+      name: name, namespace: namespace, labels: ObjectLabels.object(component),
       annotations: annotations)
   }
 }

@@ -12,8 +12,8 @@ extension SpeakerDaemonSet {
     pod.shareProcessNamespace = true
     pod.initContainers = [
       parts.copyFilesContainer,
-      copyToolContainer("cp-reloader", "/frr-reloader.sh", to: .reloader, input),
-      copyToolContainer("cp-metrics", "/frr-metrics", to: .metrics, input),
+      copyToolContainer(named: "cp-reloader", file: "/frr-reloader.sh", to: .reloader, input),
+      copyToolContainer(named: "cp-metrics", file: "/frr-metrics", to: .metrics, input),
     ]
     pod.containers?.append(contentsOf: [
       parts.frrContainer,
@@ -31,7 +31,7 @@ extension SpeakerDaemonSet {
 
   /// Returns an init container that copies a tool out of the speaker image, so that the FRR containers can run it.
   private static func copyToolContainer(
-    _ name: String, _ file: String, to directory: FRRContainers.Directory, _ input: RenderingInput
+    named name: String, file: String, to directory: FRRContainers.Directory, _ input: RenderingInput
   ) -> Container {
     var container = Container(name: name, image: input.environment.images.speaker.description)
     container.command = ["/cp-tool", file, directory.path + file]

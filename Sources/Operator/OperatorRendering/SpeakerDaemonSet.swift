@@ -21,7 +21,7 @@ enum SpeakerDaemonSet {
     if input.runsFRRInSpeaker { addFRR(to: &pod, input) }
     pod.apply(configuration)
 
-    let labels = ObjectLabel.pod(ComponentName.speaker)
+    let labels = ObjectLabels.pod(ComponentName.speaker)
     var annotations = configuration?.annotations ?? [:]
     if input.platform == .openshift {
       annotations[SecurityContextConstraints.requiredAnnotation] =
@@ -122,7 +122,7 @@ enum SpeakerDaemonSet {
     let isNative = input.backend == .native
     let needsNftables = input.spec.extensions?.needsNftables == true
     return (needsNftables ? ["NET_ADMIN"] : []) + (isNative ? ["NET_BIND_SERVICE"] : [])
-      + ["NET_RAW"] + (isNative && hasRealTimeBFD(input) ? ["SYS_NICE"] : [])
+      + ["NET_RAW"] + (isNative && usesRealTimeBFD(input) ? ["SYS_NICE"] : [])
   }
 
   /// Returns an environment variable for each enabled optional feature.
@@ -134,7 +134,7 @@ enum SpeakerDaemonSet {
     ].filter { $1 == .enabled }.map { EnvVar(name: $0.0, value: FeatureState.enabled.rawValue) }
   }
 
-  private static func hasRealTimeBFD(_ input: RenderingInput) -> Bool {
+  private static func usesRealTimeBFD(_ input: RenderingInput) -> Bool {
     input.spec.extensions?.bfdScheduling?.value == .realtime
   }
 
@@ -142,7 +142,7 @@ enum SpeakerDaemonSet {
   private static func bgpVariables(_ input: RenderingInput) -> [EnvVar] {
     guard input.backend == .native else { return [] }
     var variables: [EnvVar] = []
-    if hasRealTimeBFD(input) {
+    if usesRealTimeBFD(input) {
       variables.append(
         EnvVar(name: "METALLB_BFD_SCHEDULING", value: MetalLB.BFDScheduling.realtime.lowercaseValue)
       )

@@ -29,7 +29,7 @@ enum SpeakerImagePull {
     container.securityContext = .restricted()
     pod.containers = [container]
 
-    let labels = ObjectLabel.pod(name)
+    let labels = ObjectLabels.pod(name)
     var spec = DaemonSet.Spec(
       selector: LabelSelector(matchLabels: labels),
       template: PodTemplateSpec(metadata: ObjectMeta(labels: labels), spec: pod))

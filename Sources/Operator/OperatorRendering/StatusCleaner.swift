@@ -26,7 +26,7 @@ enum StatusCleaner {
     configuration?.affinity = nil
     pod.apply(configuration)
 
-    let labels = ObjectLabel.statusCleanerPod
+    let labels = ObjectLabels.statusCleanerPod
     let annotations = ["kubectl.kubernetes.io/default-container": containerName]
     var spec = Deployment.Spec(
       selector: LabelSelector(matchLabels: labels),
@@ -37,7 +37,7 @@ enum StatusCleaner {
     return Deployment(
       metadata: ObjectMeta(
         name: ComponentName.statusCleaner, namespace: input.namespace,
-        labels: ObjectLabel.frrK8sObject.merging(labels) { $1 }, annotations: priority.annotations),
+        labels: ObjectLabels.frrK8sObject.merging(labels) { $1 }, annotations: priority.annotations),
       spec: spec)
   }
 
@@ -85,7 +85,7 @@ enum StatusCleaner {
       metadata.annotations[OpenShiftAnnotation.servingCertificate] = ObjectName.frrK8sWebhookSecret
     }
     return WebhookRegistrations.service(
-      metadata, pods: ObjectLabel.statusCleanerPod, targetPort: .string(portName))
+      metadata, selector: ObjectLabels.statusCleanerPod, targetPort: .string(portName))
   }
 }
 

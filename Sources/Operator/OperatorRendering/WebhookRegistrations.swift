@@ -20,18 +20,18 @@ enum WebhookRegistrations {
           Secret(metadata: ObjectMeta(name: names.secret, namespace: namespace))),
         try RenderedObject(
           service(
-            ObjectMeta(name: names.service, namespace: namespace), pods: pods,
+            ObjectMeta(name: names.service, namespace: namespace), selector: pods,
             targetPort: .int(WebhookServerNames.port))),
         configuration(names, installation),
       ]
     }
   }
 
-  static func service(_ metadata: ObjectMeta, pods: [String: String], targetPort: IntOrString)
+  static func service(_ metadata: ObjectMeta, selector: [String: String], targetPort: IntOrString)
     -> Service
   {
     var spec = Service.Spec()
-    spec.selector = pods
+    spec.selector = selector
     spec.ports = [.init(protocol: .tcp, port: 443, targetPort: targetPort)]
     return Service(metadata: metadata, spec: spec)
   }

@@ -154,12 +154,12 @@ package struct AddressOwners: Sendable {
   }
 
   /// Returns whether the Service is configured for recorded ownership, which takes effect once all speakers support it.
-  package func isConfiguredForRecording(_ service: NamespacedName) -> Bool {
+  package func isOwnerRecordingConfigured(for service: NamespacedName) -> Bool {
     entries[service] != nil
   }
 
   /// Returns whether recorded ownership is currently in effect for the Service.
-  package func recordsOwners(_ service: NamespacedName) -> Bool {
+  package func recordsOwners(for service: NamespacedName) -> Bool {
     isRecordingActive && entries[service] != nil
   }
 

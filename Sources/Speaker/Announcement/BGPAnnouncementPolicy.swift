@@ -29,7 +29,7 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
       guard let own = cluster.nodes[node] else { throw .notOwner }
       let rejections = cluster.rejections(of: own, ignoresExclusionLabel: ignoresExclusionLabel)
       if let rejection = rejections.first { throw .node(rejection) }
-      guard cluster.nodesWithAddresses(of: service).allContain(node) else {
+      guard cluster.nodeSetsHoldingAddresses(of: service).allContain(node) else {
         throw .node(.addressOfOtherNode)
       }
       let endpoints = snapshot.endpoints(for: node)
@@ -138,7 +138,7 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
       advertisement.maxNextHops != nil || !advertisement.drainTriggers.isEmpty
         || cluster.kubeProxyFailedMembers.contains(node)
     else { return nil }
-    let holders = cluster.nodesWithAddresses(of: service)
+    let holders = cluster.nodeSetsHoldingAddresses(of: service)
     let eligible = cluster.members.union([node]).filter { name in
       guard let info = cluster.nodes[name], holders.allContain(name),
         cluster.rejections(of: info, ignoresExclusionLabel: ignoresExclusionLabel).isEmpty,

@@ -101,7 +101,7 @@ package struct ClusterView: Sendable, Hashable {
   ///
   /// The result has one set per such address and is usually empty. A node must be in every set to announce the
   /// Service.
-  func nodesWithAddresses(of service: EligibleService) -> [Set<String>] {
+  func nodeSetsHoldingAddresses(of service: EligibleService) -> [Set<String>] {
     service.addresses.compactMap { address in
       nodeAddresses[address].map { [$0] } ?? service.info.nodesByConfiguredAddress[address]
     }
@@ -134,12 +134,12 @@ package struct ClusterView: Sendable, Hashable {
   /// - Parameters:
   ///   - metadata: The gossip metadata of each member. Metadata from other implementations cannot be decoded.
   ///   - cache: The last known metadata of current and lost members.
-  ///   - absentees: The members whose speaker is temporarily down.
+  ///   - absentMembers: The members whose speaker is temporarily down.
   ///   - suspects: The members that gossip suspects.
   package init(
     nodes: [String: NodeInfo], metadata: [String: [UInt8]],
     cache: PeerMetadataCache = PeerMetadataCache(),
-    absentees: Set<String> = [], suspects: Set<String> = []
+    absentMembers: Set<String> = [], suspects: Set<String> = []
   ) {
     let decoded = metadata.compactMapValues { SpeakerMetadata(decoding: $0) }
     let common = decoded.values.map(\.capabilities).reduce(SpeakerMetadata.Capabilities.supported) {
@@ -158,13 +158,13 @@ package struct ClusterView: Sendable, Hashable {
     }
     let serving = ServingSummary(
       Dictionary(uniqueKeysWithValues: metadata.keys.map { ($0, decoded[$0]) }),
-      absentees: absentees,
+      absentMembers: absentMembers,
       suspects: suspects)
     members.subtract(serving.failedOwners)
     if extensions.contains(.servingChecks) {
       kubeProxyFailedMembers = Set(serving.proxyFailures.filter(\.value.movesAddresses).keys)
     }
-    for name in absentees.subtracting(serving.failedOwners) {
+    for name in absentMembers.subtracting(serving.failedOwners) {
       // Other nodes cannot answer for a node whose MAC addresses are unknown. A speaker that shuts down
       // permanently does not publish its MAC addresses.
       guard extensions.contains(.gracefulRestart), let links = decoded[name]?.interfaceMACAddresses,
@@ -179,6 +179,6 @@ package struct ClusterView: Sendable, Hashable {
 }
 
 extension [Set<String>] {
-  /// Returns whether a node may announce a Service, given the result of ``ClusterView/nodesWithAddresses(of:)``.
+  /// Returns whether a node may announce a Service, given the result of ``ClusterView/nodeSetsHoldingAddresses(of:)``.
   func allContain(_ node: String) -> Bool { allSatisfy { $0.contains(node) } }
 }

@@ -47,7 +47,7 @@ package struct ElectionCache: Sendable {
   /// this node is provisionally treated as the leader.
   private static let approximationThreshold = 100
   /// The maximum number of cached leaders. The cache is cleared when it reaches this limit.
-  private static let maximumLeaders = 100_000
+  private static let maximumCachedLeaders = 100_000
 
   private var lastClusterView = ClusterView()
   private var viewGeneration = 0
@@ -94,7 +94,7 @@ package struct ElectionCache: Sendable {
   ) -> Bool { !group(for: service, endpoints, cluster, policy).candidates.isEmpty }
 
   /// Returns whether this node is next in line to take over from the current owner.
-  mutating func isNext(
+  mutating func isNextInLine(
     after owner: String, for service: EligibleService, _ endpoints: UsableEndpoints,
     _ cluster: ClusterView, _ policy: Layer2Policy
   ) -> Bool {
@@ -116,7 +116,7 @@ package struct ElectionCache: Sendable {
       self.lastClusterView = cluster
       viewGeneration += 1
       // Evict unused groups. With externalTrafficPolicy: Local, new groups accumulate as Pods move between nodes.
-      if groups.count > Self.maximumLeaders / 10 {
+      if groups.count > Self.maximumCachedLeaders / 10 {
         groups = groups.filter { $0.value.viewGeneration >= viewGeneration - 2 }
       }
     }
@@ -174,7 +174,7 @@ package struct ElectionCache: Sendable {
       comparisonCount += contenders.count
       leader.name = Layer2Election.leader(of: address, among: contenders.map { .init(node: $0) })
     }
-    if leaders.count >= Self.maximumLeaders { leaders = [:] }
+    if leaders.count >= Self.maximumCachedLeaders { leaders = [:] }
     leaders[address] = leader
     return leader.name
   }

@@ -53,13 +53,15 @@ package struct EndpointSliceWatchPolicy: Sendable {
   ///
   /// - Parameters:
   ///   - names: The names of all Services whose EndpointSlices are needed.
-  ///   - total: The number of EndpointSlices in the cluster.
-  package mutating func reevaluate(_ names: Set<String>, total: Int, now: ContinuousClock.Instant)
+  ///   - sliceCount: The number of EndpointSlices in the cluster.
+  package mutating func reevaluate(
+    _ names: Set<String>, sliceCount: Int, now: ContinuousClock.Instant
+  )
     -> Bool
   {
     neededNames = names
     let old = scope
-    if !Self.isSelectorWorthwhile(nameCount: names.count, sliceCount: total) {
+    if !Self.isSelectorWorthwhile(nameCount: names.count, sliceCount: sliceCount) {
       scope = .all
     } else if case .names(let current) = scope {
       if !current.isSuperset(of: names) || current.count > 2 * names.count { scope = .names(names) }

@@ -45,9 +45,10 @@ package struct KubeProxySyncGate: Sendable {
   ///
   /// - Parameters:
   ///   - isPreexisting: Whether the Service existed before this process started. Such a Service is not delayed.
-  ///   - time: The wall-clock time, relative to the Unix epoch.
+  ///   - wallTime: The wall-clock time, relative to the Unix epoch.
   package mutating func pendingAddresses(
-    of snapshot: ServiceSnapshot, isPreexisting: Bool, now: ContinuousClock.Instant, time: Duration
+    of snapshot: ServiceSnapshot, isPreexisting: Bool, now: ContinuousClock.Instant,
+    wallTime: Duration
   ) -> Set<IPAddress> {
     let key = snapshot.key
     guard let service = try? snapshot.eligibility.get() else {
@@ -62,7 +63,7 @@ package struct KubeProxySyncGate: Sendable {
       if !new.isEmpty {
         pendingSyncs[key] = PendingSync(
           addresses: (pendingSyncs[key]?.addresses ?? []).union(new), start: now,
-          wallClockStart: time)
+          wallClockStart: wallTime)
       }
     }
     guard var wait = pendingSyncs[key] else { return [] }
@@ -77,7 +78,7 @@ package struct KubeProxySyncGate: Sendable {
   ///   replaced by another implementation, and no address is delayed.
   /// - Returns: The Services whose wait is over.
   package mutating func handle(
-    _ status: KubeProxySyncStatus?, now: ContinuousClock.Instant, time: Duration
+    _ status: KubeProxySyncStatus?, now: ContinuousClock.Instant, wallTime: Duration
   ) -> [NamespacedName] {
     for (family, rules) in status?.statusByFamily ?? [:] { recordSync(rules, of: family) }
     let finished = pendingSyncs.filter { _, wait in
@@ -85,7 +86,7 @@ package struct KubeProxySyncGate: Sendable {
       guard let status else { return lastStatus == nil }
       return Set(wait.addresses.map(\.family)).allSatisfy { family in
         guard let rules = status.statusByFamily[family] else { return true }
-        return isSynced(wait, rules, in: family, time: time)
+        return isSynced(wait, rules, in: family, wallTime: wallTime)
       }
     }
     lastStatus = status ?? lastStatus
@@ -112,10 +113,10 @@ package struct KubeProxySyncGate: Sendable {
 
   private func isSynced(
     _ wait: PendingSync, _ rules: KubeProxySyncStatus.FamilyStatus, in family: AddressFamily,
-    time: Duration
+    wallTime: Duration
   ) -> Bool {
     // Wait for at least `watchSkew`, because kube-proxy may receive the change slightly later than this speaker.
-    guard let began = lastSyncStart[family], time >= wait.wallClockStart + Self.watchSkew else {
+    guard let began = lastSyncStart[family], wallTime >= wait.wallClockStart + Self.watchSkew else {
       return false
     }
     // If the time of the last change is unknown, only a sync that started after the change proves that the rules exist.
@@ -123,7 +124,7 @@ package struct KubeProxySyncGate: Sendable {
     if began >= wait.wallClockStart + Self.watchSkew { return true }
     let isReceived =
       queued >= wait.wallClockStart - Self.watchSkew
-      || time >= wait.wallClockStart + Self.assumedDeliveryDelay
+      || wallTime >= wait.wallClockStart + Self.assumedDeliveryDelay
     return isReceived && began + Self.syncStartTolerance >= queued
   }
 }

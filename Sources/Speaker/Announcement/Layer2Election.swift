@@ -22,8 +22,10 @@ package enum Layer2Election {
   /// Returns the leader, or nil if there are no candidates.
   package static func leader(of address: IPAddress, among candidates: [Candidate]) -> String? {
     let suffix = Rank.suffix(of: address)
-    return highestScoringNodes(among: candidates).lazy.map { (node: $0, rank: Rank.of($0, suffix)) }
-      .min { $0.rank < $1.rank }?.node
+    return highestScoringNodes(among: candidates).lazy.map {
+      (node: $0, rank: Rank.digest(node: $0, suffix: suffix))
+    }
+    .min { $0.rank < $1.rank }?.node
   }
 
   /// Returns any candidate that ranks ahead of `own`, or nil if `own` is the leader. This usually computes only a few
@@ -32,10 +34,10 @@ package enum Layer2Election {
     outranking own: Candidate, for address: IPAddress, among candidates: some Sequence<Candidate>
   ) -> String? {
     let suffix = Rank.suffix(of: address)
-    let rank = Rank.of(own.node, suffix)
+    let rank = Rank.digest(node: own.node, suffix: suffix)
     return candidates.first { other in
       guard other.node != own.node, other.score == own.score else { return other.score > own.score }
-      return Rank.of(other.node, suffix) < rank
+      return Rank.digest(node: other.node, suffix: suffix) < rank
     }?.node
   }
 
@@ -49,7 +51,7 @@ package enum Layer2Election {
   package static func order(of address: IPAddress, among candidates: [Candidate]) -> [String] {
     let suffix = Rank.suffix(of: address)
     let ranked = candidates.map { candidate -> (node: String, score: Int, rank: SHA256Digest) in
-      (candidate.node, candidate.score, Rank.of(candidate.node, suffix))
+      (candidate.node, candidate.score, Rank.digest(node: candidate.node, suffix: suffix))
     }
     return ranked.sorted { $0.score == $1.score ? $0.rank < $1.rank : $0.score > $1.score }
       .map(\.node)
@@ -60,7 +62,7 @@ package enum Layer2Election {
     /// Computes the digest without copying its input, because a large cluster needs millions of digests.
     ///
     /// - Parameter suffix: The bytes that follow the node name.
-    static func of(_ node: String, _ suffix: [UInt8]) -> SHA256Digest {
+    static func digest(node: String, suffix: [UInt8]) -> SHA256Digest {
       var hash = SHA256Hasher()
       var node = node
       node.withUTF8 { hash.update(UnsafeRawBufferPointer($0)) }

@@ -51,9 +51,9 @@ package struct Layer2Policy: Sendable, Hashable {
           AddressOwners.PlacementConstraints(service, endpoints), cluster: cluster,
           observedOwners: observedOwners)
       var (cachedElection, owners) = (
-        cachedElection, owners.flatMap { $0.recordsOwners(snapshot.key) ? $0 : nil }
+        cachedElection, owners.flatMap { $0.recordsOwners(for: snapshot.key) ? $0 : nil }
       )
-      let holders = cluster.nodesWithAddresses(of: service)
+      let holders = cluster.nodeSetsHoldingAddresses(of: service)
       if !holders.isEmpty {
         // If an address is already configured on some nodes' interfaces, only those nodes may announce it.
         candidates.removeAll { !holders.allContain($0.node) }
@@ -137,7 +137,7 @@ package struct Layer2Policy: Sendable, Hashable {
             with: announceableFamilies(of: name, advertisements, cluster))
       }
       if !replacements.isEmpty {
-        names.prefer(otherwise: .kubeProxyFailed, &rejections) {
+        names.keepPreferred(rejectingOthersAs: .kubeProxyFailed, &rejections) {
           !cluster.kubeProxyFailedMembers.contains($0)
         }
       }
@@ -151,13 +151,13 @@ package struct Layer2Policy: Sendable, Hashable {
           ? Set(AddressFamily.allCases) : announceableFamilies(of: name, advertisements, cluster)
       }
       let requiredFamilies = constraints.families
-      names.prefer(otherwise: .noInterface, &rejections) {
+      names.keepPreferred(rejectingOthersAs: .noInterface, &rejections) {
         !requiredFamilies.isDisjoint(with: supportedFamilies[$0, default: []])
       }
       // Apply this preference only if the metadata of all nodes is known. Otherwise, the two sides of a split brain
       // would decide differently, and either both or neither would yield.
       if observedOwners.allSatisfy({ cluster.interfaces[$0] != nil }) {
-        names.prefer(otherwise: .someFamiliesOnly, &rejections) {
+        names.keepPreferred(rejectingOthersAs: .someFamiliesOnly, &rejections) {
           requiredFamilies.isSubset(of: supportedFamilies[$0, default: []])
         }
       }
@@ -168,7 +168,7 @@ package struct Layer2Policy: Sendable, Hashable {
         triggers.subtract(DrainTrigger.conditions)
       }
       let staying = cluster.excludingDrained(from: names, triggers: triggers)
-      names.prefer(otherwise: .draining, &rejections) { staying.contains($0) }
+      names.keepPreferred(rejectingOthersAs: .draining, &rejections) { staying.contains($0) }
     }
     return names.map { name in
       let labels = cluster.nodes[name]?.labels ?? [:]
@@ -179,7 +179,7 @@ package struct Layer2Policy: Sendable, Hashable {
 
   /// Returns whether every candidate could take over the Service from `nodes`. A candidate needs an interface for
   /// each address family that the Service uses and that `nodes` can announce.
-  func candidatesCanReplace(
+  func allCandidatesCanReplace(
     _ nodes: Set<String>, _ constraints: AddressOwners.PlacementConstraints, cluster: ClusterView
   ) -> Bool {
     let advertisements = constraints.advertisements
@@ -267,8 +267,8 @@ private struct Placement {
 extension Set<String> {
   /// Keeps only the nodes that satisfy the condition. If no node does, keeps all of them, because any owner is better
   /// than none.
-  fileprivate mutating func prefer(
-    otherwise rejection: NodeRejection, _ rejections: inout [String: NodeRejection]?,
+  fileprivate mutating func keepPreferred(
+    rejectingOthersAs rejection: NodeRejection, _ rejections: inout [String: NodeRejection]?,
     _ condition: (String) -> Bool
   ) {
     let preferred = filter(condition)

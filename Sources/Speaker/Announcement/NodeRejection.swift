@@ -112,7 +112,7 @@ extension Layer2Policy {
       AddressOwners.PlacementConstraints(service, snapshot.endpoints), cluster: cluster,
       observedOwners: [],
       rejections: &rejections)
-    let holders = cluster.nodesWithAddresses(of: service)
+    let holders = cluster.nodeSetsHoldingAddresses(of: service)
     for other in candidates where !holders.allContain(other.node) {
       rejections?[other.node] = .addressOfOtherNode
     }

@@ -18,12 +18,12 @@ package struct PeerMetadataCache: Sendable, Hashable {
   /// - Parameters:
   ///   - nodes: The names of all Nodes.
   ///   - running: The nodes whose speaker is running according to the API server.
-  ///   - absentees: The members that are currently silent in gossip. Their MAC addresses may have changed.
+  ///   - absentMembers: The members that are currently silent in gossip. Their MAC addresses may have changed.
   package mutating func update(
     _ metadata: [String: [UInt8]], nodes: Set<String>, running: Set<String> = [],
-    absentees: Set<String> = []
+    absentMembers: Set<String> = []
   ) {
-    hasMissingSpeakers = !running.isSubset(of: Set(metadata.keys).subtracting(absentees))
+    hasMissingSpeakers = !running.isSubset(of: Set(metadata.keys).subtracting(absentMembers))
     metadataByNode = metadataByNode.filter { nodes.contains($0.key) }
     for (node, bytes) in metadata where nodes.contains(node) {
       guard var new = SpeakerMetadata(decoding: bytes) else { continue }

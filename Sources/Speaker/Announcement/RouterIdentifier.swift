@@ -8,7 +8,7 @@ package enum RouterIdentifier {
   ///
   /// - Parameter addresses: The Node's addresses in order. Internal addresses come first, because the others may belong
   ///   to a gateway.
-  package static func of(_ node: String, addresses: [IPAddress]) -> IPv4Address {
+  package static func defaultID(forNode node: String, addresses: [IPAddress]) -> IPv4Address {
     for case .v4(let address) in addresses { return address }
     let digest = SHA256Digest(of: Array(node.utf8)).bytes
     // Zero is not a valid identifier.

@@ -57,7 +57,8 @@ extension AddressOwners.Record {
           addresses.compactMap { owned in IPAddress(owned.address).map { ($0, owned.term) } },
           uniquingKeysWith: max)
       },
-      successors: Self.successors(object.metadata.annotations[Self.successorAnnotation] ?? ""))
+      successors: Self.parseSuccessors(
+        from: object.metadata.annotations[Self.successorAnnotation] ?? ""))
   }
 
   /// The annotation that names the next owner of each address, for example
@@ -68,7 +69,7 @@ extension AddressOwners.Record {
     successors.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }.joined(separator: ",")
   }
 
-  private static func successors(_ text: String) -> [IPAddress: String] {
+  private static func parseSuccessors(from text: String) -> [IPAddress: String] {
     let pairs = text.split(separator: ",").compactMap { entry -> (IPAddress, String)? in
       let parts = entry.split(separator: "=", maxSplits: 1)
       guard parts.count == 2, let address = IPAddress(parts[0]) else { return nil }

@@ -82,21 +82,21 @@ package struct ServingSummary: Sendable, Hashable {
   ///
   /// - Parameters:
   ///   - members: The metadata of each member, or nil for a member of another implementation.
-  ///   - absentees: The members whose speaker is temporarily down.
+  ///   - absentMembers: The members whose speaker is temporarily down.
   ///   - suspects: The members that gossip suspects.
   package init(
-    _ members: [String: SpeakerMetadata?], absentees: Set<String>, suspects: Set<String>
+    _ members: [String: SpeakerMetadata?], absentMembers: Set<String>, suspects: Set<String>
   ) {
     let statuses = members.compactMapValues { metadata in
       metadata?.capabilities.contains(.servingChecks) == true ? metadata?.servingStatus : nil
     }
     proxyFailures = statuses.compactMapValues(\.proxyFailure)
     reporter = statuses.filter { name, status in
-      status.proxyFailure == nil && !status.isStopping && !absentees.contains(name)
+      status.proxyFailure == nil && !status.isStopping && !absentMembers.contains(name)
     }.keys.min()
     guard statuses.count == members.count else { return }
     for (name, status) in statuses {
-      if absentees.contains(name) || status.isStopping {
+      if absentMembers.contains(name) || status.isStopping {
         unavailableSpeakers[name] = .down
       } else if suspects.contains(name) {
         unavailableSpeakers[name] = .suspected

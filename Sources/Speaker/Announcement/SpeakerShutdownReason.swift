@@ -41,7 +41,7 @@ extension Pod {
   /// - Parameters:
   ///   - daemonSet: The DaemonSet, or nil if it could not be read.
   ///   - others: The Pods of the same DaemonSet.
-  package func isReplaced(by daemonSet: DaemonSet?, among others: [Pod]) -> Bool {
+  package func isBeingReplaced(by daemonSet: DaemonSet?, among others: [Pod]) -> Bool {
     let labels = metadata.labels
     guard let daemonSet,
       let template = daemonSet.metadata.annotations[Self.templateGenerationAnnotation]

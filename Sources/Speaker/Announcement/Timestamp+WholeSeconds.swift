@@ -3,5 +3,5 @@ package import KubernetesAPI
 extension Timestamp {
   /// The timestamp truncated to whole seconds, which is the precision of timestamps in Kubernetes objects. Use this
   /// value when comparing with a stored timestamp.
-  package var inWholeSeconds: Timestamp { Timestamp(seconds: microseconds / 1_000_000) }
+  package var truncatedToSeconds: Timestamp { Timestamp(seconds: microseconds / 1_000_000) }
 }

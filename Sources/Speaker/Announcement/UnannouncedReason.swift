@@ -40,7 +40,7 @@ package struct UnannouncedReason: Sendable, Hashable, CustomStringConvertible {
     if !layer2.isEmpty {
       let policy = Layer2Policy(node: "", ignoresExclusionLabel: ignoresExclusionLabel)
       // The cache does not apply to Services that use a node's own address.
-      let isCacheable = cluster.nodesWithAddresses(of: service).isEmpty
+      let isCacheable = cluster.nodeSetsHoldingAddresses(of: service).isEmpty
       guard !isCacheable || !cache.hasCandidate(for: service, snapshot.endpoints, cluster, policy),
         let eligibility = try? policy.eligibility(of: snapshot, cluster: cluster),
         eligibility.order.isEmpty

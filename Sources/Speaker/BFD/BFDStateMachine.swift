@@ -114,7 +114,7 @@ package struct BFDStateMachine: Sendable {
     where sessions[slot]?.session.isShuttingDown == true {
       remove(slot, into: &actions)
     }
-    let session = Session(settings, localDiscr: unusedDiscriminator(&generator), now: now)
+    let session = Session(settings, localDiscr: unusedDiscriminator(using: &generator), now: now)
     let slot = freeSlots.popLast() ?? sessions.count
     if slot == sessions.count { sessions.append(nil) }
     sessions[slot] = Entry(session: session)
@@ -148,7 +148,7 @@ package struct BFDStateMachine: Sendable {
   }
 
   /// Returns a discriminator that is unique, nonzero and random, so that an attacker cannot guess it (§6.8.1).
-  private func unusedDiscriminator(_ generator: inout some RandomNumberGenerator) -> UInt32 {
+  private func unusedDiscriminator(using generator: inout some RandomNumberGenerator) -> UInt32 {
     while true {
       let candidate = UInt32.random(in: 1...UInt32.max, using: &generator)
       if slotsByDiscriminator[candidate] == nil { return candidate }
@@ -270,12 +270,12 @@ package struct BFDStateMachine: Sendable {
     }.sorted { $0.key.peer < $1.key.peer }
   }
 
-  package func key(of discriminator: UInt32) -> SessionKey? {
+  package func key(ofSession discriminator: UInt32) -> SessionKey? {
     slotsByDiscriminator[discriminator].flatMap { sessions[$0]?.session.settings.key }
   }
 
   /// Returns the index of the interface on which the peer's last packet arrived.
-  package func interfaceIndex(of discriminator: UInt32) -> Int32? {
+  package func interfaceIndex(ofSession discriminator: UInt32) -> Int32? {
     slotsByDiscriminator[discriminator].flatMap { sessions[$0]?.interfaceIndex }
   }
 }

@@ -74,7 +74,7 @@ package struct EchoFrame: Hashable, Sendable {
     datagram.append(bigEndian: 0 as UInt16)
     datagram += [1, 8, 0, 0]
     datagram.append(bigEndian: session)
-    let checksum = InternetChecksum.of(
+    let checksum = InternetChecksum.compute(
       datagram.span.bytes, from: source, to: destination, protocolNumber: 17)
     // Send a computed checksum of 0 as 0xffff, because in UDP 0 means that there is no checksum.
     datagram.replaceSubrange(
@@ -86,7 +86,7 @@ package struct EchoFrame: Hashable, Sendable {
       // DSCP CS6 (network control).
       var header: [UInt8] = [0x45, 0xc0, 0, 36, 0, 0, 0, 0, timeToLive, 17, 0, 0]
       header += source.bytes + destination.bytes
-      let checksum = InternetChecksum.of(header.span.bytes)
+      let checksum = InternetChecksum.compute(header.span.bytes)
       header.replaceSubrange(10..<12, with: Self.bigEndianBytes(of: checksum))
       bytes += [0x08, 0x00] + header
     case .v6:

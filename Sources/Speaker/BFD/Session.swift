@@ -117,7 +117,7 @@ struct Session: Sendable {
     counters.controlPacketsReceived += 1
     let previousDetectionTime = detectionTime ?? .zero
     remote = Remote(packet)
-    if packet.isFinal { timing.completePoll() }
+    if packet.isFinal { timing.handleFinalBit() }
     let oldState = sessionState
     let event = transition(onRemoteState: packet.state, now: now)
     // After the peer announces a shorter interval, its next packet may still arrive at the old one, because some

@@ -53,7 +53,7 @@ struct SessionTiming: Hashable, Sendable {
   }
 
   /// Handles a packet with the Final bit. If no poll is in progress, the packet is a late response and is ignored.
-  mutating func completePoll() {
+  mutating func handleFinalBit() {
     switch pollState {
     case .idle: break
     case .active: endPoll()

@@ -158,10 +158,10 @@ final class BFDEventLoop {
       switch action {
       case .send(let packet, let session, let kind):
         controlSockets.send(
-          packet, session: session, key: stateMachine.key(of: session), kind: kind)
+          packet, session: session, key: stateMachine.key(ofSession: session), kind: kind)
       case .sendEcho(let session):
-        if let key = stateMachine.key(of: session),
-          let interface = stateMachine.interfaceIndex(of: session),
+        if let key = stateMachine.key(ofSession: session),
+          let interface = stateMachine.interfaceIndex(ofSession: session),
           echoSockets.send(session: session, to: key.peer, interface: interface, poller)
         {
           continue

@@ -141,7 +141,7 @@ struct AdjRIBOut: Sendable {
   ///   - name: The name of the peer.
   ///   - families: The families that have a next hop.
   mutating func takeBatch(
-    from table: inout RouteTable, for name: String, families: Set<AddressFamily>, size: Int
+    from table: inout RouteTable, forPeer name: String, families: Set<AddressFamily>, size: Int
   ) -> Batch {
     while matchingSelections.count < table.selections.capacity {
       let selection = table.selections[UInt32(matchingSelections.count)]

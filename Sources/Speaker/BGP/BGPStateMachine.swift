@@ -57,7 +57,7 @@ package struct BGPStateMachine: Sendable {
   package var isShutDown: Bool { phase == .shutDown }
 
   /// Returns the names of the peers whose Adj-RIB-Out contains at least one route from `source`.
-  package func peers(announcing source: RouteSource) -> Set<String> {
+  package func peers(receivingRoutesFrom source: RouteSource) -> Set<String> {
     let slots = routes.slots(of: source)
     // Iterate by index, because copying a peer is expensive.
     let peerIndices = peers.indices.filter { index in
@@ -110,7 +110,7 @@ package struct BGPStateMachine: Sendable {
       for index in peers.indices { peers[index].rib.markAllDirty(in: routes) }
       var context = BGPEventContext(now: now)
       context.setTimer(.drain, after: duration)
-      return flushPeers(peers.indices, context)
+      return sendPendingUpdates(toPeersAt: peers.indices, context)
     }
     phase = .shutDown
     return forEachPeer(now: now) { peer, context in
@@ -146,7 +146,7 @@ package struct BGPStateMachine: Sendable {
       if phase == .running || phase == .draining { peer.start(&context) }
       peers.append(peer)
     }
-    return flushPeers(peers.indices, context)
+    return sendPendingUpdates(toPeersAt: peers.indices, context)
   }
 
   /// Matches new settings to existing peers. Settings without a match belong to new peers and are returned
@@ -186,13 +186,13 @@ package struct BGPStateMachine: Sendable {
       }
     }
     if routes.needsGarbageCollection { routes.collectGarbage(ribs: peers.map(\.rib)) }
-    return flushPeers(peers.indices, BGPEventContext(now: now))
+    return sendPendingUpdates(toPeersAt: peers.indices, BGPEventContext(now: now))
   }
 
   /// Records that the routes of every source have been set, so that End-of-RIB can be sent.
   package mutating func completeInitialRoutes(now: ContinuousClock.Instant) -> [Action] {
     hasAllRoutes = true
-    return flushPeers(peers.indices, BGPEventContext(now: now))
+    return sendPendingUpdates(toPeersAt: peers.indices, BGPEventContext(now: now))
   }
 
   // MARK: Network events
@@ -313,7 +313,7 @@ package struct BGPStateMachine: Sendable {
     guard let index = peers.firstIndex(where: { $0.id == id }) else { return [] }
     var context = BGPEventContext(now: now)
     event(&peers[index], routes, &context)
-    return flushPeers(index..<index + 1, context)
+    return sendPendingUpdates(toPeersAt: index..<index + 1, context)
   }
 
   private mutating func forEachPeer(
@@ -321,14 +321,16 @@ package struct BGPStateMachine: Sendable {
   ) -> [Action] {
     var context = BGPEventContext(now: now)
     for index in peers.indices { event(&peers[index], &context) }
-    return flushPeers(peers.indices, context)
+    return sendPendingUpdates(toPeersAt: peers.indices, context)
   }
 
   /// Writes as many UPDATEs as the peers can currently accept, and returns all actions.
-  private mutating func flushPeers(_ changed: Range<Int>, _ context: BGPEventContext) -> [Action] {
+  private mutating func sendPendingUpdates(
+    toPeersAt changed: Range<Int>, _ context: BGPEventContext
+  ) -> [Action] {
     var context = context
     for index in changed {
-      peers[index].flush(&routes, isComplete: hasAllRoutes, &context)
+      peers[index].sendPendingUpdates(&routes, hasAllRoutes: hasAllRoutes, &context)
       peers[index].updateStatus(now: context.now)
     }
     return context.actions

@@ -10,9 +10,10 @@ extension Peer {
 
   /// Writes pending routes, applying backpressure if the peer reads slowly.
   ///
-  /// - Parameter isComplete: Whether the routes of every source are known, so that End-of-RIB can follow.
-  mutating func flush(_ table: inout RouteTable, isComplete: Bool, _ context: inout BGPEventContext)
-  {
+  /// - Parameter hasAllRoutes: Whether the routes of every source are known, so that End-of-RIB can follow.
+  mutating func sendPendingUpdates(
+    _ table: inout RouteTable, hasAllRoutes: Bool, _ context: inout BGPEventContext
+  ) {
     guard let index = establishedIndex, let export,
       let negotiated = connections[index].negotiatedParameters
     else {
@@ -21,10 +22,10 @@ extension Peer {
     while rib.pendingCount > 0 {
       guard connections[index].unsentByteCount < Self.maximumUnsentBytes else { return }
       let batch = rib.takeBatch(
-        from: &table, for: settings.name, families: export.families, size: Self.batchSize)
+        from: &table, forPeer: settings.name, families: export.families, size: Self.batchSize)
       write(batch, UpdatePacker(negotiated.format), export, table, on: index, &context)
     }
-    if isComplete, !hasSentEndOfRIB {
+    if hasAllRoutes, !hasSentEndOfRIB {
       var packer = UpdatePacker(negotiated.format)
       for family in AddressFamily.allCases where negotiated.families.contains(family) {
         packer.appendEndOfRIB(for: family)

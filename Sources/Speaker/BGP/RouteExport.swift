@@ -116,7 +116,7 @@ struct RouteExport: Sendable, Hashable {
     var extendedCommunities = attributes.extendedCommunities
     if let bandwidth = attributes.linkBandwidth {
       extendedCommunities.append(
-        .linkBandwidth(Float(bandwidth) * Self.bandwidthPerEndpoint, of: localAS))
+        .linkBandwidth(Float(bandwidth) * Self.bandwidthPerEndpoint, asNumber: localAS))
     }
     // RFC 4271 §5.1.2: the AS_PATH is empty on iBGP sessions. If it contained our ASN, the peer would detect a loop.
     let pathLength = isInternal ? 0 : 1 + attributes.asPathPrepend + (attributes.isDraining ? 1 : 0)

@@ -79,10 +79,12 @@ extension Capability {
     guard let code = reader.readUInt8(), let length = reader.readUInt8(),
       let value = reader.readBytes(count: Int(length))
     else { return nil }
-    self = Self.decodeKnown(code, value) ?? .other(code: code, value: Array(value))
+    self =
+      Self.decodeKnownCapability(code: code, value: value)
+      ?? .other(code: code, value: Array(value))
   }
 
-  private static func decodeKnown(_ code: UInt8, _ value: ArraySlice<UInt8>) -> Capability? {
+  private static func decodeKnownCapability(code: UInt8, value: ArraySlice<UInt8>) -> Capability? {
     var reader = ByteReader(value)
     switch code {
     case Code.multiprotocol where value.count == 4:
@@ -99,7 +101,7 @@ extension Capability {
       }
       return nil
     case Code.extendedMessage where value.isEmpty: return .extendedMessage
-    case Code.gracefulRestart: return gracefulRestart(&reader)
+    case Code.gracefulRestart: return decodeGracefulRestart(from: &reader)
     case Code.fourOctetASNumber where value.count == 4:
       return reader.readUInt32().map { .fourOctetASNumber(ASNumber($0)) }
     case Code.additionalPaths where value.count.isMultiple(of: 4):
@@ -112,7 +114,7 @@ extension Capability {
     }
   }
 
-  private static func gracefulRestart(_ reader: inout ByteReader) -> Capability? {
+  private static func decodeGracefulRestart(from reader: inout ByteReader) -> Capability? {
     guard let first = reader.readUInt16(), reader.remainingCount.isMultiple(of: 4) else {
       return nil
     }

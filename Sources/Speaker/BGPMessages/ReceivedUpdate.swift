@@ -70,14 +70,14 @@ package struct ReceivedUpdate: Sendable, Hashable {
         recordError(type, .attributeDiscard)
         continue
       }
-      try decodeAttribute(type, flags: flags, value, of: attribute, format)
+      try decodeAttribute(type, flags: flags, value: value, rawAttribute: attribute, format: format)
     }
   }
 
   private mutating func decodeAttribute(
-    _ type: AttributeType, flags: UInt8, _ value: ArraySlice<UInt8>,
-    of attribute: ArraySlice<UInt8>,
-    _ format: MessageFormat
+    _ type: AttributeType, flags: UInt8, value: ArraySlice<UInt8>,
+    rawAttribute attribute: ArraySlice<UInt8>,
+    format: MessageFormat
   ) throws(NotificationMessage) {
     let rule = AttributeRule.rule(for: type, format)
     if rule.isInternalOnly, !format.isInternal { return recordError(type, .attributeDiscard) }

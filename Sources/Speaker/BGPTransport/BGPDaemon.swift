@@ -152,8 +152,9 @@ package final class BGPDaemon: ServiceLifecycle.Service {
   // MARK: Queries
 
   /// Returns peer names, keyed by source. A peer is listed if it receives at least one of the source's routes.
-  package func peers(announcing sources: [RouteSource]) async -> [RouteSource: Set<String>] {
-    await applyPendingChanges()?.peers(announcing: sources) ?? [:]
+  package func peers(receivingRoutesFrom sources: [RouteSource]) async -> [RouteSource: Set<String>]
+  {
+    await applyPendingChanges()?.peers(receivingRoutesFrom: sources) ?? [:]
   }
 
   /// Returns the advertised routes, keyed by peer name.

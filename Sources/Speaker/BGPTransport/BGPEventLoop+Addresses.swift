@@ -23,30 +23,31 @@ extension BGPEventLoop {
           log.warn("cannot watch the node's addresses", error: error)
         }
       }
-      for await interfaces in watcher.changes { updateNextHops(interfaces) }
+      for await interfaces in watcher.changes { updateNextHops(interfaces: interfaces) }
     }
   }
 
   /// Updates the next hops of all connections.
   ///
   /// - Parameter interfaces: The current interfaces, or nil to read them from the kernel.
-  private func updateNextHops(_ interfaces: [NetworkInterface]? = nil) {
+  private func updateNextHops(interfaces: [NetworkInterface]? = nil) {
     let open = connections.openConnections
     guard !open.isEmpty, let interfaces = interfaces ?? (try? NetworkInterface.all()) else {
       return
     }
-    for (id, channel) in open { updateNextHops(of: id, channel, interfaces) }
+    for (id, channel) in open { updateNextHops(of: id, channel: channel, interfaces: interfaces) }
   }
 
   /// Updates the next hops of one connection.
   ///
   /// - Parameter interfaces: The current interfaces, or nil to read them from the kernel.
   func updateNextHops(
-    of id: ConnectionID, _ channel: any Channel, _ interfaces: [NetworkInterface]? = nil
+    of id: ConnectionID, channel: any Channel, interfaces: [NetworkInterface]? = nil
   ) {
     guard let old = stateMachine.addresses(of: id),
       let settings = stateMachine.settings(of: id.peer),
-      let new = addresses(of: channel, settings, since: old, interfaces), new != old
+      let new = addresses(of: channel, settings: settings, previous: old, interfaces: interfaces),
+      new != old
     else { return }
     dispatch { $0.updateLocalAddresses(of: id, to: new, now: $1) }
   }
@@ -57,8 +58,8 @@ extension BGPEventLoop {
   ///   - settings: The peer's settings, or nil if the peer has not been identified yet.
   ///   - old: The addresses that were previously returned for this connection.
   func addresses(
-    of channel: any Channel, _ settings: PeerSettings?, since old: ConnectionAddresses? = nil,
-    _ interfaces: [NetworkInterface]? = nil
+    of channel: any Channel, settings: PeerSettings?, previous old: ConnectionAddresses? = nil,
+    interfaces: [NetworkInterface]? = nil
   ) -> ConnectionAddresses? {
     guard let local = channel.localAddress?.ip, let remote = channel.remoteAddress?.ip else {
       return nil

@@ -77,7 +77,7 @@ extension BGPEventLoop {
         self.assumeIsolated { loop in
           switch result {
           case .success(let channel): loop.stationConnected(channel)
-          case .failure(let error): loop.scheduleStationRetry(error)
+          case .failure(let error): loop.scheduleStationRetry(after: error)
           }
         }
       }
@@ -106,7 +106,7 @@ extension BGPEventLoop {
     sendToStation(bytes)
   }
 
-  private func scheduleStationRetry(_ error: (any Error)?) {
+  private func scheduleStationRetry(after error: (any Error)?) {
     guard let old = bmpConnection, !isClosed else { return }
     if old.failureCount == 0 { log.warn("cannot reach the BMP collector; retrying", error: error) }
     let failureCount = old.failureCount + 1
@@ -121,7 +121,7 @@ extension BGPEventLoop {
   /// Handles the loss of the connection to the station.
   func stationClosed(_ channel: any Channel) {
     guard bmpConnection?.channel === channel else { return }
-    scheduleStationRetry(nil)
+    scheduleStationRetry(after: nil)
   }
 
   func stopBMPExport() {

@@ -41,7 +41,7 @@ extension BGPEventLoop {
 
   private func handleConnected(_ id: ConnectionID, _ channel: any Channel, _ settings: PeerSettings)
   {
-    guard let addresses = addresses(of: channel, settings) else {
+    guard let addresses = addresses(of: channel, settings: settings) else {
       return channel.close(promise: nil)
     }
     dispatch { $0.connected(id, addresses, now: $1) }
@@ -49,8 +49,8 @@ extension BGPEventLoop {
 
   /// Accepts an incoming connection. Returns nil if no peer with this address is allowed to connect.
   func accept(_ channel: any Channel) -> ConnectionID? {
-    guard let addresses = addresses(of: channel, nil) else { return nil }
-    let interface = InterfaceAddresses.interface(of: addresses.local)
+    guard let addresses = addresses(of: channel, settings: nil) else { return nil }
+    let interface = InterfaceAddresses.interfaceName(for: addresses.local)
     var connection: ConnectionID?
     var device: String?
     try? channel.withDescriptor { device = try TCPOptions.device(of: $0) }
@@ -67,7 +67,7 @@ extension BGPEventLoop {
       return accepted.actions
     }
     // The next hops depend on the peer's settings, which were not known until now.
-    if let connection { updateNextHops(of: connection, channel) }
+    if let connection { updateNextHops(of: connection, channel: channel) }
     return connection
   }
 

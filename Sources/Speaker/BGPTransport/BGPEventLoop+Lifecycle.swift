@@ -149,12 +149,12 @@ extension BGPEventLoop {
   /// Updates the TCP MD5 keys of the listeners after passwords or neighbors have changed.
   func updateMD5Keys() {
     for device in listeners.keys {
-      var keys: [TCPMD5Signature.Peers: BGPPassword] = [:]
+      var keys: [TCPMD5Signature.PeerRange: BGPPassword] = [:]
       for peer in peers
       where peer.acceptsConnections && (acceptsFromAllVRFs || peer.connection.device == device) {
         let vrf = acceptsFromAllVRFs ? peer.connection.device : nil
         let index = vrf.flatMap { InterfaceAddresses.index(of: $0) } ?? 0
-        if let peers = peer.md5Peers(unnumberedLinks, vrf: Int32(index)) {
+        if let peers = peer.md5Peers(unnumberedLinks: unnumberedLinks, vrfIndex: Int32(index)) {
           keys[peers] = peer.connection.password
         }
       }

@@ -120,8 +120,10 @@ actor BGPEventLoop {
     if peers.isEmpty { pause() } else { activateIfPossible() }
   }
 
-  func peers(announcing sources: [RouteSource]) -> [RouteSource: Set<String>] {
-    Dictionary(sources.map { ($0, stateMachine.peers(announcing: $0)) }) { first, _ in first }
+  func peers(receivingRoutesFrom sources: [RouteSource]) -> [RouteSource: Set<String>] {
+    Dictionary(sources.map { ($0, stateMachine.peers(receivingRoutesFrom: $0)) }) { first, _ in
+      first
+    }
   }
 
   /// Passes an event to the state machine and performs the resulting actions after any that are already queued.

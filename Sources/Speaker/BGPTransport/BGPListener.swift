@@ -11,7 +11,7 @@ struct BGPListener {
   /// The reason why listening failed. Listening is not retried, because a retry could take the port from another
   /// process while that process restarts.
   var listenError: String?
-  private var md5Keys: [TCPMD5Signature.Peers: BGPPassword] = [:]
+  private var md5Keys: [TCPMD5Signature.PeerRange: BGPPassword] = [:]
 
   mutating func attach(_ channel: any Channel) throws {
     self.channel = channel
@@ -21,7 +21,7 @@ struct BGPListener {
   }
 
   /// Updates the keys of the socket. If the kernel rejects a key, the other keys are still applied.
-  mutating func setMD5Keys(_ desiredKeys: [TCPMD5Signature.Peers: BGPPassword]) throws {
+  mutating func setMD5Keys(_ desiredKeys: [TCPMD5Signature.PeerRange: BGPPassword]) throws {
     guard let channel else {
       md5Keys = desiredKeys
       return
@@ -54,16 +54,17 @@ extension PeerSettings {
   /// Returns the peer address for the listener's TCP MD5 key. Returns nil if the peer has no password or its
   /// address is not yet known.
   ///
-  /// - Parameter vrf: The interface index of the peer's VRF if the listener serves several VRFs, and 0 otherwise.
+  /// - Parameter vrfIndex: The interface index of the peer's VRF if the listener serves several VRFs, and 0 otherwise.
   func md5Peers(
-    _ links: [String: RouterDiscoveryDaemon.LinkState], vrf: Int32
-  ) -> TCPMD5Signature.Peers? {
+    unnumberedLinks links: [String: RouterDiscoveryDaemon.LinkState], vrfIndex: Int32
+  ) -> TCPMD5Signature.PeerRange? {
     guard connection.password != nil else { return nil }
     switch endpoint {
-    case .address(let address, _): return TCPMD5Signature.Peers(CIDRBlock(address), vrfIndex: vrf)
+    case .address(let address, _):
+      return TCPMD5Signature.PeerRange(CIDRBlock(address), vrfIndex: vrfIndex)
     case .interface(let name):
       guard case .found(let address, _)? = links[name] else { return nil }
-      return TCPMD5Signature.Peers(CIDRBlock(.v6(address)), vrfIndex: vrf)
+      return TCPMD5Signature.PeerRange(CIDRBlock(.v6(address)), vrfIndex: vrfIndex)
     }
   }
 }

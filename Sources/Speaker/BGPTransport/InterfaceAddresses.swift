@@ -6,7 +6,7 @@ import NetworkAddresses
 /// Looks up interfaces by address or name.
 enum InterfaceAddresses {
   /// Returns the name of the interface that has the given address, or nil if there is none.
-  static func interface(of address: IPAddress) -> String? {
+  static func interfaceName(for address: IPAddress) -> String? {
     (try? System.enumerateDevices())?.first { $0.address?.ip == address }?.name
   }
 

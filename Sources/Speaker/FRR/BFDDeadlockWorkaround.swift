@@ -37,7 +37,7 @@ package struct BFDDeadlockWorkaround: Sendable {
   ///   - text: FRR's current configuration.
   ///   - now: The current time in seconds.
   package mutating func commands(
-    for text: String, _ sessions: [FRRSessionState], now: Int64
+    forConfiguration text: String, sessions: [FRRSessionState], now: Int64
   ) -> [[String]] {
     let sessionsByKey = Dictionary(sessions.map { ([$0.vrf, $0.neighbor], $0) }) { first, _ in first
     }

@@ -6,7 +6,7 @@ package enum FRRDaemons {
   /// Returns the required daemons that are not running.
   ///
   /// - Parameter output: The output of `show daemons`, a space-separated list of names.
-  package static func missing(in output: String) -> Set<String> {
+  package static func missingNames(in output: String) -> Set<String> {
     requiredNames.subtracting(output.split(whereSeparator: \.isWhitespace).map(String.init))
   }
 }

@@ -22,7 +22,7 @@ package struct FRRExporter: Sendable {
 
   /// Returns the required daemons that are not running.
   package func missingDaemons() async throws -> Set<String> {
-    FRRDaemons.missing(in: try await shell.run("show daemons"))
+    FRRDaemons.missingNames(in: try await shell.run("show daemons"))
   }
 
   static func renderMetrics(_ sessions: FRRSessions) -> String {

@@ -83,7 +83,7 @@ package struct FRRReloader: Sendable {
       self.appliedText = text
       return
     }
-    try await shell.checkSyntax(configurationFile)
+    try await shell.checkSyntax(ofFile: configurationFile)
     do {
       try await reload(text)
     } catch {
@@ -124,7 +124,7 @@ package struct FRRReloader: Sendable {
 
   private func reload(_ text: String) async throws {
     let file = directory + "/.wanted"
-    try await PrivateFile.write(forwardingLines() + text, to: file)
+    try await PrivateFile.write(linesDisablingForwarding() + text, to: file)
     let result = try await Subprocess.run(
       .name("env"), arguments: Arguments(reloadCommand + ["--reload", "--stdout", file]),
       output: .string(limit: 1 << 24), error: .string(limit: 1 << 20))
@@ -136,7 +136,7 @@ package struct FRRReloader: Sendable {
   ///
   /// FRR's reload tool would enable forwarding if the new configuration omitted these lines. With IPv6 forwarding
   /// enabled, the node would ignore the default route from router advertisements.
-  private func forwardingLines() async -> String {
+  private func linesDisablingForwarding() async -> String {
     let running = (try? await shell.run("show running-config")) ?? ""
     return running.split(separator: "\n")
       .filter { $0 == "no ip forwarding" || $0 == "no ipv6 forwarding" }

@@ -57,7 +57,8 @@ package struct FRRSessionStateFile: Sendable {
     guard needsDeadlockWorkaround == true,
       let text = try? String(contentsOf: URL(filePath: startupFile), encoding: .utf8)
     else { return }
-    for commands in deadlockWorkaround.commands(for: text, states, now: now) {
+    for commands in deadlockWorkaround.commands(forConfiguration: text, sessions: states, now: now)
+    {
       try await bgpd.run(["enable", "configure terminal"] + commands)
     }
   }

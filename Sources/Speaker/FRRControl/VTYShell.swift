@@ -29,7 +29,7 @@ package struct VTYShell: Sendable {
   /// Checks the syntax of a file without applying it. The values may still be invalid.
   ///
   /// - Throws: ``VTYShellError`` with the invalid line.
-  package func checkSyntax(_ path: String) async throws {
+  package func checkSyntax(ofFile path: String) async throws {
     _ = try await run(["-C", "-f", path], describedAs: "-C -f \(path)")
   }
 

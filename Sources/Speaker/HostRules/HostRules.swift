@@ -143,11 +143,11 @@ package struct HostRules: Sendable {
       entries[address] = new.isEmpty ? nil : Entry(elements: new, renewedAt: old?.renewedAt ?? now)
       oldestRenewalTime = oldestRenewalTime ?? now
     }
-    renew(into: &change, now: now)
+    addRenewals(to: &change, now: now)
     return change
   }
 
-  private mutating func renew(into change: inout HostRuleChange, now: ContinuousClock.Instant) {
+  private mutating func addRenewals(to change: inout HostRuleChange, now: ContinuousClock.Instant) {
     guard let oldestRenewalTime, now - oldestRenewalTime >= Self.renewalInterval else { return }
     let due = entries.filter { now - $0.value.renewedAt >= Self.renewalInterval }
       .sorted { $0.value.renewedAt < $1.value.renewedAt }

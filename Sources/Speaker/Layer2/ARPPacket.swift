@@ -49,8 +49,8 @@ package struct ARPPacket: Hashable, Sendable {
 
   /// Decodes the payload that follows the Ethernet header. Trailing padding is ignored.
   package init(decoding payload: RawSpan) throws(DecodingError) {
-    guard payload.byteCount >= Self.length, let types = payload.networkUInt32(at: 0),
-      let lengths = payload.networkUInt16(at: 4), let operation = payload.networkUInt16(at: 6),
+    guard payload.byteCount >= Self.length, let types = payload.bigEndianUInt32(at: 0),
+      let lengths = payload.bigEndianUInt16(at: 4), let operation = payload.bigEndianUInt16(at: 6),
       let senderHardwareAddress = payload.macAddress(at: 8),
       let senderProtocolAddress = payload.ipv4Address(at: 14),
       let targetHardwareAddress = payload.macAddress(at: 18),
@@ -64,9 +64,9 @@ package struct ARPPacket: Hashable, Sendable {
   }
 
   package func encode(into bytes: inout [UInt8]) {
-    bytes.append(network: 0x0001_0800 as UInt32)
-    bytes.append(network: 0x0604 as UInt16)
-    bytes.append(network: operation.rawValue)
+    bytes.append(bigEndian: 0x0001_0800 as UInt32)
+    bytes.append(bigEndian: 0x0604 as UInt16)
+    bytes.append(bigEndian: operation.rawValue)
     bytes.append(senderHardwareAddress)
     bytes.append(senderProtocolAddress)
     bytes.append(targetHardwareAddress)

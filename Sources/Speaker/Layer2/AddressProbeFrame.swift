@@ -41,7 +41,7 @@ struct AddressProbeFrame {
   }
 
   /// Returns the IP address that an ARP packet or neighbor advertisement claims, and the claimant's MAC address.
-  static func claim(in frame: RawSpan) -> (address: IPAddress, host: MACAddress)? {
+  static func decodeClaim(from frame: RawSpan) -> (address: IPAddress, host: MACAddress)? {
     guard let header = EthernetHeader(decoding: frame) else { return nil }
     let payload = frame.extracting(EthernetHeader.length..<frame.byteCount)
     switch header.etherType {

@@ -17,7 +17,7 @@ package struct EthernetHeader: Hashable, Sendable {
   package func encode(into bytes: inout [UInt8]) {
     bytes.append(destination)
     bytes.append(source)
-    bytes.append(network: etherType)
+    bytes.append(bigEndian: etherType)
   }
 }
 
@@ -25,7 +25,7 @@ extension EthernetHeader {
   /// Returns nil if the frame is shorter than the header.
   package init?(decoding frame: RawSpan) {
     guard let destination = frame.macAddress(at: 0), let source = frame.macAddress(at: 6),
-      let etherType = frame.networkUInt16(at: 12)
+      let etherType = frame.bigEndianUInt16(at: 12)
     else { return nil }
     self.init(destination: destination, source: source, etherType: etherType)
   }

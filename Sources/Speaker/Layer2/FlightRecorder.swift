@@ -42,7 +42,7 @@ package struct FlightRecorder: Sendable {
   package init() {}
 
   /// Returns the frames recorded around the address's last move, in chronological order.
-  package func frames(about address: IPAddress) -> [Frame] { recordings[address]?.frames ?? [] }
+  package func frames(for address: IPAddress) -> [Frame] { recordings[address]?.frames ?? [] }
 
   /// Starts a recording when this node begins to announce an address.
   package mutating func startRecording(_ address: IPAddress, now: ContinuousClock.Instant) {
@@ -97,11 +97,11 @@ package struct FlightRecorder: Sendable {
     }
     guard isRecording(now: now) else { return }
     let addresses = FrameAddresses(of: bytes)
-    appendToRecording(frame, about: addresses.first)
-    if addresses.second != addresses.first { appendToRecording(frame, about: addresses.second) }
+    appendToRecording(frame, for: addresses.first)
+    if addresses.second != addresses.first { appendToRecording(frame, for: addresses.second) }
   }
 
-  private mutating func appendToRecording(_ frame: Frame, about address: IPAddress?) {
+  private mutating func appendToRecording(_ frame: Frame, for address: IPAddress?) {
     guard let address, let recording = recordings[address], frame.time < recording.deadline,
       recording.frames.count < Self.frameLimit
     else { return }
@@ -118,7 +118,7 @@ private struct FrameAddresses {
   init(of frame: [UInt8]) {
     guard frame.count >= 42 else { return }
     let bytes = frame.span.bytes
-    switch bytes.networkUInt16(at: 12) {
+    switch bytes.bigEndianUInt16(at: 12) {
     case EthernetHeader.arp:
       first = bytes.ipv4Address(at: 28).map(IPAddress.v4)
       second = bytes.ipv4Address(at: 38).map(IPAddress.v4)

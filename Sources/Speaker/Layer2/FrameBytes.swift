@@ -7,25 +7,25 @@ extension RawSpan {
     return unsafeLoad(fromByteOffset: offset, as: UInt8.self)
   }
 
-  func networkUInt16(at offset: Int) -> UInt16? {
+  func bigEndianUInt16(at offset: Int) -> UInt16? {
     guard offset >= 0, offset <= byteCount - 2 else { return nil }
     return UInt16(bigEndian: unsafeLoadUnaligned(fromByteOffset: offset, as: UInt16.self))
   }
 
-  func networkUInt32(at offset: Int) -> UInt32? {
+  func bigEndianUInt32(at offset: Int) -> UInt32? {
     guard offset >= 0, offset <= byteCount - 4 else { return nil }
     return UInt32(bigEndian: unsafeLoadUnaligned(fromByteOffset: offset, as: UInt32.self))
   }
 
   func macAddress(at offset: Int) -> MACAddress? {
-    guard let high = networkUInt16(at: offset), let low = networkUInt32(at: offset + 2) else {
+    guard let high = bigEndianUInt16(at: offset), let low = bigEndianUInt32(at: offset + 2) else {
       return nil
     }
     return MACAddress(number: UInt64(high) << 32 | UInt64(low))
   }
 
   func ipv4Address(at offset: Int) -> IPv4Address? {
-    networkUInt32(at: offset).map(IPv4Address.init(rawValue:))
+    bigEndianUInt32(at: offset).map(IPv4Address.init(rawValue:))
   }
 
   func ipv6Address(at offset: Int) -> IPv6Address? {
@@ -42,20 +42,20 @@ extension [UInt8] {
     self[offset + 1] = UInt8(truncatingIfNeeded: number)
   }
 
-  mutating func append(network value: some FixedWidthInteger) {
+  mutating func append(bigEndian value: some FixedWidthInteger) {
     Swift.withUnsafeBytes(of: value.bigEndian) { append(contentsOf: $0) }
   }
 
   mutating func append(_ address: MACAddress) {
-    append(network: UInt16(truncatingIfNeeded: address.number >> 32))
-    append(network: UInt32(truncatingIfNeeded: address.number))
+    append(bigEndian: UInt16(truncatingIfNeeded: address.number >> 32))
+    append(bigEndian: UInt32(truncatingIfNeeded: address.number))
   }
 
   mutating func append(_ address: IPv4Address) {
-    append(network: address.rawValue)
+    append(bigEndian: address.rawValue)
   }
 
   mutating func append(_ address: IPv6Address) {
-    append(network: address.rawValue)
+    append(bigEndian: address.rawValue)
   }
 }

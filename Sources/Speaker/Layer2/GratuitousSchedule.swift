@@ -98,12 +98,12 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
     while limiter.allows(at: now), let entry = nextEntry(now: now) {
       rounds.append(entry.target)
       limiter.record(at: now)
-      scheduleNext(after: entry, now: now)
+      scheduleNextRound(after: entry, now: now)
     }
     return rounds
   }
 
-  private mutating func scheduleNext(after entry: Entry, now: ContinuousClock.Instant) {
+  private mutating func scheduleNextRound(after entry: Entry, now: ContinuousClock.Instant) {
     guard var burst = bursts[entry.target] else { return }
     burst.roundsLeft = max(0, burst.roundsLeft - 1)
     bursts[entry.target] = burst

@@ -14,7 +14,7 @@ struct ICMPv6Header: Hashable, Sendable {
   static func decode(
     _ packet: RawSpan
   ) throws(NeighborDiscoveryError) -> (header: ICMPv6Header, message: Range<Int>) {
-    guard let version = packet.byte(at: 0), let payloadLength = packet.networkUInt16(at: 4),
+    guard let version = packet.byte(at: 0), let payloadLength = packet.bigEndianUInt16(at: 4),
       let nextHeader = packet.byte(at: 6), let hopLimit = packet.byte(at: 7),
       let source = packet.ipv6Address(at: 8), let destination = packet.ipv6Address(at: 24),
       packet.byteCount >= length + Int(payloadLength)
@@ -30,8 +30,8 @@ struct ICMPv6Header: Hashable, Sendable {
   /// message.
   func encode(into bytes: inout [UInt8], _ body: (inout [UInt8]) -> Void) {
     let start = bytes.count
-    bytes.append(network: 0x6000_0000 as UInt32)
-    bytes.append(network: 0 as UInt16)
+    bytes.append(bigEndian: 0x6000_0000 as UInt32)
+    bytes.append(bigEndian: 0 as UInt16)
     bytes.append(Self.nextHeader)
     bytes.append(hopLimit)
     bytes.append(source)
@@ -45,7 +45,7 @@ struct ICMPv6Header: Hashable, Sendable {
 
   /// Computes the checksum over the pseudo-header and the message (RFC 8200 §8.1).
   func checksum(of message: RawSpan) -> UInt16 {
-    InternetChecksum.of(
+    InternetChecksum.compute(
       message, from: .v6(source), to: .v6(destination), protocolNumber: Self.nextHeader)
   }
 }

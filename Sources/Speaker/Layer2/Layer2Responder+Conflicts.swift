@@ -157,7 +157,7 @@ extension Layer2Responder {
       by: sender, on: interface.index, mayBePeer: !peerTable.peers.isComplete, now: now
     ) {
       let due = schedulePeerQuery(on: interface.index, now: now)
-      if isProbing { testForProxy(sender, claiming: address, on: interface, now: now) }
+      if isProbing { testForProxyARP(sender, claiming: address, on: interface, now: now) }
       timers.insert(.peerQuerySent(address, sender), due: due)
       return due
     }
@@ -205,7 +205,7 @@ extension Layer2Responder {
   }
 
   /// Schedules the probes of a ``ProxyARPDetector`` test. They are sent twice, because frames can be lost.
-  private mutating func testForProxy(
+  private mutating func testForProxyARP(
     _ host: MACAddress, claiming address: IPAddress, on interface: ResponderInterface,
     now: ContinuousClock.Instant
   ) {
@@ -294,10 +294,10 @@ extension Layer2Responder {
       setTimer(address, due: now + Self.watchInterval)
       return targets(of: address, entry)
     case .confirmingConflict, .inUse:
-      return advanceProbing(address, entry, sent: 0, now: now)
+      return advanceProbing(address, entry, probesSent: 0, now: now)
     case .probing(let sent):
       guard sent >= entry.requiredProbeCount else {
-        return advanceProbing(address, entry, sent: sent, now: now)
+        return advanceProbing(address, entry, probesSent: sent, now: now)
       }
       entry.stage = .announced
       replaceEntry(for: address, with: entry, now: now)
@@ -307,7 +307,7 @@ extension Layer2Responder {
   }
 
   private mutating func advanceProbing(
-    _ address: IPAddress, _ entry: Entry, sent: Int, now: ContinuousClock.Instant
+    _ address: IPAddress, _ entry: Entry, probesSent sent: Int, now: ContinuousClock.Instant
   ) -> [Target] {
     let claimants = claimantTargets(of: address, entry)
     let targets = claimants.isEmpty ? targets(of: address, entry) : claimants
@@ -331,7 +331,7 @@ extension Layer2Responder {
   }
 
   private func targets(of address: IPAddress, _ entry: Entry) -> [Target] {
-    interfaces.values.filter { $0.announces(address, entry.interfaceSelection) }
+    interfaces.values.filter { $0.canAnnounce(address, selection: entry.interfaceSelection) }
       .map { Target(address: address, interface: $0.index) }.sorted { $0.interface < $1.interface }
   }
 

@@ -209,10 +209,11 @@ package struct Layer2Responder: Sendable {
     if old == nil { gratuitousSchedules[interface.index] = GratuitousSchedule(timing: timing) }
     guard old != interface else { return }
     if let old, old.macAddress != interface.macAddress { recordPreviousMACAddress(old) }
-    let isAnnouncementValid = old.map { $0.announcementsRemainValid(after: interface) } ?? false
+    let isAnnouncementValid =
+      old.map { $0.announcementsRemainValid(afterChangingTo: interface) } ?? false
     for (address, entry) in entries where entry.sendsReplies {
-      let before = old.map { $0.announces(address, entry.interfaceSelection) } ?? false
-      let after = interface.announces(address, entry.interfaceSelection)
+      let before = old.map { $0.canAnnounce(address, selection: entry.interfaceSelection) } ?? false
+      let after = interface.canAnnounce(address, selection: entry.interfaceSelection)
       if before && !after, let old { stopResponding(for: address, on: old) }
       if after && !before { startResponding(for: address, on: interface) }
       if after && !(before && isAnnouncementValid) && entry.stage == .announced {
@@ -235,7 +236,8 @@ package struct Layer2Responder: Sendable {
     recordPreviousMACAddress(interface)
     peerQueryBackoffs[index] = nil
     for (address, entry) in entries
-    where entry.sendsReplies && interface.announces(address, entry.interfaceSelection) {
+    where entry.sendsReplies && interface.canAnnounce(address, selection: entry.interfaceSelection)
+    {
       stopResponding(for: address, on: interface)
     }
     gratuitousSchedules[index] = nil
@@ -307,8 +309,8 @@ package struct Layer2Responder: Sendable {
   mutating func repeatBurst(
     _ address: IPAddress, _ entry: Entry, now: ContinuousClock.Instant
   ) {
-    for interface in interfaces.values where interface.announces(address, entry.interfaceSelection)
-    {
+    for interface in interfaces.values
+    where interface.canAnnounce(address, selection: entry.interfaceSelection) {
       startBurst(address, entry, on: interface, now: now)
     }
   }
@@ -362,7 +364,7 @@ package struct Layer2Responder: Sendable {
 }
 
 extension ResponderInterface {
-  func announces(_ address: IPAddress, _ selection: NameSelection) -> Bool {
+  func canAnnounce(_ address: IPAddress, selection: NameSelection) -> Bool {
     supports(address.family) && isSelected(by: selection)
   }
 
@@ -370,7 +372,7 @@ extension ResponderInterface {
   ///
   /// A new MAC address invalidates them. So does regaining the carrier, because switches may have flushed the MAC
   /// address while the link was down.
-  fileprivate func announcementsRemainValid(after newer: ResponderInterface) -> Bool {
+  fileprivate func announcementsRemainValid(afterChangingTo newer: ResponderInterface) -> Bool {
     macAddress == newer.macAddress && (hasCarrier || !newer.hasCarrier)
   }
 }

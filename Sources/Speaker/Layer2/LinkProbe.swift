@@ -175,14 +175,16 @@ package struct LinkProbe: Sendable {
       lastRequestTime = now
       for link in links {
         for address in addresses
-        where link.interface.supports(address.family) && !(stopsAtFirstReply && hasReply(address)) {
+        where link.interface.supports(address.family)
+          && !(stopsAtFirstReply && hasReply(for: address))
+        {
           frames.append(makeRequest(for: address, on: link.interface))
         }
       }
     }
     isResolutionFinished =
       skipsAddressResolution || now >= startTime + Self.replyTimeout
-      || stopsAtFirstReply && addresses.allSatisfy { hasReply($0) }
+      || stopsAtFirstReply && addresses.allSatisfy { hasReply(for: $0) }
     for index in portChecks.indices where portChecks[index].outcome == nil {
       let isDue = now >= portChecks[index].lastSendTime + Self.retransmissionInterval
       guard portChecks[index].synCount == 0 || isDue else { continue }
@@ -200,7 +202,7 @@ package struct LinkProbe: Sendable {
     return frames
   }
 
-  private func hasReply(_ address: IPAddress) -> Bool {
+  private func hasReply(for address: IPAddress) -> Bool {
     replies.contains { $0.address == address }
   }
 
@@ -235,7 +237,8 @@ package struct LinkProbe: Sendable {
     _ frame: RawSpan, receivedOn interface: Int32, now: ContinuousClock.Instant
   ) -> [Frame] {
     guard let link = links.first(where: { $0.interface.index == interface }) else { return [] }
-    if let (address, host) = AddressProbeFrame.claim(in: frame), addresses.contains(address),
+    if let (address, host) = AddressProbeFrame.decodeClaim(from: frame),
+      addresses.contains(address),
       host != link.interface.macAddress, !host.isMulticast, host != .zero
     {
       recordReply(for: address, from: host, on: link, now: now)

@@ -26,7 +26,7 @@ enum NeighborDiscovery {
     let (header, range) = try ICMPv6Header.decode(packet)
     let message = packet.extracting(range)
     guard let actualType = message.byte(at: 0), let code = message.byte(at: 1),
-      let flags = message.networkUInt32(at: 4), let target = message.ipv6Address(at: 8)
+      let flags = message.bigEndianUInt32(at: 4), let target = message.ipv6Address(at: 8)
     else { throw .truncated(actual: packet.byteCount) }
     guard actualType == kind.rawValue else { throw .notNeighborDiscovery }
     guard header.hopLimit == 255 else { throw .hopLimit(header.hopLimit) }
@@ -57,8 +57,8 @@ enum NeighborDiscovery {
 
   static func encode(_ message: Message, as kind: Kind, into bytes: inout [UInt8]) {
     message.header.encode(into: &bytes) { bytes in
-      bytes.append(network: UInt32(kind.rawValue) << 24)
-      bytes.append(network: message.flags)
+      bytes.append(bigEndian: UInt32(kind.rawValue) << 24)
+      bytes.append(bigEndian: message.flags)
       bytes.append(message.target)
       if let address = message.linkLayerAddress {
         bytes.append(kind.linkLayerOption)
@@ -169,7 +169,7 @@ struct RouterSolicitation {
     ICMPv6Header(hopLimit: 255, source: source, destination: Self.allRouters).encode(into: &frame) {
       bytes in
       // The type is followed by the code, the checksum and four reserved bytes.
-      bytes.append(network: UInt64(Self.type) << 56)
+      bytes.append(bigEndian: UInt64(Self.type) << 56)
       bytes += [NeighborDiscovery.Kind.solicitation.linkLayerOption, 1]
       bytes.append(sourceLinkLayerAddress)
     }

@@ -45,7 +45,7 @@ extension TCPSegment {
       guard let first = packet.byte(at: 0), first >> 4 == 4, first & 15 >= 5,
         packet.byte(at: 9) == Self.protocolNumber,
         // Only the first fragment contains the TCP ports.
-        let fragment = packet.networkUInt16(at: 6), fragment & 0x1fff == 0,
+        let fragment = packet.bigEndianUInt16(at: 6), fragment & 0x1fff == 0,
         let source = packet.ipv4Address(at: 12), let destination = packet.ipv4Address(at: 16)
       else { return nil }
       start = Int(first & 15) * 4
@@ -59,10 +59,10 @@ extension TCPSegment {
       (self.source, self.destination) = (.v6(source), .v6(destination))
     default: return nil
     }
-    guard let sourcePort = packet.networkUInt16(at: start),
-      let destinationPort = packet.networkUInt16(at: start + 2),
-      let sequence = packet.networkUInt32(at: start + 4),
-      let acknowledgement = packet.networkUInt32(at: start + 8),
+    guard let sourcePort = packet.bigEndianUInt16(at: start),
+      let destinationPort = packet.bigEndianUInt16(at: start + 2),
+      let sequence = packet.bigEndianUInt32(at: start + 4),
+      let acknowledgement = packet.bigEndianUInt32(at: start + 8),
       let flags = packet.byte(at: start + 13)
     else { return nil }
     self.sourcePort = sourcePort
@@ -81,28 +81,28 @@ extension TCPSegment {
     ).encode(into: &bytes)
     let packet = bytes.count
     if isIPv4 {
-      bytes.append(network: 0x4500_0000 | UInt32(Self.ipv4HeaderLength + Self.length))
+      bytes.append(bigEndian: 0x4500_0000 | UInt32(Self.ipv4HeaderLength + Self.length))
       // Set the Don't Fragment flag.
-      bytes.append(network: 0x0000_4000 as UInt32)
+      bytes.append(bigEndian: 0x0000_4000 as UInt32)
       bytes += [64, Self.protocolNumber, 0, 0]
       bytes += source.bytes + destination.bytes
-      let checksum = InternetChecksum.of(bytes.span.bytes.extracting(packet..<bytes.count))
+      let checksum = InternetChecksum.compute(bytes.span.bytes.extracting(packet..<bytes.count))
       bytes.set(checksum, at: packet + 10)
     } else {
-      bytes.append(network: 0x6000_0000 as UInt32)
-      bytes.append(network: UInt16(Self.length))
+      bytes.append(bigEndian: 0x6000_0000 as UInt32)
+      bytes.append(bigEndian: UInt16(Self.length))
       bytes += [Self.protocolNumber, 64]
       bytes += source.bytes + destination.bytes
     }
     let segment = bytes.count
-    bytes.append(network: sourcePort)
-    bytes.append(network: destinationPort)
-    bytes.append(network: sequence)
-    bytes.append(network: acknowledgement)
+    bytes.append(bigEndian: sourcePort)
+    bytes.append(bigEndian: destinationPort)
+    bytes.append(bigEndian: sequence)
+    bytes.append(bigEndian: acknowledgement)
     bytes += [UInt8(Self.length / 4) << 4, flags.rawValue]
-    bytes.append(network: 0xffff as UInt16)
-    bytes.append(network: 0 as UInt32)
-    let checksum = InternetChecksum.of(
+    bytes.append(bigEndian: 0xffff as UInt16)
+    bytes.append(bigEndian: 0 as UInt32)
+    let checksum = InternetChecksum.compute(
       bytes.span.bytes.extracting(segment..<bytes.count), from: source, to: destination,
       protocolNumber: Self.protocolNumber)
     bytes.set(checksum, at: segment + 16)

@@ -22,7 +22,7 @@ package struct KernelAddresses: Sendable, Hashable {
   private static let serviceProxyInterfaces: Set = ["kube-ipvs0", "kube-dummy-if"]
 
   /// Whether the kernel replies to ARP requests for the addresses of all Services.
-  package var repliesForServices: Bool {
+  package var repliesToARPForServices: Bool {
     Self.serviceProxyInterfaces.contains { networks[$0] != nil }
       && arpIgnoreByLink.values.contains { $0 == 0 || $0 == 3 }
   }
@@ -58,9 +58,9 @@ package struct KernelAddresses: Sendable, Hashable {
       }
     }
     configuredAddresses = Self.configuredAddresses(on: interfaces)
-    guard let all = Self.readARPIgnore("all") else { return }
+    guard let all = Self.readARPIgnore(for: "all") else { return }
     for link in links {
-      if let own = Self.readARPIgnore(link) { arpIgnoreByLink[link] = max(all, own) }
+      if let own = Self.readARPIgnore(for: link) { arpIgnoreByLink[link] = max(all, own) }
     }
   }
 
@@ -70,7 +70,7 @@ package struct KernelAddresses: Sendable, Hashable {
     return Set(addresses.filter { !$0.isLoopback && !$0.isLinkLocal })
   }
 
-  private static func readARPIgnore(_ link: String) -> Int? {
+  private static func readARPIgnore(for link: String) -> Int? {
     try? KernelParameter.readInteger("net/ipv4/conf/\(link)/arp_ignore")
   }
 

@@ -164,7 +164,7 @@ package final class Layer2Daemon: Sendable {
   /// Returns the frames recorded when the addresses last moved to this node, at most 64 per address.
   package func recordedFrames(for addresses: [IPAddress]) -> [LinkFrame] {
     let frames = state.withLock { state in
-      addresses.flatMap { state.flightRecorder.frames(about: $0) }
+      addresses.flatMap { state.flightRecorder.frames(for: $0) }
     }
     let interfaces = interfaces
     return frames.sorted { $0.time < $1.time }.map { frame in

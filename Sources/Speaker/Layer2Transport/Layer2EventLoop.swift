@@ -60,13 +60,13 @@ final class Layer2EventLoop {
       sendProbes(&buffers)
       deliverEvents()
       let next = advanceLinkProbe(&buffers)
-      try poller.wait(timeout: pollTimeout(next), into: &tokens)
+      try poller.wait(timeout: pollTimeout(additionalDeadline: next), into: &tokens)
       for token in tokens {
         switch token {
         case Self.signalToken: daemon.signal.clear()
         case Self.monitorToken: withMonitorRecovery(processNotifications)
         case Self.linkProbeTokenBase...: readLinkProbeSocket(token, &buffers)
-        default: readFrames(of: token, &buffers)
+        default: readFrames(forToken: token, &buffers)
         }
       }
     }
@@ -75,7 +75,7 @@ final class Layer2EventLoop {
   /// Returns the time until the earliest deadline.
   ///
   /// - Parameter next: An additional deadline to consider.
-  private func pollTimeout(_ next: ContinuousClock.Instant?) -> Duration {
+  private func pollTimeout(additionalDeadline next: ContinuousClock.Instant?) -> Duration {
     let now = ContinuousClock.now
     let nextRound = daemon.state.withLock { $0.responder.nextDeadline(now: now) }
     let times = [nextRound, next].compactMap(\.self)
@@ -135,7 +135,8 @@ final class Layer2EventLoop {
     let kernelAddresses = KernelAddresses(interfaceMonitor.interfaces, links: links)
     let isChanged = daemon.state.withLock { state in
       defer { state.kernelAddresses = kernelAddresses }
-      return state.kernelAddresses.repliesForServices != kernelAddresses.repliesForServices
+      return state.kernelAddresses.repliesToARPForServices
+        != kernelAddresses.repliesToARPForServices
     }
     if isChanged { daemon.interfaceContinuation.yield(daemon.interfaces) }
     for group in groupsAwaitingJoin { join(group) }
@@ -293,7 +294,7 @@ final class Layer2EventLoop {
 
   // MARK: Frames
 
-  private func readFrames(of token: UInt64, _ buffers: inout FrameBuffers) {
+  private func readFrames(forToken token: UInt64, _ buffers: inout FrameBuffers) {
     let key = SocketKey(token: token)
     // A notification may have closed the socket in the same loop iteration.
     guard let box = sockets[key] else { return }
@@ -349,9 +350,9 @@ final class Layer2EventLoop {
       switch outcome {
       case .replied(let address):
         replies += 1
-        metrics.countRequest(address, didReply: replies <= sent)
+        metrics.countRequest(for: address, didReply: replies <= sent)
       case .ignored(let reason):
-        metrics.countIgnored(reason)
+        metrics.countIgnoredFrame(reason)
       }
     }
   }
@@ -389,7 +390,7 @@ final class Layer2EventLoop {
             state.flightRecorder.record(frame, on: target.interface, now: now)
           }
         }
-        metrics.countGratuitous(target.address, frames: send(buffers.outgoing, on: box))
+        metrics.countGratuitousFrames(send(buffers.outgoing, on: box), for: target.address)
       }
     }
   }

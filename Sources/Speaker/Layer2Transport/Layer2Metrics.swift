@@ -33,26 +33,29 @@ struct Layer2Metrics {
   func countFailure() { failureCounter.increment() }
 
   /// Counts a request for an announced address, and its reply if one was sent.
-  mutating func countRequest(_ address: IPAddress, didReply: Bool) {
+  mutating func countRequest(for address: IPAddress, didReply: Bool) {
     let factory = factory
-    updateCounters(address) { counters in
-      counters.requestsReceived.add(1, to: "metallb_layer2_requests_received", address, factory)
+    updateCounters(for: address) { counters in
+      counters.requestsReceived.add(
+        1, metricName: "metallb_layer2_requests_received", address: address, factory: factory)
       guard didReply else { return }
-      counters.responsesSent.add(1, to: "metallb_layer2_responses_sent", address, factory)
+      counters.responsesSent.add(
+        1, metricName: "metallb_layer2_responses_sent", address: address, factory: factory)
       counters.frameTally.replies.add(1, ordering: .relaxed)
     }
   }
 
-  mutating func countGratuitous(_ address: IPAddress, frames: Int) {
+  mutating func countGratuitousFrames(_ frames: Int, for address: IPAddress) {
     let factory = factory
-    updateCounters(address) { counters in
-      counters.gratuitousSent.add(frames, to: "metallb_layer2_gratuitous_sent", address, factory)
+    updateCounters(for: address) { counters in
+      counters.gratuitousSent.add(
+        frames, metricName: "metallb_layer2_gratuitous_sent", address: address, factory: factory)
       counters.frameTally.gratuitousFrames.add(frames, ordering: .relaxed)
     }
   }
 
   /// Counts a frame that got no reply. The `reason` label has low cardinality.
-  mutating func countIgnored(_ reason: FrameIgnoreReason) {
+  mutating func countIgnoredFrame(_ reason: FrameIgnoreReason) {
     if let existing = ignoredFrameCounters[reason] {
       existing.increment()
       return
@@ -64,7 +67,7 @@ struct Layer2Metrics {
     ignoredFrameCounters[reason] = counter
   }
 
-  private mutating func updateCounters(_ address: IPAddress, _ body: (inout Counters) -> Void) {
+  private mutating func updateCounters(for address: IPAddress, _ body: (inout Counters) -> Void) {
     let sent = sentFrameCounters
     body(&counters[address, default: Counters(frameTally: sent.tally(for: address))])
   }
@@ -73,7 +76,7 @@ struct Layer2Metrics {
 extension Counter? {
   /// Increments the counter, creating it on first use.
   fileprivate mutating func add(
-    _ amount: Int, to name: String, _ address: IPAddress, _ factory: any MetricsFactory
+    _ amount: Int, metricName name: String, address: IPAddress, factory: any MetricsFactory
   ) {
     if self == nil {
       self = Counter(label: name, dimensions: [("ip", address.description)], factory: factory)

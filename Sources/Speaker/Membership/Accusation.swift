@@ -22,7 +22,7 @@ extension Accusation {
   }
 
   func encode(into bytes: inout [UInt8]) {
-    bytes.append(mapOf: 3)
+    bytes.appendMapHeader(count: 3)
     bytes.append(key: "From", text: accuser)
     bytes.append(key: "Incarnation", unsigned: incarnation)
     bytes.append(key: "Node", text: node)

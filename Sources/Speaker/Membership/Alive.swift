@@ -41,8 +41,8 @@ extension Alive {
   /// Appends the MessagePack encoding.
   ///
   /// - Parameter state: If not nil, encodes a row of a ``PushPull``, which adds `State` and renames `Node` to `Name`.
-  func encode(into bytes: inout [UInt8], asRowWith state: MemberState? = nil) {
-    bytes.append(mapOf: state == nil ? 6 : 7)
+  func encode(into bytes: inout [UInt8], pushPullState state: MemberState? = nil) {
+    bytes.appendMapHeader(count: state == nil ? 6 : 7)
     bytes.append(key: "Addr", raw: address.bytes)
     bytes.append(key: "Incarnation", unsigned: incarnation)
     bytes.append(key: "Meta", raw: metadata)

@@ -65,8 +65,8 @@ struct GossipCipher {
     using generator: inout some RandomNumberGenerator
   ) -> [UInt8]? {
     var nonce: [UInt8] = []
-    nonce.append(network: generator.next() as UInt64)
-    nonce.append(network: generator.next() as UInt32)
+    nonce.append(bigEndian: generator.next() as UInt64)
+    nonce.append(bigEndian: generator.next() as UInt32)
     return seal(plaintext, version: version, authenticating: header, nonce: nonce)
   }
 

@@ -20,7 +20,7 @@ extension MembershipStateMachine {
     }
 
     /// Schedules the next tick, skipping any that were missed.
-    mutating func scheduleNext(
+    mutating func scheduleNextTick(
       _ timer: Timer, _ interval: Duration,
       _ context: inout EventContext<some RandomNumberGenerator>
     ) {
@@ -50,7 +50,7 @@ extension MembershipStateMachine {
     perform(now: now, using: &generator) { machine, context in
       guard machine.phase != .notStarted else { return }
       do throws(WireError) {
-        let decoded = try machine.format.messages(of: datagram)
+        let decoded = try machine.format.decodeDatagram(datagram)
         machine.failureDetector.recordDatagram(from: sender, now: context.now)
         for message in decoded.messages { machine.handle(message, from: sender, &context) }
         if let error = decoded.errors.first { throw error }
@@ -85,12 +85,12 @@ extension MembershipStateMachine {
   ) {
     let encoded = message.encoded
     let broadcasts = takeBroadcasts(reservingBytes: encoded.count)
-    send([encoded] + broadcasts, to: address, knownAs: nil, &context)
+    send([encoded] + broadcasts, to: address, receiver: nil, &context)
   }
 
   /// Sends messages in one datagram. Adds a checksum if the receiver is known to support checksums.
   mutating func send(
-    _ messages: [[UInt8]], to address: MemberAddress, knownAs receiver: Member?,
+    _ messages: [[UInt8]], to address: MemberAddress, receiver: Member?,
     _ context: inout EventContext<some RandomNumberGenerator>
   ) {
     let payload = messages.count == 1 ? messages[0] : CompoundMessage.encode(messages)
@@ -112,7 +112,7 @@ extension MembershipStateMachine {
   }
 
   mutating func handleGossipTick(_ context: inout EventContext<some RandomNumberGenerator>) {
-    periodicTimers.scheduleNext(.gossip, parameters.gossipInterval, &context)
+    periodicTimers.scheduleNextTick(.gossip, parameters.gossipInterval, &context)
     guard !broadcastQueue.isEmpty || isFastRejoinEnabled else { return }
     let now = context.now
     let receivers = table.randomRecords(parameters.gossipNodes, using: &context.generator) {
@@ -132,7 +132,7 @@ extension MembershipStateMachine {
     for receiver in receivers {
       let broadcasts = takeBroadcasts(reservingBytes: 0)
       guard !broadcasts.isEmpty else { return }
-      send(broadcasts, to: receiver.member.address, knownAs: receiver.member, &context)
+      send(broadcasts, to: receiver.member.address, receiver: receiver.member, &context)
     }
   }
 
@@ -151,7 +151,7 @@ extension MembershipStateMachine {
       $0.member.name != name && $0.member.state.isPresent
     }
     for other in others {
-      send([message.encoded], to: other.member.address, knownAs: other.member, &context)
+      send([message.encoded], to: other.member.address, receiver: other.member, &context)
     }
     return !others.isEmpty
   }

@@ -26,7 +26,7 @@ extension MembershipStateMachine {
   }
 
   /// Sets whether a silent node is declared dead without waiting for ``MemberlistParameters/unreachableTimeout``.
-  package mutating func setFastFailover(_ isEnabled: Bool) {
+  package mutating func setFastFailoverEnabled(_ isEnabled: Bool) {
     failureDetector.unreachableTimeout = isEnabled ? .zero : parameters.unreachableTimeout
   }
 
@@ -59,7 +59,7 @@ extension MembershipStateMachine {
           let ping = Ping(
             sequenceNumber: relayedPings.nextSequenceNumber(), node: member.name, origin: pingOrigin
           )
-          send([Message.ping(ping).encoded], to: member.address, knownAs: member, &context)
+          send([Message.ping(ping).encoded], to: member.address, receiver: member, &context)
         case .raiseSuspicion(let name): raiseSuspicion(name, &context)
         case .nodeHealthChanged(let member):
           context.report(.nodeHealthChanged(member, failureDetector.nodeHealth[member.name]))
@@ -77,7 +77,7 @@ extension MembershipStateMachine {
     to address: MemberAddress, _ context: inout EventContext<some RandomNumberGenerator>
   ) {
     var message = [MessageType.ack.rawValue]
-    message.append(mapOf: 0)
+    message.appendMapHeader(count: 0)
     let datagram = format.encodeDatagram(message, withChecksum: false, using: &context.generator)
     context.append(.send(datagram, to: address))
   }
@@ -89,7 +89,7 @@ extension MembershipStateMachine {
     let incarnation = table[member.name]?.member.incarnation ?? member.incarnation
     let suspicion = Accusation(
       incarnation: incarnation, node: member.name, accuser: localMember.name)
-    send([Message.suspect(suspicion).encoded], to: member.address, knownAs: member, &context)
+    send([Message.suspect(suspicion).encoded], to: member.address, receiver: member, &context)
   }
 
   /// Marks a member as suspect and notifies the other members. They then also probe the suspect's kernel.
@@ -107,6 +107,6 @@ extension MembershipStateMachine {
     if member.state == .alive { sendToMembers(.suspect(accusation), limit: table.count, &context) }
     let sequenceNumber = relayedPings.nextSequenceNumber()
     failureDetector.recordIndirectPing(sequenceNumber, for: name)
-    requestIndirectPings(of: member, sequenceNumber, &context)
+    requestIndirectPings(to: member, sequenceNumber: sequenceNumber, &context)
   }
 }

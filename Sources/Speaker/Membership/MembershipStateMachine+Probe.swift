@@ -19,7 +19,7 @@ extension MembershipStateMachine {
   /// A probe can outlast the probe interval if the local health score is high (unhealthy). In that case, the next
   /// probe starts as soon as the current probe finishes.
   mutating func handleProbeTick(_ context: inout EventContext<some RandomNumberGenerator>) {
-    periodicTimers.scheduleNext(.probe, parameters.probeInterval, &context)
+    periodicTimers.scheduleNextTick(.probe, parameters.probeInterval, &context)
     if activeProbe == nil { startProbe(&context) } else { isProbeDue = true }
   }
 
@@ -39,7 +39,7 @@ extension MembershipStateMachine {
       // Include the suspicion so that the target can refute it.
       let suspect = Message.suspect(
         Accusation(incarnation: target.incarnation, node: target.name, accuser: name))
-      send([ping.encoded, suspect.encoded], to: target.address, knownAs: target, &context)
+      send([ping.encoded, suspect.encoded], to: target.address, receiver: target, &context)
     } else {
       send(ping, to: target.address, &context)
     }
@@ -54,7 +54,7 @@ extension MembershipStateMachine {
     guard var activeProbe, activeProbe.expectedNacks == nil else { return }
     let target = activeProbe.target
     activeProbe.expectedNacks = requestIndirectPings(
-      of: target, activeProbe.sequenceNumber, &context)
+      to: target, sequenceNumber: activeProbe.sequenceNumber, &context)
     self.activeProbe = activeProbe
     guard parameters.usesTCPPings, target.versions.supportsTCPPing else { return }
     let ping = Ping(
@@ -69,7 +69,7 @@ extension MembershipStateMachine {
   /// respond.
   @discardableResult
   mutating func requestIndirectPings(
-    of target: Member, _ sequenceNumber: UInt32,
+    to target: Member, sequenceNumber: UInt32,
     _ context: inout EventContext<some RandomNumberGenerator>
   ) -> Int {
     let helpers = table.randomRecords(parameters.indirectChecks, using: &context.generator) {

@@ -51,7 +51,7 @@ extension MembershipStateMachine {
       higher.incarnation = incarnation + 1
       replies.insert(Message.alive(higher).encoded, at: 0)
     }
-    send(replies, to: peer, knownAs: nil, &context)
+    send(replies, to: peer, receiver: nil, &context)
   }
 
   /// Handles an `alive` message.
@@ -223,7 +223,7 @@ extension MembershipStateMachine {
     {
       // The accusation has already been refuted, but the sender missed the refutation, so resend it.
       return send(
-        [Message.alive(localMember.aliveMessage).encoded], to: source, knownAs: nil, &context)
+        [Message.alive(localMember.aliveMessage).encoded], to: source, receiver: nil, &context)
     }
     guard let record = accusedRecord(for: accusation, from: source, &context) else { return }
     if record.suspicion != nil { return confirmSuspicion(accusation, &context) }
@@ -265,7 +265,7 @@ extension MembershipStateMachine {
 
   /// Declares a member dead if it did not refute a suspicion in time.
   mutating func suspicionTimedOut(
-    of name: String, _ context: inout EventContext<some RandomNumberGenerator>
+    for name: String, _ context: inout EventContext<some RandomNumberGenerator>
   ) {
     guard let record = table[name], let suspicion = record.suspicion else { return }
     // The suspicion may have been extended since the timer was set.
@@ -311,7 +311,7 @@ extension MembershipStateMachine {
     // Members that left receive no gossip, so forward the leave message to the member directly. If the message is
     // forged, the member can then refute it.
     if member.state == .left, source != member.address {
-      send([Message.dead(accusation).encoded], to: member.address, knownAs: member, &context)
+      send([Message.dead(accusation).encoded], to: member.address, receiver: member, &context)
     }
   }
 

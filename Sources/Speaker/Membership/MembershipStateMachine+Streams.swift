@@ -48,7 +48,7 @@ extension MembershipStateMachine {
   }
 
   mutating func handleRejoinTick(_ context: inout EventContext<some RandomNumberGenerator>) {
-    periodicTimers.scheduleNext(.rejoin, parameters.rejoinInterval, &context)
+    periodicTimers.scheduleNextTick(.rejoin, parameters.rejoinInterval, &context)
     if phase == .running { joinPeers(&context) }
   }
 
@@ -88,7 +88,7 @@ extension MembershipStateMachine {
   // MARK: Outbound streams
 
   mutating func handlePushPullTick(_ context: inout EventContext<some RandomNumberGenerator>) {
-    periodicTimers.scheduleNext(
+    periodicTimers.scheduleNextTick(
       .pushPull,
       pushPullInterval(parameters.pushPullInterval, memberCount: table.count), &context)
     startPushPull(&context)

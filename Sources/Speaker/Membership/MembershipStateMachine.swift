@@ -197,7 +197,7 @@ package struct MembershipStateMachine: Sendable {
       case .probeTimeout: machine.startIndirectProbe(&context)
       case .probeDeadline: machine.failProbe(&context)
       case .relay(let sequenceNumber): machine.relayTimedOut(sequenceNumber, &context)
-      case .suspicion(let name): machine.suspicionTimedOut(of: name, &context)
+      case .suspicion(let name): machine.suspicionTimedOut(for: name, &context)
       case .gossip: machine.handleGossipTick(&context)
       case .pushPull: machine.handlePushPullTick(&context)
       case .rejoin: machine.handleRejoinTick(&context)

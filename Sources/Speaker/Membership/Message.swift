@@ -70,11 +70,11 @@ package enum Message: Hashable, Sendable {
     case .ping(let ping): ping.encode(into: &bytes)
     case .indirectPing(let ping): ping.encode(into: &bytes)
     case .ack(let sequenceNumber, let payload):
-      bytes.append(mapOf: 2)
+      bytes.appendMapHeader(count: 2)
       bytes.append(key: "Payload", raw: payload)
       bytes.append(key: "SeqNo", unsigned: sequenceNumber)
     case .nack(let sequenceNumber):
-      bytes.append(mapOf: 1)
+      bytes.appendMapHeader(count: 1)
       bytes.append(key: "SeqNo", unsigned: sequenceNumber)
     case .suspect(let accusation), .dead(let accusation): accusation.encode(into: &bytes)
     case .alive(let alive): alive.encode(into: &bytes)
@@ -89,7 +89,7 @@ enum CompressedMessage {
   static func encode(_ message: [UInt8]) -> [UInt8] {
     let buffer = LZW.compress(message)
     var bytes = [MessageType.compressed.rawValue]
-    bytes.append(mapOf: 2)
+    bytes.appendMapHeader(count: 2)
     bytes.append(key: "Algo", unsigned: 0)
     bytes.append(key: "Buf", raw: buffer)
     return bytes
@@ -131,7 +131,7 @@ enum CompoundMessage {
   /// Encodes at most 255 parts of at most 65,535 bytes each.
   static func encode(_ parts: [[UInt8]]) -> [UInt8] {
     var bytes = [MessageType.compound.rawValue, UInt8(truncatingIfNeeded: parts.count)]
-    for part in parts { bytes.append(network: UInt16(truncatingIfNeeded: part.count)) }
+    for part in parts { bytes.append(bigEndian: UInt16(truncatingIfNeeded: part.count)) }
     for part in parts { bytes.append(contentsOf: part) }
     return bytes
   }

@@ -1,12 +1,12 @@
 /// MessagePack encoding that matches memberlist. Strings and bytes use the old raw format. Unsigned integers use
 /// the shortest format, and `int` fields use the shortest signed format.
 extension [UInt8] {
-  mutating func append(network value: some FixedWidthInteger) {
+  mutating func append(bigEndian value: some FixedWidthInteger) {
     Swift.withUnsafeBytes(of: value.bigEndian) { append(contentsOf: $0) }
   }
 
   /// Appends the header of a map with at most 15 key-value pairs. Add each pair with a method that takes a key.
-  mutating func append(mapOf count: UInt8) {
+  mutating func appendMapHeader(count: UInt8) {
     append(0x80 | count)
   }
 
@@ -25,10 +25,10 @@ extension [UInt8] {
     case ..<32: append(0xa0 | UInt8(bytes.count))
     case ...0xffff:
       append(0xda)
-      append(network: UInt16(bytes.count))
+      append(bigEndian: UInt16(bytes.count))
     default:
       append(0xdb)
-      append(network: UInt32(truncatingIfNeeded: bytes.count))
+      append(bigEndian: UInt32(truncatingIfNeeded: bytes.count))
     }
     append(contentsOf: bytes)
   }
@@ -47,10 +47,10 @@ extension [UInt8] {
       append(UInt8(value))
     case ...0xffff:
       append(0xcd)
-      append(network: UInt16(value))
+      append(bigEndian: UInt16(value))
     default:
       append(0xce)
-      append(network: value)
+      append(bigEndian: value)
     }
   }
 
@@ -63,13 +63,13 @@ extension [UInt8] {
       append(UInt8(bitPattern: Int8(value)))
     case -0x8000...0x7fff:
       append(0xd1)
-      append(network: Int16(value))
+      append(bigEndian: Int16(value))
     case -0x8000_0000...0x7fff_ffff:
       append(0xd2)
-      append(network: Int32(value))
+      append(bigEndian: Int32(value))
     default:
       append(0xd3)
-      append(network: Int64(value))
+      append(bigEndian: Int64(value))
     }
   }
 }

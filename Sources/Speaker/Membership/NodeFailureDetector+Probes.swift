@@ -95,14 +95,15 @@ extension NodeFailureDetector {
     if count == 3 { pendingCommands.append(.raiseSuspicion(node.member.name)) }
   }
 
-  mutating func continueProbe(_ name: String, now: ContinuousClock.Instant) {
+  mutating func continueProbe(of name: String, now: ContinuousClock.Instant) {
     guard var probe = nodes[name]?.probe, let node = nodes[name] else { return }
     if now - probe.deadline > Self.stallThreshold {
       (probe.attemptCount, probe.startTime) = (0, now)
     }
     // If at most two more attempts are needed to declare the node dead, add them to this probe. Starting a new probe
     // would delay the decision.
-    let isExtended = node.unreachableSince.map(conclusiveAttemptTime).map { conclusiveTime in
+    let isExtended = node.unreachableSince.map(earliestConclusiveAttemptTime).map {
+      conclusiveTime in
       probe.lastAttemptTime < conclusiveTime && conclusiveTime <= now + Self.attemptInterval * 2
     }
     guard probe.attemptCount < Self.attemptsPerProbe || isExtended == true else {
@@ -123,7 +124,7 @@ extension NodeFailureDetector {
   }
 
   /// Returns the earliest time at which a timed-out attempt proves that the node has been silent for too long.
-  private func conclusiveAttemptTime(unreachableSince: ContinuousClock.Instant)
+  private func earliestConclusiveAttemptTime(unreachableSince: ContinuousClock.Instant)
     -> ContinuousClock.Instant
   {
     unreachableSince + unreachableTimeout + Self.attemptInterval
@@ -180,7 +181,7 @@ extension NodeFailureDetector {
         isConclusive && hasContactWithPeers(except: name, since: now - Self.isolationTimeout)
       nodes[name]?.unreachableSince = countsTowardTimeout ? start : nil
       guard countsTowardTimeout,
-        probe.lastAttemptTime >= conclusiveAttemptTime(unreachableSince: start),
+        probe.lastAttemptTime >= earliestConclusiveAttemptTime(unreachableSince: start),
         hasContactWithPeers(except: name, since: probe.startTime)
       else {
         nodes[name]?.nextProbeTime = now

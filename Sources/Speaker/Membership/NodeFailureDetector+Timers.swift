@@ -61,7 +61,7 @@ extension NodeFailureDetector {
     case .present, .partitioned, .speakerDown, .speakerGone, .dead: break
     }
     if let probe = nodes[name]?.probe, probe.deadline <= now {
-      continueProbe(name, now: now)
+      continueProbe(of: name, now: now)
     } else if let next = nodes[name]?.nextProbeTime, next <= now {
       nodes[name]?.nextProbeTime = nil
       startProbe(of: name, isRoutine: false, now: now)

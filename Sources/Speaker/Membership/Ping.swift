@@ -29,7 +29,7 @@ extension Ping {
   }
 
   func encode(into bytes: inout [UInt8]) {
-    bytes.append(mapOf: origin == nil ? 2 : 5)
+    bytes.appendMapHeader(count: origin == nil ? 2 : 5)
     bytes.append(key: "Node", text: node)
     bytes.append(key: "SeqNo", unsigned: sequenceNumber)
     origin?.encode(into: &bytes)
@@ -73,7 +73,7 @@ extension IndirectPing {
   }
 
   func encode(into bytes: inout [UInt8]) {
-    bytes.append(mapOf: origin == nil ? 5 : 8)
+    bytes.appendMapHeader(count: origin == nil ? 5 : 8)
     bytes.append(key: "Nack", boolean: wantsNack)
     bytes.append(key: "Node", text: node)
     bytes.append(key: "Port", unsigned: UInt32(target.port))

@@ -15,11 +15,11 @@ package struct PushPull: Hashable, Sendable {
   }
 
   func encode(into bytes: inout [UInt8]) {
-    bytes.append(mapOf: 3)
+    bytes.appendMapHeader(count: 3)
     bytes.append(key: "Join", boolean: isJoin)
     bytes.append(key: "Nodes", signed: rows.count)
     bytes.append(key: "UserStateLen", signed: userState.count)
-    for row in rows { row.alive.encode(into: &bytes, asRowWith: row.state) }
+    for row in rows { row.alive.encode(into: &bytes, pushPullState: row.state) }
     bytes.append(contentsOf: userState)
   }
 }

@@ -21,7 +21,7 @@ enum StreamMessage: Hashable, Sendable {
     case .user: return []
     case .error(let text):
       var bytes = [MessageType.error.rawValue]
-      bytes.append(mapOf: 1)
+      bytes.appendMapHeader(count: 1)
       bytes.append(key: "Error", text: text)
       return bytes
     }
@@ -61,7 +61,7 @@ struct StreamDecoder {
   mutating func receive(_ bytes: [UInt8]) throws(WireError) -> StreamMessage? {
     if case .finished = state { return nil }
     if case .user(let remaining) = state {
-      return skipUserBytes(bytes.count, of: remaining)
+      return skipUserBytes(bytes.count, remaining: remaining)
     }
     buffer.append(contentsOf: bytes)
     let message = try decodeNext()
@@ -147,7 +147,7 @@ struct StreamDecoder {
     return table.map(StreamMessage.pushPull)
   }
 
-  private mutating func skipUserBytes(_ count: Int, of remaining: Int) -> StreamMessage? {
+  private mutating func skipUserBytes(_ count: Int, remaining: Int) -> StreamMessage? {
     state = count < remaining ? .user(remaining: remaining - count) : .finished
     return count < remaining ? nil : .user
   }
@@ -191,7 +191,7 @@ struct StreamDecoder {
         try reader.readInteger(as: Int.self)
       }
       guard let length, length >= 0 else { throw .malformed }
-      return skipUserBytes(body.count - reader.offset, of: length)
+      return skipUserBytes(body.count - reader.offset, remaining: length)
     case .error:
       var reader = MessagePackReader(body.span.bytes)
       let text = try Self.readValue(forKey: "Error", &reader) { reader throws(WireError) in

@@ -55,7 +55,7 @@ struct WireFormat: Sendable {
     }
     if withChecksum {
       var header = [MessageType.checksum.rawValue]
-      header.append(network: CRC32.checksum(bytes))
+      header.append(bigEndian: CRC32.checksum(bytes))
       bytes = header + bytes
     }
     if let sendingCipher,
@@ -80,7 +80,7 @@ struct WireFormat: Sendable {
 
   /// Returns the messages of a datagram in order, and an error for each invalid message. Throws if the label or
   /// checksum is wrong, or if decryption fails.
-  func messages(of datagram: [UInt8]) throws(WireError) -> DatagramMessages {
+  func decodeDatagram(_ datagram: [UInt8]) throws(WireError) -> DatagramMessages {
     var bytes = try open(datagram: datagram)
     if bytes.first == MessageType.checksum.rawValue, bytes.count >= 5 {
       let checksum = bytes.dropFirst().prefix(4).reduce(0 as UInt32) { $0 << 8 | UInt32($1) }
@@ -111,7 +111,7 @@ struct WireFormat: Sendable {
 
   static func encryptedHeader(length: Int) -> [UInt8] {
     var header = [MessageType.encrypted.rawValue]
-    header.append(network: UInt32(truncatingIfNeeded: length))
+    header.append(bigEndian: UInt32(truncatingIfNeeded: length))
     return header
   }
 }

@@ -82,12 +82,12 @@ package final class MembershipDaemon: ServiceLifecycle.Service {
   }
 
   /// Sets whether a silent node is declared dead without waiting for `MemberlistParameters.unreachableTimeout`.
-  package func setFastFailover(_ isEnabled: Bool) {
+  package func setFastFailoverEnabled(_ isEnabled: Bool) {
     updateDesiredState(\.isFastFailoverEnabled, to: isEnabled)
   }
 
   /// Sets whether recently dead members are contacted continuously, so that they rejoin as soon as an outage ends.
-  package func setFastRejoin(_ isEnabled: Bool) {
+  package func setFastRejoinEnabled(_ isEnabled: Bool) {
     updateDesiredState(\.isFastRejoinEnabled, to: isEnabled)
   }
 

@@ -41,7 +41,7 @@ struct MembershipEventLogger {
       ["reason": "\(error)"], key: "listen")
   }
 
-  mutating func logSendFailure(to address: MemberAddress, _ error: LinuxError) {
+  mutating func logSendFailure(to address: MemberAddress, error: LinuxError) {
     logRateLimited(
       .warning, "cannot send a memberlist packet",
       ["address": "\(address)", "reason": "\(error)"], key: "send \(error.code)")

@@ -178,7 +178,7 @@ actor MembershipEventLoop {
     // This cannot throw, because `MembershipDaemon` has already checked the metadata size.
     if let metadata = desired.metadata { try? setMetadata(metadata) }
     stateMachine?.setLinkAddresses(desired.linkAddresses)
-    stateMachine?.setFastFailover(desired.isFastFailoverEnabled)
+    stateMachine?.setFastFailoverEnabled(desired.isFastFailoverEnabled)
     stateMachine?.isFastRejoinEnabled = desired.isFastRejoinEnabled
     if let isEnabled = desired.areKernelProbesEnabled { setKernelProbesEnabled(isEnabled) }
     if let peers = desired.peers { setPeers(peers.addresses, names: peers.names) }
@@ -295,7 +295,7 @@ actor MembershipEventLoop {
     } catch {
       // The protocol tolerates lost datagrams.
       metrics.recordSendFailure()
-      eventLogger.logSendFailure(to: address, error)
+      eventLogger.logSendFailure(to: address, error: error)
     }
   }
 
@@ -309,7 +309,7 @@ actor MembershipEventLoop {
     case .peerFailed(let address, _):
       metrics.recordJoinFailure()
       advanceInitialJoin(initialJoin.peerFailed(address))
-    case .ignored(let reason, _): metrics.recordIgnored(reason)
+    case .ignored(let reason, _): metrics.recordIgnoredMessage(reason)
     case .hasLeft: finishLeaving()
     case .conflict, .reachableOnlyOverTCP: break
     }

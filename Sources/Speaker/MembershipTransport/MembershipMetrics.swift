@@ -62,7 +62,7 @@ package struct MembershipMetrics: Sendable {
   func recordOpenStreams(_ count: Int) { openStreams.record(count) }
 
   /// Counts an ignored message by reason.
-  func recordIgnored(_ reason: MembershipStateMachine.MessageIgnoreReason) {
+  func recordIgnoredMessage(_ reason: MembershipStateMachine.MessageIgnoreReason) {
     Counter(
       label: "metallb_memberlist_ignored_total", dimensions: [("reason", reason.metricLabel)],
       factory: factory

@@ -109,7 +109,7 @@ struct MembershipSockets: Sendable {
       sourceAddresses[family] = await defaultSourceAddress(family, on: eventLoop)
     }
     return IPAddress.advertisedAddress(
-      boundTo: configuration.bindAddress.family, of: addresses, defaultSources: sourceAddresses)
+      boundTo: configuration.bindAddress.family, among: addresses, defaultSources: sourceAddresses)
   }
 
   /// Returns the source address that this host uses for remote destinations, or nil if there is no route. No packet is
@@ -139,12 +139,12 @@ extension IPAddress {
   ///   - addresses: All addresses of this host.
   ///   - sourceAddresses: The source addresses of its routes to remote destinations.
   static func advertisedAddress(
-    boundTo family: AddressFamily, of addresses: [IPAddress],
+    boundTo family: AddressFamily, among addresses: [IPAddress],
     defaultSources sourceAddresses: [AddressFamily: IPAddress]
   ) -> IPAddress? {
     let families: [AddressFamily] = family == .ipv6 ? [.ipv6, .ipv4] : [.ipv4]
     for family in families {
-      let candidates = addresses.filter { $0.family == family && $0.isReachable }.sorted()
+      let candidates = addresses.filter { $0.family == family && $0.isRoutable }.sorted()
       if let address = sourceAddresses[family], candidates.contains(address) { return address }
       if let address = candidates.first(where: \.isPrivate) ?? candidates.first { return address }
     }
@@ -152,7 +152,7 @@ extension IPAddress {
   }
 
   /// Whether other hosts can reach the address. This is false for loopback and link-local addresses.
-  private var isReachable: Bool { !isLoopback && !isLinkLocal }
+  private var isRoutable: Bool { !isLoopback && !isLinkLocal }
 
   private static let privateBlocks = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7"]
     .compactMap { CIDRBlock($0) }

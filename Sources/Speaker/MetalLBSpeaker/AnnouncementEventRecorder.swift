@@ -18,8 +18,10 @@ struct AnnouncementEventRecorder: Sendable {
   let logger: Logger
 
   /// Updates the metric of a Service's announced addresses.
-  func updateMetric(of service: NamespacedName, from old: [IPAddress], to new: [IPAddress]) {
-    metrics.updateAnnounced(service, protocolName: protocolName, from: old, to: new)
+  func updateAnnouncedMetric(
+    for service: NamespacedName, from old: [IPAddress], to new: [IPAddress]
+  ) {
+    metrics.updateAnnouncedGauges(service, protocolName: protocolName, from: old, to: new)
   }
 
   func logAnnounced(_ key: NamespacedName, _ addresses: [IPAddress], pool: String) {
@@ -41,7 +43,7 @@ struct AnnouncementEventRecorder: Sendable {
   /// Reports ingress entries in a Service's status that are outside all pools. Such entries come from another
   /// controller.
   func recordIgnoredLoadBalancerIngress(
-    _ entries: [String], of key: NamespacedName, _ service: KubernetesAPI.Service?
+    _ entries: [String], for key: NamespacedName, on service: KubernetesAPI.Service?
   ) {
     let list = entries.map { "\"\($0)\"" }.joined(separator: ", ")
     logger.warning(

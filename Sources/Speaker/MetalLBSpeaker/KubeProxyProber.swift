@@ -11,7 +11,7 @@ import Timekeeping
 /// This is the I/O layer around `KubeProxyHealth` and `KubeProxySyncGate`. ``NodeStateReconciler`` runs the checks.
 final class KubeProxyProber: Sendable {
   /// The Service whose endpoints are the API servers.
-  static let apiService = NamespacedName(namespace: "default", name: "kubernetes")
+  static let kubernetesService = NamespacedName(namespace: "default", name: "kubernetes")
   private static let livenessProbe = TCPProbe(
     address: .v4(IPv4Address(rawValue: 0x7f00_0001)), port: KubeProxyStartup.healthPort,
     path: "/healthz")
@@ -66,7 +66,8 @@ final class KubeProxyProber: Sendable {
   func addressesWithoutRules(of service: ServiceSnapshot, isInitial: Bool) -> Set<IPAddress> {
     let (now, wallTime) = (time.now, time.timeSinceEpoch)
     let addresses = state.withLock {
-      $0.syncGate.pendingAddresses(of: service, isPreexisting: isInitial, now: now, time: wallTime)
+      $0.syncGate.pendingAddresses(
+        of: service, isPreexisting: isInitial, now: now, wallTime: wallTime)
     }
     if !addresses.isEmpty { queue.add(.kubeProxyRules) }
     return addresses
@@ -78,7 +79,7 @@ final class KubeProxyProber: Sendable {
     let status = await fetchSyncStatus()
     let (now, wallTime) = (time.now, time.timeSinceEpoch)
     let (ready, isDone) = state.withLock {
-      ($0.syncGate.handle(status, now: now, time: wallTime), $0.syncGate.isEmpty)
+      ($0.syncGate.handle(status, now: now, wallTime: wallTime), $0.syncGate.isEmpty)
     }
     if !isDone { queue.add(.kubeProxyRules, after: Self.pollInterval) }
     return ready
@@ -91,7 +92,7 @@ final class KubeProxyProber: Sendable {
 
   private func recordChange(from old: EndpointSlice?, to new: EndpointSlice?) {
     guard let key = (new ?? old)?.service else { return }
-    if key == Self.apiService {
+    if key == Self.kubernetesService {
       let now = time.now
       // Ignore newly listed slices, because the initial list does not indicate an API server change.
       if old != nil { state.withLock { $0.health.recordAPIServerChange(now: now) } }
@@ -114,7 +115,7 @@ final class KubeProxyProber: Sendable {
     isAnnounced: (NamespacedName) -> Bool
   ) async -> (hasChanged: Bool, interval: Duration) {
     healthChecksStarted.open()
-    await probeAPIServiceClusterIP()
+    await probeKubernetesService()
     await checkLiveness(isAnnounced: isAnnounced)
     return state.withLock { state in
       let old = exchange(&state.failure, with: state.health.failure)
@@ -122,13 +123,14 @@ final class KubeProxyProber: Sendable {
     }
   }
 
-  private func probeAPIServiceClusterIP() async {
-    guard let probe = informers.apiService.store[Self.apiService]?.clusterIPProbe else { return }
+  private func probeKubernetesService() async {
+    guard let probe = informers.kubernetesService.store[Self.kubernetesService]?.clusterIPProbe
+    else { return }
     let result = await runProbe(probe)
     var direct: [ProbeResult] = []
     if result != .success, state.withLock({ $0.health.needsDirectProbes }) {
       let slices = informers.endpointSlices.store.values(
-        index: SpeakerInformers.serviceIndex, key: "\(Self.apiService)")
+        index: SpeakerInformers.serviceIndex, key: "\(Self.kubernetesService)")
       direct = await slices.flatMap(\.endpointProbes).runConcurrently(using: runProbe)
     }
     let now = time.now

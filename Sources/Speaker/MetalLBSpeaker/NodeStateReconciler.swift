@@ -98,7 +98,7 @@ actor NodeStateReconciler: Reconciler {
   }
 
   func reconcile(_ key: Key) async throws -> ReconcileResult {
-    try await waitForCaches(of: key)
+    try await waitForCaches(neededBy: key)
     switch key {
     case .configurationStatus: return try await stateWriter.reconcile()
     case .deadNodes: try await withRetry(key, within: .seconds(2)) { try await writeDeadNodes() }
@@ -126,7 +126,7 @@ actor NodeStateReconciler: Reconciler {
   }
 
   /// Waits for the informers that the key depends on. Other informers may still be syncing.
-  private func waitForCaches(of key: Key) async throws {
+  private func waitForCaches(neededBy key: Key) async throws {
     switch key {
     case .kubeProxyRules, .tenure: break
     case .kubeProxyHealth, .kubeProxyFailures:

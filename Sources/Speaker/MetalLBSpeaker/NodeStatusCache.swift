@@ -38,13 +38,13 @@ struct NodeStatusCache<Object: NodeStatusObject>: Sendable {
   }
 
   /// Returns the cached objects for a subject.
-  func objects(about subject: Object.Subject) -> [Object] {
+  func objects(for subject: Object.Subject) -> [Object] {
     informer.store.values(index: Self.subjectIndex, key: "\(subject)")
   }
 
   /// Returns the other nodes that have an object for a subject, newest object first.
-  func otherNodes(about subject: Object.Subject) -> [String] {
-    objects(about: subject)
+  func otherNodes(for subject: Object.Subject) -> [String] {
+    objects(for: subject)
       .filter { !$0.belongs(to: node) && $0.metadata.deletionTimestamp == nil }
       .sorted { $0.creationTime > $1.creationTime }.compactMap(\.node)
   }

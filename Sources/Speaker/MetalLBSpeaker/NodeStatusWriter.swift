@@ -20,7 +20,7 @@ protocol NodeStatusSource<Object>: Sendable {
   func outlivesPod(_ subject: Object.Subject) -> Bool
   /// Decides what to do with another node's object when this node has an object for the same subject.
   func cleanupAction(
-    of object: Object, about subject: Object.Subject
+    for object: Object, subject: Object.Subject
   ) -> NodeStatusWriter<Object>.CleanupAction
   /// Called when the API server denies permission to write these objects.
   func didLoseAccess()
@@ -30,7 +30,7 @@ extension NodeStatusSource {
   func mayCreate() async throws -> Bool { true }
   func outlivesPod(_ subject: Object.Subject) -> Bool { false }
   func cleanupAction(
-    of object: Object, about subject: Object.Subject
+    for object: Object, subject: Object.Subject
   ) -> NodeStatusWriter<Object>.CleanupAction { .keep }
   func didLoseAccess() {}
 }
@@ -58,10 +58,10 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     case checkLater
   }
 
-  /// The priority class of a write. Each lane has a separate queue and workers.
-  enum Lane: Hashable, Sendable {
+  /// The priority class of a write. Each priority has a separate queue and workers.
+  enum WritePriority: Hashable, Sendable {
     case immediate
-    /// The lane for bulk writes, which pauses while announcements are changing.
+    /// The priority for bulk writes, which pauses while announcements are changing.
     case backlog
   }
 
@@ -71,9 +71,9 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     case start
     /// Schedules a subject once its delay has passed.
     case due(Object.Subject)
-    /// Writes the status of the oldest subject in a lane. There is one work item per worker, which limits the lane's
+    /// Writes the status of the oldest subject in a queue. There is one work item per worker, which limits the queue's
     /// concurrency.
-    case write(Lane, worker: Int)
+    case write(WritePriority, worker: Int)
   }
 
   /// A first-in, first-out queue without duplicates.
@@ -115,9 +115,9 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
       return true
     }
 
-    /// Dequeues the oldest subject in a lane and marks it as active. Skips subjects that another worker is writing.
-    mutating func beginWrite(in lane: Lane) -> Object.Subject? {
-      while let subject = lane == .immediate ? immediateQueue.popFirst() : backlog.popFirst() {
+    /// Dequeues the oldest subject in a queue and marks it as active. Skips subjects that another worker is writing.
+    mutating func beginWrite(priority: WritePriority) -> Object.Subject? {
+      while let subject = priority == .immediate ? immediateQueue.popFirst() : backlog.popFirst() {
         let isActive = needsRewriteByActiveSubject[subject] != nil
         needsRewriteByActiveSubject[subject] = isActive
         if !isActive { return subject }
@@ -178,17 +178,17 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     guard delay <= .zero else {
       return reconciler.queue.add(queueKey(for: .due(subject)), after: delay)
     }
-    // Workers continue until their lane is empty, so only the first subject has to wake them.
+    // Workers continue until their queue is empty, so only the first subject has to wake them.
     let needsWorkers = state.withLock { state in
       defer { state.immediateQueue.append(subject) }
       return state.isStarted && state.immediateQueue.subjects.isEmpty
     }
-    if needsWorkers { wakeWorkers(of: .immediate) }
+    if needsWorkers { wakeWorkers(for: .immediate) }
   }
 
-  private func wakeWorkers(of lane: Lane) {
-    for worker in 0..<StatusReconciler.workersPerLane {
-      reconciler.queue.add(queueKey(for: .write(lane, worker: worker)))
+  private func wakeWorkers(for priority: WritePriority) {
+    for worker in 0..<StatusReconciler.workersPerPriority {
+      reconciler.queue.add(queueKey(for: .write(priority, worker: worker)))
     }
   }
 
@@ -201,15 +201,15 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     case .start:
       try await cancelWhenGracefulShutdown { try await self.cache.informer.waitForSync() }
       state.withLock { $0.isStarted = true }
-      wakeWorkers(of: .immediate)
+      wakeWorkers(for: .immediate)
     case .due(let subject): schedule(subject)
-    case .write(let lane, _):
-      if state.withLock({ $0.divertToBacklog() }) { wakeWorkers(of: .backlog) }
-      while lane == .backlog, reconciler.coordinator.shouldPauseBacklogs {
+    case .write(let priority, _):
+      if state.withLock({ $0.divertToBacklog() }) { wakeWorkers(for: .backlog) }
+      while priority == .backlog, reconciler.coordinator.shouldPauseBacklogs {
         try await reconciler.time.sleep(for: Self.backlogPollInterval)
       }
       guard let source = state.withLock({ $0.source }),
-        let subject = state.withLock({ $0.beginWrite(in: lane) })
+        let subject = state.withLock({ $0.beginWrite(priority: priority) })
       else { return .done }
       try await process(subject, source: source)
       return .requeue(after: .zero)
@@ -217,7 +217,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     return .done
   }
 
-  /// Reconciles an active subject. Each subject has its own retry backoff, so a failure does not block the lane.
+  /// Reconciles an active subject. Each subject has its own retry backoff, so a failure does not block the queue.
   /// Throws `CancellationError`.
   private func process(_ subject: Object.Subject, source: any NodeStatusSource<Object>) async throws
   {
@@ -259,9 +259,9 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
       switch source.desiredStatus(of: subject) {
       case .unknown: return .done
       case .absent:
-        for object in objects(about: subject).own { try await delete(object) }
+        for object in objects(for: subject).own { try await delete(object) }
         return .done
-      case .present(let status): return try await write(status, subject, source)
+      case .present(let status): return try await write(status, for: subject, source: source)
       }
     } catch let error as KubernetesError where error.isForbidden {
       state.withLock { $0.isForbidden = true }
@@ -274,10 +274,10 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   }
 
   private func write(
-    _ status: Object.Status, _ subject: Object.Subject, _ source: any NodeStatusSource<Object>
+    _ status: Object.Status, for subject: Object.Subject, source: any NodeStatusSource<Object>
   ) async throws -> ReconcileResult {
     let owner = try await ownerReference(outlivesPod: source.outlivesPod(subject))
-    let (own, others) = objects(about: subject)
+    let (own, others) = objects(for: subject)
     // Do not reuse an object owned by an earlier Pod, because Kubernetes garbage-collects it with that Pod.
     let usable = own.filter { object in
       owner == nil || object.metadata.ownerReferences.contains { $0.uid == owner?.uid }
@@ -299,7 +299,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     for other in own where other.metadata.uid != object.metadata.uid { try await delete(other) }
     var result = ReconcileResult.done
     for other in others {
-      switch source.cleanupAction(of: other, about: subject) {
+      switch source.cleanupAction(for: other, subject: subject) {
       case .keep: break
       case .delete: try await delete(other)
       case .checkLater: result = .requeue(after: Self.recheckInterval)
@@ -317,10 +317,10 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   }
 
   /// Returns the latest known objects for a subject, split into this node's objects and those of other nodes.
-  private func objects(about subject: Object.Subject) -> (own: [Object], others: [Object]) {
+  private func objects(for subject: Object.Subject) -> (own: [Object], others: [Object]) {
     state.withLock { state in
       let pending = state.pendingWrites
-      let stored = cache.objects(about: subject)
+      let stored = cache.objects(for: subject)
       let cached = stored.filter { $0.belongs(to: cache.node) }
       let own =
         cached.compactMap { pending.latestObject(for: $0.namespacedName, cached: $0) }

@@ -44,7 +44,7 @@ actor QueryResponder {
     guard !isForbidden else { return .done }
     guard let view = viewStore.current else { return .requeue(after: .seconds(1)) }
     do {
-      return try await handleQuery(in: object, view)
+      return try await handleQuery(in: object, view: view)
     } catch let error as KubernetesError where error.isForbidden {
       isForbidden = true
       logger.warning(
@@ -57,7 +57,7 @@ actor QueryResponder {
   }
 
   private func handleQuery(
-    in object: ConfigurationState, _ view: SpeakerView
+    in object: ConfigurationState, view: SpeakerView
   ) async throws -> ReconcileResult {
     let annotations = object.metadata.annotations
     let query = annotations[SpeakerQuery.annotation]
@@ -75,13 +75,13 @@ actor QueryResponder {
       let last = annotations[SpeakerResponse.annotation].flatMap { SpeakerResponse(annotation: $0) }
       // Skip the query if the previous speaker process has already responded to it.
       guard last?.id != query.id else { break }
-      try await write(makeResponse(to: query, view), to: object)
+      try await write(makeResponse(to: query, view: view), to: object)
     }
     return .requeue(after: QueryRateLimiter.window)
   }
 
   private func makeResponse(
-    to query: SpeakerQuery, _ view: SpeakerView
+    to query: SpeakerQuery, view: SpeakerView
   ) async throws -> SpeakerResponse {
     var response = SpeakerResponse(id: query.id, version: options.version)
     var target: QueryTarget?
@@ -98,7 +98,7 @@ actor QueryResponder {
     }
     if query.includes(.rules) { response.rules = await ThirdPartyFilters.allRules() }
     if query.includes(.handover) {
-      response.handover = await hostRules?.handoverResponse(about: target?.service, in: view)
+      response.handover = await hostRules?.handoverResponse(for: target?.service, in: view)
     }
     for advertiser in coordinator.advertisers {
       await advertiser.respond(to: query, about: target, in: view, into: &response)

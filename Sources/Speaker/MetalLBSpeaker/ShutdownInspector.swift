@@ -51,12 +51,12 @@ struct ShutdownInspector: Sendable {
     let own = pods.first { $0.metadata.name == podName }
     return .departure(
       SpeakerShutdownReason(
-        node: node, isReplaced: own?.isReplaced(by: daemonSet, among: pods) ?? true))
+        node: node, isReplaced: own?.isBeingReplaced(by: daemonSet, among: pods) ?? true))
   }
 
   /// Whether the next speaker on this node will have the given environment variable. Returns true if that cannot be
   /// determined.
-  func successorHas(environmentVariable name: String) async -> Bool {
+  func replacementPodHas(environmentVariable name: String) async -> Bool {
     guard case .found(let daemonSet) = await fetchOwner(within: Self.requestTimeout) else {
       return true
     }

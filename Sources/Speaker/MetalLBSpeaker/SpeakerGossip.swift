@@ -130,7 +130,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     guard let view = state.withLock({ $0.view }) else { return nil }
     let members = view.presentMembers.map { ($0.name, SpeakerMetadata(decoding: $0.metadata)) }
     return ServingSummary(
-      Dictionary(members) { first, _ in first }, absentees: view.restartingMembers,
+      Dictionary(members) { first, _ in first }, absentMembers: view.restartingMembers,
       suspects: view.suspects)
   }
 
@@ -144,10 +144,10 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   func setKernelProbesEnabled(_ isEnabled: Bool) { daemon?.setKernelProbesEnabled(isEnabled) }
 
   /// Sets whether a silent node is declared dead within a second.
-  func setFastFailover(_ isEnabled: Bool) { daemon?.setFastFailover(isEnabled) }
+  func setFastFailoverEnabled(_ isEnabled: Bool) { daemon?.setFastFailoverEnabled(isEnabled) }
 
   /// Sets whether a node that was declared dead rejoins within about a second after its outage ends.
-  func setFastRejoin(_ isEnabled: Bool) { daemon?.setFastRejoin(isEnabled) }
+  func setFastRejoinEnabled(_ isEnabled: Bool) { daemon?.setFastRejoinEnabled(isEnabled) }
 
   /// Publishes this node's own addresses on the links where it announces Service addresses. Unresponsive nodes are
   /// also probed on those links.
@@ -245,7 +245,9 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     try await withThrowingDiscardingTaskGroup { group in
       // These two tasks throw only when they are canceled.
       group.addTask {
-        try? await cancelWhenGracefulShutdown { try await self.watchKeys(source, from: keys) }
+        try? await cancelWhenGracefulShutdown {
+          try await self.watchKeys(source, initialKeys: keys)
+        }
       }
       group.addTask { try? await cancelWhenGracefulShutdown { try await self.watchPeers() } }
       do { try await daemon.run() } catch is CancellationError {}
@@ -272,7 +274,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   }
 
   /// Reloads the keys periodically. If the key file is temporarily missing, the current keys stay in use.
-  private func watchKeys(_ source: GossipKeys.Source, from first: [GossipKey]) async throws {
+  private func watchKeys(_ source: GossipKeys.Source, initialKeys first: [GossipKey]) async throws {
     guard case .directory = source else { return }
     var keyring = GossipKeyring(first)
     while true {

@@ -24,9 +24,9 @@ struct SpeakerInformers: Sendable {
 
   /// Watches LoadBalancer Services, or all Services if host rules are enabled or the API server is older than 1.31.
   let services: Informer<KubernetesAPI.Service>
-  /// Watches only the `kubernetes` Service (``KubeProxyProber/apiService``).
-  let apiService: Informer<KubernetesAPI.Service>
-  /// Watches at least the EndpointSlices of LoadBalancer Services and ``apiService``. See ``EndpointSliceFilter``.
+  /// Watches only the `kubernetes` Service (``KubeProxyProber/kubernetesService``).
+  let kubernetesService: Informer<KubernetesAPI.Service>
+  /// Watches at least the EndpointSlices of LoadBalancer Services and ``kubernetesService``. See ``EndpointSliceFilter``.
   let endpointSlices: Informer<EndpointSlice>
   let nodes: Informer<Node>
   /// The speakers' Pods, or nil if every Node is assumed to run a speaker.
@@ -51,7 +51,7 @@ struct SpeakerInformers: Sendable {
       client: client, indexes: [StoreIndex(name: Self.addressIndex) { $0.addressKeys }],
       listPolicy: streamed, time: time, logger: logger
     ) { [options, sliceFilterChosen] service in
-      service.dropUnusedFields(keepsPorts: options.hasHostRules)
+      service.dropUnusedFields(keepingPorts: options.hasHostRules)
       // If there are too many LoadBalancer Services to name in a label selector, EndpointSlices are not filtered.
       // The EndpointSlice informer can then start before the Service list is complete.
       if service.spec?.type == .loadBalancer,
@@ -63,9 +63,10 @@ struct SpeakerInformers: Sendable {
     }
     // Host rules also cover the external IPs of other Services.
     if !options.hasHostRules { services.setFilter(.fields("spec.type=LoadBalancer")) }
-    apiService = Informer(
-      client: client, namespace: KubeProxyProber.apiService.namespace,
-      fieldSelector: "metadata.name=\(KubeProxyProber.apiService.name)", time: time, logger: logger)
+    kubernetesService = Informer(
+      client: client, namespace: KubeProxyProber.kubernetesService.namespace,
+      fieldSelector: "metadata.name=\(KubeProxyProber.kubernetesService.name)", time: time,
+      logger: logger)
     endpointSlices = Informer(
       client: client,
       indexes: [StoreIndex(name: Self.serviceIndex) { $0.service.map { ["\($0)"] } ?? [] }],
@@ -104,7 +105,7 @@ struct SpeakerInformers: Sendable {
   }
 
   var backgroundServices: [any ServiceLifecycle.Service] {
-    [services, apiService, endpointSlices, sliceFilter, nodes, configurationStates]
+    [services, kubernetesService, endpointSlices, sliceFilter, nodes, configurationStates]
       + configuration.allInformers
       + (speakerPods.map { [$0] } ?? [])
   }
@@ -112,7 +113,7 @@ struct SpeakerInformers: Sendable {
   /// Waits for the initial sync of the informers needed for announcement decisions.
   func waitForSync() async throws {
     try await services.waitForSync()
-    try await apiService.waitForSync()
+    try await kubernetesService.waitForSync()
     try await sliceFilterChosen.wait()
     try await endpointSlices.waitForSync()
     try await nodes.waitForSync()
@@ -172,9 +173,9 @@ extension KubernetesAPI.Service {
     ingressIPs.compactMap { IPAddress($0)?.unmapped.description }
   }
 
-  fileprivate mutating func dropUnusedFields(keepsPorts: Bool) {
+  fileprivate mutating func dropUnusedFields(keepingPorts: Bool) {
     var kept = Spec(type: spec?.type)
-    if keepsPorts {
+    if keepingPorts {
       kept.ports = spec?.ports
       kept.externalIPs = spec?.externalIPs
       kept.loadBalancerSourceRanges = spec?.loadBalancerSourceRanges
@@ -210,7 +211,7 @@ extension EndpointSlice {
     metadata.labels = metadata.labels.filter { $0.key == Self.serviceNameLabel }
     metadata.annotations = [:]
     metadata.ownerReferences = []
-    guard service != KubeProxyProber.apiService else { return }
+    guard service != KubeProxyProber.kubernetesService else { return }
     ports = nil
     endpoints = endpoints?.map {
       Endpoint(addresses: [], conditions: $0.conditions, nodeName: $0.nodeName)

@@ -54,7 +54,7 @@ struct SpeakerMetrics: Sendable {
   }
 
   /// Updates a Service's `metallb_speaker_announced` series for one protocol to match its new addresses.
-  func updateAnnounced(
+  func updateAnnouncedGauges(
     _ service: NamespacedName, protocolName: String, from old: [IPAddress], to new: [IPAddress]
   ) {
     // The factory returns the existing series if there is one with these dimensions.

@@ -51,7 +51,8 @@ extension SpeakerViewReconciler {
       record(problem)
     }
     configurationCheck.reportedProblems = problems
-    for warning in configurationCheck.delayedWarnings.takeDue(warnings, now: time.now) {
+    for warning in configurationCheck.delayedWarnings.takeDueReports(from: warnings, now: time.now)
+    {
       record(warning)
     }
     if configurationCheck.delayedWarnings.hasPendingReports {

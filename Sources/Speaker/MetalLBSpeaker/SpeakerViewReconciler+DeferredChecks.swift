@@ -44,14 +44,14 @@ extension SpeakerViewReconciler {
     }
     // To avoid duplicate events, only the alphabetically first member reports unannounced Services.
     if let reason, view.cluster.members.min() == view.node, !coordinator.isAnnounced(service) {
-      reportWhenDue(reason, of: service)
+      reportUnannouncedIfDue(reason, for: service)
     } else {
       deferredCheckState.unannouncedServices[service] = nil
     }
   }
 
   /// If a report is due, reports why no node announces the Service. Then schedules the next check.
-  private func reportWhenDue(_ reason: UnannouncedReason, of key: NamespacedName) {
+  private func reportUnannouncedIfDue(_ reason: UnannouncedReason, for key: NamespacedName) {
     let now = time.now
     let scheduled = deferredCheckState.unannouncedServices[key].flatMap {
       $0.reason == reason ? $0.due : nil

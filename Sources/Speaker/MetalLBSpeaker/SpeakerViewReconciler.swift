@@ -169,7 +169,7 @@ actor SpeakerViewReconciler: Reconciler {
     ) { first, _ in first }
     gossip.setKernelProbesEnabled(view.extensions.contains(.kernelProbes))
     for deadline in [
-      startupGracePeriod?.deadline, store.withMissingSpeakers { $0.nextDeadline(after: now) },
+      startupGracePeriod?.deadline, store.withMissingSpeakerTracker { $0.nextDeadline(after: now) },
     ] {
       if let deadline, now < deadline { queue.add(.cluster, after: deadline - now) }
     }
@@ -191,7 +191,7 @@ actor SpeakerViewReconciler: Reconciler {
     switch gossip.membership {
     case .joining: return nil
     case .useReadiness: return ClusterView(nodes: info, members: ready)
-    case .members(var metadata, let absentees, let unreachablePeers, let partitioned):
+    case .members(var metadata, let absentMembers, let unreachablePeers, let partitioned):
       // Treat unreachable speakers like upstream speakers, which have no metadata.
       for name in ready where unreachablePeers.contains(name) && metadata[name] == nil {
         metadata[name] = []
@@ -201,8 +201,9 @@ actor SpeakerViewReconciler: Reconciler {
       for name in partitioned.subtracting(ready) { metadata[name] = nil }
       // If the speaker Pods are not tracked, it is unknown which speakers are running.
       let running = speakers == nil ? [] : ready
-      peerMetadata.update(metadata, nodes: Set(info.keys), running: running, absentees: absentees)
-      let aliveNonMembers = store.withMissingSpeakers { missing in
+      peerMetadata.update(
+        metadata, nodes: Set(info.keys), running: running, absentMembers: absentMembers)
+      let aliveNonMembers = store.withMissingSpeakerTracker { missing in
         missing.update(running: running, members: metadata.keys, now: now)
         return missing.nodesConfirmedAlive(now: now)
       }
@@ -218,7 +219,7 @@ actor SpeakerViewReconciler: Reconciler {
       ) { $1 }
       var view = ClusterView(
         nodes: info, metadata: metadata, cache: peerMetadata,
-        absentees: absentees.union(restarting.keys), suspects: gossip.suspects)
+        absentMembers: absentMembers.union(restarting.keys), suspects: gossip.suspects)
       view.aliveNonMembers = aliveNonMembers.subtracting([node])
       view.partitionedMembers = partitioned.intersection(view.members)
       return view
@@ -233,7 +234,7 @@ actor SpeakerViewReconciler: Reconciler {
     nodesWithoutSpeaker = []
     // If this node's kernel answers for every Service address, other nodes' kernels probably do too, so their replies
     // would not indicate a conflict.
-    if let speakers, kernel?.repliesForServices != true {
+    if let speakers, kernel?.repliesToARPForServices != true {
       nodesWithoutSpeaker = Set(addressesByNode.keys.filter { !peerMetadata.contains($0) })
         .subtracting(cluster?.members ?? [])
         .subtracting(speakers.filter(\.isReady).compactMap { $0.spec?.nodeName })

@@ -63,9 +63,9 @@ final class SpeakerViewStore: Sendable {
   /// Records that a speaker has written a status object, which proves that it is alive.
   ///
   /// - Parameter label: The value of the object's node label.
-  func recordStatusWrite(by label: String) {
+  func recordStatusWrite(nodeLabel label: String) {
     let now = time.now
-    let isNewlyConfirmed = withMissingSpeakers {
+    let isNewlyConfirmed = withMissingSpeakerTracker {
       $0.recordWrite(by: { StatusLabel.value(ofNode: $0) == label }, now: now)
     }
     if isNewlyConfirmed { queue.add(.cluster) }
@@ -73,7 +73,8 @@ final class SpeakerViewStore: Sendable {
 
   /// Calls `body` with the tracker for speakers that are running but missing from gossip. `body` must not use this
   /// store.
-  func withMissingSpeakers<Value: Sendable>(_ body: (inout MissingSpeakerTracker) -> Value) -> Value
+  func withMissingSpeakerTracker<Value: Sendable>(_ body: (inout MissingSpeakerTracker) -> Value)
+    -> Value
   {
     state.withLock { body(&$0.missingSpeakers) }
   }

@@ -19,14 +19,14 @@ struct StatusReconciler: Reconciler {
     func hash(into hasher: inout Hasher) { work.hash(into: &hasher) }
   }
 
-  /// The number of concurrent API writes in each of a ``NodeStatusWriter``'s two lanes.
-  static let workersPerLane = 4
+  /// The number of concurrent API writes in each of a ``NodeStatusWriter``'s two queues.
+  static let workersPerPriority = 4
 
   let queue: WorkQueue<Key>
-  /// Each of the three status kinds has two lanes, and each lane gets `workersPerLane` workers, so slow writes of one
+  /// Each of the three status kinds has two priorities, and each priority gets `workersPerPriority` workers, so slow writes of one
   /// kind never delay another kind. One extra worker handles the timers, which do not block.
   let concurrency = ReconcileConcurrency(
-    workers: 3 * 2 * workersPerLane + 1, executor: EventLoopTaskExecutor.shared)
+    workers: 3 * 2 * workersPerPriority + 1, executor: EventLoopTaskExecutor.shared)
   let client: APIClient
   /// The Pod that owns this node's status objects.
   let pod: CurrentPod

@@ -94,7 +94,9 @@ import Testing
     #expect(leaf.isSigned(by: authority) && authority.isSigned(by: authority))
     #expect(!leaf.isSigned(by: leaf) && !authority.isSigned(by: leaf))
     #expect(
-      try Certificate.all(inPEM: Array((leaf.pem + authority.pem).utf8)) == [leaf, authority])
+      try Certificate.parseAll(fromPEM: Array((leaf.pem + authority.pem).utf8)) == [
+        leaf, authority,
+      ])
 
     let other = try NIOSSLCertificate(bytes: Array(leaf.pem.utf8), format: .pem)
     #expect(try other.toDERBytes() == leaf.der)
@@ -144,10 +146,10 @@ import Testing
       var text = Array((certificate.pem + key.pem).utf8)
       text[Int.random(in: text.indices, using: &generator)] = .random(
         in: 0...255, using: &generator)
-      _ = try? Certificate.all(inPEM: text)
+      _ = try? Certificate.parseAll(fromPEM: text)
       _ = try? PrivateKey(pem: text)
     }
     #expect(throws: CryptographyError.self) { try Certificate(der: []) }
-    #expect(try Certificate.all(inPEM: []).isEmpty)
+    #expect(try Certificate.parseAll(fromPEM: []).isEmpty)
   }
 }

@@ -103,7 +103,7 @@ private struct TCPLink {
 
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
 struct TCPSignatureNamespaceTests {
-  private static func peers(_ block: String) throws -> TCPMD5Signature.Peers {
+  private static func peers(_ block: String) throws -> TCPMD5Signature.PeerRange {
     .init(try #require(CIDRBlock(block)))
   }
 

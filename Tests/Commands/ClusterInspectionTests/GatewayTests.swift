@@ -14,7 +14,7 @@ import Testing
       "spec": ["addresses": .array(addresses.map { ["value": .string($0)] })]
     ]
     return GatewayChecker(NamespacedName(namespace: "shop", name: "public"), gateway)
-      .checks(of: shop.service, in: shop.snapshot, CommandBuilder())
+      .checks(of: shop.service, in: shop.snapshot, commands: CommandBuilder())
   }
 
   @Test func `An ignored external IP is reported with the pool setting that enables it`() {
@@ -84,6 +84,7 @@ import Testing
     #expect(report.json(.pools)[0]?["retained"]?[0]?["service"] == "shop/old")
     let address = try #require(IPAddress("192.0.2.0"))
     #expect(
-      report.explanation(ofUnused: address, .plain, CommandBuilder()).text.contains("shop/old"))
+      report.explanation(ofUnusedAddress: address, style: .plain, commands: CommandBuilder()).text
+        .contains("shop/old"))
   }
 }

@@ -522,7 +522,7 @@ import Timekeeping
       #expect(explanation.service.result != .broken, "\(text)")
       #expect(text.contains("address     ok       192.0.2.3\n"), "\(text)")
       #expect(text.contains("owner       ok       \(fixture.nodeNames[0])"), "\(text)")
-      let missing = explanation.readIssues.text(CommandBuilder())
+      let missing = explanation.readIssues.text(commands: CommandBuilder())
       #expect(!explanation.readIssues.forbiddenResources.isEmpty)
       #expect(missing.contains("--clusterrole=metallb-tools-view"))
     }
@@ -550,12 +550,13 @@ import Timekeeping
       #expect(status.inventory?.rows.map(\.name.name) == ["echo"])
       #expect(status.problems.isEmpty && !status.readIssues.forbiddenResources.isEmpty)
       #expect {
-        try status.explanation(ofPool: "gold", .plain, inspector.commands)
+        try status.explanation(ofPool: "gold", style: .plain, commands: inspector.commands)
       } throws: {
         "\($0)" == ReadFailure.forbidden.message("pool \"gold\"")
       }
       #expect {
-        try status.explanation(ofNode: fixture.nodeNames[0], .plain, inspector.commands)
+        try status.explanation(
+          ofNode: fixture.nodeNames[0], style: .plain, commands: inspector.commands)
       } throws: {
         "\($0)" == ReadFailure.forbidden.message("node \"\(fixture.nodeNames[0])\"")
       }
@@ -579,7 +580,8 @@ import Timekeeping
       try fixture.cluster.inject(.status(code), ["configurationstates"], verbs: [verb])
       let explanation = try await fixture.inspector().explain(fixture.serviceName)
       let text =
-        explanation.service.text() + explanation.readIssues.text(fixture.inspector().commands)
+        explanation.service.text()
+        + explanation.readIssues.text(commands: fixture.inspector().commands)
       let probe = explanation.service.checks.first { $0.step == .neighborResolution }
       #expect(probe?.reason == .speakerUnresponsive, "\(text)")
       #expect(!text.contains(ReadFailure.forbidden.rawValue), "\(text)")
@@ -677,7 +679,7 @@ import Timekeeping
       let status = try await fixture.inspector(probes: false).status()
       #expect(status.pools.map(\.name) == ["gold"])
       #expect(status.inventory?.rows.map(\.state) == [.announced])
-      let text = status.readIssues.text(CommandBuilder())
+      let text = status.readIssues.text(commands: CommandBuilder())
       #expect(text.contains("bgppeers in \(fixture.cluster.namespace): "), "\(text)")
       let (peers, _) = try await fixture.inspector(probes: false).sessions()
       #expect(peers.result == .unclear)

@@ -248,7 +248,8 @@ import Testing
       shop.service.namespacedName: UsableEndpoints(hasAny: true, nodes: ["worker-2"])
     ]
     func reasons(_ node: String) throws -> [String] {
-      let explanation = try report.explanation(ofNode: node, .plain, CommandBuilder())
+      let explanation = try report.explanation(
+        ofNode: node, style: .plain, commands: CommandBuilder())
       #expect(explanation.result == .looksHealthy)
       return (explanation.json["restrictions"]?.arrayValue ?? [])
         .compactMap { $0["reason"]?.stringValue }

@@ -111,7 +111,7 @@ import Testing
       var state = ConfigurationState(metadata: ObjectMeta(name: "speaker-worker-2"))
       state.status = .init(conditions: [
         Condition(
-          type: ConfigurationState.withoutHostRulesCondition, status: "True",
+          type: ConfigurationState.missingHostRulesCondition, status: "True",
           lastTransitionTime: ShopCluster.now, reason: "NoHostRules", message: "IPVS")
       ])
       $0.configurationStates = [state]

@@ -22,7 +22,7 @@ import Testing
   {
     var shop = ShopCluster { $0.image = "quay.io/metallb/controller:v0.15.3" }
     let owner = try #require(
-      try shop.snapshot.eligibility(of: shop.service, UsableEndpoints?.none).order.first)
+      try shop.snapshot.eligibility(of: shop.service, endpoints: UsableEndpoints?.none).order.first)
     shop.layer2Owners = [(owner, 3)]
     change(&shop)
     return shop

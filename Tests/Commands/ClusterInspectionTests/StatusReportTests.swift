@@ -33,9 +33,11 @@ import Testing
   @Test func `The explanations of a pool and a node match their golden files`() throws {
     let report = report(ShopCluster())
     try expectGolden(
-      report.explanation(ofPool: "gold", .plain, CommandBuilder()).text, "explain-pool.txt")
+      report.explanation(ofPool: "gold", style: .plain, commands: CommandBuilder()).text,
+      "explain-pool.txt")
     try expectGolden(
-      report.explanation(ofNode: "worker-2", .plain, CommandBuilder()).text, "explain-node.txt")
+      report.explanation(ofNode: "worker-2", style: .plain, commands: CommandBuilder()).text,
+      "explain-node.txt")
   }
 
   @Test func `A NetworkUnavailable node is ineligible in both status and explain`() throws {
@@ -44,7 +46,8 @@ import Testing
       NodeCondition(type: "NetworkUnavailable", status: "True"))
     let report = report(cluster)
     #expect(report.nodes.map(\.excludedBy) == ["NetworkUnavailable", nil, nil])
-    let explanation = try report.explanation(ofNode: "worker-1", .plain, CommandBuilder())
+    let explanation = try report.explanation(
+      ofNode: "worker-1", style: .plain, commands: CommandBuilder())
     #expect(explanation.result == .broken)
     #expect(explanation.text.contains(NodeRejection.networkUnavailable.descriptor.message))
   }
@@ -314,7 +317,9 @@ import Testing
     ] {
       cluster.unreadableKinds = Set(missing)
       let report = StatusReport(cluster, inventory: nil)
-      #expect(try report.explanation(ofPool: "gold", .plain, CommandBuilder()).result == result)
+      #expect(
+        try report.explanation(ofPool: "gold", style: .plain, commands: CommandBuilder()).result
+          == result)
     }
   }
 
@@ -324,7 +329,7 @@ import Testing
     readIssues.forbiddenQueryNamespace = "metallb-system"
     readIssues.forbiddenResources = ["nodes", "ipaddresspools in metallb-system"]
     readIssues.failedRequests = ["bgppeers in metallb-system: internal error"]
-    try expectGolden(readIssues.text(CommandBuilder()), "unreadable.txt")
+    try expectGolden(readIssues.text(commands: CommandBuilder()), "unreadable.txt")
   }
 
   @Test func `Suggested commands target the same installation`() {
@@ -416,7 +421,8 @@ import Testing
 
   @Test func `Explaining a pool does not trap if its address count overflows`() throws {
     let report = report(ShopCluster { $0.pools[0].spec.addresses += ["2001:db8::/64"] })
-    let explanation = try report.explanation(ofPool: "gold", .plain, CommandBuilder())
+    let explanation = try report.explanation(
+      ofPool: "gold", style: .plain, commands: CommandBuilder())
     #expect(explanation.result != .broken)
     #expect(explanation.text.contains("\(Int64.max)"), "\(explanation.text)")
   }

@@ -80,7 +80,7 @@ import Testing
     files.add("0123456789", path: "first")
     files.add("one\ntwo\nthree\n", path: "second")
     files.add("more", path: "third", maximumSize: 0)
-    files.finish(omissions: ["nodes: forbidden"])
+    files.addOmissionsFile(including: ["nodes: forbidden"])
     #expect(files.files.map(\.path) == ["first", "second", "missing.txt"])
     #expect(files.files[1].text == "three\n")
     let gaps = files.files[2].text.split(separator: "\n")

@@ -28,8 +28,10 @@ struct AffectedComponentsTests {
       assessment = assembler.assemble(sources)
     }
     #expect(!assessment.isValid)
-    return (assessment.affecting(.controller).isValid ? [] : ["controller"])
-      + Self.racks.filter { !assessment.affecting(.speaker(nodeLabels: ["rack": $0])).isValid }
+    return (assessment.filteringProblems(for: .controller).isValid ? [] : ["controller"])
+      + Self.racks.filter {
+        !assessment.filteringProblems(for: .speaker(nodeLabels: ["rack": $0])).isValid
+      }
   }
 
   @Test func `An invalid pool or ConfigMap affects all components`() {

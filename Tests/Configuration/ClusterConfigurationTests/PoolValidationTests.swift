@@ -207,8 +207,8 @@ struct PoolValidationTests {
     let parsed = try ParsedPool(
       pool("a", ["10.0.0.0/24"], allocation: Allocation(priority: 5)))
     var none = NamespaceSelection([])
-    let configured = parsed.configured(
-      source: ConfigurationObject(reference: ObjectReference()), &none)
+    let configured = parsed.configuredPool(
+      source: ConfigurationObject(reference: ObjectReference()), namespaces: &none)
     #expect(configured.serviceAllocation == .init(priority: 5))
   }
 
@@ -218,7 +218,9 @@ struct PoolValidationTests {
     ])
     func namespaces(_ allocation: Allocation) throws -> Set<String>? {
       try ParsedPool(pool("a", ["10.0.0.0/24"], allocation: allocation))
-        .configured(source: ConfigurationObject(reference: ObjectReference()), &existing)
+        .configuredPool(
+          source: ConfigurationObject(reference: ObjectReference()), namespaces: &existing
+        )
         .serviceAllocation?.namespaces
     }
     let red = LabelSelector(matchLabels: ["team": "red"])

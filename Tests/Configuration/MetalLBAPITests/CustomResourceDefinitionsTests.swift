@@ -140,7 +140,7 @@ import Testing
       withLowercase == [
         "v1beta1.spec.extensions.gossipProfile": values(MetalLB.GossipProfile.self),
         "v1beta1.spec.extensions.bfdScheduling": values(MetalLB.BFDScheduling.self),
-        "v1beta1.spec.extensions.nodeFailure": values(MetalLB.NodeFailureMode.self),
+        "v1beta1.spec.extensions.nodeFailure": values(MetalLB.NodeFailureDetectionMode.self),
         "v1beta1.spec.extensions.ownership": values(L2Advertisement.Ownership.self),
       ])
   }

@@ -14,20 +14,22 @@ struct DelayedWarningsTests {
 
   @Test func `A persistent warning is reported once, after a delay`() {
     var warnings = DelayedWarnings()
-    #expect(warnings.takeDue([warning("a")], now: start) == [])
+    #expect(warnings.takeDueReports(from: [warning("a")], now: start) == [])
     #expect(warnings.hasPendingReports)
     let later = start + DelayedWarnings.delay
-    #expect(warnings.takeDue([warning("a"), warning("b")], now: later) == [warning("a")])
+    #expect(
+      warnings.takeDueReports(from: [warning("a"), warning("b")], now: later) == [warning("a")])
     #expect(warnings.hasPendingReports)
-    #expect(warnings.takeDue([warning("a")], now: later + DelayedWarnings.delay) == [])
+    #expect(warnings.takeDueReports(from: [warning("a")], now: later + DelayedWarnings.delay) == [])
     #expect(!warnings.hasPendingReports)
   }
 
   @Test func `A mistake fixed in time is not reported, and a recurrence restarts the delay`() {
     var warnings = DelayedWarnings()
-    _ = warnings.takeDue([warning("a")], now: start)
-    #expect(warnings.takeDue([], now: start + .seconds(5)) == [])
-    #expect(warnings.takeDue([warning("a")], now: start + .seconds(12)) == [])
-    #expect(warnings.takeDue([warning("a")], now: start + .seconds(22)) == [warning("a")])
+    _ = warnings.takeDueReports(from: [warning("a")], now: start)
+    #expect(warnings.takeDueReports(from: [], now: start + .seconds(5)) == [])
+    #expect(warnings.takeDueReports(from: [warning("a")], now: start + .seconds(12)) == [])
+    #expect(
+      warnings.takeDueReports(from: [warning("a")], now: start + .seconds(22)) == [warning("a")])
   }
 }

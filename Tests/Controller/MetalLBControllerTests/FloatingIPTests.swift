@@ -17,7 +17,7 @@ private final class RecordingEndpoint: FloatingIPClient {
 
   var calls: [FloatingIPRequest] { state.withLock { $0.calls } }
 
-  func call(_ call: FloatingIPRequest, _ target: FloatingIPTarget) async -> FloatingIPResponse {
+  func send(_ call: FloatingIPRequest, to target: FloatingIPTarget) async -> FloatingIPResponse {
     defer { stream.continuation.yield(call) }
     return state.withLock { state in
       state.calls.append(call)
@@ -218,19 +218,19 @@ private final class RecordingEndpoint: FloatingIPClient {
     let endpoint = HTTPFloatingIPClient()
     var call = FloatingIPRequest(
       address: Self.address, node: "a", providerID: "cloud://1", previousNode: nil, number: 5)
-    #expect(await endpoint.call(call, target) == .accepted)
+    #expect(await endpoint.send(call, to: target) == .accepted)
     // Repeating the call has no effect.
-    #expect(await endpoint.call(call, target) == .accepted)
+    #expect(await endpoint.send(call, to: target) == .accepted)
     (call.node, call.previousNode, call.number) = ("b", "a", 6)
-    #expect(await endpoint.call(call, target) == .accepted)
+    #expect(await endpoint.send(call, to: target) == .accepted)
     call.number = 4
-    #expect(await endpoint.call(call, target) == .outdated(last: 6))
+    #expect(await endpoint.send(call, to: target) == .outdated(last: 6))
     (call.node, call.number) = ("broken", 7)
-    #expect(await endpoint.call(call, target) == .failed(status: 502))
+    #expect(await endpoint.send(call, to: target) == .failed(status: 502))
     target.headers = [:]
-    #expect(await endpoint.call(call, target) == .failed(status: 401))
+    #expect(await endpoint.send(call, to: target) == .failed(status: 401))
     target.caBundle = nil
-    guard case .failed = await endpoint.call(call, target) else {
+    guard case .failed = await endpoint.send(call, to: target) else {
       Issue.record("a certificate that nobody knows was trusted")
       return
     }

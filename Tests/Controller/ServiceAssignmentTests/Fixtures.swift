@@ -78,7 +78,7 @@ extension ServiceConvergence {
   /// store it.
   mutating func settle(_ service: Service) -> (decision: ServiceDecision, service: Service) {
     let decision = converge(service)
-    confirm(ServiceKey(service.namespacedName))
+    confirmDecision(for: ServiceKey(service.namespacedName))
     return (decision, decision.update ?? service)
   }
 }

@@ -16,7 +16,7 @@ import Testing
 
   private func canReplace(in addresses: RecentAssignments, after time: Duration) -> Bool {
     var addresses = addresses
-    return addresses.tryReplace(address, of: service, now: start + time)
+    return addresses.tryRecordReplacement(of: address, for: service, now: start + time)
   }
 
   @Test func `An assigned address that has not been announced can be replaced once`() {
@@ -24,7 +24,7 @@ import Testing
     #expect(!canReplace(in: RecentAssignments(), after: .zero))
     #expect(canReplace(in: addresses, after: .seconds(600)))
     #expect(!canReplace(in: addresses, after: .seconds(640)))
-    let first = addresses.tryReplace(address, of: service, now: start)
+    let first = addresses.tryRecordReplacement(of: address, for: service, now: start)
     #expect(first && !canReplace(in: addresses, after: .zero))
   }
 
@@ -32,9 +32,10 @@ import Testing
     var addresses = makeRecentAssignments()
     // An announcement for another Service has no effect.
     addresses.recordAnnouncement(
-      of: ServiceKey(namespace: "ns", name: "other"), [address], isConfirmed: true, now: start)
+      of: ServiceKey(namespace: "ns", name: "other"), addresses: [address], isConfirmed: true,
+      now: start)
     #expect(canReplace(in: addresses, after: .seconds(1)))
-    addresses.recordAnnouncement(of: service, [address], isConfirmed: true, now: start)
+    addresses.recordAnnouncement(of: service, addresses: [address], isConfirmed: true, now: start)
     #expect(!canReplace(in: addresses, after: .seconds(1)))
   }
 
@@ -42,7 +43,7 @@ import Testing
     var addresses = makeRecentAssignments()
     for second in 0..<3 {
       addresses.recordAnnouncement(
-        of: service, [address], isConfirmed: false, now: start + .seconds(second))
+        of: service, addresses: [address], isConfirmed: false, now: start + .seconds(second))
     }
     #expect(canReplace(in: addresses, after: .seconds(4)))
     #expect(!canReplace(in: addresses, after: .seconds(5)))
@@ -53,7 +54,7 @@ import Testing
     let exchanges = (0..<20).count { second in
       let now = start + .seconds(second)
       addresses.recordAssignment([address], to: service, now: now)
-      return addresses.tryReplace(address, of: service, now: now)
+      return addresses.tryRecordReplacement(of: address, for: service, now: now)
     }
     #expect(exchanges == RecentAssignments.maximumReplacements)
   }

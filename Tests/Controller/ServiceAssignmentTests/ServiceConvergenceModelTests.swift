@@ -183,7 +183,7 @@ private struct ClusterModel {
       }
       services[name] = update
     }
-    convergence.confirm(key)
+    convergence.confirmDecision(for: key)
   }
 
   // MARK: Invariants
@@ -238,7 +238,7 @@ private struct ClusterModel {
     for (name, service) in services {
       for isSecond in [false, true] {
         let decision = convergence.converge(service)
-        convergence.confirm(ServiceKey(namespace: "default", name: name))
+        convergence.confirmDecision(for: ServiceKey(namespace: "default", name: name))
         if decision.update != nil || isSecond && !decision.events.isEmpty {
           violations.append("\(name) is not at rest: \(decision.outcome)")
         }

@@ -47,7 +47,7 @@ struct ServiceConvergenceTests {
     #expect(again.reasons == [.addressOfNode] && again.update == nil)
     #expect(again.events.first?.message.contains("worker-1") == true)
     // The event is recorded only once.
-    convergence.confirm(ServiceKey(old.namespacedName))
+    convergence.confirmDecision(for: ServiceKey(old.namespacedName))
     #expect(convergence.converge(old).events == [])
     #expect(convergence.settle(service("new")).service.ingressIPs == ["203.0.113.2"])
     let requesting = service("wish", annotations: ["metallb.io/loadBalancerIPs": "203.0.113.1"])

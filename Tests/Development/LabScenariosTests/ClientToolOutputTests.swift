@@ -24,9 +24,9 @@ struct ClientToolOutputTests {
       Sent 2 probes (1 broadcast(s))
       """
     #expect(
-      ClientHost.responders(inArping: output)
+      ClientHost.responders(inArpingOutput: output)
         == Set(["02:4c:42:00:01:02", "02:4c:42:00:01:03"].compactMap { MACAddress($0) }))
-    #expect(ClientHost.responders(inArping: "Received 0 response(s)").isEmpty)
+    #expect(ClientHost.responders(inArpingOutput: "Received 0 response(s)").isEmpty)
   }
 
   @Test(arguments: ["node-2", nil])
@@ -76,7 +76,7 @@ struct ClientToolOutputTests {
 
   @Test(arguments: [("0.000642", true), ("0.000000", false), ("", false)])
   func `The curl connect time shows whether a connection was made`(text: String, expected: Bool) {
-    #expect(ClientHost.hasConnected(curl: text) == expected)
+    #expect(ClientHost.didConnect(curlOutput: text) == expected)
   }
 
   @Test func `Memory usage is parsed from the process status`() {

@@ -50,7 +50,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         #expect(await seen.next() == "a")
       }
       while !queue.isIdle { await Task.yield() }
-      #expect(queue.failureCount("a") == 0)
+      #expect(queue.failureCount(for: "a") == 0)
     }
   }
 

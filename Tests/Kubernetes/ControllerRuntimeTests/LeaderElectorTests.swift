@@ -160,7 +160,8 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       #expect(cause.message == "leases are forbidden")
 
       let lenient = LeaderElector(
-        client: client, lease: name, identity: "a", logger: noOpLogger, mayRunUnelected: { true })
+        client: client, lease: name, identity: "a", logger: noOpLogger,
+        mayLeadWithoutLease: { true })
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask { try await lenient.run() }
         try await lenient.waitForLeadership()

@@ -40,7 +40,7 @@ import Timekeeping
     let queue = WorkQueue<String>(
       baseDelay: .seconds(1), maximumDelay: .seconds(3), time: TimeSource(clock: clock))
     #expect(queue.addRateLimited("a") == .seconds(1))
-    #expect(queue.failureCount("a") == 1)
+    #expect(queue.failureCount(for: "a") == 1)
     #expect(queue.addRateLimited("a") == .seconds(2))
     #expect(queue.addRateLimited("a") == .seconds(3))
     queue.forget("a")

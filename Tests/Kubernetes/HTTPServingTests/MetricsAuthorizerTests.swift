@@ -45,7 +45,7 @@ import Timekeeping
       _ = await authorizer.decide(authorization: "Bearer t\(number)")
     }
     #expect(reviewedTokens.withLock { $0 } == 2_000)
-    #expect(authorizer.cachedCount <= 256)
+    #expect(authorizer.cacheEntryCount <= 256)
   }
 
   @Test(arguments: ["", "Bearer", "Bearer ", "Bearer a b", "good", "Basic Zm9v"])

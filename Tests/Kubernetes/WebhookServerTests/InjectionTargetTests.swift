@@ -19,19 +19,20 @@ import Testing
     let moved = try Self.makeCRD(clientConfig: [
       "service": ["name": "webhooks", "namespace": "metallb-system", "path": "/convert"]
     ])
-    let changed = try #require(moved.injecting("authority", service: Self.service))
+    let changed = try #require(moved.injectingCABundle("authority", service: Self.service))
     let client = changed[path: ["spec", "conversion", "webhook", "clientConfig"]]
     #expect(
       client?["service"] == ["name": "acme-webhooks", "namespace": "net", "path": "/convert"])
     // The object is now up to date, so it is not written again.
     #expect(
-      try changed.decode(LiveObject.self).injecting("authority", service: Self.service) == nil)
+      try changed.decode(LiveObject.self).injectingCABundle("authority", service: Self.service)
+        == nil)
   }
 
   @Test func `A conversion webhook with a URL keeps its URL`() throws {
     let url: JSONValue = ["url": "https://localhost:1/convert"]
     let changed = try #require(
-      try Self.makeCRD(clientConfig: url).injecting("authority", service: Self.service))
+      try Self.makeCRD(clientConfig: url).injectingCABundle("authority", service: Self.service))
     let client = changed[path: ["spec", "conversion", "webhook", "clientConfig"]]
     #expect(client?["url"] == url["url"])
     #expect(client?["service"] == nil)

@@ -114,8 +114,8 @@ import Testing
   @Test func `nodeFailure stays disabled if Pod updates cannot be restricted`() throws {
     let plain = try Self.input()
     var input = try Self.input { $0.extensions = .init(nodeFailure: "Fast") }
-    #expect(NodeFailure.unsupportedReason(plain) == nil)
-    #expect(NodeFailure.unsupportedReason(input) == nil)
+    #expect(NodeFailure.unsupportedReason(for: plain) == nil)
+    #expect(NodeFailure.unsupportedReason(for: input) == nil)
     let kinds = try Workloads.render(input).map(\.resource.kind)
     #expect(
       kinds.filter { $0.contains("Policy") || $0.contains("Role") } == [
@@ -123,11 +123,11 @@ import Testing
         "ClusterRoleBinding",
       ])
     input.supportsAdmissionPolicies = false
-    #expect(NodeFailure.unsupportedReason(input)?.contains("Kubernetes 1.30") == true)
+    #expect(NodeFailure.unsupportedReason(for: input)?.contains("Kubernetes 1.30") == true)
     #expect(try Workloads.render(input).map(\.value) == Workloads.render(plain).map(\.value))
     input.supportsAdmissionPolicies = true
     input.environment.images.upstreamOverride = true
-    #expect(NodeFailure.unsupportedReason(input)?.contains("upstream") == true)
+    #expect(NodeFailure.unsupportedReason(for: input)?.contains("upstream") == true)
     #expect(try !Workloads.render(input).contains { $0.resource.kind == "ClusterRoleBinding" })
   }
 

@@ -84,7 +84,7 @@ import Testing
         #expect(
           cache.hasCandidate(for: service, snapshot.endpoints, cluster, policy) == !order.isEmpty)
         for owner in order.prefix(2) {
-          let isNext = cache.isNext(
+          let isNext = cache.isNextInLine(
             after: owner, for: service, snapshot.endpoints, cluster, policy)
           #expect(isNext == (order.first { $0 != owner } == policy.node) || owner == policy.node)
         }

@@ -192,7 +192,7 @@ import Testing
     let view = ClusterView(
       nodes: ["a": NodeInfo(), "b": NodeInfo(), "c": leaving],
       metadata: ["a": metadata.encoded, "b": silent, "c": metadata.encoded],
-      absentees: ["a", "b", "c"])
+      absentMembers: ["a", "b", "c"])
     #expect(view.members == ["a"])
     #expect(view.restartingMembers == ["a": ownerMACAddresses])
   }
@@ -203,7 +203,7 @@ import Testing
     metadata.interfaceMACAddresses = ownerMACAddresses
     let view = ClusterView(
       nodes: ["a": NodeInfo(), "b": NodeInfo()], metadata: ["a": metadata.encoded, "b": []],
-      absentees: ["a"])
+      absentMembers: ["a"])
     #expect(view.members == ["b"])
     #expect(view.restartingMembers == [:])
   }

@@ -123,13 +123,14 @@ import Testing
     let running = ["a": status("10.0.0.2")]
     peers.update(members: running, now: start)
     let before = peers.all
-    peers.update(members: running, absentees: ["a"], now: start)
+    peers.update(members: running, absentMembers: ["a"], now: start)
     peers.update(members: ["a": HandoverStatus()], now: start + .seconds(20))
     #expect(peers.all == before)
     let timeout = start + HandoverPeers.restartTimeout
-    peers.update(members: running, absentees: ["a"], now: timeout)
+    peers.update(members: running, absentMembers: ["a"], now: timeout)
     #expect(peers.all["a"]?.isSilent == true)
-    peers.update(members: running, absentees: ["a"], now: timeout + HandoverPeers.silenceTimeout)
+    peers.update(
+      members: running, absentMembers: ["a"], now: timeout + HandoverPeers.silenceTimeout)
     #expect(peers.all.isEmpty)
   }
 
@@ -296,8 +297,9 @@ import Testing
     let drained = try drainedService(in: cluster(status("10.0.0.1"), status("10.0.0.2")))
     let alone = try drainedService(in: cluster(status("10.0.0.1")))
     var gate = KubeProxySyncGate(node: "node1")
-    _ = gate.pendingAddresses(of: drained, isPreexisting: true, now: start, time: .zero)
-    let pending = gate.pendingAddresses(of: alone, isPreexisting: false, now: start, time: .zero)
+    _ = gate.pendingAddresses(of: drained, isPreexisting: true, now: start, wallTime: .zero)
+    let pending = gate.pendingAddresses(
+      of: alone, isPreexisting: false, now: start, wallTime: .zero)
     #expect(pending.isEmpty)
   }
 

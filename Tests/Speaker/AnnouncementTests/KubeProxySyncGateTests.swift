@@ -78,13 +78,13 @@ private struct FakeKubeProxy {
   ) -> Set<IPAddress> {
     gate.pendingAddresses(
       of: snapshot, isPreexisting: isPreexisting, now: start + time,
-      time: FakeKubeProxy.wallClockStart + time)
+      wallTime: FakeKubeProxy.wallClockStart + time)
   }
 
   private static func handleReport(
     _ gate: inout KubeProxySyncGate, _ report: KubeProxySyncStatus?, at time: Duration
   ) -> [NamespacedName] {
-    gate.handle(report, now: start + time, time: FakeKubeProxy.wallClockStart + time)
+    gate.handle(report, now: start + time, wallTime: FakeKubeProxy.wallClockStart + time)
   }
 
   @Test(arguments: 0..<400 as Range<UInt64>)
@@ -199,9 +199,9 @@ private struct FakeKubeProxy {
     var gate = KubeProxySyncGate(node: "node1")
     let web = Self.snapshot(["192.0.2.1"])
     let event = Duration.microseconds(time.microseconds) - .milliseconds(60)
-    _ = gate.pendingAddresses(of: web, isPreexisting: false, now: Self.start, time: event)
+    _ = gate.pendingAddresses(of: web, isPreexisting: false, now: Self.start, wallTime: event)
     let now = Self.start + .milliseconds(60)
-    #expect(gate.handle(report, now: now, time: event + .milliseconds(60)) == [web.key])
+    #expect(gate.handle(report, now: now, wallTime: event + .milliseconds(60)) == [web.key])
   }
 
   @Test(arguments: [

@@ -58,9 +58,9 @@ import Testing
     #expect(peers(cache).isComplete)
     // node2 is up but missing from gossip, so its MAC address may have changed since its last gossip message.
     let all = ["node1": metadata(firstMAC), "node2": metadata(secondMAC)]
-    cache.update(all, nodes: nodes, running: nodes, absentees: ["node2"])
+    cache.update(all, nodes: nodes, running: nodes, absentMembers: ["node2"])
     #expect(!peers(cache).isComplete)
-    cache.update(all, nodes: nodes, running: ["node1"], absentees: ["node2"])
+    cache.update(all, nodes: nodes, running: ["node1"], absentMembers: ["node2"])
     #expect(peers(cache).isComplete)
   }
 

@@ -30,7 +30,7 @@ import Testing
     var all = ["a": metadata(), "b": metadata { $0.servingStatus.setFailedOwners(["a"]) }]
     #expect(ClusterView(nodes: nodes, metadata: all).members == ["a", "b"])
     #expect(ClusterView(nodes: nodes, metadata: all, suspects: ["a"]).members == ["b"])
-    let view = ClusterView(nodes: nodes, metadata: all, absentees: ["a"])
+    let view = ClusterView(nodes: nodes, metadata: all, absentMembers: ["a"])
     #expect(view.members == ["b"] && view.restartingMembers.isEmpty)
     all["a"] = metadata { $0.servingStatus.isStopping = true }
     #expect(ClusterView(nodes: nodes, metadata: all).members == ["b"])

@@ -84,7 +84,7 @@ import Testing
     status.updatedNumberScheduled = update.isRolloutComplete ? 3 : 2
     daemonSet.status = status
     #expect(
-      own.isReplaced(
+      own.isBeingReplaced(
         by: update.isDaemonSetReadable ? daemonSet : nil, among: update.otherPods.map(pod))
         == update.expected)
   }

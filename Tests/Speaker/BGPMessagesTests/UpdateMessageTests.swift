@@ -43,7 +43,7 @@ struct UpdateMessageTests {
           multiExitDiscriminator: 7,
           communities: [
             .standard(65001, 100), .standard(0xffff, 0xff01), .large(64512, 1, 2),
-          ], extendedCommunities: [.linkBandwidth(250_000, of: 64512)])
+          ], extendedCommunities: [.linkBandwidth(250_000, asNumber: 64512)])
         $0.announced = PrefixList(.ipv4, ipv4Prefixes)
       }),
     Fixture(

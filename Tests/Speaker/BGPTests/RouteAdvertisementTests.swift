@@ -188,10 +188,10 @@ struct RouteAdvertisementTests {
     }
     #expect(
       session.takeUpdates().map(\.attributes.communities) == [[.standard(1, 2), .standard(1, 3)]])
-    #expect(session.stateMachine.peers(announcing: sources[1]) == ["router"])
+    #expect(session.stateMachine.peers(receivingRoutesFrom: sources[1]) == ["router"])
     session.perform { $0.setRoutes([(sources[1], [])], now: $1) }
     #expect(session.takeUpdates().map(\.attributes.communities) == [[.standard(1, 3)]])
-    #expect(session.stateMachine.peers(announcing: sources[1]).isEmpty)
+    #expect(session.stateMachine.peers(receivingRoutesFrom: sources[1]).isEmpty)
     session.perform { $0.setRoutes([(sources[2], [])], now: $1) }
     #expect(session.takeUpdates().map(\.withdrawn.count) == [1])
   }
@@ -224,7 +224,7 @@ struct RouteAdvertisementTests {
     session.announce("203.0.113.1/32", attributes: .init(communities: communities))
     #expect(session.takeUpdates().map(\.withdrawn) == [prefixes("203.0.113.1/32")])
     #expect(session.status.announcedPrefixCount == 0)
-    #expect(session.stateMachine.peers(announcing: TestSession.service).isEmpty)
+    #expect(session.stateMachine.peers(receivingRoutesFrom: TestSession.service).isEmpty)
     session.announce("203.0.113.1/32")
     #expect(session.takeUpdates().map(\.announced) == [prefixes("203.0.113.1/32")])
   }

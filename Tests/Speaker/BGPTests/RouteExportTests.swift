@@ -95,7 +95,7 @@ struct RouteExportTests {
         == PathAttributes(
           asPath: ASPath(sequence: [64512, 64512, 64512]), multiExitDiscriminator: 7,
           communities: [.standard(1, 2), .large(1, 2, 3)],
-          extendedCommunities: [.linkBandwidth(375_000, of: 64512)]))
+          extendedCommunities: [.linkBandwidth(375_000, asNumber: 64512)]))
   }
 
   @Test func `iBGP routes always have an empty AS path and a LOCAL_PREF`() throws {

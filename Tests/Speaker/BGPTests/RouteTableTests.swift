@@ -25,7 +25,7 @@ struct RouteTableTests {
     var table = RouteTable()
     var rib = AdjRIBOut()
     func takeBatch() {
-      _ = rib.takeBatch(from: &table, for: "router", families: [.ipv4], size: .max)
+      _ = rib.takeBatch(from: &table, forPeer: "router", families: [.ipv4], size: .max)
     }
     for round in 0..<50 {
       let routes = (0..<1000).map { route(round * 1000 + $0, .init(localPref: UInt32(round))) }
@@ -40,7 +40,7 @@ struct RouteTableTests {
     let last = table.setRoutes([], of: source)
     #expect(last.count == 1000)
     rib.markDirty(last)
-    let batch = rib.takeBatch(from: &table, for: "router", families: [.ipv4], size: .max)
+    let batch = rib.takeBatch(from: &table, forPeer: "router", families: [.ipv4], size: .max)
     #expect(
       Set(batch.withdrawnPrefixes[.ipv4] ?? []) == Set((49_000..<50_000).map { route($0).prefix }))
   }

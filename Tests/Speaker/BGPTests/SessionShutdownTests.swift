@@ -176,7 +176,7 @@ struct SessionShutdownTests {
     session.perform { $0.setPeers([inserted, renamed], now: $1) }
     #expect(session.takeActions() == ["connect"])
     #expect(session.stateMachine.statuses.map(\.state) == [.connect, .established])
-    #expect(session.stateMachine.peers(announcing: TestSession.service) == ["second"])
+    #expect(session.stateMachine.peers(receivingRoutesFrom: TestSession.service) == ["second"])
   }
 
   @Test func `A renamed peer receives the routes that select its new name`() throws {

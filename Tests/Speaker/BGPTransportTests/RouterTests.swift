@@ -85,7 +85,7 @@ struct RouterTests {
             Self.ipv4Prefix, Self.expectedOutput(of: router.implementation), in: link.router)
           try await router.waitForRoute(Self.ipv6Prefix, in: link.router)
           #expect(
-            await speaker.peers(announcing: [RouterLink.service])
+            await speaker.peers(receivingRoutesFrom: [RouterLink.service])
               == [RouterLink.service: ["router"]])
           let changed = AnnouncementAttributes(communities: [.standard(65001, 200)])
           speaker.setRoutes(

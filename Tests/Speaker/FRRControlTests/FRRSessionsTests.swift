@@ -64,7 +64,7 @@ import Testing
   }
 
   @Test func `Missing daemons are detected`() {
-    #expect(FRRDaemons.missing(in: " zebra bgpd watchfrr staticd bfdd\n").isEmpty)
-    #expect(FRRDaemons.missing(in: " zebra watchfrr staticd") == ["bgpd", "bfdd"])
+    #expect(FRRDaemons.missingNames(in: " zebra bgpd watchfrr staticd bfdd\n").isEmpty)
+    #expect(FRRDaemons.missingNames(in: " zebra watchfrr staticd") == ["bgpd", "bfdd"])
   }
 }

@@ -31,7 +31,8 @@ import Testing
     var workaround = BFDDeadlockWorkaround()
     func step(_ state: BGPSessionState.BGPStatus, path: Bool? = false, at now: Int64) -> [[String]]
     {
-      workaround.commands(for: Self.configurationText, [session(state, path: path)], now: now)
+      workaround.commands(
+        forConfiguration: Self.configurationText, sessions: [session(state, path: path)], now: now)
     }
     #expect(step(.idle, at: 0) == [])
     #expect(step(.idle, at: 4) == [])
@@ -60,9 +61,11 @@ import Testing
       session(.idle, path: true), session(.idle, path: nil, of: "192.0.2.2"),
       session(.idle, of: "eth1", vrf: "red"),
     ]
-    #expect(workaround.commands(for: Self.configurationText, sessions, now: 0) == [])
     #expect(
-      workaround.commands(for: Self.configurationText, sessions, now: 9) == [
+      workaround.commands(forConfiguration: Self.configurationText, sessions: sessions, now: 0)
+        == [])
+    #expect(
+      workaround.commands(forConfiguration: Self.configurationText, sessions: sessions, now: 9) == [
         ["router bgp 64512 vrf red", "no neighbor eth1 bfd", "end", "clear bgp vrf red eth1"]
       ])
   }

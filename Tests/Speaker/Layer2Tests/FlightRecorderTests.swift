@@ -30,11 +30,11 @@ import Testing
       recorder.record(request(for: address), on: 2, now: time)
       recorder.record(request(for: otherAddress), on: 2, now: time)
     }
-    let frames = recorder.frames(about: .v4(address))
+    let frames = recorder.frames(for: .v4(address))
     #expect(frames.map(\.time) == Array(times[1...3]))
     #expect(frames.map(\.interface) == [1, 2, 2])
     #expect(frames.allSatisfy { $0.bytes == request(for: address) })
-    #expect(recorder.frames(about: .v4(otherAddress)).isEmpty)
+    #expect(recorder.frames(for: .v4(otherAddress)).isEmpty)
   }
 
   @Test func `Neighbor discovery frames are recorded for IPv6`() throws {
@@ -49,14 +49,14 @@ import Testing
     recorder.startRecording(.v6(six), now: start)
     recorder.record(frame, on: 1, now: start)
     recorder.record(request(for: address), on: 1, now: start)
-    #expect(recorder.frames(about: .v6(six)).map(\.bytes) == [frame])
+    #expect(recorder.frames(for: .v6(six)).map(\.bytes) == [frame])
   }
 
   @Test func `Both the frames per recording and the number of recordings are limited`() {
     var recorder = FlightRecorder()
     recorder.startRecording(.v4(address), now: start)
     for _ in 0..<5000 { recorder.record(request(for: address), on: 1, now: start) }
-    #expect(recorder.frames(about: .v4(address)).count == FlightRecorder.frameLimit)
+    #expect(recorder.frames(for: .v4(address)).count == FlightRecorder.frameLimit)
     // So many addresses move at the same time that the later ones are not recorded.
     let many = (0..<500).map { IPAddress.v4(IPv4Address(rawValue: 0x0a00_0000 + $0)) }
     for address in many {
@@ -65,12 +65,12 @@ import Testing
         recorder.record(request(for: address), on: 1, now: start)
       }
     }
-    #expect(!recorder.frames(about: many[0]).isEmpty)
-    #expect(recorder.frames(about: many[499]).isEmpty)
+    #expect(!recorder.frames(for: many[0]).isEmpty)
+    #expect(recorder.frames(for: many[499]).isEmpty)
     // Once the earlier recordings have finished, a new one can start.
     recorder.startRecording(many[499], now: start + .seconds(3))
     recorder.record(
       request(for: IPv4Address(rawValue: 0x0a00_01f3)), on: 1, now: start + .seconds(3))
-    #expect(!recorder.frames(about: many[499]).isEmpty)
+    #expect(!recorder.frames(for: many[499]).isEmpty)
   }
 }

@@ -172,7 +172,7 @@ import Testing
       #expect(self.segment(in: frame) == segment)
       let header = 14 + (source.family == .ipv4 ? 20 : 40)
       let message = Array(frame[header..<header + 20])
-      let checksum = InternetChecksum.of(
+      let checksum = InternetChecksum.compute(
         message.span.bytes, from: source, to: destination, protocolNumber: 6)
       #expect(checksum == 0)
     }

@@ -19,10 +19,10 @@ struct HostileBytesTests {
   }
 
   private func runDecoders(on bytes: [UInt8]) {
-    if let messages = try? plaintextFormat.messages(of: bytes) {
+    if let messages = try? plaintextFormat.decodeDatagram(bytes) {
       for message in messages.messages { _ = message.encoded }
     }
-    _ = try? encryptedFormat.messages(of: bytes)
+    _ = try? encryptedFormat.decodeDatagram(bytes)
     for isInitiator in [false, true] {
       for format in [plaintextFormat, encryptedFormat] {
         var decoder = StreamDecoder(format: format, isInitiator: isInitiator)

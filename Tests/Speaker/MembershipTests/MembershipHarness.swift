@@ -159,7 +159,7 @@ struct MembershipHarness {
     actions.map { action in
       switch action {
       case .send(let bytes, let address):
-        .send((try? WireFormat().messages(of: bytes).messages) ?? [], to: Self.host(address))
+        .send((try? WireFormat().decodeDatagram(bytes).messages) ?? [], to: Self.host(address))
       case .openStream(let id, let address, let bytes):
         .open(Int(id.number), to: Self.host(address), Self.decode(bytes))
       case .finishStream(let id, let bytes): .finish(Int(id.number), Self.decode(bytes))

@@ -61,8 +61,8 @@ struct NodeFailureDetectorTests {
     var simulation = try makeCluster(3, seed: 0)
     for node in 0..<3 {
       simulation.callStateMachine(of: node) { stateMachine, _, _ in
-        stateMachine.setFastFailover(true)
-        stateMachine.setFastFailover(staysOn)
+        stateMachine.setFastFailoverEnabled(true)
+        stateMachine.setFastFailoverEnabled(staysOn)
         return []
       }
     }

@@ -78,9 +78,9 @@ struct RecordingTests {
     for datagram in try Recording(file.name, port: file.port).datagrams {
       let bytes = datagram.bytes
       let format = try file.firstFormat { format throws(WireError) in
-        _ = try format.messages(of: bytes)
+        _ = try format.decodeDatagram(bytes)
       }
-      let read = try format.messages(of: bytes)
+      let read = try format.decodeDatagram(bytes)
       #expect(read.errors == [], "frame \(datagram.frameNumber)")
       for message in read.messages { counts["\(message.type)", default: 0] += 1 }
 

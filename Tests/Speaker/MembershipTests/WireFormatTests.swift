@@ -94,9 +94,9 @@ struct WireFormatTests {
     var generator = SeededGenerator(seed: 1)
     let sender = format(keys: [new, old])
     let sent = sender.encodeDatagram(ack.encoded, withChecksum: false, using: &generator)
-    #expect(try format(keys: [old, new]).messages(of: sent).messages == [ack])
-    #expect(try format(keys: [new]).messages(of: sent).messages == [ack])
-    #expect(throws: WireError.notDecryptable) { try format(keys: [old]).messages(of: sent) }
+    #expect(try format(keys: [old, new]).decodeDatagram(sent).messages == [ack])
+    #expect(try format(keys: [new]).decodeDatagram(sent).messages == [ack])
+    #expect(throws: WireError.notDecryptable) { try format(keys: [old]).decodeDatagram(sent) }
   }
 
   @Test func `Any flipped bit in a sealed datagram is detected`() throws {
@@ -106,10 +106,10 @@ struct WireFormatTests {
     for bit in 0..<sent.count * 8 {
       var changed = sent
       changed[bit / 8] ^= 1 << UInt8(bit % 8)
-      #expect(throws: WireError.self, "bit \(bit)") { try format.messages(of: changed) }
+      #expect(throws: WireError.self, "bit \(bit)") { try format.decodeDatagram(changed) }
     }
     for length in 0..<sent.count {
-      #expect(throws: WireError.self) { try format.messages(of: Array(sent.prefix(length))) }
+      #expect(throws: WireError.self) { try format.decodeDatagram(Array(sent.prefix(length))) }
     }
   }
 
@@ -117,9 +117,9 @@ struct WireFormatTests {
     var guarded = format(keys: [try key(1)])
     var generator = SeededGenerator(seed: 3)
     let clear = WireFormat().encodeDatagram(ack.encoded, withChecksum: true, using: &generator)
-    #expect(throws: WireError.notDecryptable) { try guarded.messages(of: clear) }
+    #expect(throws: WireError.notDecryptable) { try guarded.decodeDatagram(clear) }
     guarded.verifiesIncoming = false
-    #expect(try guarded.messages(of: clear).messages == [ack])
+    #expect(try guarded.decodeDatagram(clear).messages == [ack])
     guarded.verifiesOutgoing = false
     #expect(guarded.encodeDatagram(ack.encoded, withChecksum: true, using: &generator) == clear)
     #expect(guarded.datagramOverhead == 0)
@@ -138,11 +138,11 @@ struct WireFormatTests {
     var generator = SeededGenerator(seed: 4)
     let sent = WireFormat().encodeDatagram(ack.encoded, withChecksum: true, using: &generator)
     #expect(sent == bytes("0c41a888da") + ack.encoded)
-    #expect(try WireFormat().messages(of: sent).messages == [ack])
+    #expect(try WireFormat().decodeDatagram(sent).messages == [ack])
     for index in 1..<sent.count {
       var changed = sent
       changed[index] ^= 1
-      #expect(throws: WireError.checksumMismatch) { try WireFormat().messages(of: changed) }
+      #expect(throws: WireError.checksumMismatch) { try WireFormat().decodeDatagram(changed) }
     }
   }
 
@@ -151,14 +151,14 @@ struct WireFormatTests {
     let blue = format(label: "blue")
     let sent = blue.encodeDatagram(ack.encoded, withChecksum: false, using: &generator)
     #expect(sent == bytes("f404") + Array("blue".utf8) + ack.encoded)
-    #expect(try blue.messages(of: sent).messages == [ack])
+    #expect(try blue.decodeDatagram(sent).messages == [ack])
     for other in [WireFormat(), format(label: "red"), format(label: "blues")] {
-      #expect(throws: WireError.labelMismatch) { try other.messages(of: sent) }
+      #expect(throws: WireError.labelMismatch) { try other.decodeDatagram(sent) }
     }
-    #expect(throws: WireError.labelMismatch) { try blue.messages(of: ack.encoded) }
-    #expect(throws: WireError.malformed) { try blue.messages(of: bytes("f400") + ack.encoded) }
-    #expect(throws: WireError.truncated) { try blue.messages(of: bytes("f4 05 62")) }
-    #expect(throws: WireError.truncated) { try blue.messages(of: bytes("f4")) }
+    #expect(throws: WireError.labelMismatch) { try blue.decodeDatagram(ack.encoded) }
+    #expect(throws: WireError.malformed) { try blue.decodeDatagram(bytes("f400") + ack.encoded) }
+    #expect(throws: WireError.truncated) { try blue.decodeDatagram(bytes("f4 05 62")) }
+    #expect(throws: WireError.truncated) { try blue.decodeDatagram(bytes("f4")) }
   }
 
   @Test func `A compound message has the expected bytes`() throws {
@@ -168,7 +168,7 @@ struct WireFormatTests {
         origin: PingOrigin(address: try address("10.0.0.1"), node: "node1")))
     let compound = CompoundMessage.encode([ping.encoded, ack.encoded])
     #expect(compound == bytes("07 02 0043 0012") + ping.encoded + ack.encoded)
-    #expect(try WireFormat().messages(of: compound).messages == [ping, ack])
+    #expect(try WireFormat().decodeDatagram(compound).messages == [ping, ack])
   }
 
   @Test func `The complete parts of a truncated compound message are decoded`() throws {
@@ -176,7 +176,7 @@ struct WireFormatTests {
     let compound = CompoundMessage.encode([ack.encoded, nack.encoded, ack.encoded])
     let headLength = 2 + 6
     for length in headLength...compound.count {
-      let read = try WireFormat().messages(of: Array(compound.prefix(length)))
+      let read = try WireFormat().decodeDatagram(Array(compound.prefix(length)))
       #expect(read.errors == [])
       let wholeParts =
         length < headLength + ack.encoded.count
@@ -186,7 +186,7 @@ struct WireFormatTests {
       #expect(read.messages == Array([ack, nack, ack].prefix(wholeParts)))
     }
     #expect(
-      try WireFormat().messages(of: Array(compound.prefix(headLength - 1))).errors
+      try WireFormat().decodeDatagram(Array(compound.prefix(headLength - 1))).errors
         == [.truncated])
   }
 
@@ -195,7 +195,7 @@ struct WireFormatTests {
       ack.encoded, [MessageType.nack.rawValue, 0xc1], [], [99, 1], [MessageType.pushPull.rawValue],
       [MessageType.checksum.rawValue, 0, 0, 0, 0, 0], ack.encoded,
     ])
-    let read = try WireFormat().messages(of: compound)
+    let read = try WireFormat().decodeDatagram(compound)
     #expect(read.messages == [ack, ack])
     #expect(
       read.errors
@@ -212,7 +212,7 @@ struct WireFormatTests {
     let sent = WireFormat().encodeDatagram(repetitive, withChecksum: false, using: &generator)
     #expect(sent.first == MessageType.compressed.rawValue)
     #expect(sent.count < repetitive.count)
-    #expect(try WireFormat().messages(of: sent).messages.map(\.encoded) == [repetitive])
+    #expect(try WireFormat().decodeDatagram(sent).messages.map(\.encoded) == [repetitive])
     let noise = Message.user(generator.bytes(500)).encoded
     #expect(WireFormat().encodeDatagram(noise, withChecksum: false, using: &generator) == noise)
     var plain = WireFormat()
@@ -224,10 +224,10 @@ struct WireFormatTests {
     var nested = ack.encoded
     for depth in 0...Limits.maximumNestingDepth {
       #expect(
-        try WireFormat().messages(of: nested).messages == [ack], "\(depth)")
+        try WireFormat().decodeDatagram(nested).messages == [ack], "\(depth)")
       nested = depth % 2 == 0 ? CompressedMessage.encode(nested) : CompoundMessage.encode([nested])
     }
-    let read = try WireFormat().messages(of: nested)
+    let read = try WireFormat().decodeDatagram(nested)
     #expect(read.messages == [])
     #expect(read.errors == [.nestedTooDeep])
   }
@@ -235,15 +235,15 @@ struct WireFormatTests {
   @Test func `The decompression limit applies to the whole datagram`() throws {
     let bomb = CompressedMessage.encode(
       [MessageType.user.rawValue] + [UInt8](repeating: 0, count: 100 << 10))
-    let read = try WireFormat().messages(
-      of: CompoundMessage.encode(Array(repeating: bomb, count: 100)))
+    let read = try WireFormat().decodeDatagram(
+      CompoundMessage.encode(Array(repeating: bomb, count: 100)))
     #expect(read.messages.count == 2)
     #expect(read.errors.count == 98)
   }
 
   @Test func `Malformed compressed messages are rejected`() throws {
     func problems(_ text: String) throws -> [WireError] {
-      try WireFormat().messages(of: bytes(text)).errors
+      try WireFormat().decodeDatagram(bytes(text)).errors
     }
     let buffer = "a7 0083081c182420"
     #expect(try problems("09 82 a4416c676f 00 a3427566 \(buffer)") == [.unexpectedType(0x41)])

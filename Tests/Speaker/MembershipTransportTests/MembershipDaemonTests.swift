@@ -174,22 +174,22 @@ struct MembershipDaemonTests {
     ].map { try #require(IPAddress($0)) }
     let (bridge, routed, global) = (addresses[2], addresses[3], addresses[6])
     #expect(
-      IPAddress.advertisedAddress(boundTo: .ipv4, of: addresses, defaultSources: [.ipv4: routed])
+      IPAddress.advertisedAddress(boundTo: .ipv4, among: addresses, defaultSources: [.ipv4: routed])
         == routed)
     // Without a route, the first private address is chosen.
     #expect(
-      IPAddress.advertisedAddress(boundTo: .ipv4, of: addresses, defaultSources: [:]) == bridge)
+      IPAddress.advertisedAddress(boundTo: .ipv4, among: addresses, defaultSources: [:]) == bridge)
     // IPv6 is preferred if both families are usable, regardless of scope.
     #expect(
-      IPAddress.advertisedAddress(boundTo: .ipv6, of: addresses, defaultSources: [.ipv4: routed])
+      IPAddress.advertisedAddress(boundTo: .ipv6, among: addresses, defaultSources: [.ipv4: routed])
         == global)
     #expect(
       IPAddress.advertisedAddress(
-        boundTo: .ipv6, of: addresses.filter { $0 != global }, defaultSources: [.ipv4: routed])
+        boundTo: .ipv6, among: addresses.filter { $0 != global }, defaultSources: [.ipv4: routed])
         == routed)
     #expect(
       IPAddress.advertisedAddress(
-        boundTo: .ipv4, of: Array(addresses.prefix(2)), defaultSources: [:])
+        boundTo: .ipv4, among: Array(addresses.prefix(2)), defaultSources: [:])
         == nil)
   }
 

@@ -36,7 +36,7 @@ struct MembershipEventLoggerTests {
       currentTime: { now })
     let address = try #require(MemberAddress(bytes: [192, 0, 2, 1], port: 7946))
     for code: Int32 in 1...300 {
-      eventLogger.logSendFailure(to: address, LinuxError("send", code: code))
+      eventLogger.logSendFailure(to: address, error: LinuxError("send", code: code))
     }
     #expect(messages.count == 256)
     now += MembershipEventLogger.suppressionInterval

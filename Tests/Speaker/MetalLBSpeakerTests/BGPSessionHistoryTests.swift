@@ -18,13 +18,13 @@ import Testing
     var history = BGPSessionHistory()
     var status = PeerStatus(name: "a", port: 179, state: .established, stateChangedAt: .now)
     peer.password = BGPPassword("old")
-    #expect(history.pendingSettings(status, of: peer) == nil)
+    #expect(history.pendingSettings(for: status, peer: peer) == nil)
     peer.password = BGPPassword("new")
-    #expect(history.pendingSettings(status, of: peer) == ["password"])
+    #expect(history.pendingSettings(for: status, peer: peer) == ["password"])
     status.state = .active
-    #expect(history.pendingSettings(status, of: peer) == nil)
+    #expect(history.pendingSettings(for: status, peer: peer) == nil)
     status.state = .established
     status.stateChangedAt = .now
-    #expect(history.pendingSettings(status, of: peer) == nil)
+    #expect(history.pendingSettings(for: status, peer: peer) == nil)
   }
 }

@@ -149,7 +149,7 @@ final class FakeBGPBackend: BGPBackend {
 
   func completeInitialRoutes() { update { $0.hasAllRoutes = true } }
 
-  func peers(announcing sources: [RouteSource]) -> [RouteSource: Set<String>] {
+  func peers(receivingRoutesFrom sources: [RouteSource]) -> [RouteSource: Set<String>] {
     let state = current
     let established = Set(state.peers.map(\.name)).subtracting(state.failures.keys)
     return Dictionary(uniqueKeysWithValues: sources.map { ($0, established) })

@@ -45,7 +45,7 @@ import Timekeeping
             "web-1"
           ])
       #expect(informers.services.store.values.allSatisfy { $0.spec?.type == "LoadBalancer" })
-      #expect(informers.apiService.store.count == 1)
+      #expect(informers.kubernetesService.store.count == 1)
     }
   }
 

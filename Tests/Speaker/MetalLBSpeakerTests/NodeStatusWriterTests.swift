@@ -121,7 +121,7 @@ import Timekeeping
 
       // Simulate stalled writes by dequeuing keys and never marking them as done.
       for subject in backlogServices { bgp.schedule(subject) }
-      #expect(reconciler.queue.count == StatusReconciler.workersPerLane)
+      #expect(reconciler.queue.count == StatusReconciler.workersPerPriority)
       while reconciler.queue.count > 0 { _ = await reconciler.queue.next() }
 
       layer2.schedule(fixture.service)

@@ -7,8 +7,8 @@ extension APIClient {
     _ type: R.Type, namespace: String, labelSelector: String? = nil, gracePeriodSeconds: Int? = nil
   ) async throws {
     var request = APIRequest(.delete, R.resource.path(namespace: namespace))
-    request.addQuery("labelSelector", labelSelector)
-    request.addQuery("gracePeriodSeconds", gracePeriodSeconds.map { String($0) })
+    request.addQueryItem("labelSelector", labelSelector)
+    request.addQueryItem("gracePeriodSeconds", gracePeriodSeconds.map { String($0) })
     try await send(request)
   }
 }

@@ -96,7 +96,7 @@ struct ControlPlane: Sendable {
     let shared = ControlPlaneCommands(
       pkiDirectory: "\(directory)/pki", etcdURL: etcdURL, serviceCIDRs: "10.96.0.0/16")
     let commands = [
-      shared.etcd(directory: "\(directory)/etcd", peers: "http://127.0.0.1:\(ports[1])"),
+      shared.etcd(directory: "\(directory)/etcd", peerURL: "http://127.0.0.1:\(ports[1])"),
       shared.apiServer(address: "127.0.0.1", port: ports[2], authorization: "RBAC")
         + [
           "--bind-address=127.0.0.1",

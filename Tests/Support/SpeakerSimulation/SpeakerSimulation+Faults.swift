@@ -59,7 +59,7 @@ extension SpeakerSimulation {
     speakers[index].metadataCache.update(
       metadata, nodes: Set(speakers.map(\.name)),
       running: Set(speakers[index].readyNodes.map { speakers[$0].name }),
-      absentees: absentees(of: index))
+      absentMembers: absentMembers(of: index))
     var peers = speakers[index].metadataCache.peers(
       of: speakers[index].name, nodes: Dictionary(uniqueKeysWithValues: addresses))
     if peerIdentification != .gossip { peers.macAddresses = [:] }

@@ -80,7 +80,7 @@ extension SpeakerSimulation {
   mutating func updateSilentMembers(_ index: Int, metadata: [String: [UInt8]]) {
     guard workloads != nil else { return }
     let summary = ServingSummary(
-      metadata.mapValues { SpeakerMetadata(decoding: $0) }, absentees: absentees(of: index),
+      metadata.mapValues { SpeakerMetadata(decoding: $0) }, absentMembers: absentMembers(of: index),
       suspects: speakers[index].servingChecks.suspects)
     let due = speakers[index].servingChecks.probePolicy.updateUnavailableSpeakers(
       summary.unavailableSpeakers)

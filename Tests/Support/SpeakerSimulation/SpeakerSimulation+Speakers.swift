@@ -215,12 +215,12 @@ extension SpeakerSimulation {
     return ClusterView(
       nodes: info, metadata: metadata.merging(restarting) { $1 },
       cache: speakers[index].metadataCache,
-      absentees: absentees(of: index).union(restarting.keys),
+      absentMembers: absentMembers(of: index).union(restarting.keys),
       suspects: speakers[index].servingChecks.suspects)
   }
 
   /// Returns the members that are silent in gossip but whose kernels respond.
-  func absentees(of index: Int) -> Set<String> {
+  func absentMembers(of index: Int) -> Set<String> {
     Set((speakers[index].membership?.nodeHealth ?? [:]).filter(\.value.isPresent).keys)
       .subtracting(partitionedMembers(from: index))
   }

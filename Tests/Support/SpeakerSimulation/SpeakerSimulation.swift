@@ -151,7 +151,7 @@ package struct SpeakerSimulation {
       if speakers[index].owns(address) {
         names.insert(speakers[index].name)
       } else if speakers[index].responder.isRespondingForOwner(of: address),
-        let owner = speakers[index].ownership.addressesAnsweredForOwners[address],
+        let owner = speakers[index].ownership.ownersByProxiedAddress[address],
         speakers.contains(where: { $0.name == owner && $0.runState != .off })
       {
         names.insert(owner)

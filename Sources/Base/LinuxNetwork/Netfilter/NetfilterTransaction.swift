@@ -25,7 +25,7 @@ package struct NetfilterTransaction: Sendable {
   /// Creates the table if it does not already exist.
   package mutating func addTable() {
     let table = table
-    appendCommand(NFT_MSG_NEWTABLE, flags: NLM_F_CREATE, "add table \(table)") {
+    appendCommand(NFT_MSG_NEWTABLE, flags: NLM_F_CREATE, operation: "add table \(table)") {
       $0.writeString(NFTA_TABLE_NAME, table)
     }
   }
@@ -33,14 +33,14 @@ package struct NetfilterTransaction: Sendable {
   /// Deletes the table and all of its contents.
   package mutating func deleteTable() {
     let table = table
-    appendCommand(NFT_MSG_DELTABLE, "delete table \(table)") {
+    appendCommand(NFT_MSG_DELTABLE, operation: "delete table \(table)") {
       $0.writeString(NFTA_TABLE_NAME, table)
     }
   }
 
   package mutating func add(_ set: NetfilterSet) {
     let (table, identifier) = (table, UInt32(truncatingIfNeeded: operations.count))
-    appendCommand(NFT_MSG_NEWSET, flags: NLM_F_CREATE, "add set \(set.name)") { writer in
+    appendCommand(NFT_MSG_NEWSET, flags: NLM_F_CREATE, operation: "add set \(set.name)") { writer in
       writer.writeString(NFTA_SET_TABLE, table)
       writer.writeString(NFTA_SET_NAME, set.name)
       writer.writeInteger(NFTA_SET_ID, identifier)
@@ -72,7 +72,8 @@ package struct NetfilterTransaction: Sendable {
 
   package mutating func add(_ chain: NetfilterChain) {
     let table = table
-    appendCommand(NFT_MSG_NEWCHAIN, flags: NLM_F_CREATE, "add chain \(chain.name)") { writer in
+    appendCommand(NFT_MSG_NEWCHAIN, flags: NLM_F_CREATE, operation: "add chain \(chain.name)") {
+      writer in
       writer.writeString(NFTA_CHAIN_TABLE, table)
       writer.writeString(NFTA_CHAIN_NAME, chain.name)
       guard let hook = chain.hook else { return }
@@ -87,7 +88,7 @@ package struct NetfilterTransaction: Sendable {
   /// Deletes a chain and its rules. The transaction fails if anything still jumps to the chain.
   package mutating func deleteChain(_ name: String) {
     let table = table
-    appendCommand(NFT_MSG_DELCHAIN, "delete chain \(name)") {
+    appendCommand(NFT_MSG_DELCHAIN, operation: "delete chain \(name)") {
       $0.writeString(NFTA_CHAIN_TABLE, table)
       $0.writeString(NFTA_CHAIN_NAME, name)
     }
@@ -96,7 +97,7 @@ package struct NetfilterTransaction: Sendable {
   /// Creates a named packet counter.
   package mutating func addCounter(_ name: String) {
     let table = table
-    appendCommand(NFT_MSG_NEWOBJ, flags: NLM_F_CREATE, "add counter \(name)") {
+    appendCommand(NFT_MSG_NEWOBJ, flags: NLM_F_CREATE, operation: "add counter \(name)") {
       $0.writeString(NFTA_OBJ_TABLE, table)
       $0.writeString(NFTA_OBJ_NAME, name)
       $0.writeInteger(NFTA_OBJ_TYPE, NFT_OBJECT_COUNTER)
@@ -107,7 +108,7 @@ package struct NetfilterTransaction: Sendable {
   /// Removes all elements of a set.
   package mutating func flush(set: String) {
     let table = table
-    appendCommand(NFT_MSG_DELSETELEM, "flush set \(set)") {
+    appendCommand(NFT_MSG_DELSETELEM, operation: "flush set \(set)") {
       $0.writeString(NFTA_SET_ELEM_LIST_TABLE, table)
       $0.writeString(NFTA_SET_ELEM_LIST_SET, set)
     }
@@ -117,7 +118,7 @@ package struct NetfilterTransaction: Sendable {
   package mutating func addRule(_ expressions: [NetfilterExpression], to chain: String) {
     let table = table
     appendCommand(
-      NFT_MSG_NEWRULE, flags: NLM_F_CREATE | NLM_F_APPEND, "add a rule to chain \(chain)"
+      NFT_MSG_NEWRULE, flags: NLM_F_CREATE | NLM_F_APPEND, operation: "add a rule to chain \(chain)"
     ) {
       $0.writeString(NFTA_RULE_TABLE, table)
       $0.writeString(NFTA_RULE_CHAIN, chain)
@@ -130,23 +131,25 @@ package struct NetfilterTransaction: Sendable {
   /// Adds elements with a fresh timeout. Elements that are already in the set keep their existing timeout.
   package mutating func add(_ elements: [NetfilterElement], to set: String) {
     appendElementCommands(
-      elements, of: set, NFT_MSG_NEWSETELEM, flags: NLM_F_CREATE, "add elements to set \(set)")
+      elements, of: set, type: NFT_MSG_NEWSETELEM, flags: NLM_F_CREATE,
+      operation: "add elements to set \(set)")
   }
 
   /// Removes elements. The transaction fails if any of them is no longer in the set.
   package mutating func remove(_ elements: [NetfilterElement], from set: String) {
     appendElementCommands(
-      elements, of: set, NFT_MSG_DELSETELEM, flags: 0, "remove elements from set \(set)")
+      elements, of: set, type: NFT_MSG_DELSETELEM, flags: 0,
+      operation: "remove elements from set \(set)")
   }
 
   private mutating func appendElementCommands(
-    _ elements: [NetfilterElement], of set: String, _ type: nf_tables_msg_types, flags: Int32,
-    _ operation: String
+    _ elements: [NetfilterElement], of set: String, type: nf_tables_msg_types, flags: Int32,
+    operation: String
   ) {
     let table = table
     for start in stride(from: 0, to: elements.count, by: Self.maximumElementsPerMessage) {
       let end = min(start + Self.maximumElementsPerMessage, elements.count)
-      appendCommand(type, flags: flags, operation) {
+      appendCommand(type, flags: flags, operation: operation) {
         $0.writeString(NFTA_SET_ELEM_LIST_TABLE, table)
         $0.writeString(NFTA_SET_ELEM_LIST_SET, set)
         $0.writeNested(NFTA_SET_ELEM_LIST_ELEMENTS) {
@@ -166,7 +169,7 @@ package struct NetfilterTransaction: Sendable {
   }
 
   private mutating func appendCommand(
-    _ type: nf_tables_msg_types, flags: Int32 = 0, _ operation: String,
+    _ type: nf_tables_msg_types, flags: Int32 = 0, operation: String,
     _ attributes: (inout NetfilterWriter) -> Void
   ) {
     writer.writeMessage(

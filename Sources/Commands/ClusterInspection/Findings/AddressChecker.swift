@@ -18,7 +18,7 @@ package struct AddressChecker: Sendable {
   private let poolEvaluations: [PoolEvaluation]
   /// A pool with `autoAssign: false` that has an address available for the pending Service. The Service would have
   /// to request this pool explicitly.
-  private let manualPool: String?
+  private let manualAssignmentPool: String?
   /// The Service's status, split into addresses from MetalLB's pools and entries written by other controllers.
   let statusView: ServiceStatusView
 
@@ -40,7 +40,7 @@ package struct AddressChecker: Sendable {
     poolEvaluations = request.map { allocator.evaluatePools(for: $0) } ?? []
     let manual = poolEvaluations.filter { $0.rejection?.details.remedy == .requestPool }.map(\.pool)
     let before = convergence
-    manualPool = manual.first { pool in
+    manualAssignmentPool = manual.first { pool in
       var (trial, requesting) = (before, service)
       requesting.metadata.annotations[ServiceAnnotation.addressPool.key] = pool
       if case .assigned = trial.converge(requesting).outcome { return true }
@@ -67,7 +67,7 @@ package struct AddressChecker: Sendable {
     // The other Services are needed to determine which retained addresses belong to deleted Services.
     if !cluster.assessment.retainedAddresses.isEmpty { return true }
     guard case .assigned(let assignment) = controllerDecision.outcome else {
-      return manualPool != nil
+      return manualAssignmentPool != nil
     }
     if request?.requestedAddresses.isEmpty == false { return true }
     let status = cluster.sources.ipAddressPools.first { $0.metadata.name == assignment.pool }?
@@ -81,14 +81,15 @@ package struct AddressChecker: Sendable {
   /// The grace period for the controller to assign an address to a new Service.
   static let assignmentTimeout = Duration.seconds(5)
 
-  func check(_ commands: CommandBuilder, events: [Event] = []) -> Check {
+  func check(commands: CommandBuilder, events: [Event] = []) -> Check {
     addresses.isEmpty
-      ? missingAddressCheck(commands, events: events) : assignedAddressCheck(commands)
+      ? missingAddressCheck(commands: commands, events: events)
+      : assignedAddressCheck(commands: commands)
   }
 
   // MARK: Services with an address
 
-  private func assignedAddressCheck(_ commands: CommandBuilder) -> Check {
+  private func assignedAddressCheck(commands: CommandBuilder) -> Check {
     let list = addresses.map(\.description).formattedList()
     guard cluster.canReadPools else {
       let name = ServiceAnnotations(service.metadata).allocatedFromPool
@@ -98,7 +99,7 @@ package struct AddressChecker: Sendable {
       return Check(
         .address, .failed, .noPool,
         "no pool exists; the Service keeps \(list), but no node announces it until a pool contains it",
-        advice: advice(for: .noPools, commands), headline: "no pool exists")
+        advice: advice(for: .noPools, commands: commands), headline: "no pool exists")
     }
     guard let pool else {
       return Check(
@@ -111,7 +112,7 @@ package struct AddressChecker: Sendable {
       return Check(
         .address, .warning, FindingReason(failure.details.reason),
         "\(list) from pool \(pool.name); \(failure)",
-        advice: advice(for: failure, commands))
+        advice: advice(for: failure, commands: commands))
     }
     return Check(
       .address, .ok, "\(list) from pool \(pool.name)\(poolChoiceNote(for: pool.name))",
@@ -119,7 +120,7 @@ package struct AddressChecker: Sendable {
   }
 
   /// Returns a warning for each external IP that the user probably expects MetalLB to announce.
-  func externalIPChecks(_ commands: CommandBuilder) -> [Check] {
+  func externalIPChecks(commands: CommandBuilder) -> [Check] {
     let pools = (service.spec?.externalIPs ?? []).compactMap { IPAddress($0) }
       .filter { !addresses.contains($0) }.compactMap { cluster.configuration.pool(containing: $0) }
     return controllerDecision.events.filter { $0.reason == .addressNotAnnounced }.map { event in
@@ -156,7 +157,7 @@ package struct AddressChecker: Sendable {
 
   // MARK: Services without an address
 
-  private func missingAddressCheck(_ commands: CommandBuilder, events: [Event]) -> Check {
+  private func missingAddressCheck(commands: CommandBuilder, events: [Event]) -> Check {
     guard cluster.canReadPools, cluster.canResolveNamespaces else {
       let failure =
         cluster.canReadPools
@@ -191,11 +192,11 @@ package struct AddressChecker: Sendable {
       if case .allocation = failure, request?.requestedAddresses.isEmpty == true,
         !poolEvaluations.isEmpty
       {
-        return noMatchingPoolCheck(commands, headline: headline)
+        return noMatchingPoolCheck(commands: commands, headline: headline)
       }
       return Check(
         .address, .failed, FindingReason(failure.details.reason), "\(failure)",
-        advice: advice(for: failure, commands),
+        advice: advice(for: failure, commands: commands),
         headline: headline)
     }
   }
@@ -207,16 +208,16 @@ package struct AddressChecker: Sendable {
   }
 
   /// Returns a failed check that explains why each pool rejects the Service.
-  private func noMatchingPoolCheck(_ commands: CommandBuilder, headline: String) -> Check {
+  private func noMatchingPoolCheck(commands: CommandBuilder, headline: String) -> Check {
     let full = poolEvaluations.first { $0.rejection?.details.remedy == .addAddresses }
     var advice: [Advice] = []
     if let full, let source = cluster.configuration.pool(named: full.pool)?.source.reference {
       advice = commands.fullPoolAdvice(pool: full.pool, editCommand: commands.edit(source))
-    } else if let manualPool {
+    } else if let manualAssignmentPool {
       advice = [
         .fix(
           commands.kubectl(
-            "annotate --overwrite service \(service.metadata.name) \(ServiceAnnotation.addressPool.key)=\(manualPool.quotedForShell)",
+            "annotate --overwrite service \(service.metadata.name) \(ServiceAnnotation.addressPool.key)=\(manualAssignmentPool.quotedForShell)",
             in: service.metadata.namespace))
       ]
     } else if let first = poolEvaluations.first,
@@ -242,7 +243,7 @@ package struct AddressChecker: Sendable {
   }
 
   private func advice(
-    for failure: ServiceDecision.Failure, _ commands: CommandBuilder
+    for failure: ServiceDecision.Failure, commands: CommandBuilder
   ) -> [Advice] {
     if case .noPools = failure {
       return [commands.createPoolAdvice(in: cluster.location.namespace)]

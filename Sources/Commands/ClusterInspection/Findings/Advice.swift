@@ -8,10 +8,11 @@ package enum Advice: Sendable, Hashable {
   /// A step that needs the user's judgment, such as a diagnostic command, an edit, or a change outside the cluster.
   case nextStep(String, command: String? = nil)
 
-  /// Returns a ``fix(_:caveat:)`` if `repairs` is true. Otherwise, returns a ``nextStep(_:command:)`` with the given
+  /// Returns a ``fix(_:caveat:)`` if `fixesProblem` is true. Otherwise, returns a ``nextStep(_:command:)`` with the given
   /// description.
-  static func command(_ command: String, repairs: Bool, otherwise description: String) -> Self {
-    repairs ? .fix(command) : .nextStep(description, command: command)
+  static func command(_ command: String, fixesProblem: Bool, otherwise description: String) -> Self
+  {
+    fixesProblem ? .fix(command) : .nextStep(description, command: command)
   }
 }
 

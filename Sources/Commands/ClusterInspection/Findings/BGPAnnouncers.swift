@@ -19,7 +19,7 @@ struct BGPAnnouncers {
     of service: Service, _ endpoints: UsableEndpoints?, in cluster: ClusterSnapshot,
     _ view: ClusterView
   ) {
-    var snapshot = cluster.snapshot(of: service, endpoints)
+    var snapshot = cluster.snapshot(of: service, endpoints: endpoints)
     if endpoints == nil { snapshot.endpoints.hasAny = true }
     guard let eligible = try? snapshot.eligibility.get() else { return }
     let advertisements = eligible.pool.bgpAdvertisements(selecting: service)

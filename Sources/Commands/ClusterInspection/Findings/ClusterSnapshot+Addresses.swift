@@ -37,7 +37,7 @@ extension ClusterSnapshot {
 
   /// Returns whether the Service has another load balancer class but is still announced by MetalLB. This requires
   /// the Service's pool to list that class in `announceForClasses`.
-  func announcesOtherClass(_ service: Service) -> Bool {
+  func announcesDespiteOtherClass(_ service: Service) -> Bool {
     service.spec?.loadBalancerClass != loadBalancerClass
       && configuration.announcesOtherClassService(service)
   }

@@ -38,7 +38,7 @@ struct GatewayChecker {
   }
 
   /// Returns one check for each requested address.
-  func checks(of service: Service, in cluster: ClusterSnapshot, _ commands: CommandBuilder)
+  func checks(of service: Service, in cluster: ClusterSnapshot, commands: CommandBuilder)
     -> [Check]
   {
     let assigned = service.ingressIPs.compactMap { IPAddress($0) }

@@ -87,22 +87,23 @@ extension ClusterSnapshot {
   ///
   /// - Throws: The reason why no node is eligible to announce the Service.
   package func eligibility(of service: ServiceObjects) throws(Ineligibility) -> Layer2Eligibility {
-    try eligibility(of: service.service, service.usableEndpoints)
+    try eligibility(of: service.service, endpoints: service.usableEndpoints)
   }
 
   /// - Parameters:
   ///   - endpoints: The Service's endpoints, or nil if the user may not read them.
   ///   - view: The cluster view to use, or nil for the current view.
   func eligibility(
-    of service: Service, _ endpoints: UsableEndpoints?, in view: ClusterView? = nil
+    of service: Service, endpoints: UsableEndpoints?, in view: ClusterView? = nil
   ) throws(Ineligibility) -> Layer2Eligibility {
-    try layer2Policy.eligibility(of: snapshot(of: service, endpoints), cluster: view ?? self.view)
+    try layer2Policy.eligibility(
+      of: snapshot(of: service, endpoints: endpoints), cluster: view ?? self.view)
   }
 
   /// Returns the Service as the speakers see it.
   ///
   /// - Parameter endpoints: The Service's endpoints, or nil if the user may not read them.
-  func snapshot(of service: Service, _ endpoints: UsableEndpoints?) -> ServiceSnapshot {
+  func snapshot(of service: Service, endpoints: UsableEndpoints?) -> ServiceSnapshot {
     var info = ServiceInfo(service)
     // If the endpoints are unreadable, ignore the Local policy, which would otherwise make every node ineligible.
     if endpoints == nil { info.hasLocalTrafficPolicy = false }
@@ -119,13 +120,13 @@ extension ClusterSnapshot {
   ///   - endpoints: The endpoints, keyed by Service. Services with unknown endpoints have no entry.
   ///   - view: The nodes to consider.
   func recordedOwners(
-    of services: [Service], _ endpoints: [NamespacedName: UsableEndpoints], in view: ClusterView
+    of services: [Service], endpoints: [NamespacedName: UsableEndpoints], in view: ClusterView
   ) -> AddressOwners {
     var owners = AddressOwners(localNode: "")
     let statuses = Dictionary(grouping: layer2Statuses.items) { $0.service }
     for service in services {
       let name = service.namespacedName
-      owners.update(snapshot(of: service, endpoints[name]), extensions: view.extensions)
+      owners.update(snapshot(of: service, endpoints: endpoints[name]), extensions: view.extensions)
       owners.setRecords((statuses[name] ?? []).compactMap { AddressOwners.Record($0) }, for: name)
     }
     owners.hasSynced = true

@@ -27,7 +27,7 @@ extension ProblemDetector {
       "MetalLB is not installed in namespace \(namespace), but was found in \(cluster.location.otherNamespaces.formattedList())",
       advice: [
         .nextStep(
-          "inspect that installation", command: commands.metallb("status", installation: other))
+          "inspect that installation", command: commands.metallb("status", metalLBNamespace: other))
       ])
   }
 
@@ -98,7 +98,7 @@ extension ProblemDetector {
         ": the operator is waiting for a MetalLB resource",
         .command(
           commands.apply(MetalLB.resource, MetalLB.singletonName, in: namespace, spec: nil),
-          repairs: manager.readyCount > 0,
+          fixesProblem: manager.readyCount > 0,
           otherwise: "when the operator is ready, create the resource"))
     }
     return problem("", inspectMetalLBResourceAdvice)

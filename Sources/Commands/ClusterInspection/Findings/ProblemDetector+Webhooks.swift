@@ -26,7 +26,8 @@ extension ProblemDetector {
           commands.kubectl(
             isScaledToZero
               ? "scale deployment \(name) --replicas=1" : "describe deployment \(name)",
-            in: webhookNamespace), repairs: isScaledToZero, otherwise: "inspect the Deployment")
+            in: webhookNamespace), fixesProblem: isScaledToZero, otherwise: "inspect the Deployment"
+        )
       } else {
         cause = "webhook Service \(webhook.service) has no ready endpoints"
         advice = Self.reinstallAdvice

@@ -23,7 +23,7 @@ struct ProblemDetector {
       conditionProblems() + workloadProblems() + webhookProblems() + configurationProblems()
       + componentReportedProblems()
     all +=
-      cluster.proxyProblems(commands) + nearlyFullPoolProblems() + serviceProblems()
+      cluster.proxyProblems(commands: commands) + nearlyFullPoolProblems() + serviceProblems()
       + proxyNameLabelProblems()
     all +=
       addressConflictProblems() + bgpSessionProblems() + gossipPartitionProblems()

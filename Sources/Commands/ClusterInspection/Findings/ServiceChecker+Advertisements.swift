@@ -8,7 +8,7 @@ import NetworkAddresses
 extension ServiceChecker {
   func advertisementCheck() -> Check {
     guard cluster.canReadPools else {
-      return unreadableCheck(.advertised, "address pools", IPAddressPool.resource)
+      return readFailureCheck(.advertised, "address pools", IPAddressPool.resource)
     }
     guard let pool = addressChecker.pool else { return Check(.advertised, .skipped, "") }
     let headline = "no node is announcing \(formattedAddresses)"
@@ -16,7 +16,7 @@ extension ServiceChecker {
     guard !advertisements.isEmpty else {
       return cluster.canRead(L2Advertisement.resource, BGPAdvertisement.resource)
         ? notAdvertisedCheck(for: pool, headline: headline)
-        : unreadableCheck(
+        : readFailureCheck(
           .advertised, "advertisements", L2Advertisement.resource, BGPAdvertisement.resource)
     }
     let labels = service.service.metadata.labels

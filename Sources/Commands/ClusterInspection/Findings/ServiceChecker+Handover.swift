@@ -48,49 +48,52 @@ extension ServiceChecker {
   /// - Parameter node: The node whose speaker reported the limitation.
   private func handoverLimitationCheck(for limitation: HandoverLimitation, on node: String) -> Check
   {
-    func notCovered(_ cause: String, _ advice: Advice? = nil) -> Check {
+    func notCoveredCheck(_ cause: String, _ advice: Advice? = nil) -> Check {
       Check(
         .handover, .warning, .handoverLimited, "open connections are not covered: \(cause)",
         advice: advice.map { [$0] } ?? [])
     }
     return switch limitation {
-    case .starting: notCovered("the speaker on \(node) is still starting")
+    case .starting: notCoveredCheck("the speaker on \(node) is still starting")
     case .ipvs:
-      notCovered(
+      notCoveredCheck(
         "kube-proxy runs in IPVS mode on \(node)",
         .nextStep("switch kube-proxy to nftables or iptables mode"))
     case .noKubeProxy:
-      notCovered("kube-proxy does not run on \(node), or does not report its mode on port 10249")
+      notCoveredCheck(
+        "kube-proxy does not run on \(node), or does not report its mode on port 10249")
     case .permissionDenied:
-      notCovered(
+      notCoveredCheck(
         "the speaker on \(node) is not permitted to modify nftables",
         .nextStep("add the NET_ADMIN capability to the speakers"))
     case .kernelUnsupported:
-      notCovered(
+      notCoveredCheck(
         "the kernel of \(node) rejected the nftables rules",
         .nextStep("look for the kernel's error in the log of the speaker on \(node)"))
-    case .noGossip: notCovered("gossip (memberlist) is disabled on \(node)")
+    case .noGossip: notCoveredCheck("gossip (memberlist) is disabled on \(node)")
     case .upstreamSpeakers:
-      notCovered(
+      notCoveredCheck(
         "upstream MetalLB speakers are running",
         .nextStep("finish the migration, so that no upstream speaker remains"))
     case .inactiveOnOtherNodes:
-      notCovered(
+      notCoveredCheck(
         "handover is inactive on another node that can announce the Service",
         .nextStep(
           "wait until all speakers are updated, and check the PlatformSupported condition of the MetalLB resource"
         ))
     case .differentSubnets:
-      notCovered(
+      notCoveredCheck(
         "the nodes that can announce the Service are in different subnets",
         .nextStep("use nodeSelectors in the advertisement to select the nodes of one subnet"))
-    case .tooManyNodes: notCovered("too many nodes announce the Service", Self.limitNextHopsAdvice)
+    case .tooManyNodes:
+      notCoveredCheck("too many nodes announce the Service", Self.limitNextHopsAdvice)
     case .unsupportedProtocol:
       Check(
         .handover, .warning, .handoverLimited,
         "only TCP connections are covered, and the Service has a UDP or SCTP port")
     case .unknown:
-      notCovered("the speaker on \(node) reported a reason that this version does not recognize")
+      notCoveredCheck(
+        "the speaker on \(node) reported a reason that this version does not recognize")
     }
   }
 }

@@ -44,10 +44,11 @@ extension ServiceChecker {
           )
         },
         advice: advice(
-          forReasons: eligibility.rejections.mapValues(\.descriptor),
+          forRejections: eligibility.rejections.mapValues(\.descriptor),
           advertisement: addressChecker.pool?.l2Advertisements.first?.source
         ) { service, endpoints, view in
-          (try? cluster.eligibility(of: service, endpoints, in: view))?.order.isEmpty == false
+          (try? cluster.eligibility(of: service, endpoints: endpoints, in: view))?.order.isEmpty
+            == false
         },
         headline: "no node is eligible to announce \(formattedAddresses)"), eligibility
     )
@@ -71,7 +72,7 @@ extension ServiceChecker {
   ///   - advertisement: One of the advertisements that apply to the Service.
   ///   - isAnnounced: Returns whether any node would announce the Service after a simulated change.
   func advice(
-    forReasons reasons: [String: ReasonDescriptor], advertisement: ConfigurationObject?,
+    forRejections reasons: [String: ReasonDescriptor], advertisement: ConfigurationObject?,
     isAnnounced: (Service, UsableEndpoints?, ClusterView) -> Bool
   ) -> [Advice] {
     let groups = Dictionary(grouping: reasons.keys.sorted()) { reasons[$0]?.code ?? "" }
@@ -85,7 +86,7 @@ extension ServiceChecker {
       var view = cluster.view
       for node in nodes { view.nodes[node]?.labels[NodeInfo.exclusionLabel] = nil }
       return exclusionLabelAdvice(
-        for: nodes, repairs: isAnnounced(service.service, endpoints, view))
+        for: nodes, fixesProblem: isAnnounced(service.service, endpoints, view))
     case .editAdvertisement:
       guard let advertisement else { return [] }
       let edit = commands.edit(advertisement.reference)
@@ -118,11 +119,11 @@ extension ServiceChecker {
   }
 
   /// Returns advice to remove the exclusion label from the nodes, or to make the speakers ignore it.
-  private func exclusionLabelAdvice(for nodes: [String], repairs: Bool) -> [Advice] {
+  private func exclusionLabelAdvice(for nodes: [String], fixesProblem: Bool) -> [Advice] {
     let unlabel = commands.kubectl(
       "label nodes \(nodes.joined(separator: " ")) \(NodeInfo.exclusionLabel)-")
     var advice: [Advice] = [
-      repairs
+      fixesProblem
         ? .fix(
           unlabel,
           caveat: "on Talos, also remove the label from machine.nodeLabels, or Talos restores it")
@@ -170,7 +171,7 @@ extension ServiceChecker {
         guard !cluster.canRead(ServiceL2Status.resource, Node.resource, Pod.resource) else {
           return Check(.owner, .unknown, "cannot determine which node announces the Service")
         }
-        return unreadableCheck(
+        return readFailureCheck(
           .owner, "ServiceL2Status objects, nodes or speaker Pods", ServiceL2Status.resource,
           Node.resource, Pod.resource)
       }
@@ -236,7 +237,7 @@ extension ServiceChecker {
   /// A note explaining that an upstream speaker is blocking Balanced ownership. Empty if that is not the case.
   private var balancingInactiveNote: String {
     let snapshot = cluster.snapshot(
-      of: service.service, service.usableEndpoints)
+      of: service.service, endpoints: service.usableEndpoints)
     guard let node = cluster.upstreamSpeakerNodes.first, snapshot.recordsOwners else { return "" }
     return "; Balanced ownership is inactive because \(node) runs an upstream MetalLB speaker"
   }

@@ -18,7 +18,7 @@ extension ServiceChecker {
     let peers = cluster.configuration.peers
     guard !peers.isEmpty else {
       guard cluster.canRead(BGPPeer.resource) else {
-        return [unreadableCheck(.peer, "BGPPeers", BGPPeer.resource)]
+        return [readFailureCheck(.peer, "BGPPeers", BGPPeer.resource)]
       }
       if let invalid = cluster.invalidPeers.first {
         let advice = commands.editAdvice(for: invalid.object.reference)
@@ -32,14 +32,14 @@ extension ServiceChecker {
     sessions = announcers.sessions(in: report)
     let selectedPeers = peers.filter { peer in advertisements.contains { $0.selectsPeer(peer.name) }
     }
-    let uncarriedAddress = addressChecker.addresses.first { address in
+    let disabledFamilyAddress = addressChecker.addresses.first { address in
       !selectedPeers.contains { $0.families.contains(address.family) }
     }
     var checks = peers.map { peer in
       var check = peerCheck(
         peer, advertisements: advertisements.filter { $0.selectsPeer(peer.name) }, report: report,
         announcers: announcers,
-        uncarriedAddress: uncarriedAddress)
+        disabledFamilyAddress: disabledFamilyAddress)
       check.peer = peer.name
       return check
     }
@@ -63,22 +63,22 @@ extension ServiceChecker {
         \.self)
   }
 
-  /// - Parameter uncarriedAddress: An address whose IP family is not enabled for any selected peer.
+  /// - Parameter disabledFamilyAddress: An address whose IP family is not enabled for any selected peer.
   private func peerCheck(
     _ peer: ConfiguredPeer, advertisements: [ConfiguredBGPAdvertisement],
-    report: SessionReport, announcers: BGPAnnouncers, uncarriedAddress: IPAddress?
+    report: SessionReport, announcers: BGPAnnouncers, disabledFamilyAddress: IPAddress?
   ) -> Check {
     let name = peer.name
     guard let first = advertisements.first else {
       return Check(.peer, .skipped, "no BGPAdvertisement selects this peer")
     }
     let carried = addressChecker.addresses.filter { peer.families.contains($0.family) }
-    if let uncarriedAddress {
+    if let disabledFamilyAddress {
       return Check(
         .peer, .failed, .familyNotCarried,
-        "the session does not carry \(uncarriedAddress.family) routes; set dualStackAddressFamily on the BGPPeer",
+        "the session does not carry \(disabledFamilyAddress.family) routes; set dualStackAddressFamily on the BGPPeer",
         advice: [commands.editAdvice(for: peer.source.reference)],
-        headline: "no router receives a route to \(uncarriedAddress)")
+        headline: "no router receives a route to \(disabledFamilyAddress)")
     }
     guard !carried.isEmpty else {
       return Check(.peer, .skipped, "the session carries only the other IP family")
@@ -144,10 +144,10 @@ extension ServiceChecker {
   }
 
   private func noAnnouncingNodeCheck(for peer: ConfiguredPeer, announcers: BGPAnnouncers) -> Check {
-    guard cluster.nodes != nil else { return unreadableCheck(.peer, "nodes", Node.resource) }
+    guard cluster.nodes != nil else { return readFailureCheck(.peer, "nodes", Node.resource) }
     let reasons = announcers.withholdReasons.mapValues(\.descriptor)
     let advice = advice(
-      forReasons: reasons, advertisement: addressChecker.pool?.bgpAdvertisements.first?.source
+      forRejections: reasons, advertisement: addressChecker.pool?.bgpAdvertisements.first?.source
     ) {
       !BGPAnnouncers(of: $0, $1, in: cluster, $2).nodes(announcingTo: peer.name).isEmpty
     }

@@ -14,7 +14,7 @@ extension ServiceChecker {
       let (index, port) = ports.first(where: { _, port in
         !usable.contains { $0.hasPort(matching: port) }
       })
-    else { return partialPortCheck(usable) }
+    else { return partiallyMissingPortCheck(usable) }
     return Check(
       .ports, .failed, .noTargetPort,
       "port \(port.port) has no matching target port: \(portMismatchReason(for: port))",
@@ -23,7 +23,7 @@ extension ServiceChecker {
   }
 
   /// Reports a named port that is missing from some of the Pods.
-  private func partialPortCheck(_ slices: [EndpointSlice]) -> Check? {
+  private func partiallyMissingPortCheck(_ slices: [EndpointSlice]) -> Check? {
     for port in service.service.spec?.ports ?? [] {
       func count(_ slices: [EndpointSlice]) -> Int {
         Set(slices.flatMap { $0.endpoints ?? [] }.filter(\.isUsable).flatMap(\.addresses)).count
@@ -125,7 +125,7 @@ extension ServiceChecker {
     let isDeclared = targetPortNumber.map { declared.isEmpty || declared.contains($0) } ?? true
     let change = patchTargetPortCommand(for: ports[index], at: index).map { command in
       Advice.command(
-        command, repairs: isRefused,
+        command, fixesProblem: isRefused,
         otherwise: "if the Pods listen on the port that they declare, change targetPort")
     }
     return (

@@ -10,7 +10,7 @@ extension ServiceChecker {
     owners.nodes.first.flatMap { probeReport.responses[$0.name]?.state }
   }
 
-  func interfaceCheck(_ owners: Layer2Owners) -> Check? {
+  func interfaceCheck(owners: Layer2Owners) -> Check? {
     guard let owner = owners.nodes.first?.name else { return nil }
     let failure = service.layer2Events.last { $0.node == owner && $0.failure != nil }?.event
     if let failure, (owners.nodes.first?.since).map({ failure.time >= $0 }) ?? true {
@@ -74,7 +74,7 @@ extension ServiceChecker {
 
   // MARK: Probes on the link
 
-  func probeChecks(_ owners: Layer2Owners) -> [Check] {
+  func probeChecks(owners: Layer2Owners) -> [Check] {
     // Ignore the nodes that could not send a probe because they have no interface on the link.
     let probingNodes = probeReport.responses.filter { $0.value.answer?.isEmpty == false }
     guard !probingNodes.isEmpty else {
@@ -221,7 +221,7 @@ extension ServiceChecker {
         "not tested: loadBalancerSourceRanges (\(sourceRanges.formattedList())) does not include \(connections.map(\.probingNode).commaSeparatedNodes)"
       )
     }
-    return connectionCheck(allowed, owners)
+    return connectionCheck(for: allowed, owners: owners)
   }
 
   /// The Service's `loadBalancerSourceRanges`, trimmed because the API server allows surrounding spaces.
@@ -240,8 +240,8 @@ extension ServiceChecker {
   }
 
   private func connectionCheck(
-    _ connections: [(probingNode: String, connection: SpeakerResponse.Connection)],
-    _ owners: Layer2Owners
+    for connections: [(probingNode: String, connection: SpeakerResponse.Connection)],
+    owners: Layer2Owners
   ) -> Check {
     let owner = owners.nodes.first?.name ?? "the announcing node"
     let ports = Dictionary(grouping: connections, by: \.connection.port).sorted { $0.key < $1.key }

@@ -15,7 +15,7 @@ extension ServiceChecker {
 
   /// Checks the Service proxy on the layer 2 owner. Returns nil if there is no proxy Pod and no speaker reports a
   /// failure. K3s, for example, embeds kube-proxy and has no proxy Pod.
-  func proxyCheck(_ owners: Layer2Owners) -> Check? {
+  func proxyCheck(owners: Layer2Owners) -> Check? {
     guard let owner = owners.nodes.first?.name else { return nil }
     let found = (service.ownerNodePods ?? []).compactMap { pod -> (pod: Pod, name: String)? in
       for container in pod.spec?.containers ?? [] {
@@ -44,7 +44,8 @@ extension ServiceChecker {
   /// Reports kube-proxy failures on the announcing nodes. A failure makes the result inconclusive even if a test
   /// connection succeeded, because that connection may have used another node or a stale rule.
   func proxyChecks(on nodes: [String]) -> [Check] {
-    cluster.proxyProblems(commands).filter { $0.nodes.contains(where: nodes.contains) }.prefix(3)
+    cluster.proxyProblems(commands: commands).filter { $0.nodes.contains(where: nodes.contains) }
+      .prefix(3)
       .map { problem in
         Check(
           .dataPlane, .warning, problem.reason, problem.message, advice: problem.advice,
@@ -70,7 +71,7 @@ extension ServiceChecker {
       .dataPlane, isFailed ? .failed : .warning, .otherProxy, text,
       advice: [
         .command(
-          unlabel, repairs: isFailed,
+          unlabel, fixesProblem: isFailed,
           otherwise: "unless another proxy handles the Service, remove the label")
       ], headline: text)
   }
@@ -78,7 +79,7 @@ extension ServiceChecker {
 
 extension ClusterSnapshot {
   /// Returns a problem for each speaker node where kube-proxy is not working.
-  func proxyProblems(_ commands: CommandBuilder) -> [Problem] {
+  func proxyProblems(commands: CommandBuilder) -> [Problem] {
     let reported = ConfigurationState.kubeProxyFailures(in: configurationStates.items)
     let pods = Dictionary(grouping: kubeProxyPods) { $0.spec?.nodeName ?? "" }
     return liveSpeakerNodes.union(reported.keys).sorted().compactMap { node in

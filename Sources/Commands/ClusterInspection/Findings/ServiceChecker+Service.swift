@@ -30,7 +30,9 @@ extension ServiceChecker {
             "the load balancer class of this installation", Deployment.resource, MetalLB.resource))
     }
     guard serviceClass == handledClass else {
-      if let check = otherClassCheck(serviceClass, servedClass: handledClass) { return check }
+      if let check = otherClassCheck(serviceClass: serviceClass, servedClass: handledClass) {
+        return check
+      }
       let requiredClass =
         handledClass.isEmpty
         ? "without spec.loadBalancerClass" : "with spec.loadBalancerClass: \(handledClass)"
@@ -48,14 +50,14 @@ extension ServiceChecker {
   }
 
   /// Checks a Service whose address was assigned by another controller. Returns nil if the Service has no address.
-  private func otherClassCheck(_ name: String, servedClass: String) -> Check? {
+  private func otherClassCheck(serviceClass name: String, servedClass: String) -> Check? {
     let info = ServiceInfo(service.service)
     guard !name.isEmpty, let first = info.addresses.first, cluster.canReadPools else { return nil }
     func failure(_ reason: FindingReason, _ message: String, _ advice: Advice) -> Check {
       let headline = "another controller assigned its address, and MetalLB does not announce it"
       return Check(.serviceClass, .failed, reason, message, advice: [advice], headline: headline)
     }
-    if cluster.announcesOtherClass(service.service) {
+    if cluster.announcesDespiteOtherClass(service.service) {
       let otherServices = (service.otherServices ?? []).map { ServiceInfo($0) }
       let eligible = try? EligibleService(
         info, loadBalancerClass: servedClass.isEmpty ? nil : servedClass,
@@ -136,7 +138,7 @@ extension ServiceChecker {
 
   func endpointsCheck() -> Check {
     guard let slices = service.endpointSlices else {
-      return unreadableCheck(.endpoints, "EndpointSlices", EndpointSlice.resource)
+      return readFailureCheck(.endpoints, "EndpointSlices", EndpointSlice.resource)
     }
     // Count each IP family separately, because a dual-stack Pod has one endpoint per family.
     let counts = Dictionary(grouping: slices, by: \.addressType).values.map { slices in
@@ -176,7 +178,7 @@ extension ServiceChecker {
     let change = suggestion.map { pod, labels in
       Advice.command(
         commands.patch(service: service.name, ["spec": ["selector": .strings(labels)]]),
-        repairs: pod.isReady, otherwise: "select that Pod, and find out why it is not ready")
+        fixesProblem: pod.isReady, otherwise: "select that Pod, and find out why it is not ready")
     }
     return Check(
       .endpoints, .failed, .noPodSelected,

@@ -103,7 +103,7 @@ struct ServiceChecker {
   }
 
   /// Reports that a step cannot be checked because the given resource kinds are unreadable.
-  func unreadableCheck(_ step: Check.Step, _ objects: String, _ kinds: ResourceKind...) -> Check {
+  func readFailureCheck(_ step: Check.Step, _ objects: String, _ kinds: ResourceKind...) -> Check {
     Check(step, .unknown, .unreadable, cluster.readFailureMessage(objects, kinds))
   }
 
@@ -112,9 +112,9 @@ struct ServiceChecker {
     var checks = [classCheck()]
     guard checks[0].state != .failed else { return checks }
     if let check = unmanagedAddressCheck() { checks.append(check) }
-    checks.append(addressChecker.check(commands, events: service.events))
+    checks.append(addressChecker.check(commands: commands, events: service.events))
     guard !addressChecker.addresses.isEmpty else { return checks }
-    checks += addressChecker.externalIPChecks(commands)
+    checks += addressChecker.externalIPChecks(commands: commands)
     let endpoints = endpointsCheck()
     let port = [.ok, .warning].contains(endpoints.state) ? portCheck() : nil
     return checks + [endpoints, port, advertisementCheck()].compactMap(\.self)
@@ -149,10 +149,10 @@ struct ServiceChecker {
     let checks =
       [nodes, owner]
       + [
-        moved, interfaceCheck(owners), proxyCheck(owners),
+        moved, interfaceCheck(owners: owners), proxyCheck(owners: owners),
         trafficCheck(ingressNodes: owners.nodes.map(\.name)),
       ].compactMap(\.self)
     return checks.contains { $0.state == .failed }
-      ? checks : checks + probeChecks(owners) + untranslatedFlowChecks()
+      ? checks : checks + probeChecks(owners: owners) + untranslatedFlowChecks()
   }
 }

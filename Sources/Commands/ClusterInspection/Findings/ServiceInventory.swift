@@ -48,7 +48,7 @@ package struct ServiceInventory: Sendable {
     for (address, _) in cluster.quarantines { _ = convergence.quarantine(address) }
     let handled = services.filter {
       $0.spec?.type == .loadBalancer
-        && (convergence.isManaged($0) || cluster.announcesOtherClass($0))
+        && (convergence.isManaged($0) || cluster.announcesDespiteOtherClass($0))
     }
     convergence.now = cluster.now
     convergence.adopt(services)
@@ -99,7 +99,7 @@ package struct ServiceInventory: Sendable {
       }
       let service = rows[index].service
       if cluster.layer2Statuses.value == nil,
-        let expected = (try? cluster.eligibility(of: service, usable))?.order.first
+        let expected = (try? cluster.eligibility(of: service, endpoints: usable))?.order.first
       {
         rows[index].owners = [expected]
       } else if cluster.bgpStatuses.value == nil {
@@ -115,7 +115,7 @@ package struct ServiceInventory: Sendable {
           service.spec?.externalTrafficPolicy == .local && usable.nodes.isEmpty
           ? ServiceChecker.missingNodeNameMessage
           : UnannouncedReason(
-            cluster.snapshot(of: service, usable), cluster: view,
+            cluster.snapshot(of: service, endpoints: usable), cluster: view,
             ignoresExclusionLabel: cluster.layer2Policy.ignoresExclusionLabel, cache: &elections)?
             .description
       }

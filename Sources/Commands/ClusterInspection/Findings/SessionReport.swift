@@ -25,7 +25,7 @@ package struct SessionReport: Sendable {
   /// The validation errors, keyed by BGPPeer name.
   package private(set) var invalidPeerErrors: [String: String] = [:]
   /// Whether the filter names a node that no peer selects.
-  private var isFilteredNodeUnselected = false
+  private var filterMatchesNodeWithoutPeers = false
   /// Whether any source reports session states. Upstream's native and FRR modes do not.
   package let hasSessionState: Bool
   private let nodeNames: [String]
@@ -106,7 +106,7 @@ package struct SessionReport: Sendable {
     unselectedNodes.removeAll { ![$0.node, $0.peer].contains(name) }
     peersWithoutSessions.removeAll { $0 != name }
     invalidPeerErrors = invalidPeerErrors.filter { $0.key == name }
-    isFilteredNodeUnselected = sessions.isEmpty && nodeNames.contains(name)
+    filterMatchesNodeWithoutPeers = sessions.isEmpty && nodeNames.contains(name)
     if sessions.isEmpty, emptyReason == nil { emptyReason = .notSelected }
   }
 
@@ -121,7 +121,7 @@ package struct SessionReport: Sendable {
     switch emptyReason {
     case .noPeer: return .works
     // A peer with no sessions is probably misconfigured, whereas a node with no sessions can be normal.
-    case .notSelected: return isFilteredNodeUnselected ? .looksHealthy : .unclear
+    case .notSelected: return filterMatchesNodeWithoutPeers ? .looksHealthy : .unclear
     case .unreadable: return .unclear
     case nil: break
     }

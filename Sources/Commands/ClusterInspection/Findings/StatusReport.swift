@@ -96,7 +96,9 @@ package struct StatusReport: Sendable {
       speakerResponses: responses,
       commands: commands
     ).detectProblems()
-    if let plan, let problem = imbalanceProblem(plan, commands) { problems.append(problem) }
+    if let plan, let problem = imbalanceProblem(for: plan, commands: commands) {
+      problems.append(problem)
+    }
   }
 
   package var result: InspectionResult {
@@ -115,7 +117,7 @@ package struct StatusReport: Sendable {
 
   /// Reports an uneven address distribution. The message names the node that would lose the most addresses in a
   /// rebalance, and an idle node that would gain addresses.
-  private func imbalanceProblem(_ plan: RebalancePlan, _ commands: CommandBuilder) -> Problem? {
+  private func imbalanceProblem(for plan: RebalancePlan, commands: CommandBuilder) -> Problem? {
     func rank(_ node: Node) -> (Int, String) { (plan.netAddressChange(for: node.name), node.name) }
     guard !plan.moves.isEmpty, let busiest = nodes.min(by: { rank($0) < rank($1) }) else {
       return nil

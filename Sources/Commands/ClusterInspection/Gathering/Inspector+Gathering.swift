@@ -58,7 +58,7 @@ extension Inspector {
       }
     }
     omissions += try await addLogs(of: namespace, to: &bundle)
-    bundle.finish(omissions: omissions)
+    bundle.addOmissionsFile(including: omissions)
     return bundle
   }
 

@@ -37,7 +37,7 @@ package struct SupportBundle: Sendable {
   }
 
   /// Adds a file that lists the omitted content. This file does not count toward the size limit.
-  mutating func finish(omissions others: [String]) {
+  mutating func addOmissionsFile(including others: [String]) {
     let lines = others + omissions
     guard !lines.isEmpty else { return }
     files.append(File(path: "missing.txt", text: lines.map { "\($0)\n" }.joined()))

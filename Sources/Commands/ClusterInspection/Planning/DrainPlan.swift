@@ -58,13 +58,13 @@ package struct DrainPlan: Sendable {
     self.node = node
     var view = cluster.view
     view.members.remove(node)
-    let before = cluster.recordedOwners(of: services, endpoints, in: cluster.view)
-    let after = cluster.recordedOwners(of: services, endpoints, in: view)
+    let before = cluster.recordedOwners(of: services, endpoints: endpoints, in: cluster.view)
+    let after = cluster.recordedOwners(of: services, endpoints: endpoints, in: view)
     let statuses = Dictionary(grouping: cluster.layer2Statuses.items.effective) { $0.service }
     let routes = Dictionary(grouping: cluster.bgpStatuses.items) { $0.service }
     for service in services.sorted(by: { $0.namespacedName < $1.namespacedName }) {
       let name = service.namespacedName
-      let snapshot = cluster.snapshot(of: service, endpoints[name])
+      let snapshot = cluster.snapshot(of: service, endpoints: endpoints[name])
       guard let eligible = try? snapshot.eligibility.get() else { continue }
       let layer2 = eligible.pool.l2Advertisements(selecting: service)
       func addLayer2Row(_ addresses: [IPAddress], successor: String?) {
@@ -74,7 +74,7 @@ package struct DrainPlan: Sendable {
             nextNodes: successor.map { [$0] } ?? [],
             movesOnCordon: layer2.contains { $0.drainTriggers.contains(.cordoned) }))
       }
-      if before.recordsOwners(name) {
+      if before.recordsOwners(for: name) {
         let present = before.placement(of: name, in: cluster.view, policy: cluster.layer2Policy)
         let next = after.placement(of: name, in: view, policy: cluster.layer2Policy)
         for placement in present where placement.node == node {
@@ -83,10 +83,10 @@ package struct DrainPlan: Sendable {
         }
       } else if !layer2.isEmpty {
         let present = statuses[name]?.compactMap { $0.status?.node }
-        let expected = try? cluster.eligibility(of: service, endpoints[name]).order.first
+        let expected = try? cluster.eligibility(of: service, endpoints: endpoints[name]).order.first
         let owners = present ?? (cluster.layer2Statuses.value == nil ? [expected ?? ""] : [])
         if owners.contains(node) {
-          let next = try? cluster.eligibility(of: service, endpoints[name], in: view)
+          let next = try? cluster.eligibility(of: service, endpoints: endpoints[name], in: view)
           addLayer2Row(eligible.addresses, successor: next?.order.first)
         }
       }

@@ -87,7 +87,7 @@ extension Inspector {
     ClusterSnapshot, [Service], [NamespacedName: UsableEndpoints]
   ) {
     let reader = ClusterReader(client: client)
-    async let found = reader.loadBalancers()
+    async let found = reader.loadBalancerServices()
     var cluster = try await readSnapshot(using: reader)
     let all = try await found.items
     cluster.copyReadFailures(from: reader)
@@ -97,7 +97,7 @@ extension Inspector {
       L2Advertisement.resource, BGPAdvertisement.resource)
     let ownClass = cluster.loadBalancerClass ?? ""
     let services = all.filter {
-      ($0.spec?.loadBalancerClass ?? "") == ownClass || cluster.announcesOtherClass($0)
+      ($0.spec?.loadBalancerClass ?? "") == ownClass || cluster.announcesDespiteOtherClass($0)
     }
     return (cluster, services, try await reader.endpoints(ofLocalPolicyServices: services))
   }

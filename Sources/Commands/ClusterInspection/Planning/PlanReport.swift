@@ -70,7 +70,7 @@ extension ValidatedConfiguration {
   ) -> String? {
     let addresses = service.ingressIPs.compactMap { IPAddress($0) }
     guard let pool = addresses.compactMap({ self.pool(containing: $0) }).first else { return nil }
-    func anyNode(_ isSelected: ([String: String]) -> Bool) -> Bool {
+    func anyNodeMatches(_ isSelected: ([String: String]) -> Bool) -> Bool {
       guard let nodes, !nodes.isEmpty else { return true }
       return nodes.contains(where: isSelected)
     }
@@ -79,13 +79,15 @@ extension ValidatedConfiguration {
     guard !layer2.isEmpty || !bgp.isEmpty else {
       return "no advertisement would select the Service"
     }
-    if layer2.contains(where: { anyNode($0.selectsNode(labels:)) }) { return nil }
-    let routed = bgp.filter { anyNode($0.selectsNode(labels:)) }
+    if layer2.contains(where: { anyNodeMatches($0.selectsNode(labels:)) }) { return nil }
+    let routed = bgp.filter { anyNodeMatches($0.selectsNode(labels:)) }
     guard !routed.isEmpty else { return "its advertisements would not select any node" }
     let reachesPeer = routed.contains { advertisement in
       peers.contains { peer in
         advertisement.selectsPeer(peer.name)
-          && anyNode { advertisement.selectsNode(labels: $0) && peer.selectsNode(labels: $0) }
+          && anyNodeMatches {
+            advertisement.selectsNode(labels: $0) && peer.selectsNode(labels: $0)
+          }
       }
     }
     return reachesPeer || !canReadPeers ? nil : "no node would advertise it to a BGP peer"

@@ -22,8 +22,8 @@ package struct RebalancePlan: Sendable {
     services: [Service], endpoints: [NamespacedName: UsableEndpoints],
     in cluster: ClusterSnapshot
   ) {
-    let owners = cluster.recordedOwners(of: services, endpoints, in: cluster.view)
-    balancedServiceCount = services.count { owners.recordsOwners($0.namespacedName) }
+    let owners = cluster.recordedOwners(of: services, endpoints: endpoints, in: cluster.view)
+    balancedServiceCount = services.count { owners.recordsOwners(for: $0.namespacedName) }
     moves = owners.rebalancingMoves(cluster.view, policy: cluster.layer2Policy)
     for move in moves {
       guard let address = move.addresses.first else { continue }

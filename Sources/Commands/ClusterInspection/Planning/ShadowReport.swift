@@ -67,7 +67,7 @@ package struct ShadowReport: Sendable {
       announcedCount += 1
       var move = Move(service: row.name, currentNode: node)
       do throws(Ineligibility) {
-        let eligibility = try migrated.eligibility(of: row.service, endpoints[row.name])
+        let eligibility = try migrated.eligibility(of: row.service, endpoints: endpoints[row.name])
         move.expectedNode = eligibility.order.first
       } catch {
         move.reason = error.descriptor

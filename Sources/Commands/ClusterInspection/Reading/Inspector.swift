@@ -102,7 +102,8 @@ package struct Inspector: Sendable {
         }
       }
       explanation.prependChecks(
-        gateway?.checks(of: observation.service.service, in: observation.cluster, commands) ?? [])
+        gateway?.checks(
+          of: observation.service.service, in: observation.cluster, commands: commands) ?? [])
       // Check again after a short delay if another node may be taking over.
       guard waitsForConvergence, explanation.isConverging, time.now < deadline else {
         return Explanation(service: explanation, readIssues: reader.readIssues)
@@ -148,7 +149,7 @@ package struct Inspector: Sendable {
     }
     var objects = try await reader.objects(of: service, in: cluster)
     var address = AddressChecker(service, in: cluster, otherServices: nil)
-    if address.needsOtherServices || cluster.announcesOtherClass(service),
+    if address.needsOtherServices || cluster.announcesDespiteOtherClass(service),
       let otherServices = try await reader.servicesUsingAddresses().value
     {
       objects.otherServices = otherServices
@@ -177,7 +178,8 @@ package struct Inspector: Sendable {
     on address: IPAddress, fallbackNamespace namespace: String? = nil
   ) async throws -> [NamespacedName] {
     let reader = ClusterReader(client: client, time: time)
-    return try await reader.loadBalancers(fallbackNamespace: namespace ?? self.namespace).services
+    return try await reader.loadBalancerServices(fallbackNamespace: namespace ?? self.namespace)
+      .services
       .items
       .filter { $0.ingressIPs.contains { IPAddress($0) == address } }
       .map(\.namespacedName).sorted()
@@ -307,7 +309,7 @@ package struct Inspector: Sendable {
     queriesSpeakers: Bool = false, fallbackNamespace namespace: String? = nil
   ) async throws -> StatusReport {
     let reader = ClusterReader(client: client, time: time)
-    async let found = reader.loadBalancers(fallbackNamespace: namespace ?? self.namespace)
+    async let found = reader.loadBalancerServices(fallbackNamespace: namespace ?? self.namespace)
     async let webhooks = reader.unavailableWebhooks()
     // Events about Nodes are stored in the default namespace.
     async let servingFailures = reader.list(

@@ -116,7 +116,9 @@ extension ClusterReader {
   /// `spec.type` field selector, the Services are filtered on the client.
   ///
   /// - Parameter namespace: The namespace, or nil for all namespaces.
-  package func loadBalancers(in namespace: String? = nil) async throws -> ReadResult<[Service]> {
+  package func loadBalancerServices(in namespace: String? = nil) async throws -> ReadResult<
+    [Service]
+  > {
     try await read(Service.resource, in: namespace) {
       do {
         return try await trimmedServices(in: namespace, fieldSelector: "spec.type=LoadBalancer")
@@ -128,12 +130,12 @@ extension ClusterReader {
 
   /// Lists the LoadBalancer Services in all namespaces, or only in `namespace` if the user cannot list them
   /// cluster-wide.
-  func loadBalancers(
+  func loadBalancerServices(
     fallbackNamespace namespace: String
   ) async throws -> (services: ReadResult<[Service]>, isPartial: Bool) {
-    let all = try await loadBalancers()
+    let all = try await loadBalancerServices()
     guard all.isUnreadable else { return (all, false) }
-    return (try await loadBalancers(in: namespace), true)
+    return (try await loadBalancerServices(in: namespace), true)
   }
 
   /// Lists all Services that may be using a pool address: LoadBalancer Services and Services with external IPs.

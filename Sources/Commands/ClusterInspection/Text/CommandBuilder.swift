@@ -60,7 +60,7 @@ package struct CommandBuilder: Sendable, Hashable {
   }
 
   /// Returns a `metallb` command that targets the installation in another namespace.
-  package func metallb(_ command: String, installation namespace: String) -> String {
+  package func metallb(_ command: String, metalLBNamespace namespace: String) -> String {
     var commands = self
     commands.namespaceOption = ["--metallb-namespace", namespace]
     return commands.metallb(command)

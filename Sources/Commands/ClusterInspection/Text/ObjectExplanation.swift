@@ -14,7 +14,7 @@ package struct ObjectExplanation: Sendable {
 extension StatusReport {
   /// Explains an unassigned address by showing the pool that it belongs to.
   package func explanation(
-    ofUnused address: IPAddress, _ style: TerminalStyle = .plain, _ commands: CommandBuilder
+    ofUnusedAddress address: IPAddress, style: TerminalStyle = .plain, commands: CommandBuilder
   ) -> ObjectExplanation {
     let pool = cluster.configuration.pool(containing: address)?.name
     let canReadAll = inventory?.isPartial == false
@@ -38,12 +38,13 @@ extension StatusReport {
     json["pool"] = pool.map { .string($0) }
     if !retained.isEmpty { json["retainedFor"] = .strings(retained.map { "\($0.service)" }) }
     return ObjectExplanation(
-      result: result, text: "\(text)\n\(readIssues.text(commands, style))", json: .object(json))
+      result: result, text: "\(text)\n\(readIssues.text(commands: commands, style: style))",
+      json: .object(json))
   }
 
   /// Explains a pool, including its usage, its problems and any Services that are waiting for an address.
   package func explanation(
-    ofPool name: String, _ style: TerminalStyle = .plain, _ commands: CommandBuilder
+    ofPool name: String, style: TerminalStyle = .plain, commands: CommandBuilder
   ) throws(InspectionError) -> ObjectExplanation {
     let objects = ["pool", "IPAddressPool", "AddressPool"].map { "\($0) \(name)" }
     let related = problems.filter { objects.contains($0.object) }
@@ -85,14 +86,14 @@ extension StatusReport {
         "Services waiting for an address (from any pool): \(waiting.formattedList(limit: 10))\n"
     }
     for problem in related { text += "\(problem.message)\n\(problem.advice.text(style))" }
-    text += readIssues.text(commands, style)
+    text += readIssues.text(commands: commands, style: style)
     return ObjectExplanation(
       result: result, text: text, json: json(ofObject: name, result, related))
   }
 
   /// Explains which Services a node announces, and why it does not announce others.
   package func explanation(
-    ofNode name: String, _ style: TerminalStyle = .plain, _ commands: CommandBuilder
+    ofNode name: String, style: TerminalStyle = .plain, commands: CommandBuilder
   ) throws(InspectionError) -> ObjectExplanation {
     guard let node = nodes.first(where: { $0.name == name }) else {
       throw notFoundError(name, in: .nodes)
@@ -111,7 +112,7 @@ extension StatusReport {
         "\nThe node has no restrictions. In layer 2 mode, it announces the Services for which it wins the election.\n"
     }
     for problem in related { text += "\(problem.message)\n\(problem.advice.text(style))" }
-    text += readIssues.text(commands, style)
+    text += readIssues.text(commands: commands, style: style)
     let isBroken =
       related.contains { $0.state == .failed }
       || node.rejections.contains { $0.descriptor.severity == .warning }

@@ -91,7 +91,7 @@ extension String {
 
 extension ClusterReader.ReadIssues {
   /// Formats the issues as a footer for a command's output.
-  package func text(_ commands: CommandBuilder, _ style: TerminalStyle = .plain) -> String {
+  package func text(commands: CommandBuilder, style: TerminalStyle = .plain) -> String {
     var commands = commands
     commands.user = user
     var lines = failedRequests.sorted().map { style.paragraph("warning: failed to query \($0)") }
@@ -99,7 +99,7 @@ extension ClusterReader.ReadIssues {
     if !otherInstallations.isEmpty {
       lines += style.sentence(
         "MetalLB is also installed in \(otherInstallations.formattedList()). To inspect another installation, run:",
-        followedBy: commands.metallb("status", installation: otherInstallations[0]))
+        followedBy: commands.metallb("status", metalLBNamespace: otherInstallations[0]))
     }
     if let namespace = forbiddenQueryNamespace {
       lines += style.sentence(

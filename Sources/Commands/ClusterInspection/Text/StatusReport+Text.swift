@@ -43,7 +43,7 @@ extension StatusReport {
         text += "Cannot determine the announcing node of \(unknown.counted("Service")).\n"
       }
     }
-    let rest = readIssues.text(commands, style)
+    let rest = readIssues.text(commands: commands, style: style)
     let lines = Self.lineLimit - (text + rest).count { $0 == "\n" }
     return text + problemText(style, limit: Self.rowLimit, lines: lines, commands: commands) + rest
   }
@@ -84,7 +84,8 @@ extension StatusReport {
     let none =
       result == .unclear
       ? "No problems found in the resources that could be read.\n" : "No problems found.\n"
-    return (text.isEmpty ? none : String(text.dropFirst())) + readIssues.text(commands, style)
+    return (text.isEmpty ? none : String(text.dropFirst()))
+      + readIssues.text(commands: commands, style: style)
   }
 
   private func truncationNotice(rowCount count: Int, view: StatusView, commands: CommandBuilder)
@@ -132,12 +133,12 @@ extension StatusReport {
     _ style: TerminalStyle = .plain, commands: CommandBuilder
   ) throws(InspectionError) -> String {
     if let name, names(in: view, namespace: namespace)?.contains(name) != true {
-      throw notFoundError(name, in: view, namespace)
+      throw notFoundError(name, in: view, namespace: namespace)
     }
     return style.wrapped(headline(style)) + "\n\n"
       + text(view, name: name, namespace: namespace, isWide: isWide, style: style)
       + problemText(style, limit: Self.rowLimit, commands: commands)
-      + readIssues.text(commands, style)
+      + readIssues.text(commands: commands, style: style)
   }
 
   /// Returns the names of the objects in a view, or nil if they cannot be read.
@@ -155,7 +156,7 @@ extension StatusReport {
 
   /// The error for a name that does not exist, or that cannot be looked up.
   func notFoundError(
-    _ name: String, in view: StatusView, _ namespace: String? = nil
+    _ name: String, in view: StatusView, namespace: String? = nil
   ) -> InspectionError {
     let object = "\(view == .services ? "Service" : String(view.rawValue.dropLast())) \"\(name)\""
     guard let names = names(in: view, namespace: namespace) else {
@@ -182,8 +183,8 @@ extension StatusReport {
     style: TerminalStyle = .plain
   ) -> String {
     switch view {
-    case .services: serviceText(name: name, namespace: namespace, isWide: isWide, style)
-    case .pools: poolText(name: name, style)
+    case .services: serviceText(name: name, namespace: namespace, isWide: isWide, style: style)
+    case .pools: poolText(name: name, style: style)
     case .nodes:
       TextTable(nodes.filter { name == nil || $0.name == name }, isWide ? .wide : .list).text(style)
     }
@@ -197,7 +198,7 @@ extension StatusReport {
   }
 
   private func serviceText(
-    name: String?, namespace: String?, isWide: Bool, _ style: TerminalStyle
+    name: String?, namespace: String?, isWide: Bool, style: TerminalStyle
   ) -> String {
     guard inventory != nil else {
       return cluster.readFailureMessage("Services", Service.resource) + "\n"
@@ -209,7 +210,7 @@ extension StatusReport {
   }
 
   /// Formats one line for each assigned address, followed by the available ranges.
-  private func poolText(name: String?, _ style: TerminalStyle) -> String {
+  private func poolText(name: String?, style: TerminalStyle) -> String {
     cluster.configuration.pools.filter { name == nil || $0.name == name }.map { pool in
       let rows = (inventory?.rows ?? []).filter { $0.pool == pool.name }
       var held: [IPAddress: [ServiceInventory.Row]] = [:]

@@ -6,7 +6,8 @@ extension ParsedPool {
   package var suspiciousAddresses: [(index: Int, message: String)] {
     zip(ranges, notations).enumerated().compactMap { index, entry in
       let (range, notation) = entry
-      let message = Self.reachabilityWarning(of: range) ?? Self.hostBitsWarning(of: range, notation)
+      let message =
+        Self.reachabilityWarning(for: range) ?? Self.hostBitsWarning(for: range, notation: notation)
       return message.map { (index, "\"\(notation)\" \($0)") }
     }
   }
@@ -19,7 +20,7 @@ extension ParsedPool {
     ("fe80::/10", "link-local addresses"), ("ff00::/8", "multicast addresses"),
   ].compactMap { text, name in AddressRange(text).map { ($0, name) } }
 
-  private static func reachabilityWarning(of range: AddressRange) -> String? {
+  private static func reachabilityWarning(for range: AddressRange) -> String? {
     guard let (block, name) = unreachableRanges.first(where: { $0.block.overlaps(range) }) else {
       return nil
     }
@@ -29,7 +30,7 @@ extension ParsedPool {
   }
 
   /// Returns a warning if a CIDR has host bits set. The host bits are ignored, so the pool covers the whole block.
-  private static func hostBitsWarning(of range: AddressRange, _ notation: String) -> String? {
+  private static func hostBitsWarning(for range: AddressRange, notation: String) -> String? {
     guard let slash = notation.firstIndex(of: "/"), let specified = IPAddress(notation[..<slash]),
       specified != range.first
     else { return nil }

@@ -52,7 +52,7 @@ extension ConfiguredPeer {
     timers = try Timers(spec)
     nodeSelectors = spec.nodeSelectors ?? []
     try SelectorValidation.check(nodeSelectors, field: "spec.nodeSelectors")
-    (password, passwordSecret) = try Self.password(of: spec, references.secrets)
+    (password, passwordSecret) = try Self.password(for: spec, secrets: references.secrets)
     if password == nil, references.secrets != nil {
       (emptyPasswordSecret, passwordSecret) = (passwordSecret, nil)
     }
@@ -168,7 +168,7 @@ extension ConfiguredPeer {
   }
 
   private static func password(
-    of spec: BGPPeer.Spec, _ secrets: [String: Secret]?
+    for spec: BGPPeer.Spec, secrets: [String: Secret]?
   ) throws(FieldError) -> (BGPPassword?, String?) {
     let inline = try BGPPassword(
       reading: spec.password.map { Array($0.utf8) }, field: "spec.password")

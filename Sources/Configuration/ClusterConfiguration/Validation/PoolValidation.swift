@@ -88,8 +88,8 @@ package struct ParsedPool: Sendable, Hashable {
   }
 
   /// Resolves the pool against the given Namespaces. Advertisements are attached later.
-  func configured(
-    source: ConfigurationObject, _ namespaces: inout NamespaceSelection
+  func configuredPool(
+    source: ConfigurationObject, namespaces: inout NamespaceSelection
   ) -> ConfiguredPool {
     var pool = ConfiguredPool(
       name: name, source: source, ranges: ranges, autoAssign: autoAssign,

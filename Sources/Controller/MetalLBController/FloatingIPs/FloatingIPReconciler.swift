@@ -78,12 +78,12 @@ final class FloatingIPReconciler: Reconciler {
   var watches: [Watch<IPAddress>] {
     [
       .handling(configuration.changes) { [weak self] in self?.configure($0.configuration) },
-      .handling(informers.services) { [weak self] in self?.queueAddresses(of: $0.key) },
+      .handling(informers.services) { [weak self] in self?.enqueueAddresses(of: $0.key) },
       .handling(informers.layer2Statuses) { [weak self] change in
         guard let service = change.new?.announcedService ?? change.old?.announcedService else {
           return
         }
-        self?.queueAddresses(of: service)
+        self?.enqueueAddresses(of: service)
       },
       // Hook requests include the node's provider ID, so wait for the Node cache to sync.
       Watch(informers.nodes) { _ in nil },
@@ -101,11 +101,11 @@ final class FloatingIPReconciler: Reconciler {
       return state.hasHooks
     }
     guard hadHooks || hasHooks else { return }
-    for service in informers.services.store.keys { queueAddresses(of: service) }
+    for service in informers.services.store.keys { enqueueAddresses(of: service) }
   }
 
   /// Queues the addresses of a Service after the Service or its owning node changes.
-  private func queueAddresses(of name: NamespacedName) {
+  private func enqueueAddresses(of name: NamespacedName) {
     let service = informers.services.store[name]
     let isOwnClass = service?.hasClass(loadBalancerClass) ?? false
     let labels = service?.metadata.labels ?? [:]
@@ -144,7 +144,7 @@ final class FloatingIPReconciler: Reconciler {
     }
     for address in addresses { queue.add(address) }
     // A shared address is tracked under only one Service. If this Service released it, another Service takes over.
-    sharingServices.forEach(queueAddresses)
+    sharingServices.forEach(enqueueAddresses)
   }
 
   // MARK: Calls
@@ -163,12 +163,12 @@ final class FloatingIPReconciler: Reconciler {
     guard case .call(let entry) = step else { return .done }
     // Persist the entry before the call so that the next leader continues with a higher request number.
     try await writeStatus(entry, for: address, assignment: assignment)
-    let response = await hookClient.call(
+    let response = await hookClient.send(
       FloatingIPRequest(
         address: text, node: entry.node,
         providerID: informers.nodes.store[NamespacedName(name: entry.node)]?.spec?.providerID,
         previousNode: entry.previousNode, number: entry.number),
-      try await resolveTarget(for: assignment.hook))
+      to: try await resolveTarget(for: assignment.hook))
     metrics.countFloatingIPCall(response)
     let updated = entry.applying(response)
     try await writeStatus(updated, for: address, assignment: assignment)

@@ -26,7 +26,7 @@ struct FloatingIPTarget: Hashable, Sendable {
 }
 
 protocol FloatingIPClient: Sendable {
-  func call(_ call: FloatingIPRequest, _ target: FloatingIPTarget) async -> FloatingIPResponse
+  func send(_ call: FloatingIPRequest, to target: FloatingIPTarget) async -> FloatingIPResponse
 }
 
 /// Calls hook endpoints over HTTPS. Redirects are treated as failures because the headers contain secrets.
@@ -46,7 +46,7 @@ final class HTTPFloatingIPClient: FloatingIPClient {
 
   deinit { _ = httpClient.shutdown() }
 
-  func call(_ call: FloatingIPRequest, _ target: FloatingIPTarget) async -> FloatingIPResponse {
+  func send(_ call: FloatingIPRequest, to target: FloatingIPTarget) async -> FloatingIPResponse {
     do {
       var request = HTTPClientRequest(url: target.url)
       request.method = .POST

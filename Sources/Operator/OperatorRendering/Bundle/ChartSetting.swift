@@ -75,18 +75,19 @@ struct ChartSetting {
             defaultValue: true,
             schema: HelmChart.booleanSchema)
         ]),
-      podSettings("operator", "the operator"), podSettings("webhookServer", "the webhook server"),
-      podSettings("crdJob", "the Job that updates the CRDs"),
+      podSettings(named: "operator", for: "the operator"),
+      podSettings(named: "webhookServer", for: "the webhook server"),
+      podSettings(named: "crdJob", for: "the Job that updates the CRDs"),
     ]
   }
 
   /// Returns the group of values that configures a workload's placement and resources.
-  private static func podSettings(_ name: String, _ workload: String) -> ChartSetting {
+  private static func podSettings(named name: String, for workload: String) -> ChartSetting {
     func member(_ name: String, _ description: String, schema: JSONValue) -> ChartSetting {
       ChartSetting(
         name: name, description: description, defaultValue: JSONValue.null, schema: schema)
     }
-    func field(_ path: String) -> JSONValue {
+    func schemaReference(to path: String) -> JSONValue {
       let steps = path.replacing(".", with: "/properties/")
       return ["$ref": .string("#/properties/spec/properties/\(steps)")]
     }
@@ -95,21 +96,21 @@ struct ChartSetting {
       members: [
         member(
           "nodeSelector", "Node selector. If null, the controller's node selector is used.",
-          schema: field("controllerNodeSelector")),
+          schema: schemaReference(to: "controllerNodeSelector")),
         member(
           "tolerations", "Tolerations. If null, the controller's tolerations are used.",
-          schema: field("controllerTolerations")),
+          schema: schemaReference(to: "controllerTolerations")),
         member(
           "affinity", "Affinity rules. If null, the controller's node affinity is used.",
-          schema: field("controllerConfig.affinity")),
+          schema: schemaReference(to: "controllerConfig.affinity")),
         member(
           "priorityClassName",
           "Name of a PriorityClass. If null, the class that you set for the controller is used.",
-          schema: field("controllerConfig.priorityClassName")),
+          schema: schemaReference(to: "controllerConfig.priorityClassName")),
         member(
           "resources",
           "Resource requests and limits. If null, those that you set for the controller are used.",
-          schema: field("controllerConfig.resources")),
+          schema: schemaReference(to: "controllerConfig.resources")),
       ])
   }
 

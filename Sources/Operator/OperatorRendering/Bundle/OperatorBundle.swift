@@ -69,7 +69,7 @@ package enum OperatorBundle {
       versions.map { version in
         guard version["storage"] != true else { return version }
         let path = ["schema", "openAPIV3Schema", "properties", "spec"]
-        var spec = withOptionalFields(version[path: path] ?? [:])
+        var spec = makingAllFieldsOptional(version[path: path] ?? [:])
         spec["x-kubernetes-preserve-unknown-fields"] = true
         var version = version
         version[path: path] = spec
@@ -78,13 +78,13 @@ package enum OperatorBundle {
     return try definition.yamlText()
   }
 
-  private static func withOptionalFields(_ schema: JSONValue) -> JSONValue {
+  private static func makingAllFieldsOptional(_ schema: JSONValue) -> JSONValue {
     var result = schema
     result["required"] = nil
     result["minItems"] = nil
-    result["items"] = schema["items"].map(withOptionalFields)
+    result["items"] = schema["items"].map(makingAllFieldsOptional)
     for (name, field) in schema["properties"]?.objectValue ?? [:] {
-      result[path: ["properties", name]] = withOptionalFields(field)
+      result[path: ["properties", name]] = makingAllFieldsOptional(field)
     }
     return result
   }

@@ -64,9 +64,9 @@ package struct WorkloadTakeover: Sendable {
         ? SpeakerDaemonSet.render(input).jsonValue()
         : ControllerDeployment.render(input).jsonValue()
       guard let new = ExistingWorkload(old.component, rendered) else { continue }
-      compareOptions(old, new)
-      comparePodSettings(old, new)
-      recordUnsupportedFields(old, new)
+      compareOptions(old: old, new: new)
+      comparePodSettings(old: old, new: new)
+      recordUnsupportedFields(old: old, new: new)
       guard old.isSpeaker else { continue }
       recordRemovedDefaults(old)
       if let excludedInterfaces { compareExcludedInterfaces(in: excludedInterfaces) }
@@ -120,11 +120,11 @@ package struct WorkloadTakeover: Sendable {
     }
   }
 
-  private mutating func compareOptions(_ old: ExistingWorkload, _ new: ExistingWorkload) {
+  private mutating func compareOptions(old: ExistingWorkload, new: ExistingWorkload) {
     for (name, value) in old.options.sorted(by: { $0.key < $1.key })
     where value != new.options[name] && !isDefaultOrIgnored(option: name, value: value, of: old) {
       let isKnown = value != ExistingWorkload.unresolvedValue && !value.contains("$(")
-      let remediation = isKnown ? preserve(option: name, value) : .unsupported
+      let remediation = isKnown ? preserve(option: name, value: value) : .unsupported
       // Omit the value of an unknown option. It could contain a credential, such as the password in a proxy URL.
       recordLostSetting(
         name, of: old, value: remediation == .unsupported ? nil : value, remediation)
@@ -132,7 +132,7 @@ package struct WorkloadTakeover: Sendable {
   }
 
   /// Adds an option to ``suggestedSpec``. Returns `nil` if the MetalLB resource already sets the option.
-  private mutating func preserve(option name: String, _ value: String) -> LostSetting.Remediation? {
+  private mutating func preserve(option name: String, value: String) -> LostSetting.Remediation? {
     if let variable = Self.operatorVariablesByFlag[name] {
       return .variable(variable, value: value)
     }
@@ -170,7 +170,7 @@ package struct WorkloadTakeover: Sendable {
 
   // MARK: Pod settings
 
-  private mutating func comparePodSettings(_ old: ExistingWorkload, _ new: ExistingWorkload) {
+  private mutating func comparePodSettings(old: ExistingWorkload, new: ExistingWorkload) {
     let (pod, rendered) = (old.template.spec, new.template.spec)
     let selector = (pod.nodeSelector ?? [:]).filter {
       !$0.key.hasSuffix("kubernetes.io/os") || $0.value != "linux"
@@ -191,30 +191,32 @@ package struct WorkloadTakeover: Sendable {
       recordLostSetting("tolerations", of: old, remediation)
     }
     if let affinity = pod.affinity, !affinity.isEmpty {
-      preserve(\.affinity, "affinity", affinity, of: old)
+      preserve(\.affinity, named: "affinity", value: affinity, of: old)
     }
     if let name = pod.priorityClassName, !name.isEmpty, name != rendered.priorityClassName {
-      preserve(\.priorityClassName, "priorityClassName", name, of: old)
+      preserve(\.priorityClassName, named: "priorityClassName", value: name, of: old)
     }
     if let name = pod.runtimeClassName, !name.isEmpty {
-      preserve(\.runtimeClassName, "runtimeClassName", name, of: old)
+      preserve(\.runtimeClassName, named: "runtimeClassName", value: name, of: old)
     }
     if let resources = old.container.resources, !resources.isEmpty,
       resources != new.container.resources
     {
-      preserve(\.resources, "resources", resources, of: old)
+      preserve(\.resources, named: "resources", value: resources, of: old)
     }
     let generated = ["prometheus.io/", "kubectl.kubernetes.io/", "checksum/"]
     let annotations = old.template.metadata.annotations.filter { annotation in
       !generated.contains { annotation.key.hasPrefix($0) }
         && new.template.metadata.annotations[annotation.key] == nil
     }
-    if !annotations.isEmpty { preserve(\.annotations, "annotations", annotations, of: old) }
+    if !annotations.isEmpty {
+      preserve(\.annotations, named: "annotations", value: annotations, of: old)
+    }
   }
 
   /// Adds a Pod setting to the `speakerConfig` or the `controllerConfig` of ``suggestedSpec``.
   private mutating func preserve<Value>(
-    _ field: WritableKeyPath<MetalLB.ComponentConfig, Value?>, _ name: String, _ value: Value,
+    _ field: WritableKeyPath<MetalLB.ComponentConfig, Value?>, named name: String, value: Value,
     of old: ExistingWorkload
   ) {
     let configuration: WritableKeyPath<MetalLB.Spec, MetalLB.ComponentConfig> =
@@ -246,7 +248,7 @@ package struct WorkloadTakeover: Sendable {
     MountPath.metricsCertificates, MountPath.webhookCertificates, "/etc/frr_reloader",
   ]
 
-  private mutating func recordUnsupportedFields(_ old: ExistingWorkload, _ new: ExistingWorkload) {
+  private mutating func recordUnsupportedFields(old: ExistingWorkload, new: ExistingWorkload) {
     let pod = old.template.spec
     var names: [String] = []
     for (name, value) in old.podFields where !Self.knownPodFields.contains(name) && !value.isEmpty {

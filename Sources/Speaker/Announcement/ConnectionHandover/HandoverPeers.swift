@@ -55,15 +55,15 @@ package struct HandoverPeers: Sendable, Hashable {
   /// - Parameters:
   ///   - members: The status of each other member that has connection handover enabled.
   ///   - nonparticipants: The members that have connection handover disabled.
-  ///   - absentees: The members whose speaker is down while the node is up.
+  ///   - absentMembers: The members whose speaker is down while the node is up.
   ///   - hasSuspects: Whether any member has missed a gossip probe.
   package mutating func update(
     members: [String: HandoverStatus], nonparticipants: Set<String> = [],
-    absentees: Set<String> = [], hasSuspects: Bool = false,
+    absentMembers: Set<String> = [], hasSuspects: Bool = false,
     now: ContinuousClock.Instant
   ) {
     var updated: [String: Record] = [:]
-    for (node, status) in members where !absentees.contains(node) {
+    for (node, status) in members where !absentMembers.contains(node) {
       guard let addresses = status.addresses else { continue }
       updated[node] = Record(peer: Peer(links: status.links, addresses: addresses))
       if recordsByNode[node]?.lostSince != nil { rejoinCount &+= 1 }

@@ -155,7 +155,7 @@ extension ServiceSnapshot {
     let terminating = endpoints.terminatingNodes
     guard cluster.extensions.contains(.connectionHandover), !terminating.isEmpty,
       let service = try? eligibility.get(), service.info.hasLocalTrafficPolicy,
-      cluster.nodesWithAddresses(of: service).isEmpty,
+      cluster.nodeSetsHoldingAddresses(of: service).isEmpty,
       cluster.handoverLimitation(of: service) == nil,
       service.fitsInHandoverChain(nodeCount: endpoints.nodes.count),
       // Handover does not cover UDP. A UDP Service that shares the address would therefore not move, and two nodes
@@ -174,7 +174,7 @@ extension ServiceSnapshot {
     remaining.nodes = ready
     guard !offered.isEmpty, offered.isSuperset(of: needed),
       // The candidates do not depend on the policy's node.
-      Layer2Policy(node: "").candidatesCanReplace(
+      Layer2Policy(node: "").allCandidatesCanReplace(
         terminating, AddressOwners.PlacementConstraints(service, remaining), cluster: cluster)
     else { return }
     endpointsBeforeDrain = endpoints

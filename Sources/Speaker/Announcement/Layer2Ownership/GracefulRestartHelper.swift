@@ -71,7 +71,8 @@ package struct GracefulRestartHelper: Sendable {
   ) -> Role {
     guard !cluster.restartingMembers.isEmpty, cluster.aliveNonMembers.isEmpty,
       outcome.hasOtherOwner,
-      let service = try? snapshot.eligibility.get(), cluster.nodesWithAddresses(of: service).isEmpty
+      let service = try? snapshot.eligibility.get(),
+      cluster.nodeSetsHoldingAddresses(of: service).isEmpty
     else { return .uninvolved }
     let election = electHelper(for: service, snapshot.endpoints, cluster)
     guard election.leader == policy.node,
@@ -80,7 +81,7 @@ package struct GracefulRestartHelper: Sendable {
       own.settings != .routedOnly
     else { return .uninvolved }
     let usable = interfaces.usableNames(for: own.addresses, on: own.settings.interfaces)
-    let isRecorded = owners.recordsOwners(snapshot.key)
+    let isRecorded = owners.recordsOwners(for: snapshot.key)
     let all = elections.result(
       for: service, snapshot.endpoints, cluster, policy, electsLeader: false)
     var replies: [IPAddress: ReplySettings] = [:]
@@ -94,7 +95,8 @@ package struct GracefulRestartHelper: Sendable {
       else { continue }
       if !isRecorded {
         let isKnown = usable.contains { macAddresses.address(onLinkOf: $0) != nil }
-        guard isKnown, previous?.wasOwned(byOtherThan: owner, candidates: all.nodes) != true else {
+        guard isKnown, previous?.wasOwned(byNodeOtherThan: owner, candidates: all.nodes) != true
+        else {
           return .takeOver(
             .applying(
               .announce(own), pendingAddresses: snapshot.pendingAddresses, interfaces: interfaces))
@@ -151,7 +153,7 @@ package struct GracefulRestartHelper: Sendable {
 
 extension Layer2Ownership.Outcome {
   /// Whether the Service was announced by this node, or by a third node that is no longer a candidate.
-  fileprivate func wasOwned(byOtherThan owner: String, candidates: Set<String>) -> Bool {
+  fileprivate func wasOwned(byNodeOtherThan owner: String, candidates: Set<String>) -> Bool {
     switch self {
     case .announced: true
     case .withheld(.ownedByOtherNode(let last)): last != owner && !candidates.contains(last)

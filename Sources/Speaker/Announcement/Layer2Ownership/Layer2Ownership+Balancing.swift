@@ -23,7 +23,7 @@ extension Layer2Ownership {
   ///
   /// - Returns: Whether owner recording was turned on or off for the Service since the last call.
   mutating func recordOwnership(_ outcome: Outcome, of snapshot: ServiceSnapshot) -> Bool {
-    guard owners.recordsOwners(snapshot.key) else {
+    guard owners.recordsOwners(for: snapshot.key) else {
       return servicesWithRecordedOwners.remove(snapshot.key) != nil
     }
     switch outcome {
@@ -56,7 +56,7 @@ extension Layer2Ownership {
   package func desiredStatus(
     of service: NamespacedName, exists: Bool, now: ContinuousClock.Instant
   ) -> DesiredStatus {
-    let terms = owners.recordsOwners(service) ? owners.terms(of: service) : nil
+    let terms = owners.recordsOwners(for: service) ? owners.terms(of: service) : nil
     switch self[service] {
     case .announced(let announcement):
       // An address that is being probed is not announced yet and needs no status object. With recorded

@@ -16,7 +16,7 @@ extension Layer2Ownership {
     if partitioned.isEmpty, let service = try? snapshot.eligibility.get() {
       cached = electionCache.result(
         for: service, snapshot.endpoints, cluster, policy,
-        electsLeader: !owners.recordsOwners(snapshot.key))
+        electsLeader: !owners.recordsOwners(for: snapshot.key))
     }
     let outcome = Outcome.applying(
       policy.decide(
@@ -58,9 +58,10 @@ extension Layer2Ownership {
   ) -> String? {
     let key = snapshot.key
     guard case .withheld(.ownedByOtherNode(var owner)) = outcomes[key],
-      let service = try? snapshot.eligibility.get(), cluster.nodesWithAddresses(of: service).isEmpty
+      let service = try? snapshot.eligibility.get(),
+      cluster.nodeSetsHoldingAddresses(of: service).isEmpty
     else { return nil }
-    if !owners.recordsOwners(key),
+    if !owners.recordsOwners(for: key),
       splitBrainResolver.partitionedCandidates(for: service.info.addresses, in: cluster, now: now)
         .isEmpty,
       let leader = electionCache.leader(for: service, snapshot.endpoints, cluster, policy),
@@ -69,7 +70,7 @@ extension Layer2Ownership {
       owner = leader
       outcomes[key] = .withheld(.ownedByOtherNode(leader))
     }
-    let isNext = electionCache.isNext(
+    let isNext = electionCache.isNextInLine(
       after: owner, for: service, snapshot.endpoints, cluster, policy)
     return isNext ? owner : nil
   }

@@ -70,7 +70,7 @@ package struct Layer2Ownership: Sendable {
   package var announcedAddresses: [IPAddress] { announcementTable.addresses.sorted() }
 
   /// The addresses for which this node answers on behalf of other nodes, with the names of their owners.
-  package var addressesAnsweredForOwners: [IPAddress: String] { restartHelper.ownersByAddress }
+  package var ownersByProxiedAddress: [IPAddress: String] { restartHelper.ownersByAddress }
 
   /// Records a change to a Service's addresses. Only addresses that are assigned while this process is running count as
   /// new to the network.
@@ -118,7 +118,7 @@ package struct Layer2Ownership: Sendable {
 
     let changes = announcementTable.set(outcome.announcement, for: key)
     var commands = changes.map { command(for: $0, outcome, now: now) }
-    commands += commandsToStopWatching(previous, outcome)
+    commands += commandsToStopWatching(previous: previous, current: outcome)
     commands += restartHelper.updateReplies(
       replies, for: key, cluster: cluster, table: announcementTable)
     let verification = restartHelper.verifyReplies(
@@ -179,7 +179,7 @@ package struct Layer2Ownership: Sendable {
   }
 
   /// Returns a `withdraw` command for each previously watched address that this node now neither watches nor announces.
-  private func commandsToStopWatching(_ previous: Outcome?, _ outcome: Outcome) -> [Command] {
+  private func commandsToStopWatching(previous: Outcome?, current outcome: Outcome) -> [Command] {
     guard let previous else { return [] }
     let watched = outcome.watchedAddresses
     return previous.watchedAddresses.filter {

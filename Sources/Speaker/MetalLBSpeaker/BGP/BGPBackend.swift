@@ -28,7 +28,7 @@ protocol BGPBackend: Sendable {
   func completeInitialRoutes()
   /// Returns the peers that each Service is advertised to. A peer counts if at least one of the Service's routes is
   /// advertised to it.
-  func peers(announcing sources: [RouteSource]) async -> [RouteSource: Set<String>]
+  func peers(receivingRoutesFrom sources: [RouteSource]) async -> [RouteSource: Set<String>]
   /// Returns the routes advertised to each peer, keyed by peer name.
   func announcedRoutes() async -> [String: [AnnouncedRoute]]
   /// Closes all sessions, and returns when they have closed or the timeout expires.

@@ -14,14 +14,14 @@ struct BGPEventRecorder: Sendable {
   /// Records a change in a Service's announcement.
   func record(_ change: BGPAnnouncementTracker.Change, of name: NamespacedName) {
     let (old, new) = (change.previousAddresses, change.addresses)
-    announcementRecorder.updateMetric(of: name, from: old, to: new)
+    announcementRecorder.updateAnnouncedMetric(for: name, from: old, to: new)
     switch change.outcome {
     case .announced(let announcement):
       if !announcement.ignoredEntries.isEmpty,
         announcement.ignoredEntries != change.previousOutcome?.announcement?.ignoredEntries
       {
         announcementRecorder.recordIgnoredLoadBalancerIngress(
-          announcement.ignoredEntries, of: name, services[name])
+          announcement.ignoredEntries, for: name, on: services[name])
       }
       let removed = old.filter { !new.contains($0) }
       if !removed.isEmpty {
@@ -39,17 +39,17 @@ struct BGPEventRecorder: Sendable {
     case .withheld(let reason):
       announcementRecorder.logWithdrawal(name, old, reason: "\(reason)")
       if reason.descriptor.severity == .warning {
-        recordFailure(reason.descriptor.message, of: name)
+        recordFailure(reason.descriptor.message, for: name)
       }
     }
   }
 
-  func recordNodeAssigned(of name: NamespacedName) {
+  func recordNodeAssigned(for name: NamespacedName) {
     announcementRecorder.recordNodeAssigned(on: services[name])
   }
 
   /// Records why this node cannot announce a Service.
-  func recordFailure(_ message: String, of name: NamespacedName) {
+  func recordFailure(_ message: String, for name: NamespacedName) {
     announcementRecorder.record(
       .warning, .announceFailed,
       "cannot announce from node \"\(announcementRecorder.node)\" with protocol \"bgp\": \(message)",
@@ -60,7 +60,7 @@ struct BGPEventRecorder: Sendable {
   ///
   /// - Parameter isFirstAnnouncer: Returns whether this node records the events on behalf of all announcing nodes.
   func recordSuppressedAggregates(
-    in change: BGPAnnouncementTracker.Change, of name: NamespacedName, isFirstAnnouncer: () -> Bool
+    in change: BGPAnnouncementTracker.Change, for name: NamespacedName, isFirstAnnouncer: () -> Bool
   ) {
     let suppressed = change.outcome.announcement?.suppressedAggregates ?? []
     guard !suppressed.isEmpty,

@@ -63,7 +63,7 @@ extension BGPReconciler {
   /// Returns the state of the path to a peer, or nil if the BFD daemon does not monitor it.
   ///
   /// `problem` describes a local socket error that prevents monitoring, if there is one.
-  func bfdStatus(of peer: String) -> (isUp: Bool, problem: String?, isPortTaken: Bool)? {
+  func bfdStatus(of peer: String) -> (isUp: Bool, problem: String?, isPortInUse: Bool)? {
     guard let session = bfdState.withLock({ $0.sessions }).first(where: { $0.peer == peer })
     else { return nil }
     let status = bfdDaemon?.statuses.first { $0.key == session.settings.key }

@@ -22,7 +22,8 @@ extension BGPReconciler {
         nodeAddresses: Set(addresses), poolRanges: view.configuration.pools.flatMap(\.ranges)))
     let previous = state.withLock { state in
       defer { passPeersToBackend(state) }
-      state.routerID = state.routerID ?? RouterIdentifier.of(view.node, addresses: addresses)
+      state.routerID =
+        state.routerID ?? RouterIdentifier.defaultID(forNode: view.node, addresses: addresses)
       return exchange(&state.peers, with: peers)
     }
     for subject in Set(previous.map(\.sessionKey)).subtracting(peers.map(\.sessionKey)) {
@@ -88,7 +89,7 @@ extension BGPReconciler {
         )
       }
       // Other BFD problems, such as an interface that is down, are transient.
-      if let bfd = bfdStatus(of: peer.name), bfd.isPortTaken, let problem = bfd.problem {
+      if let bfd = bfdStatus(of: peer.name), bfd.isPortInUse, let problem = bfd.problem {
         warn(
           "\(problem), so BFD is not monitoring the path to the router: stop that process, or remove spec.bfdProfile"
         )

@@ -28,7 +28,7 @@ extension BGPReconciler {
     guard let (change, policy) = decision else { return .notAnnounced(.shuttingDown) }
     if change.previousOutcome != change.outcome {
       events.record(change, of: name)
-      events.recordSuppressedAggregates(in: change, of: name) {
+      events.recordSuppressedAggregates(in: change, for: name) {
         policy.isFirstAnnouncer(of: service, cluster: view.cluster)
       }
     }

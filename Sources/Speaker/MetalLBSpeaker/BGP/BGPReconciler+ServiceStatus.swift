@@ -39,7 +39,7 @@ extension BGPReconciler {
           ?? state.announcements.announcedServices
       )
     }
-    let found = await backend.peers(announcing: announced.map { RouteSource($0) })
+    let found = await backend.peers(receivingRoutesFrom: announced.map { RouteSource($0) })
     let receivers = Dictionary(
       uniqueKeysWithValues: announced.map { ($0, found[RouteSource($0), default: []]) })
     let (sessions, now) = (backend.peers, time.now)
@@ -57,7 +57,7 @@ extension BGPReconciler {
       let next = needsFullCheck ? state.advertisedPeersSchedule.scheduleFullCheck(now: now) : nil
       return (assigned, changed, next)
     }
-    for service in assigned { events.recordNodeAssigned(of: service) }
+    for service in assigned { events.recordNodeAssigned(for: service) }
     for service in changed { serviceStatusWriter.schedule(service) }
     guard let next else { return }
     queue.add(
@@ -107,7 +107,7 @@ extension BGPReconciler {
     private func countObjects() async throws -> Int {
       var request = APIRequest(
         .get, ServiceBGPStatus.resource.path(namespace: reconciler.options.namespace))
-      request.addQuery("limit", "1")
+      request.addQueryItem("limit", "1")
       let page = try await reconciler.client.send(request)
       return (page["items"]?.arrayValue?.count ?? 0)
         + Int(page["metadata"]?["remainingItemCount"]?.integerValue ?? 0)

@@ -57,9 +57,9 @@ extension BGPReconciler {
       peer: status.name, state: .init(rawValue: status.state.rawValue))
     let (now, wallTime, bfd) = (time.now, time.wallClock, bfdStatus(of: status.name))
     state.withLock { state in
-      session.since = state.sessionHistory.transitionTime(status, now: now, wallTime: wallTime)
+      session.since = state.sessionHistory.transitionTime(for: status, now: now, wallTime: wallTime)
       guard let peer = state.peers.first(where: { $0.name == status.name }) else { return }
-      session.pendingSettings = state.sessionHistory.pendingSettings(status, of: peer)
+      session.pendingSettings = state.sessionHistory.pendingSettings(for: status, peer: peer)
     }
     session.sent = routes.count
     session.details = SessionDetail.values(of: status)

@@ -34,8 +34,8 @@ extension BGPReconciler {
     await bfdDaemon?.shutDown(.adminDown)
     let announcements = state.withLock { $0.announcements }
     for service in announcements.announcedServices {
-      events.announcementRecorder.updateMetric(
-        of: service, from: announcements[service]?.announcement?.addresses ?? [], to: [])
+      events.announcementRecorder.updateAnnouncedMetric(
+        for: service, from: announcements[service]?.announcement?.addresses ?? [], to: [])
     }
   }
 

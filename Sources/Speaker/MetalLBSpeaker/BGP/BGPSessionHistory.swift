@@ -16,7 +16,7 @@ struct BGPSessionHistory {
   ///
   /// - Parameter wallTime: The wall-clock time at `now`.
   mutating func transitionTime(
-    _ status: PeerStatus, now: ContinuousClock.Instant, wallTime: Timestamp
+    for status: PeerStatus, now: ContinuousClock.Instant, wallTime: Timestamp
   )
     -> Timestamp
   {
@@ -24,7 +24,7 @@ struct BGPSessionHistory {
     if let cached = transitionTimesByPeer[status.name], cached.instant == instant {
       return cached.timestamp
     }
-    let timestamp = wallTime.advanced(by: instant - now).inWholeSeconds
+    let timestamp = wallTime.advanced(by: instant - now).truncatedToSeconds
     transitionTimesByPeer[status.name] = (instant, timestamp)
     return timestamp
   }
@@ -33,7 +33,7 @@ struct BGPSessionHistory {
   /// soon as the session is established, so that it records the password in use.
   ///
   /// A session keeps its password when the Secret changes, because the router may be updated at a different time.
-  mutating func pendingSettings(_ status: PeerStatus, of peer: ConfiguredPeer) -> [String]? {
+  mutating func pendingSettings(for status: PeerStatus, peer: ConfiguredPeer) -> [String]? {
     let isEstablished = status.state == .established
     guard isEstablished, let initial = passwordsInUse[peer.name],
       initial.establishedAt == status.stateChangedAt

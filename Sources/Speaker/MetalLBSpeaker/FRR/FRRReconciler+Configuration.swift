@@ -78,7 +78,7 @@ extension FRRReconciler {
       if isOutage { error = "cannot configure FRR: \(message)" }
       result = .requeue(after: isOutage ? Self.outageRetryInterval : Self.startupRetryInterval)
     }
-    if let error { recordEvents(error, desired: routes) }
+    if let error { recordErrorOnServices(error, desiredRoutes: routes) }
     updateProblems(
       configuration.problems, error: error, hasExtras: extras.contains { !$0.isWhitespace })
     return result
@@ -96,13 +96,13 @@ extension FRRReconciler {
   }
 
   /// Records an error on the Services whose routes are not up to date in FRR, once per Service.
-  private func recordEvents(_ error: String, desired routes: AppliedRoutes.Routes) {
+  private func recordErrorOnServices(_ error: String, desiredRoutes routes: AppliedRoutes.Routes) {
     let (applied, previous) = state.withLock { ($0.appliedRoutes.routes, $0.reportedError) }
     let reported = previous.flatMap { $0.message == error ? $0.services : nil } ?? []
     let affected = routes.keys.filter { routes[$0] != applied[$0] && !reported.contains($0) }
       .sorted { $0.service < $1.service }.prefix(Self.maximumEventsPerError - reported.count)
     state.withLock { $0.reportedError = (error, reported.union(affected)) }
-    for source in affected { events.recordFailure(error, of: source.service) }
+    for source in affected { events.recordFailure(error, for: source.service) }
   }
 
   /// Updates the list of configuration problems, and triggers a configuration check if it has changed.

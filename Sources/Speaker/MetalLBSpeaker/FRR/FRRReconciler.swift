@@ -175,7 +175,7 @@ final class FRRReconciler: Reconciler, BGPBackend {
     return result
   }
 
-  func peers(announcing sources: [RouteSource]) -> [RouteSource: Set<String>] {
+  func peers(receivingRoutesFrom sources: [RouteSource]) -> [RouteSource: Set<String>] {
     // While the session states are unknown, include every peer that should have the routes.
     let (peers, applied) = state.withLock {
       ($0.sessions == nil ? $0.peers ?? [] : $0.establishedPeers, $0.appliedRoutes.routes)

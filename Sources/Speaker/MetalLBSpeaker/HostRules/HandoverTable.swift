@@ -215,7 +215,7 @@ struct HandoverTable: Sendable {
   /// connections midstream, so invalid ACKs are forwarded too.
   private var unknownConnectionMatches: [Rule] {
     let (fin, syn, rst): (UInt8, UInt8, UInt8) = (0x01, 0x02, 0x04)
-    func flags(_ mask: UInt8, areClear: Bool) -> Rule {
+    func matchTCPFlags(_ mask: UInt8, areClear: Bool) -> Rule {
       [
         .load(.transportProtocol), .compare([6]), .load(.transportHeader(offset: 13, length: 1)),
         .mask([mask]), .compare([0], isEqual: areClear),
@@ -226,9 +226,10 @@ struct HandoverTable: Sendable {
     // "Fragmentation needed" (RFC 1191) or "packet too big" (RFC 4443 section 3.2).
     let (icmp, type): (UInt8, [UInt8]) = family == .ipv4 ? (1, [3, 4]) : (58, [2])
     return [
-      NetfilterExpression.isNewConnection + flags(syn, areClear: true),
+      NetfilterExpression.isNewConnection + matchTCPFlags(syn, areClear: true),
       NetfilterExpression.isInvalidConnection
-        + (picksUpConnections ? flags(fin | rst, areClear: false) : flags(syn, areClear: true)),
+        + (picksUpConnections
+          ? matchTCPFlags(fin | rst, areClear: false) : matchTCPFlags(syn, areClear: true)),
       NetfilterExpression.isInvalidConnection + [
         .load(.transportProtocol), .compare([icmp]),
         .load(.transportHeader(offset: 0, length: UInt32(type.count))), .compare(type),

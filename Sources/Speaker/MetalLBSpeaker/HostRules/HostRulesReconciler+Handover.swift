@@ -68,7 +68,7 @@ extension HostRulesReconciler {
     }
   }
 
-  func scheduleHandoverUpdate(of service: NamespacedName) {
+  func scheduleHandoverUpdate(for service: NamespacedName) {
     state.withLock { _ = $0.handover.changedServices.insert(service) }
     queue.add(.handoverTables, after: Self.debounceInterval)
   }
@@ -83,10 +83,10 @@ extension HostRulesReconciler {
       return exchange(&state.handover.limitation, with: limitation)
     }
     if isFirstPass { queue.add(.connections) }
-    gossip.setFastFailover(limitation == nil && rules.coversLayer2Services)
+    gossip.setFastFailoverEnabled(limitation == nil && rules.coversLayer2Services)
     // After a short outage, a node must rejoin gossip before it is removed from the handover chains. Otherwise, its
     // connections are reset.
-    gossip.setFastRejoin(limitation == nil)
+    gossip.setFastRejoinEnabled(limitation == nil)
     if limitation != .starting { handoverStarted.open() }
     if limitation != previous {
       logger.log(
@@ -110,7 +110,7 @@ extension HostRulesReconciler {
     let limitation = updatePeers(&rules.peers)
     updateServices(&rules, view: view)
     if case .unsupported(let failure) = proxy {
-      return await disableHandover(&rules, because: failure)
+      return await disableHandover(&rules, dueTo: failure)
     }
     if let failure, let retryTime = rules.retryTime, time.now < retryTime {
       return failure.handoverLimitation
@@ -139,7 +139,7 @@ extension HostRulesReconciler {
     } catch {
       rules.retryTime = time.now + Self.retryInterval
       return await disableHandover(
-        &rules, because: (error as? LinuxError).map { HostRulesFailure($0) })
+        &rules, dueTo: (error as? LinuxError).map { HostRulesFailure($0) })
     }
     setHandoverFailure(nil)
     handoverStarted.open()
@@ -147,11 +147,11 @@ extension HostRulesReconciler {
     // Other nodes may forward packets through this node from now on.
     let status = HandoverStatus(
       links: links, addresses: rules.heldAddressBitmap, revision: rules.peers.rejoinCount)
-    publishHandoverStatus(status, &rules)
+    publishHandoverStatus(status, rules: &rules)
     return nil
   }
 
-  private func publishHandoverStatus(_ status: HandoverStatus?, _ rules: inout HandoverRules) {
+  private func publishHandoverStatus(_ status: HandoverStatus?, rules: inout HandoverRules) {
     guard exchange(&rules.publishedStatus, with: status) != status else { return }
     gossip.updateMetadata { $0.handover = status }
   }
@@ -166,14 +166,15 @@ extension HostRulesReconciler {
 
   /// Updates the peers from gossip. Returns the reason handover is unavailable cluster-wide, or nil if it is available.
   private func updatePeers(_ peers: inout HandoverPeers) -> HandoverLimitation? {
-    guard case .members(let members, let absentees, _, _) = gossip.membership else {
+    guard case .members(let members, let absentMembers, _, _) = gossip.membership else {
       return .noGossip
     }
     let others = members.filter { $0.key != options.nodeName }
     let metadata = others.compactMapValues { SpeakerMetadata(decoding: $0) }
     peers.update(
       members: metadata.compactMapValues(\.handover),
-      nonparticipants: Set(metadata.filter { $0.value.handover == nil }.keys), absentees: absentees,
+      nonparticipants: Set(metadata.filter { $0.value.handover == nil }.keys),
+      absentMembers: absentMembers,
       hasSuspects: !gossip.suspects.isEmpty, now: time.now)
     return metadata.count == others.count ? nil : .upstreamSpeakers
   }
@@ -247,9 +248,9 @@ extension HostRulesReconciler {
 
   /// Withdraws this node's handover status, so that other nodes stop forwarding to it, and removes its rules.
   private func disableHandover(
-    _ rules: inout HandoverRules, because failure: HostRulesFailure?
+    _ rules: inout HandoverRules, dueTo failure: HostRulesFailure?
   ) async -> HandoverLimitation {
-    publishHandoverStatus(nil, &rules)
+    publishHandoverStatus(nil, rules: &rules)
     await removeHandoverTables(&rules)
     setHandoverFailure(failure)
     return failure?.handoverLimitation ?? .kernelUnsupported
@@ -271,7 +272,7 @@ extension HostRulesReconciler {
   }
 
   /// Returns the connection handover details for a user's query, or nil if connection handover is disabled.
-  func handoverResponse(about service: EligibleService?, in view: SpeakerView) async
+  func handoverResponse(for service: EligibleService?, in view: SpeakerView) async
     -> SpeakerResponse.Handover?
   {
     guard options.hasConnectionHandover else { return nil }

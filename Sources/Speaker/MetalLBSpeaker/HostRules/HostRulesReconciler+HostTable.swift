@@ -26,7 +26,7 @@ extension HostRulesReconciler {
   /// the other protocols.
   private static let initialSyncTimeout = Duration.seconds(20)
 
-  func updateHostRules(of key: NamespacedName) {
+  func updateHostRules(for key: NamespacedName) {
     guard let view = viewStore.current else { return }
     let service = informers.services.store[key].flatMap { service in
       HostedService(
@@ -42,7 +42,7 @@ extension HostRulesReconciler {
       _ = try await time.withTimeout(Self.initialSyncTimeout) { [coordinator] in
         try await cancelWhenGracefulShutdown { try await coordinator.waitForInitialSync() }
       }
-      for key in informers.services.store.keys { updateHostRules(of: key) }
+      for key in informers.services.store.keys { updateHostRules(for: key) }
       state.withLock { $0.hostTable.isLoaded = true }
     }
     switch state.withLock(\.proxySupport) {

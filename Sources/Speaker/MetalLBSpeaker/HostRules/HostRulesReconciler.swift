@@ -85,12 +85,12 @@ final class HostRulesReconciler: Reconciler {
     self.shutdownInspector = shutdownInspector
     startTime = time.now
     handoverMetrics = options.hasConnectionHandover ? HandoverMetrics(factory: factory) : nil
-    if options.hasHostRules { coordinator.onChange { [self] in updateHostRules(of: $0) } }
+    if options.hasHostRules { coordinator.onChange { [self] in updateHostRules(for: $0) } }
     guard options.hasConnectionHandover else { return }
     // Publish an empty status, so that other nodes keep using the previous speaker's status until this speaker has
     // published its addresses.
     gossip.updateMetadata { $0.handover = HandoverStatus() }
-    coordinator.onChange { [self] in scheduleHandoverUpdate(of: $0) }
+    coordinator.onChange { [self] in scheduleHandoverUpdate(for: $0) }
     gossip.onChange { [queue] in queue.add(.handoverTables) }
   }
 
@@ -191,19 +191,23 @@ final class HostRulesReconciler: Reconciler {
     let hasHandoverTables = options.hasConnectionHandover && rules.tablesMayExist
     guard hasHostTable || hasHandoverTables else { return }
     let cause = await shutdownInspector.determineCause(viewStore.current)
-    func isKept(variable: String, onDeparture: Bool) async -> Bool {
+    func shouldKeepTable(enabledBy variable: String, onDeparture: Bool) async -> Bool {
       switch cause {
       case .uninstalled: false
-      case .departure(.restart): await shutdownInspector.successorHas(environmentVariable: variable)
+      case .departure(.restart):
+        await shutdownInspector.replacementPodHas(environmentVariable: variable)
       case .departure: onDeparture
       }
     }
-    if hasHostTable, await !isKept(variable: SpeakerOptions.hostRulesVariable, onDeparture: false) {
+    if hasHostTable,
+      await !shouldKeepTable(enabledBy: SpeakerOptions.hostRulesVariable, onDeparture: false)
+    {
       await removeHostTable()
     }
     // Other nodes forward packets through a departing node for a while, so its rules are left to expire.
     if hasHandoverTables,
-      await !isKept(variable: SpeakerOptions.connectionHandoverVariable, onDeparture: true)
+      await !shouldKeepTable(
+        enabledBy: SpeakerOptions.connectionHandoverVariable, onDeparture: true)
     {
       await removeHandoverTables(&rules)
     }

@@ -49,7 +49,8 @@ struct Layer2EventRecorder: Sendable {
   private func recordTransition(
     _ change: Layer2Ownership.Change, of key: NamespacedName, _ service: KubernetesAPI.Service?
   ) {
-    announcementRecorder.updateMetric(of: key, from: change.previousAddresses, to: change.addresses)
+    announcementRecorder.updateAnnouncedMetric(
+      for: key, from: change.previousAddresses, to: change.addresses)
     switch change.outcome {
     case .announced(let announcement):
       if let missingInterfaces = announcement.missingInterfaces,
@@ -59,7 +60,7 @@ struct Layer2EventRecorder: Sendable {
       }
       let ignored = announcement.ignoredEntries
       if !ignored.isEmpty, ignored != change.previousOutcome?.announcement?.ignoredEntries {
-        announcementRecorder.recordIgnoredLoadBalancerIngress(ignored, of: key, service)
+        announcementRecorder.recordIgnoredLoadBalancerIngress(ignored, for: key, on: service)
       }
       let lost = change.previousAddresses.filter { !announcement.addresses.contains($0) }
       if !lost.isEmpty {
@@ -190,7 +191,7 @@ struct Layer2EventRecorder: Sendable {
   }
 
   /// Reports that a node whose speaker is down has stopped serving traffic.
-  func recordNotServing(_ target: ServingProbePolicy.Target, on owner: Node?) {
+  func recordNodeNotServing(_ target: ServingProbePolicy.Target, on owner: Node?) {
     announcementRecorder.logger.warning(
       "a node whose speaker is down no longer serves traffic; moving its addresses",
       metadata: [LogKey.node: "\(target.owner)", LogKey.service: "\(target.service)"])
@@ -232,7 +233,7 @@ struct Layer2EventRecorder: Sendable {
   /// - Parameter isLastSpeaker: Whether no other speaker is alive.
   func recordShutdown(withdrawing announced: [NamespacedName: [IPAddress]], isLastSpeaker: Bool) {
     for (key, addresses) in announced {
-      announcementRecorder.updateMetric(of: key, from: addresses, to: [])
+      announcementRecorder.updateAnnouncedMetric(for: key, from: addresses, to: [])
       guard isLastSpeaker else { continue }
       announcementRecorder.record(
         .warning, .serviceWithdrawn,

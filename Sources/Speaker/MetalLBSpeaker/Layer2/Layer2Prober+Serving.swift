@@ -42,7 +42,7 @@ extension Layer2Prober {
       return (delay, !hadFailed && probes.failedOwners.contains(owner))
     }
     if hasFailed {
-      events.recordNotServing(probe.target, on: informers.node(named: owner))
+      events.recordNodeNotServing(probe.target, on: informers.node(named: owner))
     }
     if let delay { queue.add(.due(probe), after: delay) }
     return true

@@ -29,7 +29,7 @@ extension Layer2Reconciler {
     // On a Service's first reconcile, also schedule a status write if status objects already exist, which is uncommon.
     if change.previousOutcome?.announcement != change.outcome.announcement
       || change.previousAddresses != change.addresses || change.togglesOwnerRecording
-      || change.previousOutcome == nil && !statusCache.objects(about: name).isEmpty
+      || change.previousOutcome == nil && !statusCache.objects(for: name).isEmpty
     {
       statusWriter.schedule(name)
     }
@@ -56,7 +56,7 @@ extension Layer2Reconciler {
     let now = time.now
     let records =
       service.recordsOwners
-      ? statusCache.objects(about: service.key).compactMap { AddressOwners.Record($0) } : []
+      ? statusCache.objects(for: service.key).compactMap { AddressOwners.Record($0) } : []
     let (change, recordsChanged, needsOwners) = state.withLock { state in
       // Read the interfaces while holding the lock. If they change later, the change handler is then guaranteed to
       // see this Service's outcome and can queue the Service again.

@@ -10,12 +10,12 @@ extension Layer2Reconciler: NodeStatusSource {
   /// Handles a change to any node's status object.
   func handleStatusChange(_ change: Change<ServiceL2Status>) {
     if let name = change.new?.subject ?? change.old?.subject,
-      state.withLock({ $0.ownership.owners.isConfiguredForRecording(name) })
+      state.withLock({ $0.ownership.owners.isOwnerRecordingConfigured(for: name) })
     {
       queue.add(.service(name))
     }
     if let new = change.new, new.status != change.old?.status, let node = new.node {
-      viewStore.recordStatusWrite(by: node)
+      viewStore.recordStatusWrite(nodeLabel: node)
     }
   }
 
@@ -50,7 +50,7 @@ extension Layer2Reconciler: NodeStatusSource {
   private func previousOwner(
     of service: NamespacedName, _ addresses: [IPAddress]
   ) -> ServiceL2Status.PreviousOwner? {
-    let otherNode = statusCache.otherNodes(about: service).first
+    let otherNode = statusCache.otherNodes(for: service).first
     let (isNew, move) = state.withLock {
       (
         $0.moveHistory.recordInitialOwner(of: service, addresses: addresses, previous: otherNode)
@@ -60,17 +60,17 @@ extension Layer2Reconciler: NodeStatusSource {
     guard let move else { return nil }
     if isNew { events.recordMove(move) }
     return ServiceL2Status.PreviousOwner(
-      node: move.previousOwner, at: move.time.inWholeSeconds, cause: move.cause,
+      node: move.previousOwner, at: move.time.truncatedToSeconds, cause: move.cause,
       gapMilliseconds: move.gapMilliseconds)
   }
 
   /// Returns whether the Service's status objects hold ownership records, which must outlive the speaker Pods.
   func outlivesPod(_ service: NamespacedName) -> Bool {
-    state.withLock { $0.ownership.owners.recordsOwners(service) }
+    state.withLock { $0.ownership.owners.recordsOwners(for: service) }
   }
 
   func cleanupAction(
-    of object: ServiceL2Status, about service: NamespacedName
+    for object: ServiceL2Status, subject service: NamespacedName
   ) -> NodeStatusWriter<ServiceL2Status>.CleanupAction {
     guard outlivesPod(service) else { return .delete }
     guard let record = AddressOwners.Record(object) else { return .checkLater }
