@@ -49,7 +49,7 @@ package struct TimeSource: Sendable {
     try await withAlarm(after: duration) { try await $0.run(body) }
   }
 
-  /// Runs `body` in the calling task and passes it an alarm. When the alarm fires, it interrupts the current step.
+  /// Runs `body` in the calling task and passes it an alarm. The alarm interrupts any `Alarm.run` call in progress.
   /// Returns `nil` if `body` throws after the alarm has fired.
   package func withAlarm<Value>(
     after duration: Duration, _ body: (Alarm) async throws -> Value

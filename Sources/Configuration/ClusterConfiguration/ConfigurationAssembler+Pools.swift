@@ -59,7 +59,7 @@ struct AcceptedPool {
   var configured: ConfiguredPool
   /// The ConfigMap entry that announces the pool, and its source. Nil if only advertisements announce it.
   var legacyEntry: (pool: LegacyPool, source: ConfigurationObject)?
-  /// Whether `legacyEntry` comes from a deleted ConfigMap and has been replaced by an IPAddressPool.
+  /// Whether this pool is an IPAddressPool that replaces `legacyEntry`, whose ConfigMap was deleted.
   var replacesDeletedEntry = false
 
   /// Whether advertisements can select the pool. A legacy pool specifies its own protocol instead.

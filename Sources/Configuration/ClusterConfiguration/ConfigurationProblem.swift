@@ -107,7 +107,7 @@ package struct ConfigurationProblem: Sendable, Hashable {
   package enum Consequence: Sendable, Hashable {
     /// The object's last valid version stays in effect.
     case lastValidVersion
-    /// Nothing stays in effect. Either the object has no valid version, or its last valid version also conflicts with
+    /// Nothing stays in effect. Either the object has no valid version, or its last valid version conflicts with
     /// a higher-precedence source.
     case excluded
     /// The object applies to all of its pools except this one.

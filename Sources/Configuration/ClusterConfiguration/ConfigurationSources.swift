@@ -22,7 +22,7 @@ package struct ConfigurationSources: Sendable {
   package var secrets: [String: Secret]?
   /// The labels of all nodes. If nil, the nodes are unknown and checks that depend on them pass.
   package var nodes: [[String: String]]?
-  /// The addresses already in use by the cluster, which pools should not contain. Empty if they are unknown or if
+  /// The addresses that the cluster already uses. Pools should not overlap them. Empty if they are unknown or if
   /// another component reports the overlaps.
   package var occupiedAddresses = OccupiedAddresses()
   /// The recorded Service addresses from pools that set `retainFor`. Only components that allocate or predict addresses

@@ -12,7 +12,7 @@ package import Timekeeping
 package struct ConfigurationInformers: Sendable {
   /// Selects the additional kinds to watch, which only some components need.
   package struct Options: Sendable, Hashable {
-    /// Whether Namespaces are always read. Otherwise they are read only once a pool combines `announceForClasses` with
+    /// Whether to always watch Namespaces. If false, the watch starts when a pool combines `announceForClasses` with
     /// namespace selectors.
     package var watchesNamespaces = false
     /// Whether to read the Secrets in MetalLB's namespace, which contain BGP passwords.

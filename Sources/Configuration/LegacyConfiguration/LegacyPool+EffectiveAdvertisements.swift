@@ -8,10 +8,10 @@ extension LegacyPool {
     package var advertisement: LegacyAdvertisement
   }
 
-  /// The entries of `bgp-advertisements`, adjusted to the attributes that legacy MetalLB versions sent to routers.
+  /// The entries of `bgp-advertisements`, adjusted to match what legacy MetalLB versions sent to routers.
   ///
   /// A router receives one route per prefix. When several entries announced the same prefixes, the route had the
-  /// LOCAL_PREF of the first entry and the communities of all entries. The current kinds reject differing LOCAL_PREF
+  /// LOCAL_PREF of the first entry and the communities of all entries. BGPAdvertisements reject conflicting LOCAL_PREF
   /// values.
   package var effectiveAdvertisements: [EffectiveAdvertisement] {
     guard case .listed(let entries) = advertisements else { return [] }

@@ -197,7 +197,7 @@ package struct Allocator: Sendable {
 
   /// Appends one address from the current pool for a Service that requests multiple addresses.
   ///
-  /// - Throws: `AllocationError` if none of the families that still need addresses has one available.
+  /// - Throws: `AllocationError` if the pool has no free address in any IP family that the Service still needs.
   @discardableResult
   package mutating func addAddress(_ request: ServiceRequest) throws(AllocationError) -> Assignment
   {

@@ -4,7 +4,7 @@ import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
 
-/// The rules for addresses that users or other controllers write into a Service, as Gateway implementations do.
+/// Handles addresses that are set on a Service by users or by other controllers, such as Gateway implementations.
 extension ServiceConvergence {
   /// The maximum number of address warnings per Service. Kubernetes does not limit how many addresses a Service lists.
   private static let maximumWarnings = 8

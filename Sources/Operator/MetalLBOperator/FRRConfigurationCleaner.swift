@@ -13,7 +13,7 @@ import Synchronization
 /// announcing. This type deletes the remaining objects after the last speaker of the old backend has exited.
 ///
 /// Upstream's speakers never delete these objects. With upstream's images, the cleanup therefore also runs before
-/// the first speaker of the new backend starts. With any image, it runs when there is no MetalLB resource.
+/// the first speaker of the new backend starts. The cleanup always runs when there is no MetalLB resource.
 final class FRRConfigurationCleaner: Sendable {
   private let client: APIClient
   /// The operator's namespace.
@@ -65,7 +65,7 @@ final class FRRConfigurationCleaner: Sendable {
     try await cleanUpPendingNamespaces(isFinal: false)
   }
 
-  /// Deletes the remaining FRRConfigurations of the speakers, unless the backend uses frr-k8s. Call this after the
+  /// Deletes the speakers' remaining FRRConfigurations, unless the backend uses frr-k8s. Call this after the
   /// speaker rollout has completed.
   func finishRollout(for backend: BGPBackend) async throws {
     guard backend == .native || backend == .frr else { return }

@@ -4,7 +4,7 @@ import OperatorRendering
 
 /// Determines whether the namespace admits the default priority class and CPU request of each workload.
 ///
-/// The operator cannot inspect the rules of quotas and admission plugins, so this type creates a sample Pod as a dry
+/// The operator cannot inspect quota or admission rules, so this type creates a sample Pod as a dry
 /// run. It does so before the first Pod is created, and again whenever Pods are missing. A rejection is recorded in an
 /// annotation on the workload.
 struct PriorityClassResolver: Sendable {
@@ -52,7 +52,7 @@ struct PriorityClassResolver: Sendable {
       input.priorityAdmissions[component] = admission
       return Workloads.dryRunPod(of: component, input)
     }
-    // First try a Pod with all the defaults that have not been rejected yet, then Pods with fewer defaults.
+    // Try the default priority class and CPU request first, unless they were already rejected. Then try omitting them.
     let best = current == .unknown ? .admitted : current
     let fallbacks: [(String) -> PriorityAdmission] = [
       PriorityAdmission.requestRejected, PriorityAdmission.classRejected,

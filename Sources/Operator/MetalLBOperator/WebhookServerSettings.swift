@@ -46,7 +46,7 @@ final class WebhookServerSettings: Sendable {
     lastHandledChangeTime.withLock { $0 = changed }
   }
 
-  /// Returns when the settings last changed, or `nil` if they have always been empty, in which case no server needs a
+  /// Returns the time of the last change, or `nil` if the settings have always been empty. In that case, no server needs a
   /// restart.
   private static func lastChangeTime(of settings: LiveObject) -> Timestamp? {
     let changed = ManagedFields(settings.value).lastApplyTime(by: FieldManager.renderedObjects)

@@ -20,9 +20,9 @@ enum FRRK8sDaemonSet {
     pod.tolerations = Toleration.controlPlane + (input.spec.speakerTolerations ?? [])
     pod.initContainers = [
       parts.copyFilesContainer,
-      copyToolContainer(named: "cp-reloader", file: "/frr-reloader.sh", to: .reloader, input),
-      copyToolContainer(named: "cp-metrics", file: "/frr-metrics", to: .metrics, input),
-      copyToolContainer(named: "cp-frr-status", file: "/frr-status", to: .status, input),
+      fileCopyContainer(named: "cp-reloader", file: "/frr-reloader.sh", to: .reloader, input),
+      fileCopyContainer(named: "cp-metrics", file: "/frr-metrics", to: .metrics, input),
+      fileCopyContainer(named: "cp-frr-status", file: "/frr-status", to: .status, input),
     ]
     pod.containers = [
       container(input, resources: configuration?.resources ?? priority.resources),
@@ -98,7 +98,7 @@ enum FRRK8sDaemonSet {
     return container
   }
 
-  private static func copyToolContainer(
+  private static func fileCopyContainer(
     named name: String, file: String, to directory: FRRContainers.Directory, _ input: RenderingInput
   ) -> Container {
     var container = Container(name: name, image: input.environment.images.effectiveFRRK8sImage)

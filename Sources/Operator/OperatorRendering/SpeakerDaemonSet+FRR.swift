@@ -12,8 +12,8 @@ extension SpeakerDaemonSet {
     pod.shareProcessNamespace = true
     pod.initContainers = [
       parts.copyFilesContainer,
-      copyToolContainer(named: "cp-reloader", file: "/frr-reloader.sh", to: .reloader, input),
-      copyToolContainer(named: "cp-metrics", file: "/frr-metrics", to: .metrics, input),
+      fileCopyContainer(named: "cp-reloader", file: "/frr-reloader.sh", to: .reloader, input),
+      fileCopyContainer(named: "cp-metrics", file: "/frr-metrics", to: .metrics, input),
     ]
     pod.containers?.append(contentsOf: [
       parts.frrContainer,
@@ -30,7 +30,7 @@ extension SpeakerDaemonSet {
   ]
 
   /// Returns an init container that copies a tool out of the speaker image, so that the FRR containers can run it.
-  private static func copyToolContainer(
+  private static func fileCopyContainer(
     named name: String, file: String, to directory: FRRContainers.Directory, _ input: RenderingInput
   ) -> Container {
     var container = Container(name: name, image: input.environment.images.speaker.description)

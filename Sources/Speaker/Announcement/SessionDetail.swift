@@ -19,7 +19,7 @@ package struct SessionDetail: Sendable {
     },
   ]
 
-  /// The key in the details of a speaker's response. Keys may be added but never renamed.
+  /// This field's key in the `details` of a speaker's response. Keys may be added but never renamed.
   package let key: String
   package let column: String
   /// Whether `metallb peers -o json` also prints the field, under ``key``.

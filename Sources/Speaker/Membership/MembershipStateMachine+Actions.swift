@@ -70,7 +70,7 @@ extension MembershipStateMachine {
     case peerJoined(MemberAddress)
     case peerFailed(MemberAddress, StreamFailure)
     case ignored(MessageIgnoreReason, from: MemberAddress?)
-    /// The leave message of this member has reached enough other members.
+    /// This member's leave message has reached enough other members.
     case hasLeft
   }
 

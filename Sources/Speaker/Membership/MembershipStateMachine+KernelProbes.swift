@@ -1,6 +1,6 @@
 // Probing the nodes of unresponsive members. See ``NodeFailureDetector``.
 extension MembershipStateMachine {
-  /// The node health, keyed by member name. A member is included only if node health overrides its gossip state.
+  /// The health of each member's node. Includes only members whose gossip state the failure detector overrides.
   package var nodeHealth: [String: NodeHealth] { failureDetector.nodeHealth }
 
   /// Enables or disables kernel probes, which determine whether an unresponsive member's node is up.

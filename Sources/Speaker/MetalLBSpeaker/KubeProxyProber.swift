@@ -74,7 +74,7 @@ final class KubeProxyProber: Sendable {
   }
 
   /// Polls kube-proxy if addresses are waiting for rules, and returns the Services that may now be announced.
-  func pollRules() async -> [NamespacedName] {
+  func pollForReadyServices() async -> [NamespacedName] {
     guard !state.withLock(\.syncGate.isEmpty) else { return [] }
     let status = await fetchSyncStatus()
     let (now, wallTime) = (time.now, time.timeSinceEpoch)

@@ -111,7 +111,7 @@ actor NodeStateReconciler: Reconciler {
       }
     case .kubeProxyHealth: return .requeue(after: await checkKubeProxy())
     case .kubeProxyRules:
-      for service in await kubeProxy.pollRules() {
+      for service in await kubeProxy.pollForReadyServices() {
         logger.debug(
           "kube-proxy has programmed rules for the Service",
           metadata: [LogKey.service: "\(service)"])

@@ -173,7 +173,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     reconciler.queue.add(queueKey(for: .start))
   }
 
-  /// Schedules a subject whose status may have changed.
+  /// Queues a status update for a Service or BGP session.
   func schedule(_ subject: Object.Subject, after delay: Duration = .zero) {
     guard delay <= .zero else {
       return reconciler.queue.add(queueKey(for: .due(subject)), after: delay)

@@ -108,7 +108,7 @@ extension NetfilterWriter {
         $0.writeInteger(NFTA_LOOKUP_SREG, Self.register(at: 0))
         $0.writeInteger(NFTA_LOOKUP_DREG, NFT_REG_VERDICT.rawValue)
       }
-    case .setHopLimit(let value, let family): writeSetHopLimit(value, family: family)
+    case .setHopLimit(let value, let family): writeHopLimitUpdate(value, family: family)
     case .incrementCounter(let counter):
       writeNamedExpression("objref") {
         $0.writeInteger(NFTA_OBJREF_IMM_TYPE, NFT_OBJECT_COUNTER)
@@ -186,7 +186,7 @@ extension NetfilterWriter {
     }
   }
 
-  private mutating func writeSetHopLimit(_ value: UInt8, family: AddressFamily) {
+  private mutating func writeHopLimitUpdate(_ value: UInt8, family: AddressFamily) {
     let isIPv4 = family == .ipv4
     if isIPv4 {
       // The kernel updates the checksum in 16-bit words, so the protocol number is rewritten along with the TTL.

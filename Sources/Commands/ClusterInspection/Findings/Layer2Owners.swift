@@ -117,7 +117,7 @@ extension ClusterSnapshot {
   /// take it over.
   ///
   /// - Parameters:
-  ///   - endpoints: The endpoints, keyed by Service. Services with unknown endpoints have no entry.
+  ///   - endpoints: The endpoints, keyed by Service. Omits Services whose endpoints are not known.
   ///   - view: The nodes to consider.
   func recordedOwners(
     of services: [Service], endpoints: [NamespacedName: UsableEndpoints], in view: ClusterView

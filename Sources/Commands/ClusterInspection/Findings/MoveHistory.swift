@@ -31,7 +31,7 @@ package struct MoveHistory: Sendable {
   package private(set) var capture: PacketCapture?
   /// The reason why no speaker could be queried, or nil if the queries were sent.
   package let queryFailure: ProbeReport.QueryFailure?
-  /// The failed speaker queries, keyed by node name. Moves to these nodes are missing from the history.
+  /// The failed speaker queries, keyed by node name. The history omits addresses that moved to these nodes.
   package let queryFailuresByNode: [String: ProbeReport.QueryFailure]
 
   /// - Parameter responses: The speakers' responses, keyed by node name.

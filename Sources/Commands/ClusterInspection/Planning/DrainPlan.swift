@@ -50,7 +50,7 @@ package struct DrainPlan: Sendable {
 
   /// - Parameters:
   ///   - services: All LoadBalancer Services.
-  ///   - endpoints: The endpoints, keyed by Service. Services with unknown endpoints have no entry.
+  ///   - endpoints: The endpoints, keyed by Service. Omits Services whose endpoints are not known.
   package init(
     _ node: String, services: [Service], endpoints: [NamespacedName: UsableEndpoints],
     in cluster: ClusterSnapshot

@@ -17,7 +17,7 @@ package struct RebalancePlan: Sendable {
 
   /// - Parameters:
   ///   - services: All LoadBalancer Services.
-  ///   - endpoints: The endpoints, keyed by Service. Services with unknown endpoints have no entry.
+  ///   - endpoints: The endpoints, keyed by Service. Omits Services whose endpoints are not known.
   package init(
     services: [Service], endpoints: [NamespacedName: UsableEndpoints],
     in cluster: ClusterSnapshot

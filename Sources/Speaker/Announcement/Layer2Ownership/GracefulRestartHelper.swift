@@ -143,7 +143,7 @@ package struct GracefulRestartHelper: Sendable {
     return serviceCounts.keys.sorted().map { .withdraw($0) }
   }
 
-  /// The owner of each address for which this node answers on behalf of another node.
+  /// Maps each address that this node is proxying to the node that owns the address.
   var ownersByAddress: [IPAddress: String] {
     replySettingsByService.values.reduce(into: [:]) { all, some in
       all.merge(some.mapValues(\.owner)) { first, _ in first }
@@ -152,7 +152,7 @@ package struct GracefulRestartHelper: Sendable {
 }
 
 extension Layer2Ownership.Outcome {
-  /// Whether the Service was announced by this node, or by a third node that is no longer a candidate.
+  /// Returns true if the previous announcer was this node, or a node other than `owner` that is no longer a candidate.
   fileprivate func wasOwned(byNodeOtherThan owner: String, candidates: Set<String>) -> Bool {
     switch self {
     case .announced: true

@@ -27,6 +27,6 @@ protocol FRRInstance: Sendable {
   /// Applies a configuration. Returns once the outcome is known.
   func apply(_ configuration: IntegratedConfiguration) async throws -> Outcome
 
-  /// Removes the configuration of this node from FRR, because MetalLB is being uninstalled.
+  /// Removes this node's configuration from FRR. Called when MetalLB is uninstalled.
   func removeConfiguration() async throws
 }

@@ -42,14 +42,17 @@ extension Layer2Reconciler {
       backend.perform(reaction.commands)
       return (reaction, state.ownership.isHandoverComplete)
     }
-    enqueueWithStatus(reaction.services, after: .zero)
-    if let (services, delay) = reaction.requeue { enqueueWithStatus(services, after: delay) }
+    enqueueReconcileAndStatusUpdate(reaction.services, after: .zero)
+    if let (services, delay) = reaction.requeue {
+      enqueueReconcileAndStatusUpdate(services, after: delay)
+    }
     if isHandoverComplete { handoverComplete.open() }
     events.record(addressEvent)
     if let event = reaction.event { events.record(event, on: reaction.services) }
   }
 
-  private func enqueueWithStatus(_ services: [NamespacedName], after delay: Duration) {
+  private func enqueueReconcileAndStatusUpdate(_ services: [NamespacedName], after delay: Duration)
+  {
     for name in services {
       queue.add(.service(name), after: delay)
       statusWriter.schedule(name, after: delay)
