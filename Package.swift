@@ -557,8 +557,8 @@ let groups: [[Target]] = [
         subprocess,
       ],
       exclude: [
-        "Releases", "chart.py", "disruptions.py", "handover.py", "host-rules.sh", "load.py",
-        "release-faults.sh",
+        "Kernels", "Releases", "chart.py", "connections.py", "disruptions.py", "handover.py",
+        "host-rules.sh", "load.py", "release-faults.sh",
         "requirements.txt",
         "shadow.py",
       ],

@@ -7,7 +7,32 @@ on:
     tags: ['v*']
 permissions:
   contents: read
+env:
+  # In a container, the checkout belongs to another user.
+  GIT_CONFIG_COUNT: '1'
+  GIT_CONFIG_KEY_0: safe.directory
+  GIT_CONFIG_VALUE_0: '*'
 jobs:
+  checks:
+    strategy:
+      fail-fast: false
+      matrix:
+        check: [e2e, kernels, thresholds]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    container:
+      image: swift:6.3-bookworm
+      options: --privileged
+    env:
+      METALLB_TEST_ALL: '1' # run whole test matrices instead of samples
+    steps:
+    - uses: actions/checkout@v5
+      with:
+        fetch-depth: 0 # to find the previous release
+    - if: matrix.check != 'thresholds'
+      run: hack/test ${{ matrix.check }}
+    - if: matrix.check == 'thresholds'
+      run: hack/bench thresholds
   parts:
     strategy:
       matrix:
@@ -20,6 +45,8 @@ jobs:
     steps:
     - uses: actions/checkout@v5
     - run: hack/test
+      env:
+        METALLB_TEST_ALL: '1'
     - run: hack/release "${GITHUB_REF_NAME#v}" --parts-only
     - uses: actions/upload-artifact@v4
       with:
@@ -27,7 +54,7 @@ jobs:
         path: .build/parts
         include-hidden-files: true
   release:
-    needs: parts
+    needs: [checks, parts]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:

@@ -7,10 +7,12 @@ import Testing
 @Suite(.serialized, .needsLab)
 struct LabDemoTests {
   @Test(.timeLimit(.minutes(15)))
-  func `Install, add a pool, reach a Service, change backend and proxies, uninstall`() async throws
+  func `Without IPv6: install, reach a Service, change backend and proxies, uninstall`()
+    async throws
   {
     let json = try await Self.runLabCommand([
       "demo", "--router", "frr", "--switch-backends", "--switch-proxy", "--node-grace-period", "16",
+      "--disable-ipv6",
     ])
     let steps = try #require(json["steps"]?.arrayValue)
     #expect(steps.allSatisfy { $0["ok"] == true })

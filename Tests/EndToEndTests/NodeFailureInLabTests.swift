@@ -28,6 +28,7 @@ extension SharedLabTests {
         )
         #expect(Set(controllers.split(separator: " ")).count == 2, "\(controllers)")
         let (node, last) = try await shell.disconnectOwner(.ours)
+        try await shell("kubectl wait node/\(node) --for=condition=Ready --timeout=0")
         Benchmark.record("last failed connection after a node died", last, atMost: .seconds(8))
 
         let history = try await shell.output("\(try MetalLBBinary.path()) explain web --history")
@@ -43,6 +44,9 @@ extension SharedLabTests {
 extension Shell {
   /// Starts a Service with three Pods, and disconnects the node that announces its address while a client opens
   /// connections.
+  ///
+  /// For our implementation, the node's Lease is renewed in the meantime. Kubernetes then does not notice the failure,
+  /// so only MetalLB can take the node's Pods out of the Service.
   ///
   /// - Returns: The node, and the time until the last failed connection.
   func disconnectOwner(
@@ -61,6 +65,12 @@ extension Shell {
     ) {
       try await self(
         """
+        set -e
+        while \(implementation == .ours) && sleep 2; do
+          kubectl -n kube-node-lease patch lease \(node) --type=merge \
+            -p "{\\"spec\\":{\\"renewTime\\":\\"$(date -u +%FT%T.%6NZ)\\"}}" || true
+        done >/dev/null 2>&1 &
+        trap "kill $! || true" EXIT
         date +%s%N >$HOME/cut; \(Self.setLinkCommand) \(node) down
         kubectl wait pods -l app=web --field-selector spec.nodeName=\(node) \
           --for=condition=Ready=False --timeout=2m

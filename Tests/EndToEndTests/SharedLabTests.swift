@@ -7,7 +7,11 @@ import Testing
 /// Tests that share one cluster on this machine, because a cluster takes half a minute to start.
 @Suite(.serialized, .needsLab, .runsLab)
 enum SharedLabTests {
-  static let lastRelease = "1.0.0"
+  /// The version of the manifest in `Releases`. Its image is an alias of the current binary.
+  static let olderManifestVersion = "1.0.0"
+  /// An older `metallb` binary, such as the previous release's.
+  static let previousBinary = ProcessInfo.processInfo.environment["METALLB_PREVIOUS_BINARY"]
+    .flatMap { $0.isEmpty ? nil : $0 }
 }
 
 extension Trait where Self == ConditionTrait {

@@ -25,12 +25,13 @@ struct Shell: Sendable {
     let kubeconfig = directory.appending(path: "kubeconfig").path
     var arguments = [
       "up", "--dual-stack", "--kubeconfig", kubeconfig,
-      "--image", "localhost/metallb:v\(SharedLabTests.lastRelease)",
+      "--image", "localhost/metallb:v\(SharedLabTests.olderManifestVersion)",
     ]
     // Benchmarks use the default Kubernetes timing.
     arguments +=
       Benchmark.isRunning
       ? ["--router", "frr"] : ["--router", "bird", "--node-grace-period", "16"]
+    if let binary = SharedLabTests.previousBinary { arguments += ["--previous", binary] }
     if let directory = Implementation.upstreamDirectory { arguments += ["--upstream", directory] }
     _ = try await RunningProcess.run(executable: "metallb-lab", arguments) { lab in
       // Stop the cluster if the tests are killed.

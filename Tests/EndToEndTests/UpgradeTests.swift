@@ -1,49 +1,60 @@
-import Foundation
+import KubernetesAPI
+import LabScenarios
 import OperatorRendering
 import Testing
 
-/// Upgrades from the last release to this version and rolls back, using `kubectl` and the manifest that the release
-/// shipped.
+/// Upgrades an older installation to this version and rolls it back, using `kubectl`.
 extension SharedLabTests {
-  @Suite struct UpgradeTests {
-    @Test(.timeLimit(.minutes(8)))
-    func `A Service keeps its address and connectivity across upgrade and rollback`() async throws {
-      let release = "<(gzip -dc Tests/EndToEndTests/Releases/\(lastRelease).yaml.gz)"
-      try await Shell.withInstallation(manifest: release) { shell in
+  @Suite(.timeLimit(.minutes(10))) struct UpgradeTests {
+    @Test(.enabled(if: previousBinary != nil, "needs METALLB_PREVIOUS_BINARY"))
+    func `A Service keeps its address and connections in an upgrade from an older binary and back`()
+      async throws
+    {
+      let binary = try #require(previousBinary)
+      try await upgradeAndRollBack(
+        from: "<(\(binary) render install --image \(LabImages.previous))", tag: "previous")
+    }
+
+    /// Both manifests run the current binary, so this test covers only the changes to the installed objects.
+    @Test
+    func
+      `A Service keeps its address and connections when an older manifest is replaced and restored`()
+      async throws
+    {
+      try await upgradeAndRollBack(
+        from: "<(gzip -dc Tests/EndToEndTests/Releases/\(olderManifestVersion).yaml.gz)",
+        tag: "v\(olderManifestVersion)")
+    }
+
+    /// - Parameters:
+    ///   - manifest: The path of the older manifest, as a shell word.
+    ///   - tag: The tag of its image.
+    private func upgradeAndRollBack(from manifest: String, tag: String) async throws {
+      try await Shell.withInstallation(manifest: manifest) { shell in
         try await shell.runQuickStart()
-        let longestGap = try await shell.output(
-          """
-          address=${ADDRESSES%%-*}
-          witness() {
-            local last=$(date +%s%3N) longest=0 now
-            until [ -e "$HOME/moved" ]; do
-              nsenter --net="$CLIENT" curl --silent --fail --noproxy '*' --max-time 0.3 "http://$address/" >/dev/null \\
-                || continue
-              now=$(date +%s%3N)
-              if [ $((now - last)) -gt $longest ]; then longest=$((now - last)); fi
-              last=$now
-              sleep 0.05
-            done
-            printf $longest
+        for (manifest, tag) in [
+          (Shell.defaultManifest, "v\(ProductVersion.current)"), (manifest, tag),
+        ] {
+          let counts = try await shell.withLoad(on: "${ADDRESSES%%-*}", streams: 20) {
+            try await shell(
+              """
+              set -e
+              kubectl apply --server-side --force-conflicts -f \(manifest)
+              until kubectl -n metallb-system get daemonset speaker -o jsonpath='{..image}' | grep ':\(tag)$'; do sleep 0.2; done
+              kubectl -n metallb-system rollout status daemonset/speaker --timeout=2m
+              kubectl -n metallb-system rollout status deployment/controller --timeout=2m
+              kubectl -n metallb-system wait --for=condition=Available metallb/metallb --timeout=2m
+              kubectl get service web -o jsonpath='{.status.loadBalancer.ingress[*].ip}' | grep -xF "${ADDRESSES%%-*}"
+              nsenter --net=$CLIENT ip neighbour flush to ${ADDRESSES%%-*}
+              """)
+            try await shell.fetch("${ADDRESSES%%-*}")
           }
-          # VERSION MANIFEST
-          move() {
-            kubectl apply --server-side --force-conflicts -f "$2" >/dev/null || return 1
-            until kubectl -n metallb-system get daemonset speaker -o jsonpath='{..image}' | grep -q "v$1$"; do sleep 0.2; done
-            kubectl -n metallb-system rollout status daemonset/speaker --timeout=2m || return 1
-            kubectl -n metallb-system rollout status deployment/controller --timeout=2m || return 1
-            kubectl -n metallb-system wait --for=condition=Available metallb/metallb --timeout=2m || return 1
-            kubectl get service web -o jsonpath='{.status.loadBalancer.ingress[*].ip}' | grep -xF "$address" || return 1
-            until nsenter --net="$CLIENT" curl --silent --fail --noproxy '*' --max-time 2 "http://$address/"; do sleep 0.1; done
-          }
-          witness & status=0
-          move \(ProductVersion.current) bundle/metallb-operator.yaml >&2 && move \(lastRelease) \(release) >&2 || status=1
-          touch "$HOME/moved"
-          wait %1 && (exit $status)
-          """)
-        Benchmark.record(
-          "milliseconds without a response during an upgrade", try #require(Int(longestGap)),
-          atMost: 3000)
+          #expect(counts["streams"] == 20)
+          #expect(counts["broken"] == 0, "\(tag)")
+          Benchmark.record(
+            "seconds of the slowest request during the change to \(tag)",
+            try #require(counts["slowest"]?.doubleValue), atMost: 3)
+        }
       }
     }
   }

@@ -4,8 +4,8 @@
 Usage: handover.py METALLB
 
 METALLB is the path of the binary. Run the script in the client's network namespace of a dual-stack lab with a router, after
-installing MetalLB, with the variables CLIENT, ADDRESSES and ADDRESSES6 that Shell.swift describes. Benchmarks/handover.py
-imports this file.
+installing MetalLB, with the variables CLIENT, ADDRESSES and ADDRESSES6 that Shell.swift describes. connections.py
+and Benchmarks/handover.py import this file.
 """
 import contextlib
 import json
@@ -142,6 +142,17 @@ def wait_until_serving(addresses):
         wait_until(lambda: all(fetch(address) for _ in range(20)), f"{address} responds")
 
 
+def deploy_services():
+    """Creates a layer 2 Service and a BGP Service with a Pod on each node, and returns their addresses once they respond."""
+    deploy("web", len(NODES))
+    configure()
+    layer2, routed = expose("web", "layer2", "Cluster"), expose("web", "bgp", "Local")
+    run("kubectl rollout status deployment/web --timeout=3m")
+    wait_for_routes(routed, len(NODES))
+    wait_until_serving(layer2 + routed)
+    return layer2, routed
+
+
 def owner(addresses):
     """Returns the node that announces the layer 2 addresses of one Service."""
     def resolve():
@@ -220,14 +231,9 @@ def main(metallb):
         if actual != expected:
             sys.exit(f"error: {description}: expected {expected}, got {actual}")
 
-    deploy("web", len(NODES))
-    configure()
     set_handover("Enabled")
-    layer2, routed = expose("web", "layer2", "Cluster"), expose("web", "bgp", "Local")
+    layer2, routed = deploy_services()
     expect("address families", [family(address) for address in layer2 + routed], ["IPv4", "IPv6"] * 2)
-    run("kubectl rollout status deployment/web --timeout=3m")
-    wait_for_routes(routed, len(NODES))
-    wait_until_serving(layer2 + routed)
     for service in "web-layer2-cluster", "web-bgp-local":
         wait_until(lambda: is_covered(service), f"explain reports that handover covers {service}")
     node, no_failures = owner(layer2), dict.fromkeys(layer2 + routed, 0)

@@ -126,6 +126,8 @@ int32_t cln_set_tcp_key(
 
 int32_t cln_udp_socket(int32_t is_ipv6) {
   int fd = socket(is_ipv6 ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  // Like SwiftNIO's TCP sockets, do not depend on net.ipv6.bindv6only.
+  if (fd >= 0 && is_ipv6) set_number(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0);
   return fd < 0 ? -errno : fd;
 }
 

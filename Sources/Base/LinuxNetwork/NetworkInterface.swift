@@ -11,6 +11,9 @@ package struct NetworkInterface: Hashable, Sendable {
   package var flags: Flags
   /// The index of the bridge, bond or VRF that this interface belongs to.
   package var master: Int32?
+  /// The index of the interface that a VLAN or a macvlan is built on, or of the peer of a veth. Nil if there is no such
+  /// interface in the same network namespace.
+  package var parent: Int32?
   /// The MTU in bytes, excluding the link-layer header.
   package var mtu: Int
   /// The type of a virtual link, such as `veth`, `bridge`, `vlan`, `bond` or `vrf`.

@@ -4,12 +4,13 @@ package import NetworkAddresses
 /// A classic BPF filter for a packet socket. Filtering in the kernel avoids waking the receiving thread for
 /// frames that need no reply. Offsets are relative to the start of the Ethernet header.
 ///
-/// The kernel strips the outer VLAN tag before a packet socket receives a frame. A frame for a configured VLAN is
-/// delivered to that VLAN's interface. A frame for any other VLAN arrives untagged on the parent interface, where
-/// a reply would go to the wrong network. ``arp`` and ``neighborDiscovery`` therefore drop frames with a nonzero
-/// VLAN ID (0 is a priority tag, IEEE 802.1Q §9.6).
+/// A reply must leave on the network that the request came from, so the filters drop frames of other VLANs:
+/// - A frame for a configured VLAN reaches the sockets of the VLAN interface and also those of its parent, without
+///   the tag. Only its interface index identifies the network; see ``instructions(onInterface:)``.
+/// - A frame for any other VLAN has a nonzero VLAN ID (0 is a priority tag, IEEE 802.1Q §9.6), or is marked as
+///   addressed to another host.
 ///
-/// Both filters also drop frames addressed to another host (PACKET_OTHERHOST). Such frames arrive when the
+/// The filters also drop frames addressed to another host (PACKET_OTHERHOST). Such frames arrive when the
 /// interface is in promiscuous mode.
 package struct PacketFilter: Sendable {
   /// The EtherType that the socket is bound to, in host byte order.
@@ -91,6 +92,16 @@ package struct PacketFilter: Sendable {
       etherType: etherType, instructions: [statement(BPF_RET | BPF_K, 0xffff_ffff)])
   }
 
+  /// Returns the program for a socket that is bound to an interface. It also drops the frames that the kernel has
+  /// passed on to an upper interface, such as a VLAN or a macvlan.
+  func instructions(onInterface index: Int32) -> [sock_filter] {
+    [
+      Self.loadAncillary(SKF_AD_IFINDEX),
+      Self.jump(UInt32(bitPattern: index), ifEqual: 1, otherwise: 0),
+      Self.statement(BPF_RET | BPF_K, 0),
+    ] + instructions
+  }
+
   private init(etherType: UInt16, instructions: [sock_filter]) {
     self.etherType = etherType
     self.instructions = instructions
@@ -126,9 +137,6 @@ package struct PacketFilter: Sendable {
     self.etherType = etherType
     let accept = Self.statement(BPF_RET | BPF_K, 0xffff_ffff)
     let drop = Self.statement(BPF_RET | BPF_K, 0)
-    let auxiliary = { (field: Int32) in
-      Self.statement(BPF_LD | BPF_W | BPF_ABS, UInt32(bitPattern: SKF_AD_OFF + field))
-    }
     // The program is built backward from `drop`, its last instruction. A jump offset is the number of instructions to
     // skip.
     var program = [accept, drop]
@@ -143,14 +151,25 @@ package struct PacketFilter: Sendable {
       }
       program.insert(contentsOf: check.load.instructions, at: 0)
     }
-    // The VLAN ID is the lower 12 bits of the tag. For an untagged frame, the load yields 0.
-    program.insert(Self.jump(0, ifEqual: 0, otherwise: program.count - 1), at: 0)
-    program.insert(Self.statement(BPF_ALU | BPF_AND | BPF_K, 0xfff), at: 0)
-    program.insert(auxiliary(SKF_AD_VLAN_TAG), at: 0)
+    // The VLAN ID is the lower 12 bits of the tag. Linux 5.10 and 6.1 still return a tag that has been removed, so it
+    // counts only if it is marked as present.
+    program.insert(
+      contentsOf: [
+        Self.loadAncillary(SKF_AD_VLAN_TAG_PRESENT),
+        Self.jump(0, ifEqual: 3, otherwise: 0),
+        Self.loadAncillary(SKF_AD_VLAN_TAG),
+        Self.statement(BPF_ALU | BPF_AND | BPF_K, 0xfff),
+        Self.jump(0, ifEqual: 0, otherwise: program.count - 1),
+      ], at: 0)
     // PACKET_OTHERHOST is 3 (linux/if_packet.h).
     program.insert(Self.jump(3, ifEqual: program.count - 1, otherwise: 0), at: 0)
-    program.insert(auxiliary(SKF_AD_PKTTYPE), at: 0)
+    program.insert(Self.loadAncillary(SKF_AD_PKTTYPE), at: 0)
     instructions = program
+  }
+
+  /// Returns the instruction that loads one of the kernel's `SKF_AD_*` attributes of a frame.
+  private static func loadAncillary(_ field: Int32) -> sock_filter {
+    statement(BPF_LD | BPF_W | BPF_ABS, UInt32(bitPattern: SKF_AD_OFF + field))
   }
 
   private static func statement(_ code: Int32, _ value: UInt32) -> sock_filter {

@@ -14,10 +14,11 @@ package struct PacketSocket: ~Copyable, Sendable {
   package init(
     interface: Int32, filter: PacketFilter, receiveBufferSize: Int32 = 1 << 22
   ) throws(LinuxError) {
+    let program = filter.instructions(onInterface: interface)
     socket = try OwnedDescriptor(
       cln_packet_socket(
-        interface, filter.etherType, filter.instructions, UInt16(filter.instructions.count),
-        receiveBufferSize), "open packet socket")
+        interface, filter.etherType, program, UInt16(program.count), receiveBufferSize),
+      "open packet socket")
   }
 
   /// The file descriptor, which is readable when frames are pending.

@@ -86,6 +86,11 @@ extension RouteMessage.Body {
     {
       link.master = Int32(truncatingIfNeeded: master)
     }
+    if attributes[IFLA_LINK_NETNSID] == nil, let range = attributes[IFLA_LINK],
+      let parent = payload.extracting(range).hostUInt32(at: 0), parent != 0
+    {
+      link.parent = Int32(truncatingIfNeeded: parent)
+    }
     if let range = attributes[IFLA_MTU] {
       link.mtu = Int(payload.extracting(range).hostUInt32(at: 0) ?? 0)
     }

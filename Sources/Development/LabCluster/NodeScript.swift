@@ -88,10 +88,16 @@ enum NodeScript {
         esac
       done
     fi
+    # A new network namespace has IPv6 even if the node does not.
+    tuning=
+    if grep -qs 1 /proc/sys/net/ipv6/conf/all/disable_ipv6; then
+      tuning='{"type": "tuning", "sysctl": {"net.ipv6.conf.all.disable_ipv6": "1"}},'
+    fi
     cat >"$STATE/net.d/10-pods.conflist" <<END
     {"cniVersion": "1.0.0", "name": "pods", "plugins": [
       {"type": "bridge", "bridge": "pods", "isGateway": true, "hairpinMode": true,
        "ipam": {"type": "host-local", "ranges": [$POD_RANGES], "routes": [$POD_ROUTES]}},
+      $tuning
       {"type": "portmap", "capabilities": {"portMappings": true}}]}
     END
     # Hosts outside the cluster have no route to Pods, so masquerade Pod traffic, as most network plugins do.

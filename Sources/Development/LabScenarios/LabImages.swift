@@ -8,6 +8,8 @@ package enum LabImages {
   /// The paths of the tools that are copied from the speaker image into FRR's sidecar containers.
   static let tools = ["cp-tool", "frr-metrics", "frr-reloader.sh"]
 
+  /// The image of an older `metallb` executable.
+  package static let previous = "localhost/metallb:previous"
   /// The image of the echo server, which runs `metallb-lab echo`.
   package static let echo = "docker.io/lab/echo:1"
   /// The image in `samples/service.yaml`. Nodes cannot pull images, so the echo server is also imported under this
@@ -23,14 +25,11 @@ package enum LabImages {
   package static func archive(metallb: String, names: [String], hasFRR: Bool) async throws
     -> ImageArchive
   {
-    var base = ImageArchive.Layer(files: ["/metallb": metallb])
-    for name in commands + tools { base.links["/\(name)"] = "/metallb" }
-    base.textFiles["/etc/passwd"] = "root:x:0:0:root:/:\nnobody:x:65534:65534:nobody:/:\n"
     let server = ImageArchive.Layer(files: [
       "/metallb-lab": try LabFiles.resolve("/proc/self/exe")
     ])
     var archive = ImageArchive(
-      layers: [base, server],
+      layers: [layer(metallb: metallb), server],
       images: names.map { .init(name: $0, entrypoint: ["/metallb"]) }
         + [echo, sampleWebServer].map {
           .init(name: $0, entrypoint: ["/metallb-lab", "echo"], topLayer: 1)
@@ -42,6 +41,19 @@ package enum LabImages {
         .init(name: FRRImage.name, entrypoint: FRRImage.entrypoint, topLayer: 2))
     }
     return archive
+  }
+
+  /// Describes the archive with the image of an older `metallb` executable.
+  package static func previousArchive(metallb: String) -> ImageArchive {
+    ImageArchive(
+      layers: [layer(metallb: metallb)], images: [.init(name: previous, entrypoint: ["/metallb"])])
+  }
+
+  private static func layer(metallb: String) -> ImageArchive.Layer {
+    var layer = ImageArchive.Layer(files: ["/metallb": metallb])
+    for name in commands + tools { layer.links["/\(name)"] = "/metallb" }
+    layer.textFiles["/etc/passwd"] = "root:x:0:0:root:/:\nnobody:x:65534:65534:nobody:/:\n"
+    return layer
   }
 
   /// Returns the name of an upstream image, tagged with the directory name. The operator determines the release from

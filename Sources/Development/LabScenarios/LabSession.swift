@@ -23,6 +23,8 @@ package struct LabSession: Sendable {
     package var nodes = 3
     /// Whether nodes, Pods and Services have addresses of both families.
     package var isDualStack = false
+    /// Whether IPv6 is turned off on the nodes and in the Pods.
+    package var disablesIPv6 = false
     /// The path for the administrator's kubeconfig. If nil, it is kept in the lab's directory.
     package var kubeconfig: String?
     package var cluster: KubernetesCluster.Settings
@@ -50,6 +52,9 @@ package func withLabSession<Value: Sendable>(
   try await withLab { lab in
     let network = try await ClusterNetwork.build(
       in: lab, nodes: options.nodes, isDualStack: options.isDualStack)
+    for node in network.nodes.values where options.disablesIPv6 {
+      try await node.setSysctl("net.ipv6.conf.all.disable_ipv6", "1")
+    }
     var router: LabRouter?
     if let software = options.router { router = try await network.addRouter(software) }
     let cluster = try await KubernetesCluster(options.cluster, on: network)

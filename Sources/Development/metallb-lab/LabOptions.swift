@@ -17,6 +17,11 @@ struct LabOptions: ParsableArguments {
   @Flag(help: "Assign both IPv4 and IPv6 addresses to nodes, Pods and Services.")
   var dualStack = false
 
+  @Flag(
+    name: .customLong("disable-ipv6"),
+    help: "Set net.ipv6.conf.all.disable_ipv6=1 on the nodes and in the Pods.")
+  var disablesIPv6 = false
+
   @Option(
     help: .init(
       "How long a node can miss heartbeats before it is marked NotReady. Defaults to the Kubernetes default.",
@@ -48,6 +53,12 @@ struct LabOptions: ParsableArguments {
 
   @Option(
     help: .init(
+      "An older metallb executable, to test upgrades. It is imported as \(LabImages.previous).",
+      valueName: "file"))
+  var previous: String?
+
+  @Option(
+    help: .init(
       """
       A directory that contains upstream MetalLB's controller and speaker binaries. They are imported as images and tagged \
       with the name of the directory, such as localhost/speaker:v0.16.1.
@@ -55,6 +66,9 @@ struct LabOptions: ParsableArguments {
   var upstream: String?
 
   func validate() throws {
+    guard !(dualStack && disablesIPv6) else {
+      throw ValidationError("--dual-stack and --disable-ipv6 cannot be used together.")
+    }
     guard 1...ClusterTopology.maximumNodeCount ~= nodes else {
       throw ValidationError("--nodes must be between 1 and \(ClusterTopology.maximumNodeCount).")
     }
@@ -96,11 +110,15 @@ struct LabOptions: ParsableArguments {
         try await LabImages.archive(
           metallb: metallbPath(), names: [Installation.defaultImage] + image, hasFRR: hasFRR)
       ] + (upstream.map { [LabImages.upstreamArchive(from: $0)] } ?? []))
+    if let previous {
+      cluster.images.append(LabImages.previousArchive(metallb: try LabFiles.resolve(previous)))
+    }
     cluster.proxyMode = proxy
     cluster.nodeGracePeriod = nodeGracePeriod.map { .seconds($0) }
     var options = LabSession.Options(cluster: cluster)
     options.nodes = nodes
     options.isDualStack = dualStack
+    options.disablesIPv6 = disablesIPv6
     options.kubeconfig = kubeconfig
     options.router = router
     for journal in LabJournal.all() where (try? journal.ownerProcessID()) == nil {

@@ -18,10 +18,20 @@ package struct ListenAddress: Sendable, Hashable {
     ListenAddress(host: "127.0.0.1", port: port)
   }
 
-  /// Returns the wildcard address, which is dual-stack if the kernel supports IPv6.
+  /// Returns the wildcard address, which is dual-stack if this host uses IPv6.
   package static func wildcard(port: Int) -> ListenAddress {
+    ListenAddress(host: "::", port: port)
+  }
+
+  /// The host to pass to the server. The IPv6 wildcard becomes the IPv4 wildcard if the server could not use it.
+  ///
+  /// That happens if the kernel has no IPv6, and also if the host has no IPv6 address other than `::1`: Hummingbird
+  /// passes the host to getaddrinfo(3), whose default flag `AI_ADDRCONFIG` then rejects even a literal.
+  var usableHost: String {
+    guard host == "::" else { return host }
     let hasIPv6 = access("/proc/net/if_inet6", R_OK) == 0
-    return ListenAddress(host: hasIPv6 ? "::" : "0.0.0.0", port: port)
+    let isResolvable = (try? SocketAddress.makeAddressResolvingHost(host, port: port)) != nil
+    return hasIPv6 && isResolvable ? host : "0.0.0.0"
   }
 
   /// Calls `run` to start a server on this address, and converts `bind` failures to ``ListenError``.

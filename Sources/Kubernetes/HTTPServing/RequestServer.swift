@@ -40,7 +40,8 @@ package struct RequestServer: ServiceLifecycle.Service {
   package func run() async throws {
     let (respond, limits, logger, onListening) = (respond, limits, logger, onListening)
     let server = try serverBuilder.buildServer(
-      configuration: ServerConfiguration(address: .hostname(address.host, port: address.port)),
+      configuration: ServerConfiguration(
+        address: .hostname(address.usableHost, port: address.port)),
       eventLoopGroup: .singletonMultiThreadedEventLoopGroup, logger: logger
     ) { request, writer, channel in
       var response = await respond(request, channel.remoteAddress)

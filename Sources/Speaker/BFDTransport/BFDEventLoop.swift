@@ -15,7 +15,10 @@ final class BFDEventLoop {
   private var echoSockets = EchoSockets()
   private var generator = SystemRandomNumberGenerator()
   private var actions: [Action] = []
+  private var requestedSettings: [SessionSettings] = []
+  /// The settings of the state machine's sessions: ``requestedSettings``, adjusted for the host's forwarding state.
   private var settings: [SessionSettings] = []
+  private var isShuttingDown = false
   private var nextMaintenance: ContinuousClock.Instant
   private var socketErrorMessages: [SessionKey: String] = [:]
 
@@ -66,34 +69,37 @@ final class BFDEventLoop {
     if shutdownMode == .silent || daemon.signal.isStopped { return false }
     let now = ContinuousClock.now
     if shutdownMode == .adminDown {
+      isShuttingDown = true
       stateMachine.shutDown(now: now, using: &generator, into: &actions)
       performActions()
       return !stateMachine.isEmpty
     }
     guard let new else { return true }
-    settings = new.map(applyingForwardingState)
+    requestedSettings = new
     performMaintenance(now: now)
-    stateMachine.setSessions(settings, now: now, using: &generator, into: &actions)
-    performActions()
-    publishStatuses()
     return true
   }
 
-  /// Returns the settings adjusted for the host's IP forwarding state. The peer may send echo packets only if
-  /// forwarding is enabled, because the kernel cannot loop them back otherwise.
-  private func applyingForwardingState(_ settings: SessionSettings) -> SessionSettings {
-    var settings = settings
-    let parameter =
-      settings.key.peer.family == .ipv4
-      ? "net/ipv4/ip_forward" : "net/ipv6/conf/all/forwarding"
-    settings.loopsBackEchoes = (try? KernelParameter.readInteger(parameter)) == 1
-    return settings
+  /// Returns the requested settings, adjusted for the host's IP forwarding state. The peer may send echo packets only
+  /// if forwarding is enabled, because the kernel cannot loop them back otherwise.
+  private func effectiveSettings() -> [SessionSettings] {
+    let forwardedFamilies = Set(requestedSettings.map(\.key.peer.family)).filter { family in
+      let parameter = family == .ipv4 ? "net/ipv4/ip_forward" : "net/ipv6/conf/all/forwarding"
+      return (try? KernelParameter.readInteger(parameter)) == 1
+    }
+    return requestedSettings.map { settings in
+      var settings = settings
+      settings.loopsBackEchoes = forwardedFamilies.contains(settings.key.peer.family)
+      return settings
+    }
   }
 
-  /// Opens any missing sockets and publishes the session statuses. Sockets are retried because interfaces and ports
-  /// may become available later.
+  /// Brings the sessions and their sockets up to date, and publishes the session statuses. This is repeated because
+  /// interfaces, free ports and the forwarding state can change at any time.
   private func performMaintenance(now: ContinuousClock.Instant) {
     nextMaintenance = now + Self.maintenanceInterval
+    let previous = settings
+    if !isShuttingDown { settings = effectiveSettings() }
     var interfaces: [String: Int32] = [:]
     for name in Set(settings.compactMap(\.key.interface)) {
       interfaces[name] = NetworkInterface.index(of: name)
@@ -102,6 +108,10 @@ final class BFDEventLoop {
     controlSockets.listen(
       for: settings.map(\.key), portReuseDelay: daemon.configuration.portReuseDelay, now: now,
       poller)
+    if settings != previous {
+      stateMachine.setSessions(settings, now: now, using: &generator, into: &actions)
+      performActions()
+    }
     echoSockets.closeUnused(poller) { stateMachine.isSendingEchoes(session: $0) }
     publishStatuses()
   }

@@ -16,12 +16,17 @@ struct ControlSockets {
   final class Listener {
     let key: ListenerKey
     let socket: DatagramSocket
+    private let vrfIndex: Int32?
+
+    /// Whether the VRF was deleted or recreated. The socket then receives nothing, and reports no error.
+    var isStale: Bool { key.vrf.flatMap { NetworkInterface.index(of: $0) } != vrfIndex }
 
     /// Opens a listener.
     ///
     /// - Parameter others: The listeners on the same port in other VRFs.
     init(_ key: ListenerKey, sharingPortWith others: [Listener]) throws(LinuxError) {
       self.key = key
+      vrfIndex = key.vrf.flatMap { NetworkInterface.index(of: $0) }
       let address: IPAddress = key.family == .ipv4 ? .v4(.unspecified) : .v6(.unspecified)
       socket = try DatagramSocket(
         on: TransportAddress(address, port: key.kind.port), device: key.vrf,
@@ -68,7 +73,7 @@ struct ControlSockets {
         wanted.insert(ListenerKey(family: session.peer.family, kind: kind, vrf: session.vrf))
       }
     }
-    for (key, entry) in listeners where !wanted.contains(key) {
+    for (key, entry) in listeners where !wanted.contains(key) || entry.listener.isStale {
       poller.remove(entry.listener.socket.descriptor)
       listeners[key] = nil
       listenersByToken[entry.token] = nil

@@ -35,7 +35,7 @@ package struct PeerStatus: Sendable, Hashable {
   package var isPathUp: Bool?
   /// The reason why the peer cannot connect even though ``PeerSettings/acceptsConnections`` allows it. Nil if the peer
   /// can connect, or if incoming connections are disabled.
-  package var listenError: String?
+  package var listenError: ListenFailure?
   /// The number of sessions established since the peer was added.
   package var sessionCount = 0
   /// Whether ``counters`` and ``sessionCount`` are maintained. False if FRR runs the session.
@@ -103,9 +103,8 @@ package struct PeerReport: Sendable, Hashable {
     case noNextHop(AddressFamily)
     /// All pending announcements and withdrawals have been sent to the peer.
     case synchronized
-    /// This speaker cannot accept connections from the peer; see ``PeerStatus/listenError``. This speaker continues to
-    /// initiate connections.
-    case cannotAccept
+    /// ``PeerStatus/listenError`` was set, changed or cleared. This speaker initiates connections in any case.
+    case listenErrorChanged
   }
 
   package var peer: String

@@ -36,7 +36,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
   private struct DesiredState {
     var peers: [PeerSettings]?
     var nodeAndPoolAddresses: NodeAndPoolAddresses?
-    var routes: [(source: RouteSource, announcements: [RouteAnnouncement])] = []
+    var routes = PendingRoutes()
     var hasAllRoutes = false
     var pathChanges: [(peer: String, change: PathChange)] = []
     /// The delay of the scheduled task that applies the changes, or nil if no task is scheduled.
@@ -88,7 +88,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
   /// Replaces all routes of a source; an empty list withdraws them.
   package func setRoutes(_ announcements: [RouteAnnouncement], of source: RouteSource) {
     updateDesiredState(startupDelay: Self.startupBatchDelay) {
-      $0.routes.append((source, announcements))
+      $0.routes.set(announcements, of: source)
     }
   }
 
@@ -142,7 +142,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
       loop.setNodeAndPoolAddresses(nodeAndPoolAddresses)
     }
     if let peers = new.peers { loop.setPeers(peers) }
-    if !new.routes.isEmpty { loop.dispatch { $0.setRoutes(new.routes, now: $1) } }
+    if !new.routes.changes.isEmpty { loop.dispatch { $0.setRoutes(new.routes.changes, now: $1) } }
     if new.hasAllRoutes { loop.dispatch { $0.completeInitialRoutes(now: $1) } }
     for (peer, change) in new.pathChanges {
       loop.dispatch { $0.bfdChanged(peer: peer, to: change, now: $1) }

@@ -31,14 +31,14 @@ struct BGPEventLogger {
         metadata: metadata)
     case .synchronized: logger.debug("BGP peer is up to date", metadata: metadata)
     // ``recordListenFailure(on:reason:)`` logs this failure once for all peers.
-    case .cannotAccept: break
+    case .listenErrorChanged: break
     }
   }
 
   /// Logs a failure to listen.
   ///
   /// - Parameter device: The VRF, or nil for the default VRF.
-  func recordListenFailure(on device: String?, reason: String) {
+  func recordListenFailure(on device: String?, reason: ListenFailure) {
     var metadata: Logger.Metadata = [Key.reason: "\(reason)"]
     metadata[Key.vrf] = device.map { "\($0)" }
     logger.warning(

@@ -23,7 +23,10 @@ extension BGPEventLoop {
           log.warn("cannot watch the node's addresses", error: error)
         }
       }
-      for await interfaces in watcher.changes { updateNextHops(interfaces: interfaces) }
+      for await interfaces in watcher.changes {
+        updateListeners()
+        updateNextHops(interfaces: interfaces)
+      }
     }
   }
 

@@ -164,7 +164,7 @@ extension BGPEventLoop {
         let session = bmpConnection?.sessions.removeValue(forKey: closed)
       else { return }
       message = .peerDown(session.peer.withCurrentTime, BMPMessage.PeerDownReason(failure))
-    case .failed, .noNextHop, .synchronized, .cannotAccept: return
+    case .failed, .noNextHop, .synchronized, .listenErrorChanged: return
     }
     var bytes: [UInt8] = []
     message.encode(into: &bytes)

@@ -45,7 +45,6 @@ extension BGPEventLoop {
     }
     isActive = true
     lockRetryTask = nil
-    acceptsFromAllVRFs = (try? KernelParameter.readInteger("net/ipv4/tcp_l3mdev_accept")) == 1
     updateListeners()
     if bmpConnection == nil, let station = configuration.bmpStation { startBMPExport(to: station) }
     dispatch { $0.start(now: $1) }
@@ -63,28 +62,36 @@ extension BGPEventLoop {
     lock = nil
   }
 
-  /// Opens a listener in each VRF where a peer is allowed to connect, and closes all other listeners.
+  /// Opens a listener in each VRF where a peer is allowed to connect, and closes all other listeners. Called whenever
+  /// the peers or the interfaces change.
   func updateListeners() {
     let accepting = peers.filter(\.acceptsConnections)
+    let previousErrors = accepting.map(listenError)
+    defer { reportListenErrors(of: accepting, differingFrom: previousErrors) }
     var wanted: Set<String?> = []
-    if isActive, configuration?.listeningPort != nil, !accepting.isEmpty {
+    if isActive, !isClosed, configuration?.listeningPort != nil, !accepting.isEmpty {
+      acceptsFromAllVRFs = (try? KernelParameter.readInteger("net/ipv4/tcp_l3mdev_accept")) == 1
       wanted = acceptsFromAllVRFs ? [nil] : Set(accepting.map(\.connection.device))
     }
-    for device in listeners.keys where !wanted.contains(device) {
+    func index(of device: String?) -> Int32? { device.flatMap { NetworkInterface.index(of: $0) } }
+    for (device, listener) in listeners
+    where !wanted.contains(device) || listener.deviceIndex != index(of: device) {
       listeners[device]?.close()
       listeners.removeValue(forKey: device)
     }
     // Open the default VRF's listener first. It could not bind the port if another listener had already bound the
     // same port on a non-VRF interface.
     let new = wanted.subtracting(listeners.keys).sorted { ($0 ?? "") < ($1 ?? "") }
-    for device in new { listeners[device] = BGPListener() }
+    for device in new { listeners[device] = BGPListener(deviceIndex: index(of: device)) }
     updateMD5Keys()
     for device in new { listen(on: device) }
   }
 
   /// Makes a single attempt to listen. Retrying could take the port from a routing daemon while that daemon restarts.
-  private func listen(on device: String?, at host: String = "::") {
-    guard let port = configuration?.listeningPort else { return }
+  private func listen(on device: String?, at host: IPAddress = .v6(.unspecified)) {
+    guard let port = configuration?.listeningPort,
+      let address = try? SocketAddress(host, port: port)
+    else { return }
     ServerBootstrap(group: eventLoop)
       .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
       .serverChannelInitializer { channel in
@@ -108,15 +115,16 @@ extension BGPEventLoop {
           try channel.pipeline.syncOperations.addHandler(ConnectionHandler(loop: self))
         }
       }
-      .bind(host: host, port: Int(port)).whenComplete { result in
+      .bind(to: address).whenComplete { result in
         self.assumeIsolated { loop in
           switch result {
           case .success(let channel):
             // The last peer in the VRF may have been removed in the meantime.
             if loop.listeners[device]?.channel !== channel { channel.close(promise: nil) }
           // Fall back to IPv4 if the kernel does not support IPv6.
-          case .failure(let error as IOError) where error.errnoCode == EAFNOSUPPORT && host == "::":
-            loop.listen(on: device, at: "0.0.0.0")
+          case .failure(let error as IOError)
+          where error.errnoCode == EAFNOSUPPORT && host.family == .ipv6:
+            loop.listen(on: device, at: .v4(.unspecified))
           case .failure(let error): loop.handleListenFailure(on: device, error, port: port)
           }
         }
@@ -126,19 +134,29 @@ extension BGPEventLoop {
   private func handleListenFailure(on device: String?, _ error: any Error, port: UInt16) {
     guard listeners[device] != nil, !isClosed else { return }
     listeners[device]?.close()
-    let isAddressInUse = (error as? IOError)?.errnoCode == EADDRINUSE
-    let message =
-      isAddressInUse ? "TCP port \(port) is in use by another process" : error.plainText
-    listeners[device]?.listenError = message
-    log.recordListenFailure(on: device, reason: message)
-    report(
-      peers.filter { listenError(of: $0) != nil }
-        .map { PeerReport(peer: $0.name, event: .cannotAccept) })
+    let failure: ListenFailure =
+      if (error as? IOError)?.errnoCode == EADDRINUSE {
+        .portInUse(port)
+      } else if let device, (error as? LinuxError)?.code == ENODEV {
+        .noDevice(device)
+      } else {
+        .system(error.plainText)
+      }
+    let previousErrors = peers.map(listenError)
+    listeners[device]?.listenError = failure
+    log.recordListenFailure(on: device, reason: failure)
+    reportListenErrors(of: peers, differingFrom: previousErrors)
+  }
+
+  private func reportListenErrors(of peers: [PeerSettings], differingFrom old: [ListenFailure?]) {
+    let changed = zip(peers, old).filter { listenError(of: $0.0) != $0.1 }
+    guard !changed.isEmpty else { return }
+    report(changed.map { PeerReport(peer: $0.0.name, event: .listenErrorChanged) })
   }
 
   /// Returns the listener error that prevents a peer from connecting. Returns nil if there is no error or the peer
   /// is not allowed to connect.
-  func listenError(of peer: PeerSettings) -> String? {
+  func listenError(of peer: PeerSettings) -> ListenFailure? {
     guard peer.acceptsConnections else { return nil }
     return listeners[acceptsFromAllVRFs ? nil : peer.connection.device]?.listenError
   }
@@ -153,8 +171,8 @@ extension BGPEventLoop {
       for peer in peers
       where peer.acceptsConnections && (acceptsFromAllVRFs || peer.connection.device == device) {
         let vrf = acceptsFromAllVRFs ? peer.connection.device : nil
-        let index = vrf.flatMap { InterfaceAddresses.index(of: $0) } ?? 0
-        if let peers = peer.md5Peers(unnumberedLinks: unnumberedLinks, vrfIndex: Int32(index)) {
+        let index = vrf.flatMap { NetworkInterface.index(of: $0) } ?? 0
+        if let peers = peer.md5Peers(unnumberedLinks: unnumberedLinks, vrfIndex: index) {
           keys[peers] = peer.connection.password
         }
       }

@@ -197,10 +197,10 @@ actor BGPEventLoop {
     pendingReports = []
     var statuses = stateMachine.statuses
     for peer in peers {
-      guard let message = listenError(of: peer),
+      guard let failure = listenError(of: peer),
         let index = statuses.firstIndex(where: { $0.name == peer.name })
       else { continue }
-      statuses[index].listenError = message
+      statuses[index].listenError = failure
     }
     metrics.update(statuses)
     observer(statuses, events)

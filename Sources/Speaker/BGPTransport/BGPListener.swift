@@ -7,11 +7,15 @@ import NetworkAddresses
 /// The listening socket for the peers of one VRF, with their TCP MD5 keys. It exists only while a peer needs it,
 /// because other processes on the node, such as Calico's BIRD, may need the port.
 struct BGPListener {
+  /// The interface index that the VRF had when the listener was created, or nil if there was no such interface. A socket
+  /// stays bound to that index, so a recreated VRF needs a new listener.
+  let deviceIndex: Int32?
   private(set) var channel: (any Channel)?
-  /// The reason why listening failed. Listening is not retried, because a retry could take the port from another
-  /// process while that process restarts.
-  var listenError: String?
+  /// The reason why listening failed. A listener makes only one attempt.
+  var listenError: ListenFailure?
   private var md5Keys: [TCPMD5Signature.PeerRange: BGPPassword] = [:]
+
+  init(deviceIndex: Int32?) { self.deviceIndex = deviceIndex }
 
   mutating func attach(_ channel: any Channel) throws {
     self.channel = channel
@@ -31,7 +35,10 @@ struct BGPListener {
     md5Keys = desiredKeys
     try channel.withDescriptor { descriptor in
       for peers in old.keys where desiredKeys[peers] == nil {
-        do { try TCPMD5Signature.removeKey(for: peers, on: descriptor) } catch { failure = error }
+        do { try TCPMD5Signature.removeKey(for: peers, on: descriptor) } catch {
+          // The key of a deleted VRF cannot be removed, but it no longer matches any connection.
+          if peers.vrfIndex == 0 { failure = error }
+        }
       }
       for (peers, password) in desiredKeys where old[peers] != password {
         do {

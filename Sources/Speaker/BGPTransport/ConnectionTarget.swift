@@ -23,8 +23,8 @@ struct ConnectionTarget: Sendable {
     switch settings.endpoint {
     case .address(let address, nil): peer = address
     case .address(let address, let interface?):
-      guard let index = InterfaceAddresses.index(of: interface) else { throw .noDevice(interface) }
-      (peer, scope) = (address, index)
+      guard let index = NetworkInterface.index(of: interface) else { throw .noDevice(interface) }
+      (peer, scope) = (address, Int(index))
     case .interface(let name):
       switch links[name] {
       case .found(let router, let index): (peer, scope) = (.v6(router), Int(index))

@@ -3,16 +3,11 @@ import LinuxNetwork
 import NIOCore
 import NetworkAddresses
 
-/// Looks up interfaces by address or name.
+/// Looks up interfaces by address.
 enum InterfaceAddresses {
   /// Returns the name of the interface that has the given address, or nil if there is none.
   static func interfaceName(for address: IPAddress) -> String? {
     (try? System.enumerateDevices())?.first { $0.address?.ip == address }?.name
-  }
-
-  /// Returns the index of an interface, or nil if the interface does not exist.
-  static func index(of name: String) -> Int? {
-    (try? System.enumerateDevices())?.first { $0.name == name }?.interfaceIndex
   }
 }
 

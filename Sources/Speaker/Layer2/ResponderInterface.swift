@@ -55,7 +55,7 @@ package struct ResponderInterface: Hashable, Sendable {
 package enum UnusableInterfaceReason: String, Error, Hashable, Sendable {
   /// The interface is administratively down.
   case isDown
-  /// The interface is a member of a bridge, bond or VRF. The master device receives the interface's frames.
+  /// The interface is a member of a bridge or a bond. The master device receives the interface's frames.
   case hasMaster
   /// The interface has the NOARP flag, so its link has no address resolution.
   case hasNoAddressResolution

@@ -9,6 +9,9 @@ package struct InterfaceStatus: Hashable, Sendable {
   /// The name of the bridge, bond or VRF that the interface belongs to.
   package var masterName: String?
   package var usability: Usability
+  /// The uplinks of a bridge, or of the bridge under a VLAN, if all of them have failed. The interface then counts
+  /// as having no carrier.
+  var failedUplinks: [String] = []
 
   package enum Usability: Hashable, Sendable {
     case usable(ResponderInterface)
@@ -28,6 +31,22 @@ package struct InterfaceStatus: Hashable, Sendable {
     case .usable(let interface): interface
     case .unusable: nil
     }
+  }
+}
+
+extension InterfaceStatus {
+  init(_ interface: NetworkInterface, in topology: LinkTopology) {
+    var interface = interface
+    let master = topology.master(of: interface)
+    // Unlike a bridge or a bond, a VRF leaves ARP and NDP to its members.
+    if master?.kind == "vrf" { interface.master = nil }
+    let failedUplinks =
+      interface.flags.contains(.running) ? topology.failedUplinks(of: interface) : []
+    if !failedUplinks.isEmpty { interface.flags.remove(.running) }
+    self.init(
+      index: interface.index, name: interface.name, masterName: master?.name,
+      usability: .of(interface))
+    self.failedUplinks = failedUplinks
   }
 }
 

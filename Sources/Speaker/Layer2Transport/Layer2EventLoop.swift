@@ -146,32 +146,33 @@ final class Layer2EventLoop {
   private func apply(
     _ changes: [InterfaceTable.Change], forcePublish: Bool = false
   ) throws(LinuxError) {
+    guard forcePublish || !changes.isEmpty else { return }
     var isChanged = forcePublish
+    let interfaces = interfaceMonitor.interfaces
+    let topology = LinkTopology(interfaces)
     for change in changes {
       switch change {
       case .updated(let interface) where !interfaceExclusion.excludes(interface.name):
-        let master = interface.master.flatMap { index in
-          interfaceMonitor.interfaces.first { $0.index == index }?.name
-        }
-        let status = InterfaceStatus(
-          index: interface.index, name: interface.name, masterName: master,
-          usability: .of(interface))
-        isChanged = try updateInterface(status) || isChanged
+        isChanged = try updateInterface(InterfaceStatus(interface, in: topology)) || isChanged
       case .updated(let interface):
         isChanged = removeInterface(at: interface.index) || isChanged
       case .removed(let index):
         isChanged = removeInterface(at: index) || isChanged
       }
     }
-    if !changes.isEmpty {
-      let interfaces = interfaceMonitor.interfaces
-      let own = Set(interfaces.compactMap(\.macAddress)).subtracting([.zero])
-      let configured = KernelAddresses.configuredAddresses(on: interfaces)
-      daemon.state.withLock { state in
-        state.responder.setLocalMACAddresses(own)
-        if state.kernelAddresses.configuredAddresses != configured { isChanged = true }
-        state.kernelAddresses.configuredAddresses = configured
-      }
+    // The kernel sends no notification for a bridge whose uplink has changed.
+    for old in daemon.interfaces {
+      guard let status = topology[old.index].map({ InterfaceStatus($0, in: topology) }),
+        status != old
+      else { continue }
+      isChanged = try updateInterface(status) || isChanged
+    }
+    let own = Set(interfaces.compactMap(\.macAddress)).subtracting([.zero])
+    let configured = KernelAddresses.configuredAddresses(on: interfaces)
+    daemon.state.withLock { state in
+      state.responder.setLocalMACAddresses(own)
+      if state.kernelAddresses.configuredAddresses != configured { isChanged = true }
+      state.kernelAddresses.configuredAddresses = configured
     }
     if isChanged { daemon.interfaceContinuation.yield(daemon.interfaces) }
   }
@@ -216,6 +217,13 @@ final class Layer2EventLoop {
 
   private func log(_ status: InterfaceStatus) {
     switch status.usability {
+    case .usable where !status.failedUplinks.isEmpty:
+      logger.warning(
+        "all uplinks of the interface have failed; other nodes are preferred for its addresses",
+        metadata: [
+          "interface": "\(status.name)",
+          "uplinks": "\(status.failedUplinks.joined(separator: ","))",
+        ])
     case .usable(let interface):
       logger.info(
         "interface is usable",

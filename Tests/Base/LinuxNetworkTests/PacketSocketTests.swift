@@ -87,6 +87,17 @@ struct PacketSocketNamespaceTests {
     #expect(marks == [2, 3, 5])
   }
 
+  /// The same holds for a VLAN interface, which the kernel tests cover.
+  @Test func `Frames that the kernel passes on to an upper interface are dropped`() async throws {
+    let marks = try await marksReceived(of: [
+      Self.arpRequest(to: [2, 0, 0, 0, 0, 9], mark: 1), Self.arpRequest(mark: 2),
+    ]) { _, b in
+      try await b.ip(
+        "link", "add", "m0", "link", "b0", "address", "02:00:00:00:00:09", "up", "type", "macvlan")
+    }
+    #expect(marks == [2])
+  }
+
   @Test func `Frames for other hosts are dropped even when the interface is promiscuous`()
     async throws
   {

@@ -271,7 +271,7 @@ enum ReasonDescriptions {
     case .emptyPassword:
       "The Secret that a BGPPeer refers to has an empty password, so the session does not use TCP MD5 authentication."
     case .portTaken:
-      "Another process on a node uses a port that BGP or BFD needs."
+      "A speaker cannot open a port that BGP or BFD needs, usually because another process on the node uses it."
     case .nothingMovesAddresses:
       "An L2Advertisement has `addressResolution: Disabled` but no `floatingIPHook`, so clients cannot reach its addresses."
     case .noHostRules:

@@ -190,6 +190,21 @@ struct BFDDaemonNamespaceTests {
     }
   }
 
+  @Test func `Echo packets start when the peer's host turns on forwarding later`() async throws {
+    try await BFDLink.with { link in
+      try await link.router.run("sysctl", "-qw", "net.ipv4.ip_forward=0")
+      let near = try session { $0.isEchoEnabled = true }
+      try await withBothEnds(link, near, try session("192.0.2.1")) { node, _ in
+        try await node.waitUntil("the session is up") { $0.first?.state == .up }
+        #expect(node.daemon.statuses.first?.counters.echoPacketsSent == 0)
+        try await link.router.run("sysctl", "-qw", "net.ipv4.ip_forward=1")
+        try await node.waitUntil("an echo packet is sent") { statuses in
+          statuses.contains { $0.counters.echoPacketsSent > 0 }
+        }
+      }
+    }
+  }
+
   @Test func `Echo packets are sent at an interval of several seconds`() async throws {
     try await BFDLink.with { link in
       let near = try session { ($0.isEchoEnabled, $0.echoInterval) = (true, .seconds(3)) }

@@ -136,39 +136,42 @@ struct RouterNamespaceTests {
 
   /// FRR shortens its detection time on the first fast packet and expects the next one on time.
   ///
-  /// A stall of 0.9 s also causes a flap, so only `hack/bench thresholds` checks the number of flaps. `SessionTests`
-  /// covers the timers with a virtual clock.
+  /// A stall of either process also causes flaps. A session with half the detection time is up throughout each round
+  /// and reveals such a stall, in which case the round is repeated.
   @Test func `FRR: no session flaps in 200 starts`() async throws {
+    func fastSession(host: Int, interval: Duration) throws -> SessionSettings {
+      try session(local: "192.0.2.\(host)") {
+        ($0.transmitInterval, $0.receiveInterval, $0.detectMultiplier) = (interval, interval, 3)
+      }
+    }
+    let hosts = 11...60
+    let sessions = try hosts.map { try fastSession(host: $0, interval: .milliseconds(300)) }
+    let witness = try fastSession(host: 1, interval: .milliseconds(150))
+    let peers =
+      hosts.map { " peer 192.0.2.\($0) local-address 192.0.2.2" }
+      + [" peer 192.0.2.1 local-address 192.0.2.2\n  receive-interval 150\n  transmit-interval 150"]
     try await BFDLink.with { link in
-      let hosts = 11...60
       for host in hosts { try await link.node.ip("addr", "add", "192.0.2.\(host)/24", "dev", "a0") }
-      let peers = hosts.map { " peer 192.0.2.\($0) local-address 192.0.2.2" }
       try await Router.withFRR(in: link.router, peers.joined(separator: "\n")) { _ in
-        var flapCount = 0
-        for _ in 0..<4 {
-          let sessions = try hosts.map { host in
-            try session(local: "192.0.2.\(host)") {
-              $0.transmitInterval = .milliseconds(300)
-              $0.receiveInterval = .milliseconds(300)
-              $0.detectMultiplier = 3
-            }
-          }
-          try await RunningBFDDaemon.with(in: link.node, sessions) { node in
+        var flapCounts: [Int] = []
+        while flapCounts.count < 4 {
+          try Task.checkCancellation()
+          try await RunningBFDDaemon.with(in: link.node, [witness]) { node in
+            try await node.waitUntil("the witness is up") { $0.first?.state == .up }
+            node.daemon.setSessions([witness] + sessions)
             // A late packet would take a session down 0.9 s (three intervals) after it came up.
             try await node.waitUntil("all sessions are up for a while") { states in
-              states.count == sessions.count
+              states.count > sessions.count
                 && states.allSatisfy {
                   $0.counters.upEvents > 0 && $0.counters.controlPacketsReceived > 12
                 }
             }
-            flapCount += node.daemon.statuses.map(\.counters.downEvents).reduce(0, +)
+            let flaps = node.daemon.statuses.filter { $0.counters.downEvents > 0 }.map(\.key)
+            if !flaps.contains(witness.key) { flapCounts.append(flaps.count) }
             await node.daemon.shutDown(.adminDown)
           }
         }
-        if ProcessInfo.processInfo.environment["METALLB_BENCHMARK"] == "1" {
-          print("result: BFD flaps in 200 starts: \(flapCount) (threshold: 0)")
-          #expect(flapCount == 0)
-        }
+        #expect(flapCounts == [0, 0, 0, 0])
       }
     }
   }

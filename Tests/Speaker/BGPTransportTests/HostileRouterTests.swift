@@ -52,8 +52,7 @@ struct HostileRouterTests {
     """
 
   @Test func `A stalled router and a flooding router do not delay other routers`() async throws {
-    // A debug build on a busy machine can take longer than the usual hold time to process all routes.
-    let good = Router(implementation: .bird, holdTime: 90)
+    let good = Router(implementation: .bird, holdTime: 30)
     try await RouterLink.with { link in
       let bad = ["ip", "netns", "exec", link.router.name, "python3", "-c", Self.script]
       try await TestProcess.run(bad) {

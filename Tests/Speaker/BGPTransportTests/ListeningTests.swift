@@ -57,7 +57,7 @@ struct ListeningTests {
           try await TestProcess.waitUntil("BIRD listens") { try await hasPort() }
           speaker.setPeers([settings])
           try await speaker.waitForPeer("the reason") {
-            $0.listenError?.contains("TCP port 179") == true
+            $0.listenError == .portInUse(179)
           }
         }
         for _ in 0..<5 {

@@ -25,7 +25,7 @@ final class FakeBGPBackend: BGPBackend {
     var isBFDUpByPeer: [String: Bool] = [:]
     var shutdownMode: BGPShutdownMode?
     /// The reason why peers cannot connect to this node, if any.
-    var listenError: String?
+    var listenError: ListenFailure?
   }
 
   struct TimeoutError: Error, CustomStringConvertible {
@@ -92,11 +92,11 @@ final class FakeBGPBackend: BGPBackend {
     reportContinuation.yield(PeerReport(peer: peer, event: .synchronized))
   }
 
-  /// Simulates another process using the BGP listening port.
-  func simulatePortConflict(_ problem: String) {
+  /// Simulates a failure to listen, or with nil, its end.
+  func simulateListenFailure(_ problem: ListenFailure?) {
     update { $0.listenError = problem }
     for peer in current.peers {
-      reportContinuation.yield(PeerReport(peer: peer.name, event: .cannotAccept))
+      reportContinuation.yield(PeerReport(peer: peer.name, event: .listenErrorChanged))
     }
   }
 

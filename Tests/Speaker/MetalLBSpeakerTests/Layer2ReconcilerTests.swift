@@ -1,14 +1,17 @@
 import Announcement
+import ClusterConfiguration
 import ConfigurationWatch
-import ControllerRuntime
 import KubernetesAPI
 import KubernetesClient
+import Layer2
 import Logging
 import ManualTime
+import NetworkAddresses
 import PrometheusMetrics
 import Testing
 import Timekeeping
 
+@testable import ControllerRuntime
 @testable import MetalLBSpeaker
 
 /// Tests the reconciler's timers. The manager is not started, so each test dequeues keys itself.
@@ -66,16 +69,55 @@ import Timekeeping
     return isOffered
   }
 
+  /// Reconciles a Service whose owner is restarting. This node is third in the election order, so it verifies that
+  /// the second node's replies arrive.
+  private func reconcileServiceOfRestartingNode() throws {
+    let key = NamespacedName(namespace: "default", name: "web")
+    let source = ConfigurationObject(
+      reference: ObjectReference(apiVersion: "v1", kind: "Test", name: "test"))
+    let configuration = ValidatedConfiguration(pools: [
+      ConfiguredPool(
+        name: "gold", source: source, ranges: [try #require(AddressRange("192.0.2.0/24"))],
+        l2Advertisements: [ConfiguredL2Advertisement(source: source)])
+    ])
+    let nodes = ["node1", "node2", "node3"]
+    var cluster = ClusterView(
+      nodes: Dictionary(uniqueKeysWithValues: nodes.map { ($0, NodeInfo()) }), members: Set(nodes))
+    cluster.restartingMembers = [
+      "node3": NodeMACAddresses(["eth0": try #require(MACAddress("02:00:00:00:00:03"))])
+    ]
+    _ = reconciler.reconcile(
+      ServiceSnapshot(
+        key, ServiceInfo(key: key, addresses: [try #require(IPAddress("192.0.2.1"))]),
+        endpoints: UsableEndpoints(hasAny: true, nodes: []), configuration: configuration),
+      in: SpeakerView(
+        node: "node1", configuration: configuration, cluster: cluster,
+        peerMetadata: PeerMetadataCache(), nodeAddresses: [:]))
+  }
+
   @Test func `Graceful restart is enabled again ten minutes after missed replies`() async throws {
+    func processDueKeys() async throws {
+      // Adding a key also queues the timers that are due. They have a higher priority than a Service.
+      let last = Layer2Reconciler.Key.service(NamespacedName(namespace: "last", name: "last"))
+      reconciler.queue.add(last)
+      while let key = await reconciler.queue.next() {
+        defer { reconciler.queue.done(key) }
+        if key == last { return }
+        if case .service = key { continue }
+        _ = reconciler.reconcile(key)
+      }
+    }
     reconciler.gossip.updateMetadata { $0.capabilities.insert(.gracefulRestart) }
-    reconciler.pauseGracefulRestart()
+    try reconcileServiceOfRestartingNode()
+    #expect(offersGracefulRestart)
+    clock.advance(by: GracefulRestartHelper.replyTimeout)
+    try reconcileServiceOfRestartingNode()
     #expect(!offersGracefulRestart)
-    async let _ = reconciler.queue.run()
-    await clock.waitForSleepers()
-    #expect(clock.deadlines == [clock.start + .seconds(600)])
-    clock.advance(by: .seconds(600))
-    let key = try #require(await reconciler.queue.next())
-    #expect(reconciler.reconcile(key) == .done)
+    clock.advance(by: .seconds(599))
+    try await processDueKeys()
+    #expect(!offersGracefulRestart)
+    clock.advance(by: .seconds(1))
+    try await processDueKeys()
     #expect(offersGracefulRestart)
   }
 

@@ -149,20 +149,27 @@ import Timekeeping
     }
   }
 
-  @Test func `A port in use by another process is reported in the ConfigurationState`()
-    async throws
-  {
+  @Test(arguments: [
+    (ListenFailure.portInUse(179), "stop that process"), (.noDevice("red"), "create the VRF"),
+  ])
+  func `A failure to listen is reported in the ConfigurationState while it lasts`(
+    failure: ListenFailure, fix: String
+  ) async throws {
     try await withRouters { fixture, _, routers in
       try await routers.eventually { $0.hasAllRoutes && !$0.peers.isEmpty }
-      routers.simulatePortConflict("TCP port 179 is in use")
+      routers.simulateListenFailure(failure)
       let state = try await fixture.waitForObject(ConfigurationState.self) { state in
-        state.status?.conditions?.contains { $0.message.contains("port 179") } == true
+        state.status?.conditions?.contains { $0.message.contains(fix) } == true
       }
       let warning = state.status?.conditions?.first { $0.type.hasSuffix("Warnings") }
       #expect(
         warning?.message.hasPrefix(
-          "BGPPeer \(fixture.namespace)/router: on node \(fixture.nodes[0]), TCP port 179") == true)
+          "BGPPeer \(fixture.namespace)/router: on node \(fixture.nodes[0]), \(failure)") == true)
       #expect(state.status?.result == "Valid")
+      routers.simulateListenFailure(nil)
+      _ = try await fixture.waitForObject(ConfigurationState.self) { state in
+        state.status?.conditions?.contains { $0.message.contains(fix) } == false
+      }
     }
   }
 

@@ -94,8 +94,8 @@ struct BGPEventRecorder: Sendable {
       emit(
         .warning, .noNextHop,
         "cannot advertise \(family) addresses to \(router): \(family.missingNextHopMessage)")
-    // The configuration check reports `cannotAccept`.
-    case .synchronized, .cannotAccept: break
+    // The configuration check reports `listenErrorChanged`.
+    case .synchronized, .listenErrorChanged: break
     }
   }
 

@@ -58,7 +58,7 @@ extension BGPReconciler {
       scheduleAdvertisedPeersCheck { $0.recordSessionChange(now: $1) }
     case .synchronized:
       scheduleAdvertisedPeersCheck { schedule, _ in schedule.hasPeerCaughtUp = true }
-    case .cannotAccept: viewStore.scheduleConfigurationCheck()
+    case .listenErrorChanged: viewStore.scheduleConfigurationCheck()
     }
   }
 
@@ -84,8 +84,14 @@ extension BGPReconciler {
             object: peer.source, reason: .portTaken, "on node \(options.nodeName), \(text)"))
       }
       if case let problem?? = problems[peer.name] {
+        let fix =
+          switch problem {
+          case .portInUse: "stop that process and restart the speaker"
+          case .noDevice: "create the VRF"
+          case .system: "correct the cause and restart the speaker"
+          }
         warn(
-          "\(problem), so the speaker cannot accept connections from the router: stop that process and restart the speaker, or remove spec.extensions.acceptConnections"
+          "\(problem), so the speaker cannot accept connections from the router: \(fix), or remove spec.extensions.acceptConnections"
         )
       }
       // Other BFD problems, such as an interface that is down, are transient.

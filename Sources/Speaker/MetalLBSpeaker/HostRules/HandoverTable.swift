@@ -52,6 +52,10 @@ struct HandoverTable: Sendable {
   var bridges: [Int32: MACAddress] = [:] {
     didSet { if bridges != oldValue { contents = nil } }
   }
+  /// Whether conntrack picks up connections midstream (`nf_conntrack_tcp_loose`).
+  private var picksUpConnections = true {
+    didSet { if picksUpConnections != oldValue { contents = nil } }
+  }
   private let elementLifetime: Duration
   /// The table's contents, or nil if the table has to be written from scratch.
   private var contents: Contents?
@@ -82,6 +86,8 @@ struct HandoverTable: Sendable {
     now: ContinuousClock.Instant
   ) throws(LinuxError) -> UpdateResult {
     var result = UpdateResult()
+    picksUpConnections =
+      (try? KernelParameter.readInteger("net/netfilter/nf_conntrack_tcp_loose")) != 0
     let generation = try socket.generation()
     let count = try socket.packetCount(of: Self.counterName, in: Self.name, family: netfilterFamily)
     if let count, let lastPacketCount, count > lastPacketCount {
@@ -221,8 +227,6 @@ struct HandoverTable: Sendable {
         .mask([mask]), .compare([0], isEqual: areClear),
       ]
     }
-    let picksUpConnections =
-      (try? KernelParameter.readInteger("net/netfilter/nf_conntrack_tcp_loose")) != 0
     // "Fragmentation needed" (RFC 1191) or "packet too big" (RFC 4443 section 3.2).
     let (icmp, type): (UInt8, [UInt8]) = family == .ipv4 ? (1, [3, 4]) : (58, [2])
     return [

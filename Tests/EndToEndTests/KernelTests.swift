@@ -1,0 +1,32 @@
+import Foundation
+import Subprocess
+import Testing
+
+private let isAMD64: Bool = {
+  #if arch(x86_64)
+    true
+  #else
+    false
+  #endif
+}()
+
+/// Runs the binary on the kernels of Debian releases, under QEMU. The scenarios are in `Kernels/scenarios.py`.
+@Suite(
+  .enabled(if: geteuid() == 0, "needs root to make network namespaces"),
+  .enabled(if: isAMD64, "needs an amd64 machine"), .timeLimit(.minutes(30)))
+struct KernelTests {
+  @Test func `Services work on the kernel of Debian 11`() async throws { try await run("bullseye") }
+  @Test func `Services work on the kernel of Debian 12`() async throws { try await run("bookworm") }
+  @Test func `Services work on the kernel of Debian 13`() async throws { try await run("trixie") }
+
+  private func run(_ suite: String) async throws {
+    let checkout = MetalLBBinary.checkout.path
+    let run = try await Subprocess.run(
+      .name("env"),
+      arguments: [
+        "\(checkout)/Tests/EndToEndTests/Kernels/scenarios.py", suite, try MetalLBBinary.path(),
+      ], output: .string(limit: 1 << 20), error: .combinedWithOutput)
+    print(run.standardOutput)
+    #expect(run.terminationStatus.isSuccess, "\(run.standardOutput)")
+  }
+}

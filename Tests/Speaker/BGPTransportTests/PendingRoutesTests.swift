@@ -1,0 +1,20 @@
+import BGP
+import Testing
+
+@testable import BGPTransport
+
+@Suite struct PendingRoutesTests {
+  @Test func `Repeated changes of a source leave only its latest routes to apply`() throws {
+    let sources = ["web", "mail"].map { RouteSource(namespace: "default", name: $0) }
+    var pending = PendingRoutes()
+    for round in 1...10 {
+      for source in sources {
+        pending.set([try RouterLink.route("203.0.113.\(round)/32")], of: source)
+      }
+    }
+    pending.set([], of: sources[0])
+    #expect(pending.changes.map(\.source) == sources)
+    #expect(
+      pending.changes.map(\.announcements) == [[], [try RouterLink.route("203.0.113.10/32")]])
+  }
+}
