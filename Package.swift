@@ -372,7 +372,7 @@ let groups: [[Target]] = [
           "FRRControl", "FRRTesting", "ClusterConfiguration", "KubernetesYAML",
           coreMetrics, logging, nioCore, nioPosix, serviceLifecycle,
         ]),
-      tests("SpeakerSimulation", ["Membership", "NetworkAddresses"]),
+      tests("SpeakerSimulation", ["Membership", "NetworkAddresses", "SeededRandomness"]),
     ]),
   group(
     "Operator",
@@ -508,6 +508,18 @@ let groups: [[Target]] = [
     .executableTarget(
       name: "simulate-speakers", dependencies: ["SpeakerSimulation"],
       path: "Tests/Support/SimulateSpeakers", swiftSettings: settings),
+    // The code that `hack/fuzz` runs
+    .target(
+      name: "FuzzTargets",
+      dependencies: [
+        "NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "ClusterConfiguration",
+        "ServiceAssignment", "Layer2", "BGP", "BFD", "Membership", "Announcement",
+        "SeededRandomness",
+      ],
+      path: "Tests/Support/FuzzTargets", swiftSettings: settings),
+    .testTarget(
+      name: "FuzzTargetsTests", dependencies: ["FuzzTargets", "KubernetesAPI", "SeededRandomness"],
+      path: "Tests/FuzzTargetsTests", swiftSettings: settings),
     .target(name: "GoldenFiles", path: "Tests/Support/GoldenFiles", swiftSettings: settings),
     // All test targets are linked into one binary, so this target affects every test.
     .target(name: "CDispatchNamespace", path: "Tests/Support/CDispatchNamespace"),
@@ -558,7 +570,7 @@ let groups: [[Target]] = [
       ],
       exclude: [
         "Kernels", "Releases", "chart.py", "connections.py", "disruptions.py", "handover.py",
-        "host-rules.sh", "load.py", "release-faults.sh",
+        "host-rules.sh", "installers.py", "load.py", "release-faults.sh",
         "requirements.txt",
         "shadow.py",
       ],

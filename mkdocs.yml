@@ -52,6 +52,7 @@ nav:
 - Concepts:
   - concepts/components.md
   - concepts/address-allocation.md
+  - concepts/guarantees.md
   - concepts/layer2.md
   - concepts/bgp.md
   - concepts/traffic-policies.md

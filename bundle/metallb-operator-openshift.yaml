@@ -1824,8 +1824,8 @@ spec:
                   floatingIPHook:
                     type: object
                     description: >-
-                      HTTPS endpoint that MetalLB calls whenever an address moves to a different node. Use this in cloud
-                      networks where only the provider's API can move an address.
+                      Experimental. HTTPS endpoint that MetalLB calls whenever an address is assigned or moves to a
+                      different node. Use this in cloud networks where only the provider's API can move an address.
                     nullable: true
                     required: [url]
                     properties:
@@ -1839,9 +1839,10 @@ spec:
                       secretName:
                         type: string
                         description: >-
-                          Name of a Secret in MetalLB's namespace. Each key of the Secret is sent as an HTTP header,
-                          such as Authorization. The exception is ca.crt, which contains the CA certificates to trust
-                          instead of the default ones.
+                          Name of a Secret of the type metallb.io/floating-ip-hook in MetalLB's namespace. Its key url
+                          must contain the URL of this hook. The optional key ca.crt contains the CA certificates to
+                          trust instead of the default ones. Every other key is sent as an HTTP header, such as
+                          Authorization.
           status:
             type: object
             description: Results of the calls to spec.extensions.floatingIPHook. Empty if no hook is configured.
@@ -3966,6 +3967,16 @@ rules:
 - apiGroups:
   - rbac.authorization.k8s.io
   resources:
+  - clusterrolebindings
+  resourceNames:
+  - metallb-system:controller
+  - metallb-system:speaker
+  verbs:
+  - delete
+  - get
+- apiGroups:
+  - rbac.authorization.k8s.io
+  resources:
   - clusterroles
   resourceNames:
   - metallb-node-failure
@@ -3996,6 +4007,7 @@ rules:
   - validatingadmissionpolicybindings
   resourceNames:
   - metallb-node-failure
+  - metallb-write-restrictions
   verbs:
   - create
   - delete
@@ -4191,6 +4203,26 @@ rules:
   - get
   - patch
   - update
+- apiGroups:
+  - rbac.authorization.k8s.io
+  resources:
+  - rolebindings
+  resourceNames:
+  - config-watcher
+  - controller
+  - pod-lister
+  - speaker
+  verbs:
+  - delete
+  - get
+- apiGroups:
+  - rbac.authorization.k8s.io
+  resources:
+  - roles
+  resourceNames:
+  - controller
+  verbs:
+  - get
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -4209,7 +4241,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: metallb-system:controller
+  name: metallb-system:metallb-operator-controller
 rules:
 - apiGroups:
   - ""
@@ -4240,21 +4272,9 @@ rules:
   resources:
   - configurationstates
   verbs:
-  - create
-  - delete
   - get
   - list
-  - patch
-  - update
   - watch
-- apiGroups:
-  - metallb.io
-  resources:
-  - configurationstates/status
-  verbs:
-  - get
-  - patch
-  - update
 - apiGroups:
   - metallb.io
   resources:
@@ -4285,11 +4305,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: metallb-system:controller
+  name: metallb-system:metallb-operator-controller
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: metallb-system:controller
+  name: metallb-system:metallb-operator-controller
 subjects:
 - kind: ServiceAccount
   name: controller
@@ -4298,7 +4318,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: controller
+  name: metallb-operator-controller
   namespace: metallb-system
 rules:
 - apiGroups:
@@ -4307,12 +4327,38 @@ rules:
   - secrets
   verbs:
   - create
+  - get
+  - list
+  - watch
+- apiGroups:
+  - ""
+  resources:
+  - secrets
+  resourceNames:
+  - metallb-memberlist
+  verbs:
+  - delete
+  - patch
+- apiGroups:
+  - metallb.io
+  resources:
+  - configurationstates
+  verbs:
+  - create
   - delete
   - get
   - list
   - patch
   - update
   - watch
+- apiGroups:
+  - metallb.io
+  resources:
+  - configurationstates/status
+  verbs:
+  - get
+  - patch
+  - update
 - apiGroups:
   - ""
   resources:
@@ -4344,6 +4390,14 @@ rules:
   - leases
   verbs:
   - create
+- apiGroups:
+  - coordination.k8s.io
+  resources:
+  - leases
+  resourceNames:
+  - metallb-controller
+  verbs:
+  - create
   - delete
   - get
   - patch
@@ -4364,10 +4418,6 @@ rules:
 - apiGroups:
   - metallb.io
   resources:
-  - bfdprofiles/status
-  - bgpadvertisements/status
-  - bgppeers/status
-  - communities/status
   - ipaddresspools/status
   - l2advertisements/status
   verbs:
@@ -4377,12 +4427,12 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: controller
+  name: metallb-operator-controller
   namespace: metallb-system
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: controller
+  name: metallb-operator-controller
 subjects:
 - kind: ServiceAccount
   name: controller
@@ -4410,7 +4460,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: metallb-system:speaker
+  name: metallb-system:metallb-operator-speaker
 rules:
 - apiGroups:
   - ""
@@ -4441,11 +4491,11 @@ rules:
   - metallb.io
   resources:
   - configurationstates
-  - configurationstates/status
   - servicel2statuses
-  - servicel2statuses/status
   verbs:
-  - '*'
+  - get
+  - list
+  - watch
 - apiGroups:
   - frrk8s.metallb.io
   resources:
@@ -4470,11 +4520,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: metallb-system:speaker
+  name: metallb-system:metallb-operator-speaker
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: metallb-system:speaker
+  name: metallb-system:metallb-operator-speaker
 subjects:
 - kind: ServiceAccount
   name: speaker
@@ -4483,7 +4533,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: pod-lister
+  name: metallb-operator-pod-lister
   namespace: metallb-system
 rules:
 - apiGroups:
@@ -4500,9 +4550,10 @@ rules:
   - metallb.io
   resources:
   - servicebgpstatuses
-  - servicebgpstatuses/status
   verbs:
-  - '*'
+  - get
+  - list
+  - watch
 - apiGroups:
   - metallb.io
   resources:
@@ -4520,12 +4571,12 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: pod-lister
+  name: metallb-operator-pod-lister
   namespace: metallb-system
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: pod-lister
+  name: metallb-operator-pod-lister
 subjects:
 - kind: ServiceAccount
   name: speaker
@@ -4537,7 +4588,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: speaker
+  name: metallb-operator-speaker
   namespace: metallb-system
 rules:
 - apiGroups:
@@ -4565,6 +4616,17 @@ rules:
   verbs:
   - update
 - apiGroups:
+  - metallb.io
+  resources:
+  - configurationstates
+  - configurationstates/status
+  - servicebgpstatuses
+  - servicebgpstatuses/status
+  - servicel2statuses
+  - servicel2statuses/status
+  verbs:
+  - '*'
+- apiGroups:
   - security.openshift.io
   resources:
   - securitycontextconstraints
@@ -4576,12 +4638,12 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: speaker
+  name: metallb-operator-speaker
   namespace: metallb-system
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: speaker
+  name: metallb-operator-speaker
 subjects:
 - kind: ServiceAccount
   name: speaker
@@ -4737,7 +4799,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: metallb-system:webhook-server
+  name: metallb-system:metallb-operator-webhook-server
 rules:
 - apiGroups:
   - ""
@@ -4777,11 +4839,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: metallb-system:webhook-server
+  name: metallb-system:metallb-operator-webhook-server
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: metallb-system:webhook-server
+  name: metallb-system:metallb-operator-webhook-server
 subjects:
 - kind: ServiceAccount
   name: webhook-server
@@ -4790,7 +4852,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: webhook-server
+  name: metallb-operator-webhook-server
   namespace: metallb-system
 rules:
 - apiGroups:
@@ -4824,12 +4886,12 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: webhook-server
+  name: metallb-operator-webhook-server
   namespace: metallb-system
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: webhook-server
+  name: metallb-operator-webhook-server
 subjects:
 - kind: ServiceAccount
   name: webhook-server
@@ -4838,7 +4900,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: metallb-system:kube-rbac-proxy
+  name: metallb-system:metallb-operator-kube-rbac-proxy
 rules:
 - apiGroups:
   - authentication.k8s.io
@@ -4856,11 +4918,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: metallb-system:kube-rbac-proxy
+  name: metallb-system:metallb-operator-kube-rbac-proxy
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: metallb-system:kube-rbac-proxy
+  name: metallb-system:metallb-operator-kube-rbac-proxy
 subjects:
 - kind: ServiceAccount
   name: controller
@@ -4872,7 +4934,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: metallb-system:frr-k8s-daemon
+  name: metallb-system:metallb-operator-frr-k8s-daemon
 rules:
 - apiGroups:
   - ""
@@ -4940,11 +5002,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: metallb-system:frr-k8s-daemon
+  name: metallb-system:metallb-operator-frr-k8s-daemon
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: metallb-system:frr-k8s-daemon
+  name: metallb-system:metallb-operator-frr-k8s-daemon
 subjects:
 - kind: ServiceAccount
   name: frr-k8s-daemon
@@ -4953,7 +5015,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: frr-k8s-daemon-role
+  name: metallb-operator-frr-k8s-daemon-role
   namespace: metallb-system
 rules:
 - apiGroups:
@@ -4977,12 +5039,12 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: frr-k8s-daemon-rolebinding
+  name: metallb-operator-frr-k8s-daemon-rolebinding
   namespace: metallb-system
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: frr-k8s-daemon-role
+  name: metallb-operator-frr-k8s-daemon-role
 subjects:
 - kind: ServiceAccount
   name: frr-k8s-daemon
@@ -4991,7 +5053,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: frr-k8s-nodestate-cleaner-role
+  name: metallb-operator-frr-k8s-nodestate-cleaner-role
   namespace: metallb-system
 rules:
 - apiGroups:
@@ -5015,12 +5077,12 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: frr-k8s-nodestate-cleaner-rolebinding
+  name: metallb-operator-frr-k8s-nodestate-cleaner-rolebinding
   namespace: metallb-system
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: frr-k8s-nodestate-cleaner-role
+  name: metallb-operator-frr-k8s-nodestate-cleaner-role
 subjects:
 - kind: ServiceAccount
   name: frr-k8s-daemon
@@ -5029,7 +5091,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: metallb-system:frr-k8s-proxy
+  name: metallb-system:metallb-operator-frr-k8s-proxy
 rules:
 - apiGroups:
   - authentication.k8s.io
@@ -5047,11 +5109,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: metallb-system:frr-k8s-proxy
+  name: metallb-system:metallb-operator-frr-k8s-proxy
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: metallb-system:frr-k8s-proxy
+  name: metallb-system:metallb-operator-frr-k8s-proxy
 subjects:
 - kind: ServiceAccount
   name: frr-k8s-daemon
@@ -5060,7 +5122,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: frr-k8s-daemon-scc
+  name: metallb-operator-frr-k8s-daemon-scc
   namespace: metallb-system
 rules:
 - apiGroups:
@@ -5075,12 +5137,12 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: frr-k8s-daemon-scc-binding
+  name: metallb-operator-frr-k8s-daemon-scc-binding
   namespace: metallb-system
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: frr-k8s-daemon-scc
+  name: metallb-operator-frr-k8s-daemon-scc
 subjects:
 - kind: ServiceAccount
   name: frr-k8s-daemon
@@ -5089,7 +5151,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: metallb-system:metrics-reader
+  name: metallb-system:metallb-operator-metrics-reader
 rules:
 - nonResourceURLs:
   - /metrics
@@ -5099,11 +5161,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: metallb-system:metrics-reader
+  name: metallb-system:metallb-operator-metrics-reader
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: metallb-system:metrics-reader
+  name: metallb-system:metallb-operator-metrics-reader
 subjects:
 - kind: ServiceAccount
   name: metrics-reader
@@ -5136,6 +5198,12 @@ rules:
   - get
   - list
   - watch
+- apiGroups:
+  - ""
+  resources:
+  - serviceaccounts
+  verbs:
+  - list
 - apiGroups:
   - ""
   resources:
@@ -5252,7 +5320,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: prometheus-k8s
+  name: metallb-operator-prometheus-k8s
   namespace: metallb-system
 rules:
 - apiGroups:
@@ -5269,12 +5337,12 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: prometheus-k8s
+  name: metallb-operator-prometheus-k8s
   namespace: metallb-system
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: prometheus-k8s
+  name: metallb-operator-prometheus-k8s
 subjects:
 - kind: ServiceAccount
   name: prometheus-k8s
@@ -5315,7 +5383,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: webhook-service
+  name: metallb-webhook-service
   namespace: metallb-system
 spec:
   podSelector:
@@ -5405,6 +5473,7 @@ webhooks:
     - metallbs
     scope: '*'
   sideEffects: None
+  timeoutSeconds: 3
 - name: addresspoolvalidationwebhook.metallb.io
   admissionReviewVersions:
   - v1
@@ -5420,12 +5489,32 @@ webhooks:
     apiVersions:
     - v1beta1
     operations:
-    - CREATE
     - UPDATE
     resources:
     - addresspools
     scope: '*'
   sideEffects: None
+- name: addresspoolcreationwebhook.metallb.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: metallb-operator-webhook-service
+      namespace: metallb-system
+      path: /validate-metallb-io-v1beta1-addresspool
+  failurePolicy: Ignore
+  rules:
+  - apiGroups:
+    - metallb.io
+    apiVersions:
+    - v1beta1
+    operations:
+    - CREATE
+    resources:
+    - addresspools
+    scope: '*'
+  sideEffects: None
+  timeoutSeconds: 3
 ---
 apiVersion: v1
 kind: Secret
@@ -5467,7 +5556,6 @@ webhooks:
     apiVersions:
     - v1beta2
     operations:
-    - CREATE
     - UPDATE
     resources:
     - bgppeers
@@ -5508,7 +5596,6 @@ webhooks:
     apiVersions:
     - v1beta1
     operations:
-    - CREATE
     - UPDATE
     resources:
     - bgpadvertisements
@@ -5550,7 +5637,6 @@ webhooks:
     apiVersions:
     - v1beta1
     operations:
-    - CREATE
     - UPDATE
     resources:
     - ipaddresspools
@@ -5571,7 +5657,6 @@ webhooks:
     apiVersions:
     - v1beta1
     operations:
-    - CREATE
     - UPDATE
     resources:
     - l2advertisements
@@ -5597,6 +5682,7 @@ webhooks:
     - bfdprofiles
     scope: '*'
   sideEffects: None
+  timeoutSeconds: 3
 - name: ipaddresspoolplanwebhook.metallb.io
   admissionReviewVersions:
   - v1
@@ -5682,6 +5768,90 @@ webhooks:
     scope: '*'
   sideEffects: None
   timeoutSeconds: 3
+- name: bgppeercreationwebhook.metallb.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: metallb-webhook-service
+      namespace: metallb-system
+      path: /validate-metallb-io-v1beta2-bgppeer
+  failurePolicy: Ignore
+  rules:
+  - apiGroups:
+    - metallb.io
+    apiVersions:
+    - v1beta2
+    operations:
+    - CREATE
+    resources:
+    - bgppeers
+    scope: '*'
+  sideEffects: None
+  timeoutSeconds: 3
+- name: bgpadvertisementcreationwebhook.metallb.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: metallb-webhook-service
+      namespace: metallb-system
+      path: /validate-metallb-io-v1beta1-bgpadvertisement
+  failurePolicy: Ignore
+  rules:
+  - apiGroups:
+    - metallb.io
+    apiVersions:
+    - v1beta1
+    operations:
+    - CREATE
+    resources:
+    - bgpadvertisements
+    scope: '*'
+  sideEffects: None
+  timeoutSeconds: 3
+- name: ipaddresspoolcreationwebhook.metallb.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: metallb-webhook-service
+      namespace: metallb-system
+      path: /validate-metallb-io-v1beta1-ipaddresspool
+  failurePolicy: Ignore
+  rules:
+  - apiGroups:
+    - metallb.io
+    apiVersions:
+    - v1beta1
+    operations:
+    - CREATE
+    resources:
+    - ipaddresspools
+    scope: '*'
+  sideEffects: None
+  timeoutSeconds: 3
+- name: l2advertisementcreationwebhook.metallb.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: metallb-webhook-service
+      namespace: metallb-system
+      path: /validate-metallb-io-v1beta1-l2advertisement
+  failurePolicy: Ignore
+  rules:
+  - apiGroups:
+    - metallb.io
+    apiVersions:
+    - v1beta1
+    operations:
+    - CREATE
+    resources:
+    - l2advertisements
+    scope: '*'
+  sideEffects: None
+  timeoutSeconds: 3
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -5702,9 +5872,13 @@ spec:
       labels:
         app: metallb
         component: webhook-server
+      annotations:
+        openshift.io/required-scc: restricted-v2
     spec:
       serviceAccountName: webhook-server
       terminationGracePeriodSeconds: 10
+      nodeSelector:
+        kubernetes.io/os: linux
       securityContext:
         runAsNonRoot: true
       containers:
@@ -5803,9 +5977,13 @@ spec:
         app: metallb
         component: operator
         control-plane: controller-manager
+      annotations:
+        openshift.io/required-scc: restricted-v2
     spec:
       serviceAccountName: manager-account
       terminationGracePeriodSeconds: 10
+      nodeSelector:
+        kubernetes.io/os: linux
       securityContext:
         runAsNonRoot: true
       containers:

@@ -1823,8 +1823,8 @@ spec:
                   floatingIPHook:
                     type: object
                     description: >-
-                      HTTPS endpoint that MetalLB calls whenever an address moves to a different node. Use this in cloud
-                      networks where only the provider's API can move an address.
+                      Experimental. HTTPS endpoint that MetalLB calls whenever an address is assigned or moves to a
+                      different node. Use this in cloud networks where only the provider's API can move an address.
                     nullable: true
                     required: [url]
                     properties:
@@ -1838,9 +1838,10 @@ spec:
                       secretName:
                         type: string
                         description: >-
-                          Name of a Secret in MetalLB's namespace. Each key of the Secret is sent as an HTTP header,
-                          such as Authorization. The exception is ca.crt, which contains the CA certificates to trust
-                          instead of the default ones.
+                          Name of a Secret of the type metallb.io/floating-ip-hook in MetalLB's namespace. Its key url
+                          must contain the URL of this hook. The optional key ca.crt contains the CA certificates to
+                          trust instead of the default ones. Every other key is sent as an HTTP header, such as
+                          Authorization.
           status:
             type: object
             description: Results of the calls to spec.extensions.floatingIPHook. Empty if no hook is configured.
@@ -3965,6 +3966,16 @@ rules:
 - apiGroups:
   - rbac.authorization.k8s.io
   resources:
+  - clusterrolebindings
+  resourceNames:
+  - metallb-system:controller
+  - metallb-system:speaker
+  verbs:
+  - delete
+  - get
+- apiGroups:
+  - rbac.authorization.k8s.io
+  resources:
   - clusterroles
   resourceNames:
   - metallb-node-failure
@@ -3995,6 +4006,7 @@ rules:
   - validatingadmissionpolicybindings
   resourceNames:
   - metallb-node-failure
+  - metallb-write-restrictions
   verbs:
   - create
   - delete
@@ -4147,6 +4159,26 @@ rules:
   - get
   - patch
   - update
+- apiGroups:
+  - rbac.authorization.k8s.io
+  resources:
+  - rolebindings
+  resourceNames:
+  - config-watcher
+  - controller
+  - pod-lister
+  - speaker
+  verbs:
+  - delete
+  - get
+- apiGroups:
+  - rbac.authorization.k8s.io
+  resources:
+  - roles
+  resourceNames:
+  - controller
+  verbs:
+  - get
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -4165,7 +4197,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: metallb-system:controller
+  name: metallb-system:metallb-operator-controller
 rules:
 - apiGroups:
   - ""
@@ -4196,21 +4228,9 @@ rules:
   resources:
   - configurationstates
   verbs:
-  - create
-  - delete
   - get
   - list
-  - patch
-  - update
   - watch
-- apiGroups:
-  - metallb.io
-  resources:
-  - configurationstates/status
-  verbs:
-  - get
-  - patch
-  - update
 - apiGroups:
   - metallb.io
   resources:
@@ -4241,11 +4261,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: metallb-system:controller
+  name: metallb-system:metallb-operator-controller
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: metallb-system:controller
+  name: metallb-system:metallb-operator-controller
 subjects:
 - kind: ServiceAccount
   name: controller
@@ -4254,7 +4274,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: controller
+  name: metallb-operator-controller
   namespace: metallb-system
 rules:
 - apiGroups:
@@ -4263,12 +4283,38 @@ rules:
   - secrets
   verbs:
   - create
+  - get
+  - list
+  - watch
+- apiGroups:
+  - ""
+  resources:
+  - secrets
+  resourceNames:
+  - metallb-memberlist
+  verbs:
+  - delete
+  - patch
+- apiGroups:
+  - metallb.io
+  resources:
+  - configurationstates
+  verbs:
+  - create
   - delete
   - get
   - list
   - patch
   - update
   - watch
+- apiGroups:
+  - metallb.io
+  resources:
+  - configurationstates/status
+  verbs:
+  - get
+  - patch
+  - update
 - apiGroups:
   - ""
   resources:
@@ -4300,6 +4346,14 @@ rules:
   - leases
   verbs:
   - create
+- apiGroups:
+  - coordination.k8s.io
+  resources:
+  - leases
+  resourceNames:
+  - metallb-controller
+  verbs:
+  - create
   - delete
   - get
   - patch
@@ -4320,10 +4374,6 @@ rules:
 - apiGroups:
   - metallb.io
   resources:
-  - bfdprofiles/status
-  - bgpadvertisements/status
-  - bgppeers/status
-  - communities/status
   - ipaddresspools/status
   - l2advertisements/status
   verbs:
@@ -4333,12 +4383,12 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: controller
+  name: metallb-operator-controller
   namespace: metallb-system
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: controller
+  name: metallb-operator-controller
 subjects:
 - kind: ServiceAccount
   name: controller
@@ -4366,7 +4416,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: metallb-system:speaker
+  name: metallb-system:metallb-operator-speaker
 rules:
 - apiGroups:
   - ""
@@ -4397,11 +4447,11 @@ rules:
   - metallb.io
   resources:
   - configurationstates
-  - configurationstates/status
   - servicel2statuses
-  - servicel2statuses/status
   verbs:
-  - '*'
+  - get
+  - list
+  - watch
 - apiGroups:
   - frrk8s.metallb.io
   resources:
@@ -4426,11 +4476,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: metallb-system:speaker
+  name: metallb-system:metallb-operator-speaker
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: metallb-system:speaker
+  name: metallb-system:metallb-operator-speaker
 subjects:
 - kind: ServiceAccount
   name: speaker
@@ -4439,7 +4489,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: pod-lister
+  name: metallb-operator-pod-lister
   namespace: metallb-system
 rules:
 - apiGroups:
@@ -4456,9 +4506,10 @@ rules:
   - metallb.io
   resources:
   - servicebgpstatuses
-  - servicebgpstatuses/status
   verbs:
-  - '*'
+  - get
+  - list
+  - watch
 - apiGroups:
   - metallb.io
   resources:
@@ -4476,12 +4527,12 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: pod-lister
+  name: metallb-operator-pod-lister
   namespace: metallb-system
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: pod-lister
+  name: metallb-operator-pod-lister
 subjects:
 - kind: ServiceAccount
   name: speaker
@@ -4493,7 +4544,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: speaker
+  name: metallb-operator-speaker
   namespace: metallb-system
 rules:
 - apiGroups:
@@ -4520,16 +4571,27 @@ rules:
   - bgpsessionstates/status
   verbs:
   - update
+- apiGroups:
+  - metallb.io
+  resources:
+  - configurationstates
+  - configurationstates/status
+  - servicebgpstatuses
+  - servicebgpstatuses/status
+  - servicel2statuses
+  - servicel2statuses/status
+  verbs:
+  - '*'
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: speaker
+  name: metallb-operator-speaker
   namespace: metallb-system
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: speaker
+  name: metallb-operator-speaker
 subjects:
 - kind: ServiceAccount
   name: speaker
@@ -4685,7 +4747,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: metallb-system:webhook-server
+  name: metallb-system:metallb-operator-webhook-server
 rules:
 - apiGroups:
   - ""
@@ -4725,11 +4787,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: metallb-system:webhook-server
+  name: metallb-system:metallb-operator-webhook-server
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: metallb-system:webhook-server
+  name: metallb-system:metallb-operator-webhook-server
 subjects:
 - kind: ServiceAccount
   name: webhook-server
@@ -4738,7 +4800,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: webhook-server
+  name: metallb-operator-webhook-server
   namespace: metallb-system
 rules:
 - apiGroups:
@@ -4772,12 +4834,12 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: webhook-server
+  name: metallb-operator-webhook-server
   namespace: metallb-system
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: webhook-server
+  name: metallb-operator-webhook-server
 subjects:
 - kind: ServiceAccount
   name: webhook-server
@@ -4786,7 +4848,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: metallb-system:kube-rbac-proxy
+  name: metallb-system:metallb-operator-kube-rbac-proxy
 rules:
 - apiGroups:
   - authentication.k8s.io
@@ -4804,11 +4866,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: metallb-system:kube-rbac-proxy
+  name: metallb-system:metallb-operator-kube-rbac-proxy
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: metallb-system:kube-rbac-proxy
+  name: metallb-system:metallb-operator-kube-rbac-proxy
 subjects:
 - kind: ServiceAccount
   name: controller
@@ -4820,7 +4882,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: metallb-system:frr-k8s-daemon
+  name: metallb-system:metallb-operator-frr-k8s-daemon
 rules:
 - apiGroups:
   - ""
@@ -4888,11 +4950,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: metallb-system:frr-k8s-daemon
+  name: metallb-system:metallb-operator-frr-k8s-daemon
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: metallb-system:frr-k8s-daemon
+  name: metallb-system:metallb-operator-frr-k8s-daemon
 subjects:
 - kind: ServiceAccount
   name: frr-k8s-daemon
@@ -4901,7 +4963,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: frr-k8s-daemon-role
+  name: metallb-operator-frr-k8s-daemon-role
   namespace: metallb-system
 rules:
 - apiGroups:
@@ -4925,12 +4987,12 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: frr-k8s-daemon-rolebinding
+  name: metallb-operator-frr-k8s-daemon-rolebinding
   namespace: metallb-system
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: frr-k8s-daemon-role
+  name: metallb-operator-frr-k8s-daemon-role
 subjects:
 - kind: ServiceAccount
   name: frr-k8s-daemon
@@ -4939,7 +5001,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: frr-k8s-nodestate-cleaner-role
+  name: metallb-operator-frr-k8s-nodestate-cleaner-role
   namespace: metallb-system
 rules:
 - apiGroups:
@@ -4963,12 +5025,12 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: frr-k8s-nodestate-cleaner-rolebinding
+  name: metallb-operator-frr-k8s-nodestate-cleaner-rolebinding
   namespace: metallb-system
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: frr-k8s-nodestate-cleaner-role
+  name: metallb-operator-frr-k8s-nodestate-cleaner-role
 subjects:
 - kind: ServiceAccount
   name: frr-k8s-daemon
@@ -4977,7 +5039,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: metallb-system:frr-k8s-proxy
+  name: metallb-system:metallb-operator-frr-k8s-proxy
 rules:
 - apiGroups:
   - authentication.k8s.io
@@ -4995,11 +5057,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: metallb-system:frr-k8s-proxy
+  name: metallb-system:metallb-operator-frr-k8s-proxy
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: metallb-system:frr-k8s-proxy
+  name: metallb-system:metallb-operator-frr-k8s-proxy
 subjects:
 - kind: ServiceAccount
   name: frr-k8s-daemon
@@ -5008,7 +5070,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: metallb-system:metrics-reader
+  name: metallb-system:metallb-operator-metrics-reader
 rules:
 - nonResourceURLs:
   - /metrics
@@ -5018,11 +5080,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: metallb-system:metrics-reader
+  name: metallb-system:metallb-operator-metrics-reader
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: metallb-system:metrics-reader
+  name: metallb-system:metallb-operator-metrics-reader
 subjects:
 - kind: ServiceAccount
   name: metrics-reader
@@ -5055,6 +5117,12 @@ rules:
   - get
   - list
   - watch
+- apiGroups:
+  - ""
+  resources:
+  - serviceaccounts
+  verbs:
+  - list
 - apiGroups:
   - ""
   resources:
@@ -5199,7 +5267,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: webhook-service
+  name: metallb-webhook-service
   namespace: metallb-system
 spec:
   podSelector:
@@ -5285,6 +5353,7 @@ webhooks:
     - metallbs
     scope: '*'
   sideEffects: None
+  timeoutSeconds: 3
 - name: addresspoolvalidationwebhook.metallb.io
   admissionReviewVersions:
   - v1
@@ -5300,12 +5369,32 @@ webhooks:
     apiVersions:
     - v1beta1
     operations:
-    - CREATE
     - UPDATE
     resources:
     - addresspools
     scope: '*'
   sideEffects: None
+- name: addresspoolcreationwebhook.metallb.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: metallb-operator-webhook-service
+      namespace: metallb-system
+      path: /validate-metallb-io-v1beta1-addresspool
+  failurePolicy: Ignore
+  rules:
+  - apiGroups:
+    - metallb.io
+    apiVersions:
+    - v1beta1
+    operations:
+    - CREATE
+    resources:
+    - addresspools
+    scope: '*'
+  sideEffects: None
+  timeoutSeconds: 3
 ---
 apiVersion: v1
 kind: Secret
@@ -5347,7 +5436,6 @@ webhooks:
     apiVersions:
     - v1beta2
     operations:
-    - CREATE
     - UPDATE
     resources:
     - bgppeers
@@ -5388,7 +5476,6 @@ webhooks:
     apiVersions:
     - v1beta1
     operations:
-    - CREATE
     - UPDATE
     resources:
     - bgpadvertisements
@@ -5430,7 +5517,6 @@ webhooks:
     apiVersions:
     - v1beta1
     operations:
-    - CREATE
     - UPDATE
     resources:
     - ipaddresspools
@@ -5451,7 +5537,6 @@ webhooks:
     apiVersions:
     - v1beta1
     operations:
-    - CREATE
     - UPDATE
     resources:
     - l2advertisements
@@ -5477,6 +5562,7 @@ webhooks:
     - bfdprofiles
     scope: '*'
   sideEffects: None
+  timeoutSeconds: 3
 - name: ipaddresspoolplanwebhook.metallb.io
   admissionReviewVersions:
   - v1
@@ -5562,6 +5648,90 @@ webhooks:
     scope: '*'
   sideEffects: None
   timeoutSeconds: 3
+- name: bgppeercreationwebhook.metallb.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: metallb-webhook-service
+      namespace: metallb-system
+      path: /validate-metallb-io-v1beta2-bgppeer
+  failurePolicy: Ignore
+  rules:
+  - apiGroups:
+    - metallb.io
+    apiVersions:
+    - v1beta2
+    operations:
+    - CREATE
+    resources:
+    - bgppeers
+    scope: '*'
+  sideEffects: None
+  timeoutSeconds: 3
+- name: bgpadvertisementcreationwebhook.metallb.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: metallb-webhook-service
+      namespace: metallb-system
+      path: /validate-metallb-io-v1beta1-bgpadvertisement
+  failurePolicy: Ignore
+  rules:
+  - apiGroups:
+    - metallb.io
+    apiVersions:
+    - v1beta1
+    operations:
+    - CREATE
+    resources:
+    - bgpadvertisements
+    scope: '*'
+  sideEffects: None
+  timeoutSeconds: 3
+- name: ipaddresspoolcreationwebhook.metallb.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: metallb-webhook-service
+      namespace: metallb-system
+      path: /validate-metallb-io-v1beta1-ipaddresspool
+  failurePolicy: Ignore
+  rules:
+  - apiGroups:
+    - metallb.io
+    apiVersions:
+    - v1beta1
+    operations:
+    - CREATE
+    resources:
+    - ipaddresspools
+    scope: '*'
+  sideEffects: None
+  timeoutSeconds: 3
+- name: l2advertisementcreationwebhook.metallb.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: metallb-webhook-service
+      namespace: metallb-system
+      path: /validate-metallb-io-v1beta1-l2advertisement
+  failurePolicy: Ignore
+  rules:
+  - apiGroups:
+    - metallb.io
+    apiVersions:
+    - v1beta1
+    operations:
+    - CREATE
+    resources:
+    - l2advertisements
+    scope: '*'
+  sideEffects: None
+  timeoutSeconds: 3
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -5585,6 +5755,8 @@ spec:
     spec:
       serviceAccountName: webhook-server
       terminationGracePeriodSeconds: 10
+      nodeSelector:
+        kubernetes.io/os: linux
       securityContext:
         runAsUser: 65534
         runAsNonRoot: true
@@ -5690,6 +5862,8 @@ spec:
     spec:
       serviceAccountName: manager-account
       terminationGracePeriodSeconds: 10
+      nodeSelector:
+        kubernetes.io/os: linux
       securityContext:
         runAsUser: 65534
         runAsNonRoot: true

@@ -293,8 +293,8 @@ spec:
                   floatingIPHook:
                     type: object
                     description: >-
-                      HTTPS endpoint that MetalLB calls whenever an address moves to a different node. Use this in cloud
-                      networks where only the provider's API can move an address.
+                      Experimental. HTTPS endpoint that MetalLB calls whenever an address is assigned or moves to a
+                      different node. Use this in cloud networks where only the provider's API can move an address.
                     nullable: true
                     required: [url]
                     properties:
@@ -308,9 +308,10 @@ spec:
                       secretName:
                         type: string
                         description: >-
-                          Name of a Secret in MetalLB's namespace. Each key of the Secret is sent as an HTTP header,
-                          such as Authorization. The exception is ca.crt, which contains the CA certificates to trust
-                          instead of the default ones.
+                          Name of a Secret of the type metallb.io/floating-ip-hook in MetalLB's namespace. Its key url
+                          must contain the URL of this hook. The optional key ca.crt contains the CA certificates to
+                          trust instead of the default ones. Every other key is sent as an HTTP header, such as
+                          Authorization.
           status:
             type: object
             description: Results of the calls to spec.extensions.floatingIPHook. Empty if no hook is configured.

@@ -11,7 +11,7 @@ private let python = ProcessInfo.processInfo.environment["METALLB_TEST_PYTHON"].
 /// PyPI.
 @Suite(
   .enabled(if: python != nil, "needs METALLB_TEST_PYTHON=$(hack/python-packages)"),
-  .timeLimit(.minutes(5)))
+  .timeLimit(.minutes(15)))
 struct ChartTests {
   @Test(.needsExclusiveCluster)
   func `Helm installs, upgrades and uninstalls the chart, and pools are kept`() async throws {

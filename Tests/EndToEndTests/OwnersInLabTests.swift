@@ -78,6 +78,7 @@ extension SharedLabTests {
             -subj /CN=cloud -addext 'subjectAltName=IP:\(client)'
           printf 'the token' >token
           kubectl -n metallb-system create secret generic floating-ip \
+            --type=metallb.io/floating-ip-hook --from-literal=url=https://\(client):8443/ \
             --from-literal=Authorization='Bearer the token' --from-file=ca.crt=tls.crt
           \(Shell.nodeAddressesCommand) >nodes
           printf '%s\\n' '#!/bin/sh' 'ip route replace $ADDRESS via $(sed -n "s/^$NODE *//p" $HOME/nodes)' >move

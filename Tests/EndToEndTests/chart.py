@@ -101,7 +101,8 @@ effective = {
     "speaker.frr.image.tag": "10.5.3", "speaker.tolerations": [], "tls.cipherSuites": "", "frr-k8s.frrk8s.resources": {},
     "speaker.priorityClassName": "", "frrk8s.enabled": True, "frr-k8s.frrk8s.alwaysBlock": "", "networkpolicies.apiPort": 6443,
 }
-findings = helm.lint(chart, nested(defaults | effective))
+# A top-level key may only hold a YAML anchor.
+findings = helm.lint(chart, nested(defaults | effective | {"commonTolerations": [{"operator": "Exists"}]}))
 assert not findings["errors"], findings["errors"]
 
 core.create_namespace({"metadata": {"name": NAMESPACE}})
@@ -140,8 +141,6 @@ assert variables["TLS_MIN_VERSION"] == "VersionTLS12", variables
 assert variables["CONTROLLER_IMAGE"] == variables["SPEAKER_IMAGE"], variables
 pool = {"apiVersion": "metallb.io/v1beta1", "kind": "IPAddressPool", "metadata": {"name": "gold"}}
 pool["spec"] = {"addresses": ["192.0.2.0/28"]}
-# No webhook server runs in this test.
-client.AdmissionregistrationV1Api().delete_validating_webhook_configuration("metallb-webhook-configuration")
 objects.create_namespaced_custom_object("metallb.io", "v1beta1", NAMESPACE, "ipaddresspools", pool)
 
 # Every Pod gets the controller's placement and resources, unless it has its own values.
@@ -157,7 +156,8 @@ placed = [pod_of("metallb-operator-controller-manager"), pod_of("metallb-operato
 for pod in placed:
     assert [toleration.operator for toleration in pod.tolerations] == ["Exists"], pod
     assert pod.containers[0].resources.limits == limits["limits"], pod
-assert [pod.node_selector for pod in placed] == [{"role": "infra"}, None, {"role": "infra"}], placed
+linux = {"kubernetes.io/os": "linux"}
+assert [pod.node_selector for pod in placed] == [linux | {"role": "infra"}, linux, linux | {"role": "infra"}], placed
 assert [pod.priority_class_name for pod in placed] == [None, "high", None], placed
 assert operator_variables()["MONITOR_LABELS"] == "release=monitoring"
 registration = client.AdmissionregistrationV1Api().read_validating_webhook_configuration("metallb-webhook-configuration")

@@ -163,8 +163,7 @@ properties:
             "apiVersion": "metallb.io/v1beta1",
             "kind": "MetalLB",
             "metadata": {
-              "name": "metallb",
-              "namespace": "metallb-system"
+              "name": "metallb"
             },
             "spec": {
               "logLevel": "info"
@@ -174,8 +173,7 @@ properties:
             "apiVersion": "metallb.io/v1beta1",
             "kind": "AddressPool",
             "metadata": {
-              "name": "doc-example",
-              "namespace": "metallb-system"
+              "name": "doc-example"
             },
             "spec": {
               "protocol": "layer2",
@@ -189,8 +187,7 @@ properties:
             "apiVersion": "metallb.io/v1beta1",
             "kind": "IPAddressPool",
             "metadata": {
-              "name": "example",
-              "namespace": "metallb-system"
+              "name": "example"
             },
             "spec": {
               "addresses": [
@@ -203,8 +200,7 @@ properties:
             "apiVersion": "metallb.io/v1beta1",
             "kind": "L2Advertisement",
             "metadata": {
-              "name": "example",
-              "namespace": "metallb-system"
+              "name": "example"
             },
             "spec": {
               "ipAddressPools": [
@@ -216,8 +212,7 @@ properties:
             "apiVersion": "metallb.io/v1beta2",
             "kind": "BGPPeer",
             "metadata": {
-              "name": "example",
-              "namespace": "metallb-system"
+              "name": "example"
             },
             "spec": {
               "myASN": 64512,
@@ -229,8 +224,7 @@ properties:
             "apiVersion": "metallb.io/v1beta1",
             "kind": "BGPPeer",
             "metadata": {
-              "name": "example-v1beta1",
-              "namespace": "metallb-system"
+              "name": "example-v1beta1"
             },
             "spec": {
               "myASN": 64512,
@@ -242,8 +236,7 @@ properties:
             "apiVersion": "metallb.io/v1beta1",
             "kind": "BGPAdvertisement",
             "metadata": {
-              "name": "example",
-              "namespace": "metallb-system"
+              "name": "example"
             },
             "spec": {
               "ipAddressPools": [
@@ -259,8 +252,7 @@ properties:
             "apiVersion": "metallb.io/v1beta1",
             "kind": "BFDProfile",
             "metadata": {
-              "name": "example",
-              "namespace": "metallb-system"
+              "name": "example"
             },
             "spec": {
               "receiveInterval": 300,
@@ -272,8 +264,7 @@ properties:
             "apiVersion": "metallb.io/v1beta1",
             "kind": "Community",
             "metadata": {
-              "name": "example",
-              "namespace": "metallb-system"
+              "name": "example"
             },
             "spec": {
               "communities": [

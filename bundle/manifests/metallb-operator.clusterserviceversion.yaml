@@ -14,8 +14,7 @@ metadata:
           "apiVersion": "metallb.io/v1beta1",
           "kind": "MetalLB",
           "metadata": {
-            "name": "metallb",
-            "namespace": "metallb-system"
+            "name": "metallb"
           },
           "spec": {
             "logLevel": "info"
@@ -25,8 +24,7 @@ metadata:
           "apiVersion": "metallb.io/v1beta1",
           "kind": "AddressPool",
           "metadata": {
-            "name": "doc-example",
-            "namespace": "metallb-system"
+            "name": "doc-example"
           },
           "spec": {
             "protocol": "layer2",
@@ -40,8 +38,7 @@ metadata:
           "apiVersion": "metallb.io/v1beta1",
           "kind": "IPAddressPool",
           "metadata": {
-            "name": "example",
-            "namespace": "metallb-system"
+            "name": "example"
           },
           "spec": {
             "addresses": [
@@ -54,8 +51,7 @@ metadata:
           "apiVersion": "metallb.io/v1beta1",
           "kind": "L2Advertisement",
           "metadata": {
-            "name": "example",
-            "namespace": "metallb-system"
+            "name": "example"
           },
           "spec": {
             "ipAddressPools": [
@@ -67,8 +63,7 @@ metadata:
           "apiVersion": "metallb.io/v1beta2",
           "kind": "BGPPeer",
           "metadata": {
-            "name": "example",
-            "namespace": "metallb-system"
+            "name": "example"
           },
           "spec": {
             "myASN": 64512,
@@ -80,8 +75,7 @@ metadata:
           "apiVersion": "metallb.io/v1beta1",
           "kind": "BGPPeer",
           "metadata": {
-            "name": "example-v1beta1",
-            "namespace": "metallb-system"
+            "name": "example-v1beta1"
           },
           "spec": {
             "myASN": 64512,
@@ -93,8 +87,7 @@ metadata:
           "apiVersion": "metallb.io/v1beta1",
           "kind": "BGPAdvertisement",
           "metadata": {
-            "name": "example",
-            "namespace": "metallb-system"
+            "name": "example"
           },
           "spec": {
             "ipAddressPools": [
@@ -110,8 +103,7 @@ metadata:
           "apiVersion": "metallb.io/v1beta1",
           "kind": "BFDProfile",
           "metadata": {
-            "name": "example",
-            "namespace": "metallb-system"
+            "name": "example"
           },
           "spec": {
             "receiveInterval": 300,
@@ -123,8 +115,7 @@ metadata:
           "apiVersion": "metallb.io/v1beta1",
           "kind": "Community",
           "metadata": {
-            "name": "example",
-            "namespace": "metallb-system"
+            "name": "example"
           },
           "spec": {
             "communities": [
@@ -1148,7 +1139,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:select:Disabled
       - path: extensions.floatingIPHook
         displayName: Floating IP Hook
-        description: HTTPS endpoint that MetalLB calls whenever an address moves to a different node. Use this in cloud networks where only the provider's API can move an address.
+        description: Experimental. HTTPS endpoint that MetalLB calls whenever an address is assigned or moves to a different node. Use this in cloud networks where only the provider's API can move an address.
       - path: extensions.floatingIPHook.url
         displayName: Url
         description: URL to call, such as https://floating-ip.example.org/move. Must use HTTPS and must not contain a user name or password.
@@ -1156,7 +1147,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.floatingIPHook.secretName
         displayName: Secret Name
-        description: Name of a Secret in MetalLB's namespace. Each key of the Secret is sent as an HTTP header, such as Authorization. The exception is ca.crt, which contains the CA certificates to trust instead of the default ones.
+        description: Name of a Secret of the type metallb.io/floating-ip-hook in MetalLB's namespace. Its key url must contain the URL of this hook. The optional key ca.crt contains the CA certificates to trust instead of the default ones. Every other key is sent as an HTTP header, such as Authorization.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       statusDescriptors:
@@ -1617,21 +1608,9 @@ spec:
           resources:
           - configurationstates
           verbs:
-          - create
-          - delete
           - get
           - list
-          - patch
-          - update
           - watch
-        - apiGroups:
-          - metallb.io
-          resources:
-          - configurationstates/status
-          verbs:
-          - get
-          - patch
-          - update
         - apiGroups:
           - metallb.io
           resources:
@@ -1849,6 +1828,16 @@ spec:
         - apiGroups:
           - rbac.authorization.k8s.io
           resources:
+          - clusterrolebindings
+          resourceNames:
+          - metallb-system:controller
+          - metallb-system:speaker
+          verbs:
+          - delete
+          - get
+        - apiGroups:
+          - rbac.authorization.k8s.io
+          resources:
           - clusterroles
           resourceNames:
           - metallb-node-failure
@@ -1879,6 +1868,7 @@ spec:
           - validatingadmissionpolicybindings
           resourceNames:
           - metallb-node-failure
+          - metallb-write-restrictions
           verbs:
           - create
           - delete
@@ -1952,11 +1942,11 @@ spec:
           - metallb.io
           resources:
           - configurationstates
-          - configurationstates/status
           - servicel2statuses
-          - servicel2statuses/status
           verbs:
-          - '*'
+          - get
+          - list
+          - watch
         - apiGroups:
           - frrk8s.metallb.io
           resources:
@@ -2066,6 +2056,8 @@ spec:
             spec:
               serviceAccountName: webhook-server
               terminationGracePeriodSeconds: 10
+              nodeSelector:
+                kubernetes.io/os: linux
               securityContext:
                 runAsUser: 65534
                 runAsNonRoot: true
@@ -2166,6 +2158,8 @@ spec:
             spec:
               serviceAccountName: manager-account
               terminationGracePeriodSeconds: 10
+              nodeSelector:
+                kubernetes.io/os: linux
               securityContext:
                 runAsUser: 65534
                 runAsNonRoot: true
@@ -2253,6 +2247,7 @@ spec:
     sideEffects: None
     type: ValidatingAdmissionWebhook
     failurePolicy: Ignore
+    timeoutSeconds: 3
     rules:
     - apiGroups:
       - metallb.io
@@ -2280,8 +2275,28 @@ spec:
       apiVersions:
       - v1beta1
       operations:
-      - CREATE
       - UPDATE
+      resources:
+      - addresspools
+      scope: '*'
+  - generateName: addresspoolcreationwebhook.metallb.io
+    deploymentName: metallb-operator
+    containerPort: 443
+    targetPort: 9443
+    webhookPath: /validate-metallb-io-v1beta1-addresspool
+    admissionReviewVersions:
+    - v1
+    sideEffects: None
+    type: ValidatingAdmissionWebhook
+    failurePolicy: Ignore
+    timeoutSeconds: 3
+    rules:
+    - apiGroups:
+      - metallb.io
+      apiVersions:
+      - v1beta1
+      operations:
+      - CREATE
       resources:
       - addresspools
       scope: '*'
@@ -2301,7 +2316,6 @@ spec:
       apiVersions:
       - v1beta2
       operations:
-      - CREATE
       - UPDATE
       resources:
       - bgppeers
@@ -2342,7 +2356,6 @@ spec:
       apiVersions:
       - v1beta1
       operations:
-      - CREATE
       - UPDATE
       resources:
       - bgpadvertisements
@@ -2384,7 +2397,6 @@ spec:
       apiVersions:
       - v1beta1
       operations:
-      - CREATE
       - UPDATE
       resources:
       - ipaddresspools
@@ -2405,7 +2417,6 @@ spec:
       apiVersions:
       - v1beta1
       operations:
-      - CREATE
       - UPDATE
       resources:
       - l2advertisements
@@ -2420,6 +2431,7 @@ spec:
     sideEffects: None
     type: ValidatingAdmissionWebhook
     failurePolicy: Ignore
+    timeoutSeconds: 3
     rules:
     - apiGroups:
       - metallb.io
@@ -2514,6 +2526,90 @@ spec:
       - DELETE
       resources:
       - addresspools
+      scope: '*'
+  - generateName: bgppeercreationwebhook.metallb.io
+    deploymentName: metallb-operator-webhook-server
+    containerPort: 443
+    targetPort: 9443
+    webhookPath: /validate-metallb-io-v1beta2-bgppeer
+    admissionReviewVersions:
+    - v1
+    sideEffects: None
+    type: ValidatingAdmissionWebhook
+    failurePolicy: Ignore
+    timeoutSeconds: 3
+    rules:
+    - apiGroups:
+      - metallb.io
+      apiVersions:
+      - v1beta2
+      operations:
+      - CREATE
+      resources:
+      - bgppeers
+      scope: '*'
+  - generateName: bgpadvertisementcreationwebhook.metallb.io
+    deploymentName: metallb-operator-webhook-server
+    containerPort: 443
+    targetPort: 9443
+    webhookPath: /validate-metallb-io-v1beta1-bgpadvertisement
+    admissionReviewVersions:
+    - v1
+    sideEffects: None
+    type: ValidatingAdmissionWebhook
+    failurePolicy: Ignore
+    timeoutSeconds: 3
+    rules:
+    - apiGroups:
+      - metallb.io
+      apiVersions:
+      - v1beta1
+      operations:
+      - CREATE
+      resources:
+      - bgpadvertisements
+      scope: '*'
+  - generateName: ipaddresspoolcreationwebhook.metallb.io
+    deploymentName: metallb-operator-webhook-server
+    containerPort: 443
+    targetPort: 9443
+    webhookPath: /validate-metallb-io-v1beta1-ipaddresspool
+    admissionReviewVersions:
+    - v1
+    sideEffects: None
+    type: ValidatingAdmissionWebhook
+    failurePolicy: Ignore
+    timeoutSeconds: 3
+    rules:
+    - apiGroups:
+      - metallb.io
+      apiVersions:
+      - v1beta1
+      operations:
+      - CREATE
+      resources:
+      - ipaddresspools
+      scope: '*'
+  - generateName: l2advertisementcreationwebhook.metallb.io
+    deploymentName: metallb-operator-webhook-server
+    containerPort: 443
+    targetPort: 9443
+    webhookPath: /validate-metallb-io-v1beta1-l2advertisement
+    admissionReviewVersions:
+    - v1
+    sideEffects: None
+    type: ValidatingAdmissionWebhook
+    failurePolicy: Ignore
+    timeoutSeconds: 3
+    rules:
+    - apiGroups:
+      - metallb.io
+      apiVersions:
+      - v1beta1
+      operations:
+      - CREATE
+      resources:
+      - l2advertisements
       scope: '*'
   - generateName: cbgppeers.metallb.io
     deploymentName: metallb-operator-webhook-server

@@ -18,6 +18,12 @@ rules:
 - apiGroups:
   - ""
   resources:
+  - serviceaccounts
+  verbs:
+  - list
+- apiGroups:
+  - ""
+  resources:
   - configmaps
   resourceNames:
   - config

@@ -31,7 +31,8 @@ struct RenderOptions: ParsableArguments {
   @Option(help: "Target platform.")
   var platform: Platform = .kubernetes
 
-  @Option(help: "Namespace for the operator and the components that it deploys.")
+  @Option(
+    name: .shortAndLong, help: "Namespace for the operator and the components that it deploys.")
   var namespace: String?
 
   @Option(help: "Container image for the operator, controller and speakers.")

@@ -11,7 +11,7 @@ struct RenderInstallCommand: ParsableCommand {
     abstract: "Print the manifest that installs the operator.",
     discussion: """
       With --values or --file, the output also contains the MetalLB resource and the resources that the values \
-      define. The API server accepts these resources only after the CRDs and webhooks are ready, so you may need to \
+      define. The API server accepts these resources only after the CRDs are established, so you may need to \
       apply the output twice. The operator and the webhook server get the placement and resources of the controller.
 
       Examples:

@@ -1,8 +1,8 @@
 import ArgumentParser
 import KubernetesAPI
 import KubernetesClient
-import KubernetesYAML
 import MetalLBAPI
+import OperatorRendering
 
 /// Installs and updates the CRDs. The Helm chart runs this command in a Job, because Helm never updates CRDs.
 struct InstallCRDsCommand: AsyncParsableCommand {
@@ -28,23 +28,33 @@ struct InstallCRDsCommand: AsyncParsableCommand {
   @Option(help: .kubeconfig) var kubeconfig: String?
 
   /// The field manager name used by Helm 4, which applies the files in `crds/` on every install. This command must
-  /// use the same name. Otherwise, Helm would fail with a conflict on any CRD changed by a newer version or by an
-  /// installation in another namespace.
+  /// use the same name. Otherwise, Helm would fail with a conflict on any CRD changed by a newer version.
   private static let fieldManager = "helm"
-
-  /// The path of Helm's resource policy annotation. Unless it is set to `keep`, an upgrade deletes objects that are no
-  /// longer part of the release.
-  private static let resourcePolicyPath = ["metadata", "annotations", "helm.sh/resource-policy"]
+  /// The field manager of the conversion webhook, which Helm would remove if it owned the field.
+  private static let conversionFieldManager = "metallb-crds"
 
   func run() async throws {
     let client = try makeClient(component: "install-crds", kubeconfig: kubeconfig)
     let namespace = effectiveNamespace(namespace, client: client)
     let resource = CustomResourceDefinitions.resource
-    for (_, text) in CustomResourceDefinitions.packaged(namespace: namespace) {
-      var definition = try JSONValue(yaml: text)
-      definition[path: Self.resourcePolicyPath] = "keep"
+    for (plural, definition, conversion) in try HelmChart.definitions(namespace: namespace) {
+      let name = "\(plural).\(metalLBGroup)"
+      if let conversion {
+        do {
+          _ = try await client.get(resource, name)
+        } catch let error as KubernetesError where error.isNotFound {
+          _ = try await client.apply(definition, resource, fieldManager: Self.fieldManager)
+        }
+        // Apply the conversion webhook first, because a release of upstream's chart may still own it.
+        let object: JSONValue = [
+          "apiVersion": .string(resource.apiVersion), "kind": .string(resource.kind),
+          "metadata": ["name": .string(name)], "spec": ["conversion": conversion],
+        ]
+        _ = try await client.apply(
+          object, resource, fieldManager: Self.conversionFieldManager, force: true)
+      }
       _ = try await client.apply(definition, resource, fieldManager: Self.fieldManager, force: true)
-      print("applied \(definition[path: ["metadata", "name"]]?.stringValue ?? "")")
+      print("applied \(name)")
     }
     // The operator installs the frr-k8s CRDs, but a release of upstream's chart may already own them. Mark those CRDs
     // so that Helm keeps them during the upgrade.
@@ -54,7 +64,7 @@ struct InstallCRDsCommand: AsyncParsableCommand {
         let annotations = try await client.get(resource, name)[path: ["metadata", "annotations"]]
         guard annotations?["meta.helm.sh/release-namespace"] == .string(namespace) else { continue }
         var patch: JSONValue = [:]
-        patch[path: Self.resourcePolicyPath] = "keep"
+        patch[path: HelmChart.resourcePolicyPath] = "keep"
         _ = try await client.patch(resource, name, .merge(patch))
       } catch let error as KubernetesError where error.isNotFound {
         continue

@@ -73,7 +73,7 @@ struct OperatorCommand: AsyncParsableCommand {
     let installer = Operator(client: client, options: options, metrics: registry, logger: logger)
     let readiness = Readiness(["operator"] + WebhookService.Check.all)
     readiness.register("operator") { installer.readinessFailure }
-    readiness.registerAuthenticationCheck(for: client)
+    readiness.registerAuthenticationCheck(for: client, logger: logger)
     let health = HealthEndpoint(
       address: .wildcard(port: port), readiness: readiness, logger: logger)
     if !environment.tls.cipherSuites.isEmpty,

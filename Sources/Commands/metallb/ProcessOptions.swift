@@ -7,6 +7,7 @@ import KubernetesClient
 import Logging
 import PrometheusMetrics
 import ServiceLifecycle
+import Synchronization
 import UnixSignals
 
 /// Returns the value of an environment variable, or an empty string if it is not set.
@@ -98,7 +99,7 @@ struct ProcessOptions: ParsableArguments {
     for problem in tls.ignored {
       logger.warning("ignoring invalid TLS environment variable", error: problem)
     }
-    readiness.registerAuthenticationCheck(for: client)
+    readiness.registerAuthenticationCheck(for: client, logger: logger)
     let health = HealthEndpoint(address: healthAddress, readiness: readiness, logger: logger)
     guard port != 0 else { return [health] }
     let source: CertificateSource =
@@ -116,8 +117,18 @@ struct ProcessOptions: ParsableArguments {
 
 extension Readiness {
   /// Registers a readiness check that fails while the API server keeps rejecting the client's credentials.
-  func registerAuthenticationCheck(for client: APIClient) {
-    register("authentication") { client.authenticationFailure }
+  /// The start of each failure is also logged, with the command that gives the Pod a new token.
+  func registerAuthenticationCheck(for client: APIClient, logger: Logger) {
+    let pod = [environment("POD_NAME"), environment("METALLB_POD_NAME")].first { !$0.isEmpty }
+    let command = "kubectl -n \(client.namespace) delete pod \(pod ?? "NAME")"
+    let wasFailing = Mutex(false)
+    register("authentication") {
+      let failure = client.authenticationFailure.map { "\($0): \(command)" }
+      if !wasFailing.withLock({ exchange(&$0, with: failure != nil) }), let failure {
+        logger.error("\(failure)")
+      }
+      return failure
+    }
   }
 }
 

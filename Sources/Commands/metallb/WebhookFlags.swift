@@ -39,16 +39,16 @@ struct WebhookFlags: ParsableArguments {
     _ names: WebhookServerNames, secret: String = "", namespace: String,
     tlsOptions: ServerTLSOptions
   ) -> WebhookOptions {
-    let service = NamespacedName(namespace: namespace, name: certServiceName ?? names.service)
+    let service = certServiceName ?? names.service
     let targets =
       [InjectionTarget.validatingWebhooks(names.configuration)]
-      + names.convertedCRDs.map { .conversion(ofCRD: $0, service: service) }
+      + names.convertedCRDs.map { .conversion(ofCRD: $0) }
     let secret = NamespacedName(
       namespace: namespace, name: secret.isEmpty ? names.secret : secret)
     return WebhookOptions(
       certificates: disableCertRotation
         ? .directory(certDir) : .issued(secret: secret, targets: targets),
-      dnsName: "\(service.name).\(namespace).svc",
+      dnsName: "\(service).\(namespace).svc",
       address: .wildcard(port: WebhookServerNames.port), tlsOptions: tlsOptions,
       usesHTTP2: webhookHTTP2, shutdownDelay: .seconds(2))
   }

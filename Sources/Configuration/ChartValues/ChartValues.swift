@@ -31,8 +31,9 @@ package struct ChartValues: Sendable, Hashable {
     package var frrK8sImage: String?
     /// Environment variables of the operator's container, such as `METRICS_PORT`.
     package var environment: [String: String] = [:]
-    /// Whether the API server rejects configuration changes while the webhooks are unavailable.
-    package var validationFailurePolicy = WebhookFailurePolicy.fail
+    /// Whether the API server rejects configuration changes while the webhooks are unavailable, or `nil` to use each
+    /// webhook's default.
+    package var validationFailurePolicy: WebhookFailurePolicy?
 
     package init() {}
   }

@@ -52,22 +52,47 @@ extension ConfigurationAssembler {
     let storedPeers = sources.bgpPeers.map { Set($0.map(\.metadata.name)) }
     let storedPools = Set(sources.ipAddressPools.map(\.metadata.name))
     var warnings: [ConfigurationWarning] = []
+    let poolTimes = sources.ipAddressPools.creationTimes
+    let advertisementTimes = sources.bgpAdvertisements.creationTimes
     var poolProblems: [ConfigurationProblem] = []
     assessment.problems += bgpAdvertisements.accept(candidates) { parsed, object in
       var configured = parsed.configured
       configured.source = object
       let selected = parsed.poolSelection.selectedPoolNames(in: pools).sorted()
+      var conflicts: [String: FieldError] = [:]
       for name in selected {
-        guard let pool = pools[name]?.configured else { continue }
-        if let error = Self.attributeConflict(for: configured, on: pool, nodes: &nodes) {
-          return error
-        }
+        guard let pool = pools[name]?.configured,
+          let error = Self.attributeConflict(for: configured, on: pool, nodes: &nodes)
+        else { continue }
+        // If a newer pool causes the conflict, the advertisement keeps working for its other pools.
+        guard
+          poolTimes[name] ?? .min > advertisementTimes[configured.source.reference.name ?? ""]
+            ?? .max
+        else { return error }
+        conflicts[name] = error
       }
       for name in selected {
         guard let pool = pools[name] else { continue }
-        let error =
-          AggregationLength.validationError(of: configured, on: pool.version.pool)
-          ?? Self.echoModeError(for: configured, on: pool.configured, echoModePeers: echoModePeers)
+        var configured = configured
+        var error =
+          conflicts[name]
+          ?? AggregationLength.validationError(of: configured, on: pool.version.pool)
+        if error == nil,
+          let echoError = Self.echoModeError(
+            for: configured, on: pool.configured, echoModePeers: echoModePeers)
+        {
+          // Keep advertising to the other peers, so that adding a peer never withdraws a route.
+          let others = peerNames.subtracting(echoModePeers.map(\.name)).filter(
+            configured.selectsPeer)
+          configured.peers = others.sorted()
+          if others.isEmpty {
+            error = echoError
+          } else {
+            poolProblems.append(
+              ConfigurationProblem(
+                object: object, error: echoError, consequence: .exceptEchoModePeers))
+          }
+        }
         if let error {
           poolProblems.append(
             ConfigurationProblem(object: object, error: error, consequence: .exceptPool(name)))
@@ -143,6 +168,16 @@ extension ConfigurationAssembler {
       .echoWithIPv6, field: "spec.peers",
       "pool \"\(pool.name)\" has IPv6 addresses and peer \"\(peer.name)\" uses BFD echo mode, which FRR supports only for IPv4: disable echoMode, or exclude the peer from this advertisement"
     )
+  }
+}
+
+extension Array where Element: KubernetesResource {
+  /// The creation time of each object in microseconds, keyed by name. An object that has not been stored yet is the
+  /// newest.
+  fileprivate var creationTimes: [String: Int64] {
+    Dictionary(map { ($0.metadata.name, $0.metadata.creationTimestamp?.microseconds ?? .max) }) {
+      $1
+    }
   }
 }
 

@@ -26,6 +26,30 @@ extension ConfigurationAssembler {
     return accepted.pools
   }
 
+  /// Returns the replacements that take effect. A pool that would lose a conflict is reported and removed from
+  /// `sources`, so that the pool that it should replace stays in effect.
+  func poolReplacements(
+    in sources: inout ConfigurationSources, legacy: LegacySource?,
+    assessment: inout ConfigurationAssessment
+  ) -> PoolReplacements {
+    while true {
+      let replacements = PoolReplacements(sources.ipAddressPools)
+      guard !replacements.replacingPools.isEmpty else { return replacements }
+      var (assembler, replaced, trial) = (self, sources, ConfigurationAssessment())
+      _ = replacements.apply(to: &replaced)
+      _ = assembler.acceptPools(
+        from: replaced, legacy: legacy, communities: [:], assessment: &trial)
+      let problem = trial.problems.first { problem in
+        let reference = problem.object.reference
+        return problem.consequence == .excluded && reference.kind == IPAddressPool.resource.kind
+          && replacements.replacingPools.contains(reference.name ?? "")
+      }
+      guard let problem else { return replacements }
+      assessment.problems.append(problem)
+      sources.ipAddressPools.removeAll { $0.metadata.name == problem.object.reference.name }
+    }
+  }
+
   /// Attaches the advertisements implied by each legacy pool's `protocol` field.
   func attachLegacyAdvertisements(
     to pools: inout [String: AcceptedPool], communities: [String: BGPCommunity],

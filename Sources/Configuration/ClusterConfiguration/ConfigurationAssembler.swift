@@ -39,7 +39,7 @@ package struct ConfigurationAssembler: Sendable {
     trackConfigMap(legacy)
     var assessment = ConfigurationAssessment()
     var sources = sources
-    let replacements = PoolReplacements(sources.ipAddressPools)
+    let replacements = poolReplacements(in: &sources, legacy: legacy, assessment: &assessment)
     assessment.warnings += replacements.apply(to: &sources)
     var nodes = NodeSelection(nodes: sources.nodes)
     if let legacy {

@@ -112,6 +112,8 @@ package struct ConfigurationProblem: Sendable, Hashable {
     case excluded
     /// The object applies to all of its pools except this one.
     case exceptPool(String)
+    /// The advertisement applies, but does not advertise a pool with IPv6 addresses to peers that use BFD echo mode.
+    case exceptEchoModePeers
     /// The peer applies everywhere except on nodes where another peer already defines the session.
     case exceptSharedNodes
   }
@@ -144,6 +146,7 @@ extension ConfigurationProblem: CustomStringConvertible {
       case .lastValidVersion: "the last valid version remains in effect"
       case .excluded: "this definition is ignored"
       case .exceptPool(let pool): "this definition is not applied to pool \"\(pool)\""
+      case .exceptEchoModePeers: "the pool is advertised only to the other peers"
       case .exceptSharedNodes: "this definition is ignored on nodes that both peers select"
       }
     return "\(summary) (\(consequence))"

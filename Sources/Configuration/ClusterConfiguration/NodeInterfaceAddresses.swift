@@ -8,11 +8,8 @@ package import NetworkAddresses
 /// the API server.
 ///
 /// ```
-///  kernel ─▶ speaker ─▶ ConfigurationState ─▶ controller ─▶ annotation of the Service ─▶ all speakers
+///  kernel ─▶ speaker ─▶ ConfigurationState ─▶ controller
 /// ```
-///
-/// The controller writes the annotation together with the Service's status, so a speaker never sees an assigned address
-/// before the annotation.
 package struct NodeInterfaceAddresses: Sendable, Hashable {
   /// The nodes that have each address.
   package private(set) var nodesByAddress: [IPAddress: Set<String>] = [:]
@@ -47,28 +44,5 @@ package struct NodeInterfaceAddresses: Sendable, Hashable {
   /// - Parameter previous: The nodes that were last known to have the address.
   package func nodeNames(with address: IPAddress, previous: Set<String>) -> Set<String> {
     nodesByAddress[address] ?? previous.filter { nodeExists($0) && !reportingNodes.contains($0) }
-  }
-}
-
-/// The value of the annotation `metallb.io/ip-configured-on-nodes`, such as `192.0.2.10=worker-1,192.0.2.10=worker-2`.
-package struct ConfiguredOnNodesAnnotation: Sendable, Hashable, CustomStringConvertible {
-  /// The nodes that have each address configured. Addresses without any nodes are omitted.
-  package var nodesByAddress: [IPAddress: Set<String>] = [:]
-
-  package init() {}
-
-  /// Parses the annotation. Invalid entries are ignored.
-  package init(_ annotations: ServiceAnnotations) {
-    for entry in annotations.configuredOnNodes?.split(separator: ",") ?? [] {
-      let parts = entry.split(separator: "=", maxSplits: 1)
-      guard parts.count == 2, let address = IPAddress(parts[0]) else { continue }
-      nodesByAddress[address, default: []].insert(String(parts[1]))
-    }
-  }
-
-  package var description: String {
-    nodesByAddress.sorted { $0.key < $1.key }
-      .flatMap { address, nodes in nodes.sorted().map { "\(address)=\($0)" } }
-      .joined(separator: ",")
   }
 }

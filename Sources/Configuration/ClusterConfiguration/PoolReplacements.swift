@@ -27,6 +27,9 @@ struct PoolReplacements {
     }
   }
 
+  /// The names of the pools that replace another pool.
+  var replacingPools: Set<String> { Set(aliases.values) }
+
   /// Returns the pool's aliases, sorted.
   func formerNames(of pool: String) -> [String] {
     aliases.filter { $0.value == pool }.keys.sorted()

@@ -17,6 +17,10 @@ package import NetworkAddresses
 ///
 /// Pools do not overlap, names are unique, and every selector, address and interface list is well formed.
 package struct ValidatedConfiguration: Sendable, Hashable {
+  /// How long an address stays assigned and announced after a change of the configuration has made it invalid. A change
+  /// that spans several objects reaches the cluster one object at a time.
+  package static let gracePeriod = Duration.seconds(10)
+
   /// The pools, sorted by name.
   package let pools: [ConfiguredPool]
   /// The peers, sorted by name.

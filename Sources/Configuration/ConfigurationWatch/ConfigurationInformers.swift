@@ -107,8 +107,23 @@ package struct ConfigurationInformers: Sendable {
         _ = try await client.list(ConfigMap.self, namespace: namespace)
       } catch let error as KubernetesError where error.isForbidden {
         return
+      } catch is KubernetesError {
+        // The request is repeated.
       }
       try await time.sleep(for: .seconds(1))
+    }
+  }
+
+  /// Returns whether the caches that define the pools match the API server.
+  package func arePoolsUpToDate() async throws -> Bool {
+    guard try await customResources.ipAddressPools.isUpToDate(comparing: \.spec),
+      try await namespaces.isUpToDate(comparing: \.metadata.labels)
+    else { return false }
+    do {
+      return try await configMaps.isUpToDate(comparing: \.data)
+    } catch let error as KubernetesError where error.isForbidden {
+      // With upstream's RBAC rules, the ConfigMap is not a source of pools.
+      return configMaps.unavailableError != nil && configMaps.store.count == 0
     }
   }
 

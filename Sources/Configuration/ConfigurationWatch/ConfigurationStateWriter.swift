@@ -48,15 +48,10 @@ package final class ConfigurationStateWriter: Sendable {
   private let states: Store<ConfigurationState>
   private let client: APIClient
   private let time: TimeSource
-  private let logger: Logger
   private let owner: @Sendable () async throws -> OwnerReference?
-  private let state = Mutex(State())
-
-  private struct State {
-    var assessment: ConfigurationAssessment?
-    /// Whether RBAC forbids writing these objects, as it does in upstream installations.
-    var isForbidden = false
-  }
+  private let assessment = Mutex<ConfigurationAssessment?>(nil)
+  /// Upstream's RBAC rules may forbid writing these objects.
+  private let permission: PermissionBackoff
 
   /// - Parameters:
   ///   - namespace: MetalLB's namespace.
@@ -71,32 +66,30 @@ package final class ConfigurationStateWriter: Sendable {
     self.states = states
     self.client = client
     self.time = time
-    self.logger = logger
+    permission = PermissionBackoff(
+      warning:
+        "not permitted to write ConfigurationState resources; configuration errors are logged instead",
+      time: time, logger: logger)
     self.owner = owner
   }
 
   /// Sets the assessment that the next ``reconcile()`` writes.
   package func report(_ assessment: ConfigurationAssessment) {
-    state.withLock { $0.assessment = assessment }
+    self.assessment.withLock { $0 = assessment }
     assessmentUpdates.send(())
   }
 
   /// Creates the object if it is missing, and updates its status to match the latest assessment.
   package func reconcile() async throws -> ReconcileResult {
-    let (assessment, isForbidden) = state.withLock { ($0.assessment, $0.isForbidden) }
-    guard !isForbidden else { return .done }
     do {
-      try await write(assessment)
+      return try await permission.run {
+        try await write(assessment.withLock { $0 })
+        return .done
+      }
     } catch let error as KubernetesError where error.isNotFound {
       // The object was deleted between two requests, or the kind does not exist (yet).
       return .requeue(after: Self.retryInterval)
-    } catch let error as KubernetesError where error.isForbidden {
-      state.withLock { $0.isForbidden = true }
-      logger.warning(
-        "not permitted to write ConfigurationState resources; configuration errors are logged instead",
-        metadata: ["error": "\(error)"])
     }
-    return .done
   }
 
   private func write(_ assessment: ConfigurationAssessment?) async throws {

@@ -31,6 +31,10 @@ package enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
   case serviceAccountMissing = "ServiceAccountMissing"
   /// Another client keeps reverting the operator's changes to an object.
   case conflictingWriter = "ConflictingWriter"
+  /// An object that belongs to another application has the name of an object that the operator needs to create.
+  case nameConflict = "NameConflict"
+  /// The rollout has finished on all ready nodes, but some nodes are not ready.
+  case nodesNotReady = "NodesNotReady"
   /// A rollout has made no progress for ten minutes.
   case progressDeadlineExceeded = "ProgressDeadlineExceeded"
   /// The `nodeFailure` option is set but cannot be enabled.

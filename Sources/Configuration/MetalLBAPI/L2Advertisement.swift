@@ -64,17 +64,6 @@ package struct L2Advertisement: KubernetesResource {
     /// The name of a Secret in MetalLB's namespace. Each entry is sent as a header, except `ca.crt`, which contains CA
     /// certificates to trust instead of the default ones.
     package var secretName: String?
-
-    /// The port of the URL, or nil if the URL is invalid.
-    package var port: Int? {
-      guard url.lowercased().hasPrefix("https://") else { return nil }
-      let authority = url.dropFirst(8).prefix { !"/?#".contains($0) }
-      // Skip the colons inside a bracketed IPv6 address.
-      let end =
-        authority.lastIndex(of: "]").map { authority[authority.index(after: $0)...] } ?? authority
-      guard let colon = end.lastIndex(of: ":") else { return authority.isEmpty ? nil : 443 }
-      return Int(end[end.index(after: colon)...]).flatMap { 1...65535 ~= $0 ? $0 : nil }
-    }
   }
 
   package struct Status: Codable, Sendable, Hashable {

@@ -16,9 +16,6 @@ package enum ServiceAnnotation: String, Sendable, Hashable, CaseIterable {
   case allocatedFromPool = "ip-allocated-from-pool"
   /// Requests a number of addresses per family, each announced from a different node. Not supported by upstream.
   case addressCount = "addresses"
-  /// Written by the controller: the nodes that have one of the Service's addresses configured on an interface. Not
-  /// supported by upstream.
-  case configuredOnNodes = "ip-configured-on-nodes"
   /// Written by the controller: the Service's most recent addresses. The controller prefers them when it reallocates.
   case lastAddresses = "last-addresses"
 
@@ -29,7 +26,7 @@ package enum ServiceAnnotation: String, Sendable, Hashable, CaseIterable {
     case .addressPool, .loadBalancerIPs, .allocatedFromPool:
       (hasDeprecatedKey: true, isUsedBySpeakers: false)
     case .allowSharedIP: (hasDeprecatedKey: true, isUsedBySpeakers: true)
-    case .addressCount, .configuredOnNodes: (hasDeprecatedKey: false, isUsedBySpeakers: true)
+    case .addressCount: (hasDeprecatedKey: false, isUsedBySpeakers: true)
     case .lastAddresses: (hasDeprecatedKey: false, isUsedBySpeakers: false)
     }
   }
@@ -68,8 +65,6 @@ package struct ServiceAnnotations: Sendable, Hashable {
   /// The requested number of addresses per family, unparsed.
   package var rawAddressCount: String?
   package var allocatedFromPool: String?
-  /// The `address=node` pairs, unparsed.
-  package var configuredOnNodes: String?
   package var lastAddresses: String?
 
   package init(_ metadata: ObjectMeta) {
@@ -89,7 +84,6 @@ package struct ServiceAnnotations: Sendable, Hashable {
       case .allowSharedIP: (sharingKey, hasSharingKey) = (value, true)
       case .allocatedFromPool: allocatedFromPool = value
       case .addressCount: rawAddressCount = value
-      case .configuredOnNodes: configuredOnNodes = value
       case .lastAddresses: lastAddresses = value
       }
     }

@@ -25,26 +25,40 @@ package struct ValidatingWebhookDescriptor: Sendable, Hashable {
     return "/\(verb)-\(group)-\(resource.version)-\(resource.kind.lowercased())"
   }
 
-  /// The default failure policy.
+  /// The failure policy, unless the installation overrides it.
   ///
-  /// Deletions are allowed while the webhook server is down, because deleting the namespace stops the server first.
-  /// Changes to the MetalLB resource are also allowed, so that a chart can install the resource together with the
-  /// operator. This is safe because the operator validates the resource again before acting on it.
-  package var failurePolicy: WebhookFailurePolicy {
-    operations.contains("DELETE") || self == .metalLB ? .ignore : .fail
+  /// Edits fail while the webhook server is unreachable, because an invalid edit removes a working object from the
+  /// configuration at the next restart. Most creations succeed, because a new invalid object ranks last and affects no
+  /// other object. A new Community or BFDProfile is the exception: it can make an older object valid, which then
+  /// displaces a working object.
+  ///
+  /// Deletions succeed, because deleting the namespace stops the server first. Changes to the MetalLB resource also
+  /// succeed, because the operator validates the resource again before acting on it.
+  package var failurePolicy: WebhookFailurePolicy
+
+  /// Whether the chart value `crds.validationFailurePolicy` overrides ``failurePolicy``.
+  package var isFailurePolicyConfigurable: Bool {
+    !operations.contains("DELETE") && resource != MetalLB.resource
   }
 
-  /// The timeout, or nil for the API server's default. Advisory webhooks use a short timeout, because they only warn.
-  package var timeoutSeconds: Int? { isAdvisory ? 3 : nil }
+  /// The timeout, or nil for the API server's default. It is short for a webhook that can be skipped, because every
+  /// request waits this long if a firewall drops the connection.
+  package var timeoutSeconds: Int? { failurePolicy == .ignore ? 3 : nil }
 
   private init(
-    _ name: String, _ resource: ResourceKind, _ operations: [String] = ["CREATE", "UPDATE"],
-    isAdvisory: Bool = false
+    _ name: String, _ resource: ResourceKind, _ operations: [String] = ["UPDATE"],
+    _ failurePolicy: WebhookFailurePolicy = .fail, isAdvisory: Bool = false
   ) {
     self.name = "\(name).\(metalLBGroup)"
     self.resource = resource
     self.operations = operations
+    self.failurePolicy = failurePolicy
     self.isAdvisory = isAdvisory
+  }
+
+  /// The webhook for creations of the same kind. It has the same path but a different failure policy.
+  fileprivate var creation: Self {
+    Self("\(resource.kind.lowercased())creationwebhook", resource, ["CREATE"], .ignore)
   }
 
   package static let bgpPeer = Self("bgppeersvalidationwebhook", BGPPeer.resource)
@@ -52,24 +66,26 @@ package struct ValidatingWebhookDescriptor: Sendable, Hashable {
     "bfdprofilevalidationwebhook", BFDProfile.resource, ["CREATE"])
   /// The webhook for BFDProfile deletions. It has the same path as ``bfdProfile`` but a different failure policy.
   package static let bfdProfileDeletion = Self(
-    "bfdprofiledeletionwebhook", BFDProfile.resource, ["DELETE"])
+    "bfdprofiledeletionwebhook", BFDProfile.resource, ["DELETE"], .ignore)
   package static let bgpAdvertisement = Self(
     "bgpadvertisementvalidationwebhook", BGPAdvertisement.resource)
-  package static let community = Self("communityvalidationwebhook", Community.resource)
+  package static let community = Self(
+    "communityvalidationwebhook", Community.resource, ["CREATE", "UPDATE"])
   package static let ipAddressPool = Self("ipaddresspoolvalidationwebhook", IPAddressPool.resource)
   package static let l2Advertisement = Self(
     "l2advertisementvalidationwebhook", L2Advertisement.resource)
-  package static let metalLB = Self("metallbvalidationwebhook", MetalLB.resource)
+  package static let metalLB = Self(
+    "metallbvalidationwebhook", MetalLB.resource, ["CREATE", "UPDATE"], .ignore)
   package static let addressPool = Self("addresspoolvalidationwebhook", AddressPool.resource)
 
   package static let ipAddressPoolPlan = Self(
-    "ipaddresspoolplanwebhook", IPAddressPool.resource, ["DELETE"], isAdvisory: true)
+    "ipaddresspoolplanwebhook", IPAddressPool.resource, ["DELETE"], .ignore, isAdvisory: true)
   package static let l2AdvertisementPlan = Self(
-    "l2advertisementplanwebhook", L2Advertisement.resource, ["DELETE"], isAdvisory: true)
+    "l2advertisementplanwebhook", L2Advertisement.resource, ["DELETE"], .ignore, isAdvisory: true)
   package static let bgpAdvertisementPlan = Self(
-    "bgpadvertisementplanwebhook", BGPAdvertisement.resource, ["DELETE"], isAdvisory: true)
+    "bgpadvertisementplanwebhook", BGPAdvertisement.resource, ["DELETE"], .ignore, isAdvisory: true)
   package static let addressPoolPlan = Self(
-    "addresspoolplanwebhook", AddressPool.resource, ["UPDATE", "DELETE"], isAdvisory: true)
+    "addresspoolplanwebhook", AddressPool.resource, ["UPDATE", "DELETE"], .ignore, isAdvisory: true)
 }
 
 /// The names of a webhook server's objects: its registration, its Service and the Secret with its certificates.
@@ -97,14 +113,15 @@ package struct WebhookServerNames: Sendable, Hashable {
     webhooks: [
       .bgpPeer, .bfdProfile, .bgpAdvertisement, .community, .ipAddressPool, .l2Advertisement,
       .bfdProfileDeletion, .ipAddressPoolPlan, .l2AdvertisementPlan, .bgpAdvertisementPlan,
-      .addressPoolPlan,
+      .addressPoolPlan, .bgpPeer.creation, .bgpAdvertisement.creation, .ipAddressPool.creation,
+      .l2Advertisement.creation,
     ],
     convertedCRDs: ["bgppeers.metallb.io"])
 
   package static let `operator` = WebhookServerNames(
     configuration: "metallb-operator-webhook-configuration",
     service: "metallb-operator-webhook-service", secret: "metallb-operator-webhook-server-cert",
-    webhooks: [.metalLB, .addressPool], convertedCRDs: [])
+    webhooks: [.metalLB, .addressPool, .addressPool.creation], convertedCRDs: [])
 
   /// The name of the operator-managed Deployment that runs the controller binary in webhook-only mode.
   package static let controllerDeployment = "metallb-operator-webhook-server"

@@ -11,6 +11,8 @@ package enum AllocationError: Error, Hashable {
   case onlyReservedLeft(IPAddress)
   /// The address is retained in case a deleted Service is recreated.
   case retained(IPAddress, for: ServiceKey)
+  /// Another Service has given up the address or is about to, but its status may still list it.
+  case lingering(IPAddress, on: ServiceKey)
   /// Another Service lists the address in its `externalIPs`, or received it from another controller.
   case usedExternally(IPAddress, by: ServiceKey)
   case differentPools(IPAddress, pool: String, IPAddress, otherPool: String)
@@ -66,8 +68,10 @@ extension AllocationError: CustomStringConvertible {
     case .retained(let address, let service):
       (
         .addressHeld,
-        "\(address) is retained for the deleted Service \(service); request a different address, or ask an administrator to release it"
+        "\(address) is retained for the deleted Service \(service); use a different address, or ask an administrator to release it by removing the key \(service.namespace).\(service.name) from the ConfigMap metallb-retained-addresses"
       )
+    case .lingering(let address, let service):
+      (.addressHeld, "\(address) is still listed in the status of \(service)")
     case .usedExternally(let address, let service):
       (
         .addressHeld,

@@ -94,13 +94,18 @@ extension Allocator {
     return Set(taken.flatMap { retainingServices[$0] }).sorted().compactMap { retentions[$0] }
   }
 
-  /// Returns a placement that uses the longest-retained addresses. This is the fallback when no pool has enough free
-  /// addresses.
+  /// Returns a placement that uses the longest-retained addresses of the Service's own namespace. This is the fallback
+  /// when no pool has enough free addresses. The addresses of other namespaces are never used, because a tenant could
+  /// otherwise get them by filling the pool.
   func placementFromRetainedAddresses(for request: ServiceRequest) -> Placement? {
     // Filter before sorting: a Service that keeps failing typically cannot use any retained address.
     let candidates = retentions.values.compactMap { retention in
-      let slots = retention.addresses.compactMap { address in
-        externalUsers[address].isEmpty ? selectableSlot(of: address, for: request) : nil
+      let slots = retention.addresses.compactMap { address -> PoolSlot? in
+        guard retention.service.namespace == request.service.namespace,
+          externalUsers[address].isEmpty,
+          (try? checkNotWithheld(address, from: request.service, isRequested: true)) != nil
+        else { return nil }
+        return selectableSlot(of: address, for: request)
       }
       return slots.isEmpty
         ? nil : (order: (retention.deletionTime, retention.service), slots: slots)
@@ -116,6 +121,50 @@ extension Allocator {
       }
     }
     return nil
+  }
+
+  /// Returns an error that names the oldest retention whose release would give the Service an address.
+  func retentionError(for request: ServiceRequest) -> AllocationError? {
+    var oldest: (retention: Retention, address: IPAddress)?
+    for retention in retentions.values
+    where retention.service.namespace != request.service.namespace {
+      if let known = oldest?.retention,
+        (known.deletionTime, known.service) < (retention.deletionTime, retention.service)
+      {
+        continue
+      }
+      let address = retention.addresses.first { selectableSlot(of: $0, for: request) != nil }
+      if let address { oldest = (retention, address) }
+    }
+    return oldest.map { .retained($0.address, for: $0.retention.service) }
+  }
+}
+
+// MARK: - Addresses that a status may still list
+
+extension Allocator {
+  /// Records the addresses that a Service's status may list although the Service has no claim on them. They are not
+  /// allocated to other Services, not even for sharing. Existing claims and ``assign(_:to:)`` are not affected.
+  package mutating func setLingeringAddresses(_ addresses: [IPAddress], of service: ServiceKey) {
+    guard !addresses.isEmpty || !lingeringAddresses.isEmpty else { return }
+    let old = lingeringAddresses[service] ?? []
+    guard addresses != old else { return }
+    lingeringAddresses[service] = addresses.isEmpty ? nil : addresses
+    for address in addresses {
+      lingeringServices.insert(service, at: address)
+      block(address)
+    }
+    for address in old where !addresses.contains(address) {
+      lingeringServices.remove(service, at: address)
+      unblock(address)
+      // Other Services may be waiting to share the address.
+      if !services(on: address).isEmpty { availabilityGeneration += 1 }
+    }
+  }
+
+  /// Returns another Service whose status may still list the address.
+  func lingeringService(on address: IPAddress, except service: ServiceKey) -> ServiceKey? {
+    lingeringAddresses.isEmpty ? nil : lingeringServices[address].subtracting([service]).min()
   }
 }
 
@@ -159,13 +208,17 @@ extension Allocator {
     }
   }
 
-  /// Throws if an unclaimed address is retained for another Service or is used externally by another Service.
+  /// Throws if the status of another Service may still list an address, or if an unclaimed address is retained for
+  /// another Service or is used externally by another Service.
   ///
   /// - Parameter isRequested: Whether the Service requests the address explicitly. Such a request overrides a retention
   ///   for the same namespace.
-  func checkRetentionAndExternalUse(
-    _ address: IPAddress, for service: ServiceKey, isRequested: Bool
+  func checkNotWithheld(
+    _ address: IPAddress, from service: ServiceKey, isRequested: Bool
   ) throws(AllocationError) {
+    if let other = lingeringService(on: address, except: service) {
+      throw .lingering(address, on: other)
+    }
     let (retaining, users) = (retainingServices[address], externalUsers[address])
     guard !retaining.contains(service), services(on: address).isEmpty else { return }
     if let other = retaining.filter({ !isRequested || $0.namespace != service.namespace }).min() {

@@ -17,8 +17,8 @@ extension Allocator {
       guard let pool = table.index(ofPool: name) else { throw .unknownPool(name) }
       return try firstPlacement(for: request, in: pool)
     } catch {
-      guard let placement = placementFromRetainedAddresses(for: request) else { throw error }
-      return placement
+      if let placement = placementFromRetainedAddresses(for: request) { return placement }
+      throw error.details.reason == .poolsFull ? retentionError(for: request) ?? error : error
     }
   }
 
@@ -32,7 +32,7 @@ extension Allocator {
       guard let slot = selectableSlot(of: address, for: request), !slots.contains(slot),
         table.pool(of: slot) == table.pool(of: slots.first ?? slot),
         held.contains(address)
-          || (try? checkRetentionAndExternalUse(address, for: request.service, isRequested: false))
+          || (try? checkNotWithheld(address, from: request.service, isRequested: false))
             != nil
       else { continue }
       slots.append(slot)
@@ -41,6 +41,12 @@ extension Allocator {
     guard let first = slots.first else { return nil }
     slots += request.families.families.filter { counts[$0] == 0 }.compactMap {
       firstAvailableSlot(for: request, in: table.pool(of: first), $0)
+    }
+    // If the first address had to be replaced, its replacement also comes first.
+    if slots.count == 2, request.addressesPerFamily == 1,
+      table.address(at: first).family != candidates.first?.family
+    {
+      slots.reverse()
     }
     return Placement(slots).flatMap { hasRequiredFamilies($0, for: request) ? $0 : nil }
   }
@@ -90,7 +96,7 @@ extension Allocator {
     let placement = try placement(of: ordered, requestedPool: request.requestedPool)
     try checkCanHold(request, at: placement)
     for address in ordered where !held.contains(address) {
-      try checkRetentionAndExternalUse(address, for: request.service, isRequested: true)
+      try checkNotWithheld(address, from: request.service, isRequested: true)
     }
     return placement
   }
@@ -159,6 +165,9 @@ extension Allocator {
       ?? (request.requestedPool == nil ? nil : table.firstFreeReservedSlot(in: pool, family))
     guard request.sharing != nil else { return free }
     let shareable = holders.firstShareableSlot(in: pool, family, for: request, table: table)
+      .flatMap {
+        lingeringService(on: table.address(at: $0), except: request.service) == nil ? $0 : nil
+      }
     guard let free, let shareable else { return free ?? shareable }
     return min(free, shareable)
   }

@@ -45,10 +45,14 @@ package struct Allocator: Sendable {
   var externalUses: [ServiceKey: ExternalUse] = [:]
   /// An index of ``externalUses``, limited to Services that are allowed to use the address's pool.
   var externalUsers = AddressIndex()
+  /// The addresses that each Service has no claim on, but that its status may still list.
+  var lingeringAddresses: [ServiceKey: [IPAddress]] = [:]
+  /// An index of ``lingeringAddresses``.
+  var lingeringServices = AddressIndex()
 
   /// A counter that increments whenever capacity may have become available: an address or a port on a shared address
   /// was released, or the pools changed. A failed allocation need not be retried until it changes.
-  package private(set) var availabilityGeneration: UInt64 = 0
+  package internal(set) var availabilityGeneration: UInt64 = 0
 
   package init() {}
 
@@ -109,7 +113,8 @@ package struct Allocator: Sendable {
     _ request: ServiceRequest, to addresses: [IPAddress]
   ) throws(AllocationError) -> Assignment {
     let isWithinCount = AddressFamily.allCases.allSatisfy { family in
-      addresses.count { $0.family == family } <= request.addressesPerFamily
+      addresses.count { $0.family == family && !request.externalAddresses.contains($0) }
+        <= request.addressesPerFamily
     }
     guard isWithinCount, !addresses.isEmpty, Set(addresses).count == addresses.count else {
       throw .familyMismatch(addresses: addresses, expected: request.families.families)
@@ -173,9 +178,16 @@ package struct Allocator: Sendable {
     }
   }
 
-  /// Returns whether ``allocate(_:)`` would choose retained or preferred addresses for a Service without a claim.
+  /// Returns whether ``allocate(_:)`` would give a Service without a claim its retained or preferred addresses, without
+  /// having to replace any of them.
   package func canAllocatePreferredAddresses(for request: ServiceRequest) -> Bool {
-    preferredPlacement(for: request) != nil
+    guard let placement = preferredPlacement(for: request) else { return false }
+    let chosen = table.addresses(at: placement)
+    let preferred = retentions[request.service]?.addresses ?? request.preferredAddresses
+    return request.families.families.allSatisfy { family in
+      preferred.filter { $0.family == family }.prefix(request.addressesPerFamily)
+        .allSatisfy(chosen.contains)
+    }
   }
 
   package mutating func clearDisplacedRetentions(for service: ServiceKey) {
@@ -187,12 +199,22 @@ package struct Allocator: Sendable {
   package mutating func addSecondFamily(
     _ request: ServiceRequest
   ) throws(AllocationError) -> Assignment {
-    guard let claim = claims[request.service], claim.addresses.count == 1,
-      let address = claim.addresses.first, let slot = table.slot(of: address)
+    guard let claim = claims[request.service], let address = claim.addresses.first,
+      claim.addresses.allSatisfy({ $0.family == address.family }),
+      let slot = table.slot(of: address)
     else { throw .nothingToExtend }
     let added = try firstPlacement(
       for: request, in: table.pool(of: slot), .one(address.family.other))
-    return try assign(request, to: [address, table.address(at: added.first)])
+    return try assign(request, to: claim.addresses + [table.address(at: added.first)])
+  }
+
+  /// Appends one of the request's ``ServiceRequest/externalAddresses``, which must be in the Service's current pool.
+  package mutating func addExternalAddress(
+    _ address: IPAddress, _ request: ServiceRequest
+  ) throws(AllocationError) -> Assignment {
+    guard let claim = claims[request.service] else { throw .nothingToExtend }
+    try checkNotWithheld(address, from: request.service, isRequested: false)
+    return try assign(request, to: claim.addresses + [address])
   }
 
   /// Appends one address from the current pool for a Service that requests multiple addresses.
@@ -256,14 +278,15 @@ package struct Allocator: Sendable {
   /// The individual addresses that automatic allocation skips even if no Service has a claim on them.
   package var excludedAddresses: Set<IPAddress> {
     quarantinedAddresses.union(reservedAddresses).union(retainingServices.addresses).union(
-      externalUsers.addresses)
+      externalUsers.addresses
+    ).union(lingeringServices.addresses)
   }
 
   /// Returns whether automatic allocation must skip the address even if no Service has a claim on it.
   private func isExcluded(_ address: IPAddress) -> Bool {
     quarantinedAddresses.contains(address) || reservedAddresses.contains(address)
       || !retainingServices[address].isEmpty
-      || !externalUsers[address].isEmpty
+      || !externalUsers[address].isEmpty || !lingeringServices[address].isEmpty
   }
 
   /// Makes an address available again, unless there is another reason to withhold it.

@@ -88,6 +88,8 @@ package struct ServiceRequest: Sendable, Hashable {
   /// The addresses to try first, in the order of the Service's status. They are used only if automatic allocation could
   /// have chosen them.
   package var preferredAddresses: [IPAddress] = []
+  /// The Service's own external IPs. The Service may hold them in addition to ``addressesPerFamily``.
+  package var externalAddresses: [IPAddress] = []
 
   package init(
     service: ServiceKey, labels: [String: String] = [:], ports: [ServicePort],

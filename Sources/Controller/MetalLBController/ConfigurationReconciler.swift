@@ -14,6 +14,8 @@ final class ConfigurationReconciler: SingletonReconciler {
   let changes = EventSource<ConfigurationAssessment>()
   /// Publishes every assessment. If the configuration changed, ``changes`` is published first.
   let assessments = EventSource<ConfigurationAssessment>()
+  /// Publishes a time at which the pools in the last assessment matched the API server. See ``confirmPools()``.
+  let confirmations = EventSource<Timestamp>()
   private let informers: ControllerInformers
   private let tracker: ConfigurationTracker
   private let recorder: EventRecorder
@@ -21,6 +23,7 @@ final class ConfigurationReconciler: SingletonReconciler {
   private let time: TimeSource
   private let logger: Logger
   private let delayedWarnings = Mutex(DelayedWarnings())
+  private let pendingConfirmation = Mutex<Timestamp?>(nil)
 
   init(
     _ informers: ControllerInformers, tracker: ConfigurationTracker, recorder: EventRecorder,
@@ -68,7 +71,18 @@ final class ConfigurationReconciler: SingletonReconciler {
     trigger.schedule()
   }
 
+  /// Compares the cached pools with the API server and returns whether they match. If so, ``confirmations`` is
+  /// published once the caches have been applied.
+  func confirmPools() async throws -> Bool {
+    let start = time.wallClock
+    guard try await informers.configuration.arePoolsUpToDate() else { return false }
+    pendingConfirmation.withLock { $0 = start }
+    trigger.schedule()
+    return true
+  }
+
   func reconcile() -> ReconcileResult {
+    let confirmation = pendingConfirmation.withLock { $0.take() }
     // The controller records events for all problems, but its ConfigurationState lists only those that affect the
     // controller.
     let update = tracker.update()
@@ -82,6 +96,7 @@ final class ConfigurationReconciler: SingletonReconciler {
     metrics.recordConfiguration(isStale: !assessment.isValid)
     let hasPendingReports = reportProblems(update)
     assessments.send(assessment)
+    if let confirmation { confirmations.send(confirmation) }
     return hasPendingReports ? .requeue(after: DelayedWarnings.delay) : .done
   }
 

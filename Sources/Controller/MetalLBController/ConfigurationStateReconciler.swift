@@ -3,7 +3,6 @@ import ConfigurationWatch
 import ControllerRuntime
 import KubernetesAPI
 import KubernetesClient
-import Logging
 import MetalLBAPI
 import NetworkAddresses
 import Synchronization
@@ -36,14 +35,12 @@ final class ConfigurationStateReconciler: Reconciler {
   private let writer: ConfigurationStateWriter
   private let client: APIClient
   private let time: TimeSource
-  private let logger: Logger
+  private let permission: PermissionBackoff
   private let state = Mutex(State())
 
   private struct State {
     var quarantines: [IPAddress: Quarantine] = [:]
     var contestedServices: [NamespacedName: ContestedService] = [:]
-    /// Whether access to ConfigurationStates is forbidden, as in upstream installations.
-    var isForbidden = false
   }
 
   init(
@@ -55,11 +52,15 @@ final class ConfigurationStateReconciler: Reconciler {
     self.configurationStates = configurationStates
     self.configuration = configuration
     self.client = client
-    (queue, time, logger) = (manager.makeQueue(), manager.time, manager.logger)
+    (queue, time) = (manager.makeQueue(), manager.time)
+    permission = PermissionBackoff(
+      warning:
+        "not permitted to record quarantined addresses and contested Services; they are only logged",
+      time: manager.time, logger: manager.logger)
     let pod = CurrentPod(options.podName, namespace: options.namespace, client: client)
     writer = ConfigurationStateWriter(
       .controller, namespace: options.namespace, states: configurationStates.store, client: client,
-      time: time, logger: logger, owner: { try await pod.reference() })
+      time: time, logger: manager.logger, owner: { try await pod.reference() })
   }
 
   var watches: [Watch<Key>] {
@@ -76,7 +77,7 @@ final class ConfigurationStateReconciler: Reconciler {
   func reconcile(_ key: Key) async throws -> ReconcileResult {
     switch key {
     case .assessment: try await writer.reconcile()
-    case .allocation: try await writeAllocationStatus()
+    case .allocation: try await permission.run { try await writeAllocationStatus() }
     }
   }
 
@@ -116,7 +117,7 @@ final class ConfigurationStateReconciler: Reconciler {
     let quarantines = current.quarantines.sorted { $0.key < $1.key }.map(\.value)
     let contested = current.contestedServices.sorted { $0.key < $1.key }
       .prefix(Self.maximumContestedServices).map(\.value)
-    guard !current.isForbidden, let object = configurationStates.store[name],
+    guard let object = configurationStates.store[name],
       quarantines != object.status?.extensions?.quarantined ?? []
         || contested != object.contestedServices
     else { return .done }
@@ -135,11 +136,6 @@ final class ConfigurationStateReconciler: Reconciler {
         .merge(["status": ["extensions": extensions]]), subresource: "status")
     } catch let error as KubernetesError where error.isNotFound {
       return .done
-    } catch let error as KubernetesError where error.isForbidden {
-      state.withLock { $0.isForbidden = true }
-      logger.warning(
-        "not permitted to record quarantined addresses and contested Services; they are only logged",
-        metadata: ["error": "\(error)"])
     }
     return .done
   }

@@ -41,7 +41,8 @@ struct ControllerInformers: Sendable {
         isOptional: true, time: time, logger: logger, transform: transform)
     }
     let compressed = ListPolicy(isCompressed: true)
-    services = Informer(client: client, listPolicy: compressed, time: time, logger: logger) {
+    let urgent = ListPolicy(isCompressed: true, isUrgent: true)
+    services = Informer(client: client, listPolicy: urgent, time: time, logger: logger) {
       $0.dropUnusedFields()
     }
     var informerOptions = ConfigurationInformers.Options()

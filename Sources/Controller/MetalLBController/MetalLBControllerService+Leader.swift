@@ -6,7 +6,9 @@ extension MetalLBControllerService {
   /// Creates the manager for one term of leadership.
   func makeLeaderManager(elector: LeaderElector) -> Manager {
     let manager = Manager(elector: elector, time: time, logger: logger)
-    let client = manager.guardingWrites(of: client.withTimeout(.seconds(4)))
+    // A write may take as long as the slowest admission webhook. It still does not outlive the Lease, because the
+    // manager cancels all requests when leadership ends.
+    let client = manager.guardingWrites(of: client)
     let recorder = EventRecorder(
       client: client, component: "metallb-controller", time: time, logger: logger)
     let informers = ControllerInformers(

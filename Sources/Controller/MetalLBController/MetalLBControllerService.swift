@@ -53,7 +53,7 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
 
   /// Runs the controller. On graceful shutdown, finishes in-flight work and then releases the Lease.
   ///
-  /// Throws if access to Leases is forbidden and the Deployment has multiple replicas.
+  /// Throws if access to Leases is forbidden at startup and the Deployment has multiple replicas.
   package func run() async throws {
     guard options.webhookMode != .onlyWebhook else {
       onReadinessChange(nil)
@@ -67,11 +67,9 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
       client: client, namespace: options.namespace, metrics: metrics, manager: manager)
     manager.add(services: nodeFailures.services)
     manager.add(nodeFailures, name: "deadNodes")
-    try await withThrowingTaskGroup(of: Void.self) { group in
-      group.addTask { try await manager.run() }
-      group.addTask { try await runElection() }
-      try await group.waitForAll()
-    }
+    // If either service ends, the group stops the other one and throws.
+    let election = ClosureService { try await runElection() }
+    try await ServiceGroup(running: [manager, election], logger: logger).run()
   }
 
   /// Takes part in leader election until graceful shutdown, and runs the reconcilers while this replica is the leader.

@@ -3,9 +3,7 @@ import ControllerRuntime
 import IPAllocation
 import KubernetesAPI
 import KubernetesClient
-import Logging
 import MetalLBAPI
-import Synchronization
 
 /// Publishes address counts in the status of every IPAddressPool and in the metrics. The reconciler is level-triggered
 /// and writes changed counts at most once every 500 ms.
@@ -16,8 +14,7 @@ final class PoolStatusReconciler: SingletonReconciler {
   private let services: ServiceReconciler
   private let client: APIClient
   private let metrics: ControllerMetrics
-  private let logger: Logger
-  private let isForbidden = Mutex(false)
+  private let permission: PermissionBackoff
 
   init(
     pools: Informer<IPAddressPool>, configuration: ConfigurationReconciler,
@@ -28,7 +25,9 @@ final class PoolStatusReconciler: SingletonReconciler {
     self.services = services
     self.client = client
     self.metrics = metrics
-    logger = manager.logger
+    permission = PermissionBackoff(
+      warning: "not permitted to update pool status; address counts are available only as metrics",
+      time: manager.time, logger: manager.logger)
     trigger = manager.makeTrigger(debounce: .milliseconds(500))
   }
 
@@ -38,9 +37,15 @@ final class PoolStatusReconciler: SingletonReconciler {
     guard let configuration = configuration.currentAssessment?.configuration else { return .done }
     let counters = services.counters(ofPools: configuration.pools.map(\.name))
     metrics.record(counters)
+    return try await permission.run {
+      try await write(counters, to: configuration.pools)
+      return .done
+    }
+  }
+
+  private func write(_ counters: [String: PoolCounters], to pools: [ConfiguredPool]) async throws {
     var failure: (any Error)?
-    for pool in configuration.pools where pool.source.reference.kind == IPAddressPool.resource.kind
-    {
+    for pool in pools where pool.source.reference.kind == IPAddressPool.resource.kind {
       guard let counters = counters[pool.name] else { continue }
       do {
         try await write(counters, to: pool)
@@ -49,7 +54,6 @@ final class PoolStatusReconciler: SingletonReconciler {
       }
     }
     if let failure { throw failure }
-    return .done
   }
 
   private func write(_ counters: PoolCounters, to pool: ConfiguredPool) async throws {
@@ -58,10 +62,7 @@ final class PoolStatusReconciler: SingletonReconciler {
     let status = IPAddressPool.Status(
       assignedIPv4: counters.ipv4.assigned, assignedIPv6: counters.ipv6.assigned,
       availableIPv4: counters.ipv4.available, availableIPv6: counters.ipv6.available)
-    guard var object = pools.store[name], object.status != status, !isForbidden.withLock({ $0 })
-    else {
-      return
-    }
+    guard var object = pools.store[name], object.status != status else { return }
     object.status = status
     do {
       _ = try await client.updateStatus(object)
@@ -70,11 +71,6 @@ final class PoolStatusReconciler: SingletonReconciler {
     } catch let error as KubernetesError where error.isConflict {
       // Retry once the store has the newer version.
       trigger.schedule()
-    } catch let error as KubernetesError where error.isForbidden {
-      isForbidden.withLock { $0 = true }
-      logger.warning(
-        "not permitted to update pool status; address counts are available only as metrics",
-        metadata: ["error": "\(error)"])
     }
   }
 }

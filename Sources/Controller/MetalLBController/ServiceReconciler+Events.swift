@@ -6,6 +6,7 @@ import Logging
 import MetalLBAPI
 import NetworkAddresses
 import ServiceAssignment
+import Synchronization
 
 /// Reports the reconciler's decisions in Kubernetes events and log messages.
 extension ServiceReconciler {
@@ -33,6 +34,17 @@ extension ServiceReconciler {
     stateReconciler.addContestedService(name, conflict)
   }
 
+  /// Records an event for a failed status write, unless the cause has nothing to do with the Service.
+  func reportWriteFailure(_ error: any Error, on service: Service) {
+    guard let error = error.asKubernetesError, !error.affectsAllRequests,
+      error.failure != .writeRefused,
+      let event = state.withLock({
+        $0.convergence.reportWriteFailure(of: ServiceKey(service.namespacedName), cause: "\(error)")
+      })
+    else { return }
+    recorder.record(.warning, reason: event.reason.rawValue, event.message, on: service)
+  }
+
   /// Records the events of a decision and logs its outcome.
   func report(_ decision: ServiceDecision, on service: Service) {
     for event in decision.events {
@@ -58,6 +70,7 @@ extension ServiceReconciler {
       logger.warning(
         "the Service's address is not in any valid pool; keeping the address as long as any pool is invalid",
         metadata: ["service": name, "ip": .addressList(addresses)])
+    case .failed(.addressExpiring): break
     case .failed(let failure):
       guard !decision.events.isEmpty else { break }
       logger.warning(

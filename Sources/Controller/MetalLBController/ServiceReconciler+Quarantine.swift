@@ -1,7 +1,6 @@
 import ControllerRuntime
 import IPAllocation
 import KubernetesAPI
-import KubernetesClient
 import Logging
 import MetalLBAPI
 import NetworkAddresses
@@ -9,7 +8,7 @@ import ServiceAssignment
 import Synchronization
 import Timekeeping
 
-/// Replaces newly assigned addresses that turn out to be in use by another host or by a node.
+/// Replaces newly assigned addresses that turn out to be in use by another host.
 extension ServiceReconciler {
   /// How long to quarantine an address after a conflict with another host. If the host still uses the address
   /// afterward, a speaker detects the conflict again the next time the address is assigned.
@@ -54,48 +53,6 @@ extension ServiceReconciler {
       queue.add(.quarantineExpiry(address), after: Self.quarantineDuration)
       stateReconciler.beginQuarantine(
         of: address, usedBy: conflict.hardwareAddress, for: Self.quarantineDuration)
-    }
-  }
-
-  /// Returns the Service's recently assigned addresses that are configured on a node and were not explicitly requested.
-  func recentlyAssignedNodeAddresses(of name: NamespacedName, in state: State) -> [IPAddress] {
-    guard state.convergence.hasNodeInterfaceAddresses, let stored = services[name] else {
-      return []
-    }
-    return state.convergence.unrequestedNodeAddresses(of: stored)
-      .filter {
-        state.recentAssignments.isRecentAndUnannounced($0, of: ServiceKey(name), now: time.now)
-      }
-  }
-
-  /// Releases automatically assigned addresses that turn out to be configured on a node, unless the Service has been
-  /// announced. Such a conflict occurs when the controller assigns an address before the node's speaker has started.
-  func releaseNodeAddresses(_ addresses: [IPAddress], of name: NamespacedName) async {
-    let key = ServiceKey(name)
-    // Check for BGP announcements only, because `recentAssignments` already records layer 2 announcements. If the
-    // request fails, the addresses are kept.
-    let selector =
-      "\(StatusLabel.serviceNamespace)=\(name.namespace),\(StatusLabel.serviceName)=\(name.name)"
-    let advertised = try? await client.list(
-      ServiceBGPStatus.self, namespace: namespace, options: ListOptions(labelSelector: selector))
-    guard let advertised else { return }
-    guard advertised.items.isEmpty else {
-      return state.withLock {
-        $0.recentAssignments.recordAnnouncement(
-          of: key, addresses: addresses, isConfirmed: true, now: time.now)
-      }
-    }
-    for address in addresses {
-      let isReleased = state.withLock { state in
-        state.convergence.allocator.services(on: address) == [key]
-          && state.recentAssignments.tryRecordReplacement(of: address, for: key, now: time.now)
-          && !state.convergence.quarantine(address).isEmpty
-      }
-      guard isReleased else { continue }
-      logger.warning(
-        "an assigned address is configured on a node; releasing the address",
-        metadata: ["service": "\(name)", "ip": "\(address)"])
-      queue.add(.quarantineExpiry(address), after: Self.quarantineDuration)
     }
   }
 }

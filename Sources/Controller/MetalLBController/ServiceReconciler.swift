@@ -24,6 +24,8 @@ final class ServiceReconciler: Reconciler {
     case quarantineExpiry(IPAddress)
     /// The periodic check that discards expired records from the `StatusContentionTracker`.
     case contention
+    /// Checks that the cached pools are current, so that grace periods can end.
+    case configurationCheck
 
     var description: String {
       switch self {
@@ -31,6 +33,7 @@ final class ServiceReconciler: Reconciler {
       case .pendingServices: "waiting services"
       case .quarantineExpiry(let address): "quarantine of \(address)"
       case .contention: "contested services"
+      case .configurationCheck: "configuration check"
       }
     }
   }
@@ -43,6 +46,10 @@ final class ServiceReconciler: Reconciler {
   private static let contentionCheckInterval = Duration.seconds(15)
   /// The delay before a conflicting write is retried, unless a watch event triggers the retry sooner.
   private static let conflictRetryDelay = Duration.milliseconds(100)
+  /// The delay before the cached pools are checked again if they were not current.
+  private static let configurationCheckInterval = Duration.seconds(1)
+  /// The delay before the cached pools are checked. It lets one check serve all Services of a pool.
+  private static let configurationCheckDelay = Duration.milliseconds(200)
   /// The queue priority of user changes, which are handled before the backlog caused by a restart or a configuration
   /// change.
   static let userChangePriority = 1
@@ -53,8 +60,6 @@ final class ServiceReconciler: Reconciler {
   /// Sends an event whenever addresses may have been assigned or released.
   let allocationChanges = EventSource<Void>()
   let services: Store<Service>
-  /// MetalLB's namespace.
-  let namespace: String
   let stateReconciler: ConfigurationStateReconciler
   let client: APIClient
   let recorder: EventRecorder
@@ -92,7 +97,6 @@ final class ServiceReconciler: Reconciler {
   ) {
     self.informers = informers
     services = informers.services.store
-    namespace = options.namespace
     self.configurationReconciler = configuration
     self.stateReconciler = stateReconciler
     self.client = client
@@ -107,7 +111,10 @@ final class ServiceReconciler: Reconciler {
     informers.services.skipOwnWrites(
       lastWrite: { [weak self] name in self?.state.withLock { $0.pendingWrites.lastWrite(of: name) }
       },
-      hasBacklog: isBusy)
+      hasBacklog: isBusy,
+      willRelist: { [weak self] in
+        _ = self?.state.withLock { $0.pendingWrites.discardCompletedWrites() }
+      })
   }
 
   var watches: [Watch<Key>] {
@@ -115,6 +122,10 @@ final class ServiceReconciler: Reconciler {
       .handling(configurationReconciler.changes) { [weak self] in self?.configure($0) },
       .handling(configurationReconciler.assessments) { [weak self] in
         self?.updateOccupiedAddresses($0.occupiedAddresses)
+      },
+      .handling(configurationReconciler.confirmations) { [weak self] time in
+        let waiting = self?.state.withLock { $0.convergence.confirmConfiguration(at: time) }
+        for service in waiting ?? [] { self?.queue.add(.service(service.namespacedName)) }
       },
       .handling(informers.services) { [weak self] in self?.handleChange($0) },
       .handling(informers.layer2Statuses, waitsForSync: false) { [weak self] in
@@ -135,7 +146,7 @@ final class ServiceReconciler: Reconciler {
     }
     if !lostClaims.isEmpty {
       logger.info(
-        "Services are losing their addresses because of a pool change",
+        "a pool change makes the addresses of Services invalid",
         metadata: ["count": "\(lostClaims.count)"])
     }
     // Take this snapshot after applying the configuration, because `handleChange` does not queue Services until then.
@@ -214,6 +225,9 @@ final class ServiceReconciler: Reconciler {
         services[$0].map { contention.isContested($0, now: now) } ?? false
       }
       return hasRecords ? .requeue(after: Self.contentionCheckInterval) : .done
+    case .configurationCheck:
+      return try await configurationReconciler.confirmPools()
+        ? .done : .requeue(after: Self.configurationCheckInterval)
     case .service(let name):
       do {
         return try await reconcile(name)
@@ -240,16 +254,11 @@ final class ServiceReconciler: Reconciler {
   }
 
   private func reconcile(_ name: NamespacedName) async throws -> ReconcileResult {
-    var nodeAddresses: [IPAddress] = []
-    var decided = state.withLock { state in
-      nodeAddresses = recentlyAssignedNodeAddresses(of: name, in: state)
-      return nodeAddresses.isEmpty ? decide(name, in: &state) : nil
+    guard let (service, decision) = state.withLock({ decide(name, in: &$0) }) else { return .done }
+    if decision.needsConfigurationCheck {
+      queue.add(
+        .configurationCheck, after: Self.configurationCheckDelay, priority: Self.userChangePriority)
     }
-    if !nodeAddresses.isEmpty {
-      await releaseNodeAddresses(nodeAddresses, of: name)
-      decided = state.withLock { decide(name, in: &$0) }
-    }
-    guard let (service, decision) = decided else { return .done }
     for evicted in decision.evictedServices {
       queue.add(.service(evicted.namespacedName), priority: Self.userChangePriority)
     }
@@ -320,6 +329,7 @@ final class ServiceReconciler: Reconciler {
       hasMissedChanges = state.withLock { $0.pendingWrites.recordFailedWrite(of: name) }
       guard let rejection = error as? KubernetesError, rejection.isConflict || rejection.isNotFound
       else {
+        reportWriteFailure(error, on: update)
         throw error
       }
       logger.debug(

@@ -2,30 +2,36 @@ import KubernetesAPI
 import MetalLBAPI
 
 extension ObjectMeta {
+  /// The maximum number of annotations, and of labels, that are examined. An object can have thousands of them.
+  private static let maximumExaminedKeys = 5
+
   /// Warnings about annotations and labels that appear to be meant for MetalLB but have no effect, each with a
   /// suggested fix.
   var annotationWarnings: [String] {
-    let groups = ["metallb.io", ServiceAnnotation.deprecatedPrefix]
-    func unprefixedName(of key: String) -> String? {
-      let parts = key.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
-      return parts.count == 2 && groups.contains(String(parts[0])) ? String(parts[1]) : nil
-    }
-    let unknown = annotations.keys.filter(ServiceAnnotation.hasMetalLBPrefix).sorted().compactMap {
-      key -> String? in
-      guard let name = unprefixedName(of: key) else { return nil }
+    let unknown = Self.metalLBKeys(in: annotations).filter { key, name in
       let known = ServiceAnnotation(rawValue: name)
-      guard known?.key != key, known == nil || known?.deprecatedKey == nil else { return nil }
-      let remedy =
-        (known ?? ServiceAnnotation(closestTo: name)).map { "use \($0.key) instead" } ?? "remove it"
+      return known?.key != key && known?.deprecatedKey == nil
+    }.prefix(Self.maximumExaminedKeys).map { key, name in
+      let intended = ServiceAnnotation(rawValue: name) ?? ServiceAnnotation(closestTo: name)
+      let remedy = intended.map { "use \($0.key) instead" } ?? "remove it"
       return "annotation \(key) is not recognized and has no effect: \(remedy)"
     }
-    let misplaced = labels.keys.filter(ServiceAnnotation.hasMetalLBPrefix).sorted().compactMap {
-      key -> String? in
-      guard let name = unprefixedName(of: key) else { return nil }
-      let annotation = ServiceAnnotation(rawValue: name) ?? ServiceAnnotation(closestTo: name)
-      return annotation.map { "label \(key) has no effect: use the annotation \($0.key) instead" }
+    let misplaced = Self.metalLBKeys(in: labels).prefix(Self.maximumExaminedKeys).compactMap {
+      key, name in
+      let intended = ServiceAnnotation(rawValue: name) ?? ServiceAnnotation(closestTo: name)
+      return intended.map { "label \(key) has no effect: use the annotation \($0.key) instead" }
     }
     return unknown + misplaced
+  }
+
+  /// Returns the keys that have one of MetalLB's prefixes, sorted, each with the name that follows the prefix.
+  private static func metalLBKeys(in entries: [String: String]) -> [(key: String, name: String)] {
+    let prefixes = ["metallb.io/", ServiceAnnotation.deprecatedPrefix + "/"]
+    return entries.keys.filter(ServiceAnnotation.hasMetalLBPrefix).sorted().compactMap { key in
+      prefixes.first { key.utf8.starts(with: $0.utf8) }.map {
+        (key, String(key.dropFirst($0.count)))
+      }
+    }
   }
 }
 
@@ -40,7 +46,7 @@ extension ServiceAnnotation {
 
   /// Finds the annotation that was most likely intended. Returns `nil` if there is no clear match.
   fileprivate init?(closestTo name: String) {
-    let writtenByController: [Self] = [.allocatedFromPool, .configuredOnNodes, .lastAddresses]
+    let writtenByController: [Self] = [.allocatedFromPool, .lastAddresses]
     var known = Self.commonMistakes
     for annotation in Self.allCases where !writtenByController.contains(annotation) {
       known[annotation.rawValue] = annotation

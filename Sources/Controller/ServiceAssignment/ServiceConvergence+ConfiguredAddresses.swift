@@ -1,14 +1,9 @@
 import ClusterConfiguration
 import IPAllocation
-package import KubernetesAPI
-import MetalLBAPI
-package import NetworkAddresses
+import NetworkAddresses
 
-/// The rules for addresses that are configured on node interfaces (`NodeInterfaceAddresses`).
+/// The rules for addresses that belong to nodes or are configured on their interfaces (`NodeInterfaceAddresses`).
 extension ServiceConvergence {
-  /// An address configured on more than this many nodes is treated as an anycast address, which any node may announce.
-  private static let anycastNodeThreshold = 16
-
   /// Applies the interface addresses that speakers report. Returns the addresses that are now configured on a different
   /// set of nodes.
   mutating func updateInterfaceAddresses(_ configured: NodeInterfaceAddresses) -> [IPAddress] {
@@ -20,38 +15,22 @@ extension ServiceConvergence {
     }.sorted()
   }
 
-  /// Returns the annotation that lists which nodes have the Service's addresses configured on an interface. Only those
-  /// nodes may announce the addresses.
-  mutating func configuredOnNodesAnnotation(
-    for addresses: [IPAddress], intent: ServiceIntent
-  ) -> ConfiguredOnNodesAnnotation {
-    let previous = ConfiguredOnNodesAnnotation(intent.annotations)
-    var annotation = ConfiguredOnNodesAnnotation()
-    // Skip addresses that appear in a Node's status, because speakers read those directly.
-    for address in addresses where occupiedAddresses.nodes[address] == nil {
-      let nodes = occupiedAddresses.interfaceAddresses.nodeNames(
-        with: address, previous: previous.nodesByAddress[address] ?? [])
-      guard !nodes.isEmpty, nodes.count <= Self.anycastNodeThreshold else { continue }
-      annotation.nodesByAddress[address] = nodes
-      // After a controller restart, the annotation is the only record of a node whose speaker has not reported yet.
-      if nodesByConfiguredAddress[address] == nil { nodesByConfiguredAddress[address] = nodes }
+  /// Excludes the cluster's own addresses from automatic allocation.
+  ///
+  /// A pool whose addresses of one family all belong to nodes is exempt. Such a pool is deliberate: it offers a
+  /// server's own address or its floating IP.
+  mutating func reserveOccupiedAddresses() {
+    let onNodes = Set(occupiedAddresses.nodes.nodeByAddress.keys).union(
+      nodesByConfiguredAddress.keys)
+    var reserved = onNodes.union(occupiedAddresses.apiServers)
+    for (pool, addresses) in Dictionary(grouping: onNodes, by: { allocator.pool(of: $0) }) {
+      guard let counters = pool.flatMap({ allocator.counters(ofPool: $0) }) else { continue }
+      for (family, addresses) in Dictionary(grouping: addresses, by: \.family)
+      where addresses.count >= (family == .ipv4 ? counters.ipv4 : counters.ipv6).capacity {
+        reserved.subtract(addresses)
+      }
     }
-    return annotation
-  }
-
-  /// Whether any speaker has reported interface addresses for its node.
-  package var hasNodeInterfaceAddresses: Bool {
-    !occupiedAddresses.interfaceAddresses.nodesByAddress.isEmpty
-  }
-
-  /// Returns the Service's automatically assigned addresses that are also configured on a node interface. Shared
-  /// addresses are omitted.
-  package func unrequestedNodeAddresses(of service: Service) -> [IPAddress] {
-    let key = ServiceKey(service.namespacedName)
-    return (allocator.assignment(of: key)?.addresses ?? []).filter { address in
-      occupiedAddresses.interfaceAddresses.nodesByAddress[address] != nil
-        && allocator.services(on: address) == [key]
-        && request(of: service)?.requestedAddresses.isEmpty == true
-    }
+    allocator.reserve(
+      reserved.union(occupiedAddresses.clusterIPs), networks: occupiedAddresses.serviceNetworks)
   }
 }

@@ -12,16 +12,15 @@ extension ServiceConvergence {
   /// Prevents the Service's `externalIPs` from being allocated to other Services. If the Service belongs to another
   /// class, the same applies to the addresses in its status.
   mutating func recordExternalUse(of service: Service) {
-    var texts = service.spec?.externalIPs ?? []
+    var addresses = service.parsedExternalIPs
     let key = ServiceKey(service.namespacedName)
     // A Service that changed its class may still show the addresses that this controller assigned.
     if !isManaged(service), service.spec?.type == .loadBalancer,
       allocator.assignment(of: key) == nil
     {
-      texts += service.ingressIPs
+      addresses += service.ingressIPs.compactMap { IPAddress($0) }
     }
-    allocator.setExternalUse(
-      texts.compactMap { IPAddress($0) }, by: key, labels: service.metadata.labels)
+    allocator.setExternalUse(addresses, by: key, labels: service.metadata.labels)
   }
 
   /// Returns a copy of `request` that requests the Service's `externalIPs`.
@@ -30,14 +29,7 @@ extension ServiceConvergence {
   /// pool does not accept `externalIPs` as requests. If the `externalIPs` cover only one of two IP families, the other
   /// family is added later.
   func applyingExternalIPs(of service: Service, to request: ServiceRequest) -> ServiceRequest {
-    guard let texts = service.spec?.externalIPs, request.requestedAddresses.isEmpty,
-      request.requestedPool == nil, request.addressesPerFamily == 1
-    else { return request }
-    let candidates = texts.compactMap { IPAddress($0) }.filter { address in
-      guard let pool = configuration.pool(containing: address) else { return false }
-      return request.families.families.contains(address.family)
-        && pool.extensions.externalIPs == .request && pool.isAvailable(to: service.metadata)
-    }
+    let candidates = requestedExternalIPs(of: service, in: request)
     guard let first = candidates.first else { return request }
     let second = candidates.first {
       $0.family != first.family && allocator.pool(of: $0) == allocator.pool(of: first)
@@ -48,16 +40,45 @@ extension ServiceConvergence {
     return request
   }
 
+  /// Gives a Service that holds one of its `externalIPs` the others of that family too, as far as they are available in
+  /// the same pool. A Service has several if it serves merged Gateways.
+  mutating func addExternalIPs(
+    of service: Service, _ request: ServiceRequest, to assignment: Allocator.Assignment
+  ) -> Allocator.Assignment {
+    var assignment = assignment
+    let candidates = requestedExternalIPs(of: service, in: request)
+    for address in candidates
+    where request.sharing == nil && !assignment.addresses.contains(address) {
+      let held = assignment.addresses.filter { $0.family == address.family }
+      guard held.contains(where: candidates.contains),
+        held.count < ServiceIntent.maximumAddressesPerFamily
+      else { continue }
+      assignment = (try? allocator.addExternalAddress(address, request)) ?? assignment
+    }
+    return assignment
+  }
+
+  /// Returns the `externalIPs` that count as a request.
+  private func requestedExternalIPs(of service: Service, in request: ServiceRequest) -> [IPAddress]
+  {
+    request.externalAddresses.filter { address in
+      guard let pool = configuration.pool(containing: address) else { return false }
+      return request.families.families.contains(address.family)
+        && pool.extensions.externalIPs == .request && pool.isAvailable(to: service.metadata)
+    }
+  }
+
   /// Returns warnings for the `externalIPs` that appear to be meant for MetalLB but are not announced.
   func externalIPWarnings(for service: Service, assigned: [IPAddress]) -> [ServiceEvent] {
-    let unassigned = (service.spec?.externalIPs ?? []).compactMap { IPAddress($0) }
-      .filter { !assigned.contains($0) }
+    let unassigned = service.parsedExternalIPs.filter { !assigned.contains($0) }
     return unassigned.prefix(Self.maximumWarnings).compactMap { address in
       let cause: String
       if let pool = configuration.pool(containing: address) {
         cause =
           if !pool.isAvailable(to: service.metadata) {
             "the serviceAllocation of pool \"\(pool.name)\" excludes this Service"
+          } else if let holder = allocator.services(on: address).first {
+            "it is assigned to \(holder); use a different address"
           } else if pool.extensions.externalIPs == .request {
             "the Service already has or requests other addresses; to switch to this one, request it with the metallb.io/loadBalancerIPs annotation"
           } else {

@@ -50,6 +50,7 @@ extension ServiceConvergence {
   mutating func releaseAndRetain(_ key: ServiceKey) {
     let addresses = retainableAddresses(of: key)
     allocator.release(key)
+    allocator.setLingeringAddresses([], of: key)
     pendingRequests[key] = nil
     records[key] = nil
     guard let addresses else { return }

@@ -20,12 +20,12 @@ extension ServiceConvergence {
     var context = DecisionContext(
       service: service, key: key, intent: intent,
       statusView: statusView(of: service, intent: intent))
+    // The Service itself may get the addresses that its status lists.
+    allocator.setLingeringAddresses([], of: key)
     let outcome = decide(&context)
-    var configuredOnNodes = ConfiguredOnNodesAnnotation()
     if case .assigned(let assignment) = outcome {
-      configuredOnNodes = configuredOnNodesAnnotation(for: assignment.addresses, intent: intent)
       if records[key]?.pendingEvent == nil {
-        warnIfUsedByCluster(assignment.addresses, configuredOnNodes: configuredOnNodes, &context)
+        warnIfUsedByCluster(assignment.addresses, &context)
       }
       if records[key]?.pendingEvent == nil, !context.statusView.unmanagedAddresses.isEmpty {
         let entries = context.statusView.unmanagedAddresses.map { "\"\($0)\"" }.joined(
@@ -38,7 +38,7 @@ extension ServiceConvergence {
     }
     var decision = ServiceDecision(
       outcome: outcome, events: context.events, evictedServices: context.evictedServices,
-      retryAfter: context.retryAfter)
+      retryAfter: context.retryAfter, needsConfigurationCheck: context.needsConfigurationCheck)
     switch outcome {
     case .ignored, .kept: break
     case .assigned(let assignment):
@@ -48,11 +48,13 @@ extension ServiceConvergence {
         let message = "releasing current IP \(quoted(stale)) because it is not in any pool"
         decision.events.append(ServiceEvent(.clearAssignment, message))
       }
-      let annotation = configuredOnNodes.nodesByAddress.isEmpty ? nil : "\(configuredOnNodes)"
-      if annotation != intent.annotations.configuredOnNodes {
-        var update = decision.update ?? service
-        update.metadata.annotations[ServiceAnnotation.configuredOnNodes.key] = annotation
-        decision.update = update
+      let lost = context.invalidAddresses.filter { !assignment.addresses.contains($0) }
+      if !lost.isEmpty, lost.count < context.invalidAddresses.count {
+        decision.events.append(
+          ServiceEvent(
+            .addressLost,
+            "the Service has lost \(lost.commaSeparated) and now has \(assignment.addresses.commaSeparated)"
+          ))
       }
     case .released:
       decision.update = context.statusView.clearingAddresses()
@@ -64,6 +66,12 @@ extension ServiceConvergence {
       }
     }
     decision.events += newWarnings(for: context, outcome: outcome)
+    if records[key]?.listedAddresses.recordDecision(about: service, update: decision.update) == true
+    {
+      // Even a write that changes nothing settles the doubt: it fails with a conflict if the earlier write was applied.
+      decision.update = decision.update ?? service
+    }
+    withholdListedAddresses(of: key)
     if decision.update != nil {
       records[key]?.isStatusStale = true
       decision.events += service.metadata.deprecatedAnnotationKeys.map {
@@ -93,8 +101,7 @@ extension ServiceConvergence {
 
   /// Records a warning for the first address that the cluster itself uses, such as a node or API server address.
   private mutating func warnIfUsedByCluster(
-    _ addresses: [IPAddress], configuredOnNodes configured: ConfiguredOnNodesAnnotation,
-    _ context: inout DecisionContext
+    _ addresses: [IPAddress], _ context: inout DecisionContext
   ) {
     let advice = "request a different address unless this is intended"
     for address in addresses {
@@ -103,10 +110,10 @@ extension ServiceConvergence {
           .addressOfNode,
           "\(address) belongs to node \"\(node)\": no other node will announce it, and traffic to the node on the Service's ports goes to the Service instead; \(advice)",
           &context)
-      } else if let nodes = configured.nodesByAddress[address] {
+      } else if let nodes = nodesByConfiguredAddress[address] {
         return reportOnce(
           .addressOfNode,
-          "\(address) is configured on a network interface of \(nodes.sorted().joined(separator: ", ")): no other node will announce it, and traffic to it on the Service's ports goes to the Service; \(advice)",
+          "\(address) is configured on a network interface of \(nodes.sorted().joined(separator: ", ")): another node may announce it too, and traffic to it on the Service's ports goes to the Service; \(advice)",
           &context)
       } else if occupiedAddresses.apiServers.contains(address) {
         return reportOnce(
@@ -147,7 +154,7 @@ extension ServiceConvergence {
   }
 
   /// The intermediate results of one decision.
-  private struct DecisionContext {
+  struct DecisionContext {
     let service: Service
     let key: ServiceKey
     let intent: ServiceIntent
@@ -159,6 +166,9 @@ extension ServiceConvergence {
     /// The addresses that the Service keeps despite a failure.
     var keptAssignment: Allocator.Assignment?
     var retryAfter: Duration?
+    var needsConfigurationCheck = false
+    /// The Service's current addresses, if it cannot keep all of them.
+    var invalidAddresses: [IPAddress] = []
   }
 
   private mutating func decide(_ context: inout DecisionContext) -> ServiceDecision.Outcome {
@@ -194,25 +204,33 @@ extension ServiceConvergence {
       releaseClaim(context.key)
       return .kept([])
     }
-    if let (pool, delay) = missingPoolToWaitFor(families, context) {
+    if let failure = waitForRestore(families, &context) {
       releaseClaim(context.key)
-      (context.keepsStatus, context.retryAfter) = (true, delay)
-      return recordFailure(.waitingForPool(pool), &context)
+      context.keepsStatus = true
+      return recordFailure(failure, &context)
     }
     var current = currentAddresses(families, &context)
     if !current.isEmpty {
+      var violation: AllocationError?
       switch claimCurrentAddresses(current, intent.allocatorRequest(families), &context) {
       case .success(let assignment):
-        if let requested = intent.requestedPool, requested != assignment.pool { current = [] }
+        if let requested = intent.requestedPool, requested != assignment.pool {
+          violation = .notInRequestedPool(current[0], owner: assignment.pool, requested: requested)
+        }
       case .failure(.notInAnyPool) where mayBeMissingPools:
         releaseClaim(context.key)
         return .kept(current)
-      case .failure(let error):
-        context.events.append(
-          ServiceEvent(
-            .clearAssignment,
-            "current IP \(quoted(current)) not allowed, will attempt a new IP assignment: \(error)")
-        )
+      case .failure(let error): violation = error
+      }
+      if let violation {
+        guard !waitForGracePeriod(of: current, violation, &context) else {
+          context.keepsStatus = true
+          pendingRequests[context.key] = nil
+          let failure = ServiceDecision.Failure.addressExpiring(violation)
+          reportOnce(failure.details.event, "\(failure)", &context)
+          return .failed(failure)
+        }
+        revoke(current, violation, &context)
         current = []
       }
     }
@@ -237,29 +255,19 @@ extension ServiceConvergence {
     return addMissingAddresses(request, isNew: false, &context)
   }
 
-  /// How long a Service waits for its previous pool to reappear. Backup tools restore pools one at a time.
-  private static let poolGracePeriod = Duration.seconds(10)
-
-  /// Returns the missing pool that the Service should wait for, and the remaining time. A Service waits only if it is
-  /// not being announced: either it was restored without a status, or all pools were deleted.
-  private mutating func missingPoolToWaitFor(
-    _ families: FamilyRequirement, _ context: DecisionContext
-  ) -> (pool: String, delay: Duration)? {
-    guard let now, let pool = context.intent.annotations.allocatedFromPool,
-      configuration.pool(named: pool) == nil, allocator.assignment(of: context.key) == nil,
-      let record = records[context.key],
-      record.hasKeptAddressesWithoutPools || context.statusView.addresses == .none,
-      context.intent.requestedPool == nil, context.intent.requestedAddresses == .success([])
-    else { return nil }
-    let previous = context.intent.allocatorRequest(families).preferredAddresses
-    guard !previous.isEmpty, previous.allSatisfy({ allocator.pool(of: $0) == nil }) else {
-      return nil
-    }
-    let since = record.waitingForPoolSince ?? now
-    records[context.key]?.waitingForPoolSince = since
-    let remaining =
-      Self.poolGracePeriod - now.duration(since: max(since, lastPoolAddedAt ?? since))
-    return remaining > .zero ? (pool, remaining) : nil
+  private mutating func revoke(
+    _ addresses: [IPAddress], _ violation: AllocationError, _ context: inout DecisionContext
+  ) {
+    records[context.key]?.revokedAddresses = addresses
+    records[context.key]?.waitingSince = nil
+    // As in upstream, a move to the requested pool has no event of its own.
+    if case .notInRequestedPool = violation { return }
+    context.invalidAddresses = addresses
+    context.events.append(
+      ServiceEvent(
+        .clearAssignment,
+        "current IP \(quoted(addresses)) not allowed, will attempt a new IP assignment: \(violation)"
+      ))
   }
 
   /// Returns the Service's current addresses that are in the requested families. A valid address is kept even if
@@ -287,7 +295,7 @@ extension ServiceConvergence {
 
   /// Claims the Service's current addresses.
   ///
-  /// If two Services have the same address, the older Service keeps it. However, if this Service already has a claim or
+  /// If two Services have the same address, the first in ``CreationOrder`` keeps it. However, if this Service has a claim or
   /// a pending update, its own change caused the conflict. It then loses the address regardless of age.
   private mutating func claimCurrentAddresses(
     _ addresses: [IPAddress], _ request: ServiceRequest, _ context: inout DecisionContext
@@ -304,6 +312,7 @@ extension ServiceConvergence {
           return .failure(.held(address, by: holder, conflict))
         }
         allocator.release(holder)
+        withholdListedAddresses(of: holder)
         context.evictedServices.append(holder)
       } catch {
         return .failure(error)
@@ -324,6 +333,8 @@ extension ServiceConvergence {
     // was deleted and immediately recreated.
     if let claim = allocator.assignment(of: context.key) {
       first.preferredAddresses = claim.addresses
+    } else if !context.invalidAddresses.isEmpty {
+      first.preferredAddresses = context.invalidAddresses
     }
     do {
       try allocator.allocate(first)
@@ -400,9 +411,20 @@ extension ServiceConvergence {
   private mutating func recordAssignment(
     _ assignment: Allocator.Assignment, isNew: Bool, _ context: inout DecisionContext
   ) -> ServiceDecision.Outcome {
+    var (assignment, isNew) = (assignment, isNew)
+    if context.intent.externalAddresses.count > 1,
+      case .success(let families) = context.intent.families
+    {
+      let extended = addExternalIPs(
+        of: context.service, context.intent.allocatorRequest(families), to: assignment)
+      (assignment, isNew) = (extended, isNew || extended != assignment)
+    }
     pendingRequests[context.key] = nil
     records[context.key]?.hasKeptAddressesWithoutPools = false
-    records[context.key]?.waitingForPoolSince = nil
+    records[context.key]?.waitingSince = nil
+    records[context.key]?.poolSelection = (
+      context.service.metadata.labels, context.intent.annotations.pool
+    )
     if isNew { records[context.key]?.needsStatusWrite = true }
     if records[context.key]?.needsStatusWrite == true {
       context.events.append(

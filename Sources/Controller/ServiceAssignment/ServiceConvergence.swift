@@ -17,7 +17,8 @@ package import NetworkAddresses
 ///
 /// This value type does not read a clock, and uses no logger or network. The caller writes each decision and then calls
 /// ``confirmDecision(for:)``. A claim (the allocator's record of a Service's addresses) remains valid for the next
-/// decision even if it is unconfirmed, so a failed write or a stale Service does not lose an address.
+/// decision even if it is unconfirmed, so a failed write or a stale Service does not lose an address. An address
+/// that a Service gives up becomes available to other Services only when the decision is confirmed.
 package struct ServiceConvergence: Sendable {
   /// The load balancer class to handle, or empty to handle Services without a class.
   private let loadBalancerClass: String
@@ -32,10 +33,12 @@ package struct ServiceConvergence: Sendable {
   private var lastRetryGeneration: UInt64 = 0
   private(set) var configuration = ValidatedConfiguration()
   /// The current time, which the caller sets before each call. If `nil`, as in a dry run, nothing expires and no
-  /// Service waits for a missing pool.
+  /// Service waits for a missing pool or gets a grace period.
   package var now: Timestamp?
-  /// The time at which a pool was last added.
-  private(set) var lastPoolAddedAt: Timestamp?
+  /// The time of the last sign that a backup is being restored: a pool was added, or a restored Service appeared.
+  var lastRestoreActivity: Timestamp?
+  /// The last time at which the configuration is known to have matched the API server.
+  private(set) var configurationConfirmedAt: Timestamp?
   /// The most recently reported warnings for each Service of another load balancer class.
   var reportedOtherClassWarnings: [ServiceKey: [ServiceEvent]] = [:]
 
@@ -60,18 +63,30 @@ package struct ServiceConvergence: Sendable {
     var pendingWarnings: [ServiceEvent] = []
     /// Whether the Service kept its addresses because no pool existed.
     var hasKeptAddressesWithoutPools = false
-    /// The time at which the Service started waiting for its previous pool to reappear.
-    var waitingForPoolSince: Timestamp?
+    /// The time at which the Service started waiting for its current or previous addresses to become valid.
+    var waitingSince: Timestamp?
+    /// The addresses whose removal has been decided. They get no second grace period if the write fails.
+    var revokedAddresses: [IPAddress] = []
+    /// The properties that selected the Service's pool when its addresses were last valid.
+    var poolSelection: (labels: [String: String], requestedPool: String?)?
+    var listedAddresses = ListedAddresses()
+    /// Whether a failed write of the last decision has been reported.
+    var hasReportedWriteFailure = false
   }
 
   /// A sort key that orders Services by creation time. It is the tiebreaker when two Services have the same address.
   struct CreationOrder: Comparable {
+    /// Whether the Service has changed the terms on which it shares its address. Such a Service sorts after all others.
+    var hasChangedSharing: Bool
     /// The creation time in microseconds. A Service that has not been stored yet has the maximum value, and sorts last.
     var creationTime: Int64
     var key: ServiceKey
 
     static func < (left: CreationOrder, right: CreationOrder) -> Bool {
-      (left.creationTime, left.key) < (right.creationTime, right.key)
+      guard left.hasChangedSharing == right.hasChangedSharing else {
+        return right.hasChangedSharing
+      }
+      return (left.creationTime, left.key) < (right.creationTime, right.key)
     }
   }
 
@@ -89,14 +104,24 @@ package struct ServiceConvergence: Sendable {
     mayBeMissingPools = assessment.mayBeMissingAddresses
     if assessment.configuration.pools.contains(where: { configuration.pool(named: $0.name) == nil })
     {
-      lastPoolAddedAt = now
+      lastRestoreActivity = now
     }
     configuration = assessment.configuration
     _ = setOccupiedAddresses(assessment.occupiedAddresses)
     let before = allocator
     let lostClaims = allocator.setPools(assessment.configuration.pools.map(\.allocationPool))
+    reserveOccupiedAddresses()
     retain(lostClaims, from: before)
+    for loss in lostClaims { withholdListedAddresses(of: loss.service) }
     return lostClaims
+  }
+
+  /// Records that the configuration was current at `time`. A grace period ends only with such a confirmation, because
+  /// a stalled watch could otherwise make a short absence of a pool look like a long one.
+  /// - Returns: The waiting Services, which must be reconciled.
+  package mutating func confirmConfiguration(at time: Timestamp) -> [ServiceKey] {
+    configurationConfirmedAt = time
+    return records.values.filter { $0.waitingSince != nil }.map(\.creationOrder).sorted().map(\.key)
   }
 
   /// Claims the current addresses of Services, oldest first. ``converge(_:)`` handles addresses that cannot be claimed.
@@ -119,9 +144,14 @@ package struct ServiceConvergence: Sendable {
       if service.status?.loadBalancer?.ingress != nil {
         let intent = intent(of: service)
         let current = statusView(of: service, intent: intent).addresses
-        if case .held(let addresses) = current, case .success(let families) = intent.families {
-          _ = try? allocator.assign(intent.allocatorRequest(families), to: addresses)
+        if case .held(let addresses) = current, case .success(let families) = intent.families,
+          let claim = try? allocator.assign(intent.allocatorRequest(families), to: addresses),
+          claim.pool == intent.requestedPool ?? claim.pool
+        {
+          records[creationOrder.key]?.waitingSince = nil
         }
+        records[creationOrder.key]?.listedAddresses.include(service)
+        withholdListedAddresses(of: creationOrder.key)
         guard current == .none else { continue }
       }
       if allocator.assignment(of: creationOrder.key) == nil, let request = request(of: service) {
@@ -163,11 +193,10 @@ package struct ServiceConvergence: Sendable {
   package mutating func setOccupiedAddresses(_ new: OccupiedAddresses) -> [ServiceKey] {
     guard new != occupiedAddresses else { return [] }
     let moved = updateInterfaceAddresses(new.interfaceAddresses)
-    let reserved = new.clusterIPs.union(new.apiServers).union(new.nodes.nodeByAddress.keys)
-      .union(nodesByConfiguredAddress.keys)
-    let added = reserved.subtracting(allocator.reservedAddresses).union(moved)
+    let old = allocator.reservedAddresses
     occupiedAddresses = new
-    allocator.reserve(reserved, networks: new.serviceNetworks)
+    reserveOccupiedAddresses()
+    let added = allocator.reservedAddresses.subtracting(old).union(moved)
     return added.flatMap { allocator.services(on: $0) }
   }
 
@@ -184,7 +213,9 @@ package struct ServiceConvergence: Sendable {
   /// Quarantines an address that another host uses.
   /// - Returns: The Services that held the address. They must be reconciled to get a new one.
   package mutating func quarantine(_ address: IPAddress) -> [ServiceKey] {
-    allocator.quarantine(address)
+    let holders = allocator.quarantine(address)
+    for holder in holders { withholdListedAddresses(of: holder) }
+    return holders
   }
 
   /// Makes a quarantined address available again.
@@ -199,8 +230,27 @@ package struct ServiceConvergence: Sendable {
     record.isStatusStale = false
     record.reportedEvent = record.pendingEvent
     record.reportedWarnings = record.pendingWarnings
+    record.hasReportedWriteFailure = false
+    record.revokedAddresses = []
+    record.listedAddresses.confirmWrite()
     records[key] = record
+    withholdListedAddresses(of: key)
     allocator.clearDisplacedRetentions(for: key)
+  }
+
+  /// Returns the event for a failed write of the last decision, or `nil` if such a failure has already been reported.
+  package mutating func reportWriteFailure(of key: ServiceKey, cause: String) -> ServiceEvent? {
+    guard records[key]?.hasReportedWriteFailure == false else { return nil }
+    records[key]?.hasReportedWriteFailure = true
+    return ServiceEvent(
+      .statusUpdateFailed, "cannot update the status of the Service; retrying: \(cause)")
+  }
+
+  /// Keeps other Services from getting the addresses that the Service has no claim on, but that its status may list.
+  mutating func withholdListedAddresses(of key: ServiceKey) {
+    let listed = records[key]?.listedAddresses.all ?? []
+    let claimed = listed.isEmpty ? [] : allocator.assignment(of: key)?.addresses ?? []
+    allocator.setLingeringAddresses(listed.filter { !claimed.contains($0) }, of: key)
   }
 
   /// Whether addresses have become available since the pending Services were last retried.
@@ -279,6 +329,7 @@ package struct ServiceConvergence: Sendable {
 
   func creationOrder(of service: Service) -> CreationOrder {
     CreationOrder(
+      hasChangedSharing: ServiceStatusView.hasChangedSharing(service),
       creationTime: service.metadata.creationTimestamp?.microseconds ?? .max,
       key: ServiceKey(service.namespacedName))
   }

@@ -1,3 +1,4 @@
+import ClusterConfiguration
 package import IPAllocation
 package import KubernetesAPI
 package import NetworkAddresses
@@ -21,6 +22,11 @@ package struct ServiceDecision: Sendable, Equatable {
     case noPools
     /// The Service's previous pool is missing, but may be about to be restored.
     case waitingForPool(String)
+    /// The Service was restored from a backup and cannot get its previous addresses. Other Services that are being
+    /// restored get theirs first.
+    case waitingForRestore
+    /// The configuration no longer allows the Service's addresses. The Service keeps them for the grace period.
+    case addressExpiring(AllocationError)
     case families(ServiceIntent.FamilyError)
     case request(ServiceIntent.RequestError)
     case allocation(AllocationError)
@@ -36,6 +42,9 @@ package struct ServiceDecision: Sendable, Equatable {
   package var evictedServices: [ServiceKey] = []
   /// The delay before the Service must be reconciled again, even if nothing changes.
   package var retryAfter: Duration?
+  /// Whether the Service's grace period is over, and the decision waits for
+  /// ``ServiceConvergence/confirmConfiguration(at:)``.
+  package var needsConfigurationCheck = false
 }
 
 /// An event on a Service.
@@ -69,6 +78,12 @@ package struct ServiceEvent: Sendable, Hashable {
     case retentionOverridden = "RetentionOverridden"
     /// An annotation is malformed and is ignored.
     case invalidAnnotation = "InvalidAnnotation"
+    /// The configuration no longer allows an address of the Service, and the grace period has begun.
+    case addressExpiring = "AddressExpiring"
+    /// The Service has lost some of its addresses and keeps the others.
+    case addressLost = "AddressLost"
+    /// The API server did not accept the Service's status.
+    case statusUpdateFailed = "StatusUpdateFailed"
     case internalError = "InternalError"
 
     package var isWarning: Bool {
@@ -94,6 +109,16 @@ extension ServiceDecision.Failure: CustomStringConvertible {
       (
         .allocationFailed, .unknownPool,
         "the Service's previous addresses came from pool \"\(name)\", which does not exist; waiting briefly for that pool before assigning other addresses"
+      )
+    case .waitingForRestore:
+      (
+        .allocationFailed, .addressHeld,
+        "the Service's previous addresses are not available; waiting briefly so that other restored Services get their previous addresses first"
+      )
+    case .addressExpiring(let error):
+      (
+        .addressExpiring, error.details.reason,
+        "\(error); the Service loses the address in \(ValidatedConfiguration.gracePeriod.components.seconds) seconds unless the configuration allows it again"
       )
     case .families(let error):
       (

@@ -58,6 +58,26 @@ package struct ServiceIntent: Sendable, Hashable {
     {
       baseRequest.preferredAddresses = last.addresses
     }
+    // `externalIPs` count as a request only if the Service requests nothing else.
+    if spec.externalIPs != nil, annotations.pool == nil, requestedAddresses == .success([]),
+      addressLimit == 1
+    {
+      baseRequest.externalAddresses = service.parsedExternalIPs
+    }
+  }
+
+  /// The addresses in the `last-addresses` annotation.
+  var previousAddresses: [IPAddress] { baseRequest.preferredAddresses }
+
+  /// The `externalIPs` that may count as a request, depending on their pool.
+  var externalAddresses: [IPAddress] { baseRequest.externalAddresses }
+
+  /// A digest of the properties that decide whether the Service can share an address, or `nil` if it has no sharing key.
+  var sharingDigest: String? {
+    baseRequest.sharing.map { sharing in
+      let parts = [sharing.key, sharing.backendKey] + baseRequest.ports.map(\.description).sorted()
+      return String(parts.joined(separator: "\n").utf8.stableHash, radix: 16)
+    }
   }
 
   /// The number of addresses per family that the Service may keep. If the count annotation is invalid, this is the
@@ -76,13 +96,17 @@ package struct ServiceIntent: Sendable, Hashable {
     set { baseRequest.requestedPool = newValue }
   }
 
-  /// Returns the allocator request for the given families and requested addresses.
+  /// Returns the allocator request for the given families and requested addresses. A Service that only prefers two
+  /// families may request a single address.
   func allocatorRequest(
     _ families: FamilyRequirement, addresses: [IPAddress] = []
   ) -> ServiceRequest {
     var request = baseRequest
     request.families = families
     request.requestedAddresses = addresses
+    if families.prefersDualStack, addresses.count == 1 {
+      request.families = .single(addresses[0].family)
+    }
     return request
   }
 
@@ -132,7 +156,7 @@ package struct ServiceIntent: Sendable, Hashable {
     }
     guard texts.count <= 2 else { throw .tooManyAddresses(texts) }
     let addresses = try texts.map { (text) throws(RequestError) in
-      guard let address = IPAddress(text) else { throw .invalidAddress(text) }
+      guard let address = IPAddress(text) else { throw .invalidAddress(String(text.prefix(100))) }
       return address
     }
     if addresses.count == 2, addresses[0].family == addresses[1].family {
@@ -154,6 +178,15 @@ extension ServiceKey {
   package init(_ name: NamespacedName) { self.init(namespace: name.namespace, name: name.name) }
 
   package var namespacedName: NamespacedName { NamespacedName(namespace: namespace, name: name) }
+}
+
+extension Service {
+  /// The number of `externalIPs` that MetalLB reads. Kubernetes does not limit the length of the list.
+  private static let maximumExternalIPs = 64
+
+  var parsedExternalIPs: [IPAddress] {
+    (spec?.externalIPs ?? []).prefix(Self.maximumExternalIPs).compactMap { IPAddress($0) }
+  }
 }
 
 extension ServicePort {

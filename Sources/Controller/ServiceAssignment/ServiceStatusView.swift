@@ -32,6 +32,9 @@ package struct ServiceStatusView: Sendable {
   private let mayBeAmbiguous: Bool
   /// The number of addresses of each family that the Service may have.
   private let addressLimit: Int
+  /// The `externalIPs` that MetalLB has assigned. They replace ``addressLimit`` in their family.
+  private let externalAddresses: [IPAddress]
+  private let sharingDigest: String?
 
   /// Splits the status of a Service.
   ///
@@ -45,11 +48,16 @@ package struct ServiceStatusView: Sendable {
     self.service = service
     let limit = intent.addressLimit
     self.addressLimit = limit
+    let external = intent.externalAddresses.filter(intent.previousAddresses.contains)
+    externalAddresses = external
+    sharingDigest = intent.sharingDigest
     let entries = service.status?.loadBalancer?.ingress ?? []
     let withAddress = entries.filter { $0.ip?.isEmpty == false }
     let known = withAddress.filter { $0.address.map(isKnown) ?? true }
     let hasPoolAnnotation = intent.annotations.allocatedFromPool != nil
-    let isWellFormed = Self.isWellFormed(withAddress, addressLimit: limit)
+    let isWellFormed = Self.isWellFormed(
+      withAddress.filter { external.isEmpty || $0.address.map(external.contains) != true },
+      addressLimit: limit)
     let managesAll =
       known.isEmpty
       ? hasPoolAnnotation || mayBeMissingPools && isWellFormed
@@ -81,7 +89,11 @@ package struct ServiceStatusView: Sendable {
     let parsed = texts.compactMap { IPAddress($0) }
     if texts.isEmpty { return .none }
     var counts: [AddressFamily: Int] = [:]
+    let external = parsed.filter(externalAddresses.contains)
     let first = parsed.filter { address in
+      if external.contains(where: { $0.family == address.family }) {
+        return external.contains(address)
+      }
       counts[address.family, default: 0] += 1
       return counts[address.family, default: 0] <= addressLimit
     }
@@ -125,19 +137,51 @@ package struct ServiceStatusView: Sendable {
       annotations[ServiceAnnotation.lastAddresses.key] =
         LastAddresses(service: service.namespacedName, addresses: last).description
     }
-    guard entries != managedIngress || annotations != service.metadata.annotations else {
-      return nil
-    }
+    let digest = entries.isEmpty ? nil : sharingDigest
+    let isConditionCurrent = service.sharingCondition?.message == digest.map(Self.sharingMessage)
+    guard
+      entries != managedIngress || annotations != service.metadata.annotations
+        || !isConditionCurrent
+    else { return nil }
     var changed = service
     changed.metadata.annotations = annotations
-    if entries.isEmpty {
-      changed.metadata.annotations[ServiceAnnotation.configuredOnNodes.key] = nil
-    }
     let ingress = entries + unmanagedIngress + (entries.isEmpty ? staleIngress : [])
     var status = changed.status ?? Service.Status()
     status.loadBalancer = Service.LoadBalancerStatus(ingress: ingress.isEmpty ? nil : ingress)
+    if !isConditionCurrent {
+      var conditions = (status.conditions ?? []).filter { $0.type != Self.sharingConditionType }
+      if let digest {
+        conditions.append(
+          Condition(
+            type: Self.sharingConditionType, status: .true,
+            lastTransitionTime: service.sharingCondition?.lastTransitionTime
+              ?? service.metadata.creationTimestamp ?? Timestamp(seconds: 0),
+            reason: "SharingKeySet", message: Self.sharingMessage(digest)))
+      }
+      status.conditions = conditions.isEmpty ? nil : conditions
+    }
     changed.status = status
     return changed
+  }
+
+  /// The type of the condition that records the terms on which a Service shares its addresses. After a restart, the
+  /// condition shows which Service caused a conflict. An annotation would not do, because a tenant can forge it.
+  fileprivate static let sharingConditionType = "metallb.io/AddressShareable"
+
+  private static func sharingMessage(_ digest: String) -> String {
+    "the sharing key, ports and traffic policy have the digest \(digest)"
+  }
+
+  /// Returns whether the Service's sharing key, ports or traffic policy have changed since its status was written.
+  static func hasChangedSharing(_ service: Service) -> Bool {
+    guard let condition = service.sharingCondition else { return false }
+    return condition.message != ServiceIntent(service).sharingDigest.map(sharingMessage)
+  }
+}
+
+extension Service {
+  fileprivate var sharingCondition: Condition? {
+    status?.conditions?.first { $0.type == ServiceStatusView.sharingConditionType }
   }
 }
 

@@ -5,7 +5,7 @@ internal import ServiceLifecycle
 
 /// The worker pool of a ``Reconciler``. Each worker takes keys from the work queue and reconciles them.
 ///
-/// An error is logged once and the key is retried with per-key backoff. A `CancellationError` is not retried.
+/// An error is logged once and the key is retried with per-key backoff. Only a shutdown ends the retries.
 struct Controller<Key: Hashable & Sendable>: ServiceLifecycle.Service {
   /// The name used in log messages.
   let name: String
@@ -53,7 +53,7 @@ struct Controller<Key: Hashable & Sendable>: ServiceLifecycle.Service {
       let result = try await reconcile(key)
       queue.forget(key)
       if case .requeue(let delay) = result { queue.add(key, after: delay) }
-    } catch is CancellationError {
+    } catch is CancellationError where Task.isCancelled || queue.isShutDown {
       return
     } catch {
       let delay = queue.addRateLimited(key)

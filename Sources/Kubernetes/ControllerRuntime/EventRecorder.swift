@@ -26,7 +26,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
   /// The maximum time that an event is deferred in favor of more urgent requests.
   private static let maximumDeferral = Duration.seconds(5)
   private static let pollInterval = Duration.milliseconds(50)
-  /// How long to suppress events after a 403 Forbidden response.
+  /// How long to suppress events after RBAC has denied an event.
   private static let suppressionPeriod = Duration.seconds(60)
 
   private struct State {
@@ -37,7 +37,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
     var wakeUp: AsyncStream<Void>.Continuation?
     /// Returns whether events should wait because more urgent requests to the API server are pending.
     var shouldDefer: (@Sendable (_ waiting: Int) -> Bool)?
-    /// The end of the suppression period that follows a 403 Forbidden response.
+    /// The end of the suppression period that follows a denial by RBAC.
     var suppressedUntil: ContinuousClock.Instant?
     /// The deadline for sending queued events during a graceful shutdown.
     var flushDeadline: ContinuousClock.Instant?
@@ -191,7 +191,7 @@ package final class EventRecorder: ServiceLifecycle.Service {
         var generator = SystemRandomNumberGenerator()
         let delay = backoff.delay(afterFailures: failures, using: &generator)
         do {
-          try await time.sleep(for: max(delay, error.retryAfter ?? .zero))
+          try await time.sleep(for: max(delay, min(error.retryAfter ?? .zero, .seconds(60))))
         } catch {
           return countDroppedEvent()
         }
@@ -208,7 +208,8 @@ package final class EventRecorder: ServiceLifecycle.Service {
     // A terminating namespace rejects events. That is expected, so it is not logged.
     let causes = error.status?.details?.causes ?? []
     if causes.contains(where: { $0.reason == "NamespaceTerminating" }) { return }
-    if error.isForbidden {
+    // A quota or a policy in one namespace must not suppress the events of other namespaces.
+    if error.isRBACDenied {
       let end = time.now.advanced(by: Self.suppressionPeriod)
       state.withLock { $0.suppressedUntil = end }
     }

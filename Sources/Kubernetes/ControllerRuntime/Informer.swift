@@ -13,10 +13,11 @@ package import Timekeeping
 package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   package typealias Handler = @Sendable (Change<R>) -> Void
 
-  /// The callbacks that identify this process's writes. See ``skipOwnWrites(lastWrite:hasBacklog:)``.
+  /// The callbacks that identify this process's writes. See ``skipOwnWrites(lastWrite:hasBacklog:willRelist:)``.
   struct OwnWriteCallbacks: Sendable {
     var lastWrite: @Sendable (NamespacedName) -> R?
     var hasBacklog: @Sendable () -> Bool
+    var willRelist: @Sendable () -> Void
   }
 
   package let store: Store<R>
@@ -96,12 +97,16 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   ///     version.
   ///   - hasBacklog: Returns whether this process has a backlog of writes. While it does, events are read in batches,
   ///     which delays them by up to 0.1 s.
+  ///   - willRelist: Called before a list replaces the contents of the store. After a restore of etcd, the informer never
+  ///     delivers the earlier writes, so the caller must stop waiting for them.
   package func skipOwnWrites(
     lastWrite: @escaping @Sendable (NamespacedName) -> R?,
-    hasBacklog: @escaping @Sendable () -> Bool
+    hasBacklog: @escaping @Sendable () -> Bool,
+    willRelist: @escaping @Sendable () -> Void = {}
   ) {
     state.withLock {
-      $0.ownWrites = OwnWriteCallbacks(lastWrite: lastWrite, hasBacklog: hasBacklog)
+      $0.ownWrites = OwnWriteCallbacks(
+        lastWrite: lastWrite, hasBacklog: hasBacklog, willRelist: willRelist)
     }
   }
 
@@ -127,6 +132,29 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   /// Waits until the store has synced. Throws `CancellationError` if the task is canceled.
   package func waitForSync() async throws {
     if startLatch?.isOpen ?? true { try await syncLatch.wait() }
+  }
+
+  /// Reads the objects from the API server and returns whether the store has the same objects. Call this before an
+  /// irreversible step that depends on the store, because a watch can lag behind without any error.
+  ///
+  /// - Parameter relevantPart: Returns the part of an object to compare, or `nil` to ignore the object.
+  package func isUpToDate<Part: Equatable>(
+    comparing relevantPart: (R) -> Part?
+  ) async throws -> Bool {
+    let options = ListOptions(
+      labelSelector: selection.labelSelector, fieldSelector: selection.fieldSelector)
+    var parts: [NamespacedName: Part] = [:]
+    var unreadableKeys: [NamespacedName] = []
+    try await client.forEach(kind, namespace: selection.namespace, options: options) { encoded in
+      guard var object = try? encoded.decode(R.self) else {
+        return unreadableKeys.append(encoded.identity.key)
+      }
+      transform?(&object)
+      parts[object.namespacedName] = relevantPart(object)
+    }
+    var cached = store.snapshot.compactMapValues(relevantPart)
+    for key in unreadableKeys { cached[key] = nil }
+    return parts == cached
   }
 
   /// Lists and watches until graceful shutdown or cancellation. API errors are retried and never thrown.

@@ -17,18 +17,23 @@ package enum InformerFilter: Sendable, Hashable {
   }
 }
 
-/// How an ``Informer`` lists the objects of its kind.
+/// How an ``Informer`` lists and watches the objects of its kind.
 package struct ListPolicy: Sendable {
   /// Whether to request gzip-compressed pages instead of a streaming list, which the API server does not compress.
   package var isCompressed: Bool
   /// Returns the upper bound of the random delay before a relist. After an API server restart, all clients have to
   /// relist, and the delay keeps them from doing so at the same time. The store keeps its objects in the meantime.
   package var relistJitter: @Sendable () -> Duration
+  /// Whether a dead connection must be noticed within 35 s instead of 75 s. The server is then asked to end each watch
+  /// after half a minute instead of five minutes, and a watch that stays open is considered dead.
+  package var isUrgent: Bool
 
   package init(
-    isCompressed: Bool = false, relistJitter: @escaping @Sendable () -> Duration = { .zero }
+    isCompressed: Bool = false, isUrgent: Bool = false,
+    relistJitter: @escaping @Sendable () -> Duration = { .zero }
   ) {
     self.isCompressed = isCompressed
+    self.isUrgent = isUrgent
     self.relistJitter = relistJitter
   }
 }

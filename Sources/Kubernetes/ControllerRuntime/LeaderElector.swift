@@ -10,7 +10,7 @@ package enum LeaderElectionError: Error, Sendable, Hashable, CustomStringConvert
   case lost(lease: NamespacedName)
   /// This process is not currently the leader and must not write.
   case notLeading(lease: NamespacedName)
-  /// This process lacks RBAC permission to use Leases. The caller may decide to run without an election.
+  /// This process has lacked RBAC permission to use Leases since it started.
   case forbidden(lease: NamespacedName, KubernetesError)
 
   package var description: String {
@@ -59,6 +59,8 @@ package final class LeaderElector: ServiceLifecycle.Service {
     var mayHoldLease = false
     /// Whether this process runs without an election, because access to Leases is forbidden.
     var runsWithoutElection = false
+    /// Whether this process has been able to read the Lease. If so, a 403 response is treated as temporary.
+    var hasHadLeaseAccess = false
   }
 
   /// Creates an elector.
@@ -67,8 +69,8 @@ package final class LeaderElector: ServiceLifecycle.Service {
   ///   - client: A client without a write guard.
   ///   - identity: A name that is unique among the running candidates, normally the Pod name.
   ///   - owner: Returns the owner reference to set on a lease that has none, so that the lease is garbage collected.
-  ///   - mayLeadWithoutLease: Called if the server forbids access to Leases. Return `true` to lead without a lease for
-  ///     the lifetime of the process, or `false` to throw `LeaderElectionError.forbidden`.
+  ///   - mayLeadWithoutLease: Called if the server forbids access to Leases at startup. Return `true` to lead without a
+  ///     lease until access is granted, or `false` to throw `LeaderElectionError.forbidden`.
   ///   - onRoleChange: Called with each new role. It receives `leader` before ``waitForLeadership()`` returns.
   package init(
     client: APIClient, lease: NamespacedName, identity: String,
@@ -133,6 +135,9 @@ package final class LeaderElector: ServiceLifecycle.Service {
     }
   }
 
+  /// Records that this process has used the Lease before, so that later 403 responses are retried.
+  func recordLeaseAccess() { state.withLock { $0.hasHadLeaseAccess = true } }
+
   private func acquire() async throws {
     onRoleChange(.candidate)
     var isStandby = false
@@ -143,7 +148,9 @@ package final class LeaderElector: ServiceLifecycle.Service {
           return
         }
         logger.debug("another process is the leader", metadata: ["holder": "\(holder ?? "")"])
-      } catch let error as KubernetesError where error.isForbidden {
+      } catch let error as KubernetesError
+        where error.isForbidden && !state.withLock(\.hasHadLeaseAccess)
+      {
         guard try await mayLeadWithoutLease() else {
           throw LeaderElectionError.forbidden(lease: lease, error)
         }
@@ -165,8 +172,15 @@ package final class LeaderElector: ServiceLifecycle.Service {
   }
 
   private func renewUntilLost() async throws {
-    if state.withLock({ $0.runsWithoutElection }) {
-      while true { try await time.sleep(for: .seconds(3600)) }
+    while state.withLock({ $0.runsWithoutElection }) {
+      try await time.sleep(for: timing.duration * 2)
+      do {
+        // Once Leases are permitted, this process leads only if it gets the Lease.
+        _ = try await tryAcquireOrRenew()
+        state.withLock { $0.runsWithoutElection = false }
+      } catch is KubernetesError {
+        continue
+      }
     }
     while let deadline = state.withLock({ $0.election.leadershipDeadline }) {
       try await time.sleep(until: min(deadline, time.now.advanced(by: timing.retryPeriod)))
@@ -195,9 +209,20 @@ package final class LeaderElector: ServiceLifecycle.Service {
         return try await writeLease(replacing: record)
       }
     } catch let error as KubernetesError where error.isConflict || error.isNotFound {
-      state.withLock { $0.lastWrittenLease = nil }
+      // The cached copy is outdated, so read the Lease.
     }
     let current = try await client.find(Lease.self, lease.name, namespace: lease.namespace)
+    let written = state.withLock { state in
+      state.hasHadLeaseAccess = true
+      return exchange(&state.lastWrittenLease, with: nil)
+    }
+    if let written, let current,
+      current.metadata.numericResourceVersion < written.metadata.numericResourceVersion
+    {
+      // The leader's caches and decisions refer to objects that no longer exist, so it has to start over.
+      logger.warning("the Lease is older than its last renewal; etcd was probably restored")
+      return false
+    }
     do {
       return try await writeLease(replacing: current)
     } catch let error as KubernetesError where error.isConflict || error.isAlreadyExists {

@@ -85,7 +85,8 @@ struct LeaseElection {
       spec.renewTime = MicroTime(wallTime)
       spec.leaseDurationSeconds = durationSeconds
     } else {
-      spec.leaseTransitions = (spec.leaseTransitions ?? 0) + 1
+      // The field has 32 bits, so the API server would reject every takeover once it has the largest value.
+      spec.leaseTransitions = (spec.leaseTransitions ?? 0) % Int(Int32.max) + 1
       acquire(&spec, wallTime: wallTime)
     }
     lease.spec = spec

@@ -56,7 +56,7 @@ package final class Manager: Service {
   /// Creates the queue of a ``Reconciler``.
   ///
   /// - Parameter maximumDelay: The upper limit of the backoff after errors.
-  package func makeQueue<Key>(maximumDelay: Duration = .seconds(120)) -> WorkQueue<Key> {
+  package func makeQueue<Key>(maximumDelay: Duration = .seconds(30)) -> WorkQueue<Key> {
     WorkQueue(maximumDelay: maximumDelay, time: time)
   }
 
@@ -66,7 +66,7 @@ package final class Manager: Service {
   ///   - maximumDelay: The upper limit of the backoff after errors.
   ///   - debounce: The delay between the first request and the reconcile. Requests during the delay are coalesced.
   package func makeTrigger(
-    maximumDelay: Duration = .seconds(120), debounce: Duration = .zero
+    maximumDelay: Duration = .seconds(30), debounce: Duration = .zero
   ) -> Trigger {
     Trigger(queue: makeQueue(maximumDelay: maximumDelay), debounce: debounce)
   }
@@ -134,8 +134,10 @@ package final class Manager: Service {
   /// Runs a manager until graceful shutdown or cancellation. Whenever the Lease is lost, the manager is discarded with
   /// all its state, and a new manager rejoins the election.
   package static func runRejoiningElection(_ makeManager: () -> Manager) async throws {
+    var isRejoining = false
     while true {
       let manager = makeManager()
+      if exchange(&isRejoining, with: true) { manager.elector?.recordLeaseAccess() }
       do {
         return try await manager.run()
       } catch LeaderElectionError.lost(let lease) {

@@ -104,6 +104,14 @@ package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResourc
     }
   }
 
+  /// Discards the completed writes and returns their objects. Writes in flight are kept.
+  @discardableResult
+  package mutating func discardCompletedWrites() -> [Object] {
+    let written = writtenObjects
+    states = states.filter { if case .writing = $0.value { true } else { false } }
+    return written
+  }
+
   /// Discards the pending writes of objects that no longer exist.
   package mutating func removeAll(where isDeleted: (Key) -> Bool) {
     states = states.filter { !isDeleted($0.key) }

@@ -52,6 +52,8 @@ actor Reflector<R: KubernetesResource> {
   private static var safeSelectorLength: Int { 256 }
   /// The number of consecutive connection resets needed to treat a long filter as rejected.
   private static var maximumConnectionResets: Int { 3 }
+  /// The timeout of a version check. It is short because the check may be sent on a dead connection.
+  private static var versionCheckTimeout: Duration { .seconds(5) }
 
   private let client: APIClient
   private let selection: Selection
@@ -73,6 +75,8 @@ actor Reflector<R: KubernetesResource> {
   /// The number of connection resets since the last watch was opened. A reset counts only if the server is
   /// otherwise reachable.
   private var connectionResetCount = 0
+  /// The time at which the current watch was requested or last delivered an event.
+  private var lastActivity: ContinuousClock.Instant
   private var generator = SystemRandomNumberGenerator()
   private let representation = Representation(of: R.self)
 
@@ -89,7 +93,9 @@ actor Reflector<R: KubernetesResource> {
     acceptsGzip = policy.isCompressed
     self.inheritedVersion = inheritedVersion
     stateMachine = WatchStateMachine(
-      usesStreamingLists: !policy.isCompressed, startsWithRegularList: inheritedVersion != nil)
+      usesStreamingLists: !policy.isCompressed, startsWithRegularList: inheritedVersion != nil,
+      isUrgent: policy.isUrgent)
+    lastActivity = time.now
     self.ownWrites = ownWrites
     self.transform = transform
     self.store = store
@@ -117,6 +123,8 @@ actor Reflector<R: KubernetesResource> {
         inheritedVersion = nil
       case .watch(let options, let timeout):
         operation = try await watch(options, timeout: timeout)
+      case .checkVersion:
+        operation = perform(step(try await checkVersion()))
       case .wait(let delay):
         try await time.sleep(for: delay)
         operation = perform(step(.waitFinished))
@@ -128,10 +136,11 @@ actor Reflector<R: KubernetesResource> {
   }
 
   private func step(_ event: WatchStateMachine<R>.Event) -> [Action] {
-    stateMachine.step(event, now: time.now, using: &generator)
+    lastActivity = time.now
+    return stateMachine.step(event, now: lastActivity, using: &generator)
   }
 
-  /// Performs the synchronous actions, such as store updates. Returns the list, watch or wait action to run next, or
+  /// Performs the synchronous actions, such as store updates. Returns the request or wait to run next, or
   /// `nil` if the current watch continues.
   @discardableResult
   private func perform(_ actions: [Action]) -> Action? {
@@ -139,6 +148,7 @@ actor Reflector<R: KubernetesResource> {
     for action in actions {
       switch action {
       case .replace(let snapshot):
+        ownWrites?.willRelist()
         for change in store.replace(snapshot) { notify(.changed(change)) }
         logger.debug("listed", metadata: ["objects": "\(snapshot.objects.count)"])
         (hasListed, acceptsGzip) = (true, policy.isCompressed)
@@ -149,7 +159,7 @@ actor Reflector<R: KubernetesResource> {
         if let change = store.remove(key) { notify(.changed(change)) }
       case .report(let error, let retry): logFailure(error, retry: retry)
       case .renewCredentials: client.renewCredentials()
-      case .list, .watch, .wait: operation = action
+      case .list, .watch, .checkVersion, .wait: operation = action
       }
     }
     return operation
@@ -183,6 +193,19 @@ actor Reflector<R: KubernetesResource> {
     }
   }
 
+  private func checkVersion() async throws -> WatchStateMachine<R>.Event {
+    // Other selectors could make the server scan all objects. RBAC rules with `resourceNames` need this selector.
+    let name = selection.fieldSelector.flatMap { $0.hasPrefix("metadata.name=") ? $0 : nil }
+    do {
+      return .versionChecked(
+        serverVersion: try await client.withTimeout(Self.versionCheckTimeout)
+          .currentResourceVersion(
+            of: selection.kind, namespace: selection.namespace, fieldSelector: name))
+    } catch let error as KubernetesError {
+      return .failed(error)
+    }
+  }
+
   /// Throws if the filter is the cause of an error.
   ///
   /// Some proxies reset the connection instead of rejecting a long URL. That looks like an outage of the API server, so
@@ -200,12 +223,14 @@ actor Reflector<R: KubernetesResource> {
     }
   }
 
-  /// Reads a watch until the state machine requests another operation or `timeout` has elapsed.
+  /// Reads a watch until the state machine requests another operation, `timeout` has elapsed or the watch is silent.
   private func watch(_ options: WatchOptions, timeout: Duration) async throws -> Action? {
+    lastActivity = time.now
+    let deadline = lastActivity + timeout
     let operation = try await withThrowingTaskGroup(of: Action?.self) { group in
       group.addTask { try await self.readWatch(options) }
-      group.addTask { [time] in
-        try await time.sleep(for: timeout)
+      group.addTask {
+        try await self.waitForSilence(until: deadline)
         return nil
       }
       var operation = try await group.next() ?? nil
@@ -219,6 +244,14 @@ actor Reflector<R: KubernetesResource> {
     if let operation { return operation }
     try Task.checkCancellation()
     return perform(step(.watchTimedOut))
+  }
+
+  private func waitForSilence(until deadline: ContinuousClock.Instant) async throws {
+    while true {
+      let end = min(deadline, lastActivity + WatchStateMachine<R>.maximumSilence)
+      guard time.now < end else { return }
+      try await time.sleep(until: end)
+    }
   }
 
   private func readWatch(_ options: WatchOptions) async throws -> Action? {

@@ -25,8 +25,15 @@ internal import Timekeeping
 /// | 409, 429 | Retry after `Retry-After` or the backoff |
 /// | 429 while the server's watch cache initializes | Retry within milliseconds, without warnings, for about a second |
 /// | 5xx, timeout, broken connection, malformed data | Resume from the last version after the backoff |
+/// | The server cannot be reached to resume the watch | Relist after the backoff |
 /// | The server closed the watch | Resume from the last version immediately |
-/// | The watch outlasts the server's timeout | Resume immediately on a new connection |
+/// | The watch is silent, or ends without any event | Check the server's version, then resume on a new connection or relist |
+///
+/// The rules for outages and silence cover a restore of etcd, which sets resource versions back. The server accepts a watch from a
+/// version that it has not reached and then sends nothing, not even bookmarks. Once the server has passed that version,
+/// the restore can no longer be detected, so an outage of the server always leads to a relist. That costs little,
+/// because a restarted server would answer 410 anyway. Silence alone does not justify a relist, because a server
+/// without a watch cache sends no bookmarks.
 ///
 /// A complete list replaces the copy atomically, so the copy is never temporarily empty. The state machine maps events
 /// to actions and never blocks or reads a clock.
@@ -43,18 +50,23 @@ struct WatchStateMachine<R: KubernetesResource> {
     case received(DecodedWatchEvent<R>)
     /// The server closed the watch.
     case watchEnded
-    /// The watch stayed open for longer than the requested timeout.
+    /// The watch was silent for too long, or stayed open for longer than the requested timeout.
     case watchTimedOut
+    /// The result of `checkVersion`.
+    case versionChecked(serverVersion: String?)
     /// The delay of the last `wait` action has elapsed.
     case waitFinished
   }
 
   /// An instruction to the driver. Actions are performed in order. Unless the current watch continues, the last action
-  /// of a step is a list, watch or wait.
+  /// of a step is a list, watch, version check or wait.
   enum Action: Sendable, Equatable {
     case list
-    /// Open a watch, and report `watchTimedOut` if it is still open after `timeout`.
+    /// Open a watch, and report `watchTimedOut` if it is still open after `timeout` or is silent for
+    /// ``WatchStateMachine/maximumSilence``.
     case watch(WatchOptions, timeout: Duration)
+    /// Read the server's current resource version.
+    case checkVersion
     case wait(Duration)
     case renewCredentials
     /// Replace the contents of the store.
@@ -71,6 +83,7 @@ struct WatchStateMachine<R: KubernetesResource> {
     /// A list is being read into `partialSnapshot`.
     case streaming
     case watching(WatchState)
+    case checking(version: String)
     case waitingToList
     case waitingToWatch(version: String)
   }
@@ -85,7 +98,9 @@ struct WatchStateMachine<R: KubernetesResource> {
   /// failure. This avoids a busy loop when the server accepts watches and immediately closes them.
   static var minimumWatchDuration: Duration { .seconds(1) }
   /// How long a watch may stay open past its requested timeout before the client closes it.
-  static var timeoutMargin: Duration { .seconds(15) }
+  static var timeoutMargin: Duration { .seconds(5) }
+  /// How long a watch may be silent. A healthy watch gets a bookmark every minute.
+  static var maximumSilence: Duration { .seconds(75) }
   /// The longest `Retry-After` that is honored.
   static var maximumRetryAfter: Duration { .seconds(300) }
 
@@ -98,6 +113,8 @@ struct WatchStateMachine<R: KubernetesResource> {
   private static var maximumWatchCacheAttempts: Int { 6 }
 
   private let backoff: Backoff
+  /// The range of the timeouts that watches request, in seconds.
+  private let watchSeconds: ClosedRange<Int>
   private var usesStreamingLists: Bool
   /// Whether the next attempt uses a regular list, for example because the last streaming list failed.
   private var needsRegularList: Bool
@@ -109,19 +126,20 @@ struct WatchStateMachine<R: KubernetesResource> {
   private var unauthorizedCount = 0
 
   init(
-    usesStreamingLists: Bool = true, startsWithRegularList: Bool = false,
+    usesStreamingLists: Bool = true, startsWithRegularList: Bool = false, isUrgent: Bool = false,
     backoff: Backoff = Backoff(initial: .milliseconds(500), cap: .seconds(30), jitter: 0.5)
   ) {
     self.usesStreamingLists = usesStreamingLists
     needsRegularList = startsWithRegularList
     self.backoff = backoff
+    watchSeconds = isUrgent ? 25...30 : 240...360
   }
 
   /// The resource version of the cached collection, or `nil` if the collection must be listed first.
   var resourceVersion: String? {
     switch state {
     case .watching(let watching): watching.version
-    case .waitingToWatch(let version): version
+    case .waitingToWatch(let version), .checking(let version): version
     case .idle, .listing, .streaming, .waitingToList: nil
     }
   }
@@ -160,13 +178,24 @@ struct WatchStateMachine<R: KubernetesResource> {
     case (.watching(let watching), .received(let watchEvent)):
       return handleEvent(watchEvent, watching, &generator)
     case (.watching(let watching), .failed(let error)):
-      return handleFailure(error, version: watching.version, &generator)
+      let isOutage = watching.openedAt == nil && error.failure == .connection
+      return handleFailure(error, version: isOutage ? nil : watching.version, &generator)
     case (.watching(let watching), .watchEnded):
       return handleWatchEnd(watching, now: now, &generator)
     case (.watching(let watching), .watchTimedOut):
-      return [startWatching(from: watching.version, &generator)]
+      state = .checking(version: watching.version)
+      return [.checkVersion]
 
-    case (.idle, _), (.listing, _), (.streaming, _), (.watching, _), (.waitingToList, _),
+    case (.checking(let version), .versionChecked(let serverVersion)):
+      guard let server = serverVersion.flatMap({ UInt64($0) }), let own = UInt64(version),
+        server < own
+      else { return [startWatching(from: version, &generator)] }
+      return [startListing(&generator)]
+    case (.checking(let version), .failed(let error)):
+      return handleFailure(error, version: error.failure == .connection ? nil : version, &generator)
+
+    case (.idle, _), (.listing, _), (.streaming, _), (.watching, _), (.checking, _),
+      (.waitingToList, _),
       (.waitingToWatch, _):
       assertionFailure("the watch event is not valid in the current state")
       return []
@@ -191,12 +220,11 @@ struct WatchStateMachine<R: KubernetesResource> {
     return watchAction(version: version, &generator)
   }
 
-  /// Returns a watch action with a random timeout of four to six minutes, so that clients do not all reconnect at the
-  /// same time.
+  /// Returns a watch action with a random timeout, so that clients do not all reconnect at the same time.
   private func watchAction(
     version: String?, _ generator: inout some RandomNumberGenerator
   ) -> Action {
-    let seconds = Int.random(in: 240...360, using: &generator)
+    let seconds = Int.random(in: watchSeconds, using: &generator)
     return .watch(
       WatchOptions(
         resourceVersion: version, timeoutSeconds: seconds, sendsInitialEvents: version == nil),
@@ -286,7 +314,9 @@ struct WatchStateMachine<R: KubernetesResource> {
     let duration = watching.openedAt.map { $0.duration(to: now) } ?? .zero
     if watching.hasReceivedEvent || duration >= Self.minimumWatchDuration {
       failureCount = 0
-      return [startWatching(from: watching.version, &generator)]
+      if watching.hasReceivedEvent { return [startWatching(from: watching.version, &generator)] }
+      state = .checking(version: watching.version)
+      return [.checkVersion]
     }
     let error = KubernetesError(.connection, detail: "the server closed the watch immediately")
     return handleFailure(error, version: watching.version, &generator)

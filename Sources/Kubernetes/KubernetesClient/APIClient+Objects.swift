@@ -69,7 +69,17 @@ extension APIClient {
     let (metadata, items) = try await fetchPage(
       .list(kind, namespace: nil, options: options, token: nil))
     return metadata.continue ?? "" == ""
-      ? items.count : metadata.remainingItemCount.map { Int($0) + items.count }
+      ? items.count : metadata.remainingItemCount.map { Int(Int32(clamping: $0)) + items.count }
+  }
+
+  /// Returns the current resource version of a collection. This consistent read transfers the metadata of at most one
+  /// object.
+  package func currentResourceVersion(
+    of kind: ResourceKind, namespace: String?, fieldSelector: String? = nil
+  ) async throws -> String? {
+    let options = ListOptions(fieldSelector: fieldSelector, limit: 1, representation: .metadata)
+    return try await fetchPage(.list(kind, namespace: namespace, options: options, token: nil))
+      .metadata.resourceVersion
   }
 
   private func fetchPage(_ request: APIRequest) async throws -> ResourceList<EncodedObject> {

@@ -140,6 +140,7 @@ final class Transport: Sendable {
         .malformedResponse, request: request.summary,
         detail: "the response is larger than \(Self.maximumBodySize) bytes", cause: error)
     } catch {
+      if alarm.hasFired { stopUsing(pool) }
       throw try Self.connectionError(error, request)
     }
   }
@@ -158,6 +159,7 @@ final class Transport: Sendable {
       recordAuthenticationResult(response.status)
       return (response, pool)
     } catch {
+      if alarm.hasFired { stopUsing(pool) }
       throw try Self.connectionError(error, request)
     }
   }
@@ -198,11 +200,20 @@ final class Transport: Sendable {
     }
   }
 
-  /// Wraps a transport-level error. Throws `CancellationError` instead if the task was canceled.
+  /// Makes later requests use new connections. After a timeout, the pool's idle connections may be dead too, because a
+  /// proxy can keep connections open after its backend has gone. Requests in flight are not affected.
+  private func stopUsing(_ pool: ConnectionPool) {
+    currentPool.withLock { if $0?.pool === pool { $0 = nil } }
+  }
+
+  /// Wraps a transport-level error. Throws `CancellationError` instead if the calling task was canceled.
+  ///
+  /// The HTTP client also throws `CancellationError` when a timeout interrupts a request. That error is wrapped,
+  /// because callers treat `CancellationError` as a shutdown.
   static func connectionError(
     _ error: any Error, _ request: APIRequest
   ) throws -> KubernetesError {
-    if error is CancellationError || Task.isCancelled { throw CancellationError() }
+    try Task.checkCancellation()
     let isTimeout = error as? HTTPClientError == .connectTimeout
     let detail = isTimeout ? "could not connect within 10s" : error.plainText
     return KubernetesError(.connection, request: request.summary, detail: detail, cause: error)

@@ -13,7 +13,8 @@ package import Timekeeping
 ///
 /// 1. `CertificatePlanner` checks the Secret, and any changes are stored. Replicas share the Secret, so the plan is
 ///    recomputed after a write conflict.
-/// 2. Each target's CA bundle is set to exactly the CAs in the Secret. Other fields are left unchanged.
+/// 2. Each target's CA bundle is set to exactly the CAs in the Secret. Fields that the installer applies are left
+///    unchanged.
 /// 3. The server switches to the Secret's certificate once every target has trusted it for `propagationDelay`. Until
 ///    then it serves the previous certificate, which is still trusted, so no call fails.
 package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle.Service {
@@ -204,7 +205,7 @@ package final class CertificateReconciler: SingletonReconciler, ServiceLifecycle
     var wait: Duration?
     for (target, informer) in targets {
       guard let object = informer.store.values.first,
-        let changed = object.injectingCABundle(bundle, service: target.service)
+        let changed = object.injectingCABundle(bundle)
       else {
         // The target is gone or up to date, so clear any earlier permission error.
         _ = state.withLock { $0.forbiddenTargets.remove(target) }

@@ -5,9 +5,6 @@ import KubernetesClient
 package struct InjectionTarget: Sendable, Hashable, CustomStringConvertible {
   package var resource: ResourceKind
   package var name: String
-  /// The Service that serves a CRD's conversion webhook. It is injected along with the CA bundle, because the manifests
-  /// may be installed in a non-default namespace.
-  package var service: NamespacedName?
 
   package static func validatingWebhooks(_ name: String) -> InjectionTarget {
     InjectionTarget(
@@ -19,14 +16,12 @@ package struct InjectionTarget: Sendable, Hashable, CustomStringConvertible {
   }
 
   /// Returns the target for a CRD's conversion webhook. A CRD without a conversion webhook is left unchanged.
-  package static func conversion(
-    ofCRD name: String, service: NamespacedName? = nil
-  ) -> InjectionTarget {
+  package static func conversion(ofCRD name: String) -> InjectionTarget {
     InjectionTarget(
       resource: ResourceKind(
         group: "apiextensions.k8s.io", version: "v1", kind: "CustomResourceDefinition",
         plural: "customresourcedefinitions", isNamespaced: false),
-      name: name, service: service)
+      name: name)
   }
 
   package var description: String { "\(resource.kind) \(name)" }
@@ -39,43 +34,41 @@ extension LiveObject {
     caBundles.allSatisfy { bundle in bundle?.contains(authority) ?? false }
   }
 
-  /// Returns the object with `bundle` in every `caBundle` field and `service` as its conversion webhook's Service, or
-  /// `nil` if it is already up to date.
-  func injectingCABundle(_ bundle: String, service: NamespacedName? = nil) -> JSONValue? {
+  /// Returns the object with `bundle` in every `caBundle` field, or `nil` if it is already up to date. Fields that an
+  /// installer applies are never changed, because the installer would report a conflict when it applies them again.
+  ///
+  /// Admission webhooks also get ``changeCondition``. A manifest cannot contain the condition, because Kubernetes 1.26
+  /// rejects the field in server-side apply. In an update, that version drops the field.
+  func injectingCABundle(_ bundle: String) -> JSONValue? {
     let encoded = JSONValue.string(encodeBase64(Array(bundle.utf8)))
-    let hasOtherService = service.map(hasConversionService(otherThan:)) ?? false
-    guard hasOtherService || caBundles.contains(where: { $0 != bundle }) else {
-      return nil
-    }
+    guard caBundles.contains(where: { $0 != bundle }) else { return nil }
     var changed = value
     if let webhooks = value["webhooks"]?.arrayValue {
       changed["webhooks"] = .array(
         webhooks.map { webhook in
           var webhook = webhook
           webhook[path: ["clientConfig", "caBundle"]] = encoded
+          if webhook["matchConditions"] == nil {
+            webhook["matchConditions"] = [Self.changeCondition]
+          }
           return webhook
         })
     }
     if value[path: Self.conversionClientConfigPath] != nil {
       changed[path: Self.conversionClientConfigPath + ["caBundle"]] = encoded
     }
-    if hasOtherService, let service {
-      changed[path: Self.conversionClientConfigPath + ["service", "name"]] = .string(service.name)
-      changed[path: Self.conversionClientConfigPath + ["service", "namespace"]] = .string(
-        service.namespace)
-    }
     return changed
   }
 
-  /// Returns whether the conversion webhook refers to a different Service. A webhook with a URL is user-managed and is
-  /// left unchanged.
-  private func hasConversionService(otherThan service: NamespacedName) -> Bool {
-    guard let registered = value[path: Self.conversionClientConfigPath + ["service"]] else {
-      return false
+  /// The match condition that skips the webhook for an update that changes neither the spec nor the labels. The webhook
+  /// allows such updates anyway, so they do not need to fail while it is unreachable.
+  private static let changeCondition: JSONValue = {
+    let changes = ["spec", "metadata.labels"].map {
+      "has(object.\($0)) != has(oldObject.\($0)) || (has(object.\($0)) && object.\($0) != oldObject.\($0))"
     }
-    return registered["name"] != .string(service.name)
-      || registered["namespace"] != .string(service.namespace)
-  }
+    let expression = (["request.operation != 'UPDATE'"] + changes).joined(separator: " || ")
+    return ["name": "spec-or-labels-changed", "expression": .string(expression)]
+  }()
 
   private static let conversionClientConfigPath = ["spec", "conversion", "webhook", "clientConfig"]
 

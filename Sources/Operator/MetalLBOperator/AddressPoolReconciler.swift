@@ -179,6 +179,13 @@ extension AddressPoolReconciler.Acceptance {
           the ConfigMap, or annotate it with \(LegacyConfigMap.adoptAnnotation)=true to let the \
           operator adopt it
           """)
+    case .foreign:
+      self.init(
+        isAccepted: false, reason: AddressPoolReason.configMapNotOwned.rawValue,
+        message: """
+          \(configMap) belongs to another application, so AddressPools have no effect; use an \
+          IPAddressPool instead
+          """)
     case .ownedByChart(let name):
       self.init(
         isAccepted: false, reason: AddressPoolReason.configMapNotOwned.rawValue,

@@ -11,6 +11,8 @@ enum ConfigMapOwner: Sendable, Hashable {
   case adopted
   /// A user wrote the ConfigMap, so the operator must not change it.
   case ownedByUser
+  /// The ConfigMap belongs to another application.
+  case foreign
   /// The ConfigMap `config` does not exist. The controller and the speakers instead read the given ConfigMap, which
   /// belongs to a legacy Helm chart.
   case ownedByChart(NamespacedName)
@@ -28,6 +30,13 @@ enum ConfigMapOwner: Sendable, Hashable {
       return
     }
     let isAdoptionRequested = object.metadata.annotations[LegacyConfigMap.adoptAnnotation] == "true"
+    guard
+      isAdoptionRequested || object.isOwnedByMetalLB
+        || (try? object.value.decode(ConfigMap.self))?.isForeign != true
+    else {
+      self = .foreign
+      return
+    }
     guard isAdoptionRequested || object.isFromLegacyOperator else {
       self = .ownedByUser
       return
@@ -43,7 +52,7 @@ enum ConfigMapOwner: Sendable, Hashable {
   var isManagedByOperator: Bool {
     switch self {
     case .ownedByOperator, .adopted: true
-    case .ownedByUser, .ownedByChart, .adoptionPending: false
+    case .ownedByUser, .foreign, .ownedByChart, .adoptionPending: false
     }
   }
 }
@@ -62,9 +71,6 @@ extension LiveObject {
     value[path: ["data", LegacyDocument.dataKey]] == nil
       ? nil : try? value.decode(ConfigMap.self)
   }
-
-  /// Whether this operator or upstream's operator created the object for a MetalLB resource.
-  var isOwnedByMetalLB: Bool { metadata.ownerReferences.contains { $0.kind == "MetalLB" } }
 
   var isRenderedConfigMap: Bool {
     metadata.labels[LegacyConfigMap.renderedByLabel] == LegacyConfigMap.renderedByValue

@@ -31,14 +31,22 @@ struct ImagePullTracker: Sendable {
     let (images, namespace) = (settings.environment.images, settings.namespace)
     let image = images.speaker.description
     // Upstream's image cannot be pre-pulled, because it has no idle command for the pull Pods to run.
-    guard !images.areUpstreamImages, let running, let speakers = running.status?.numberReady,
-      speakers > 0, let old = objects.appliedImage(of: running), old != image
+    guard !images.areUpstreamImages, let running, let status = running.status,
+      status.desiredNumberScheduled > 0, let old = objects.appliedImage(of: running), old != image
     else { return .finished }
+    // Wait for at least one node even if no speaker is ready. A speaker that is only restarting must still be able to
+    // start from the old image.
+    let speakers = max(status.numberReady, 1)
     let name = ComponentName.speakerImage
     let key = ObjectKey(DaemonSet.resource, name, namespace: namespace)
     guard let pull = objects.object(key),
       objects.appliedImage(of: try pull.value.decode(DaemonSet.self)) == image
     else { return .running }
+    if let workload = try objects.workload(name, namespace: namespace), workload.isRolledOut,
+      workload.desiredCount == 0
+    {
+      return .finished
+    }
     // Measure from the last apply, because the DaemonSet may be left over from an attempt with another image.
     let begin =
       ManagedFields(pull.value).lastApplyTime(by: FieldManager.renderedObjects)
@@ -49,23 +57,42 @@ struct ImagePullTracker: Sendable {
     // Select the container by name, because an admission policy can inject other containers.
     let states = pods.compactMap { $0.status?.containerStatuses?.first { $0.name == name }?.state }
     let elapsed = begin.map { time.wallClock.duration(since: $0) } ?? Self.timeout
-    let progress = Self.progress(containerStates: states, speakerCount: speakers, elapsed: elapsed)
-    if progress == .finished,
-      Self.progress(containerStates: states, speakerCount: speakers, elapsed: .zero) != .finished
-    {
+    let isImageInUse = try isImageInUse()
+    func progress(after elapsed: Duration) -> Progress {
+      Self.progress(
+        containerStates: states, speakerCount: speakers, elapsed: elapsed,
+        isImageInUse: isImageInUse)
+    }
+    let current = progress(after: elapsed)
+    if current == .finished, progress(after: .zero) != .finished {
       onTimeout(
         """
         not every node has pulled the speaker image \(image) within five minutes; restarting the \
         speakers anyway
         """)
     }
-    guard case .failed(let reason) = progress else { return progress }
+    guard case .failed(let reason) = current else { return current }
     return .failed(
       """
       no node can pull the speaker image \(image): \(reason); the speakers continue to run \
       \(old); check the operator's SPEAKER_IMAGE variable and the imagePullSecrets of \
       ServiceAccount \(settings.environment.nameAffixes(ComponentName.speaker))
       """)
+  }
+
+  /// Returns whether the controller runs the speaker image, which shows that nodes can pull it. The registry is not
+  /// compared, because an admission policy may rewrite it.
+  func isImageInUse() throws -> Bool {
+    let images = settings.environment.images
+    guard images.controller == images.speaker,
+      let controller = try objects.workload(
+        ComponentName.controller, namespace: settings.namespace),
+      controller.isRolledOut
+    else { return false }
+    let name = images.speaker.description.split(separator: "/").last
+    return (controller.template?.spec.containers ?? []).contains {
+      $0.image?.split(separator: "/").last == name
+    }
   }
 
   /// The timeout for the image pull. When it expires, the speakers restart even if some nodes lack the image,
@@ -82,7 +109,10 @@ struct ImagePullTracker: Sendable {
   /// - Parameters:
   ///   - containerStates: The states of the containers that use the new image.
   ///   - speakerCount: The number of ready speakers.
-  static func progress(containerStates: [JSONValue], speakerCount: Int, elapsed: Duration)
+  ///   - isImageInUse: Whether other Pods show that nodes can pull the image.
+  static func progress(
+    containerStates: [JSONValue], speakerCount: Int, elapsed: Duration, isImageInUse: Bool = false
+  )
     -> Progress
   {
     let waiting = containerStates.compactMap { $0["waiting"] }
@@ -93,9 +123,9 @@ struct ImagePullTracker: Sendable {
     // Count every other state as pulled, because even a container that started and then failed must have the image.
     let pulled = containerStates.count - failed.count - creating.count
     if pulled >= speakerCount { return .finished }
-    // If no Pod has a container state, the cluster is not running the image pull Pods at all. Do not report this as a
-    // failed pull, so that the rollout proceeds after the timeout.
-    if pulled == 0, !containerStates.isEmpty, failed.count >= speakerCount || elapsed >= timeout {
+    // If no Pod has a container state, the cluster is not running the image pull Pods at all.
+    if containerStates.isEmpty { return isImageInUse && elapsed >= timeout ? .finished : .running }
+    if pulled == 0, failed.count >= speakerCount || elapsed >= timeout {
       let error = failed.first.flatMap { $0["message"]?.stringValue ?? $0["reason"]?.stringValue }
       return .failed(error ?? "no pull has finished within five minutes")
     }

@@ -48,6 +48,9 @@ final class InstallationReconciler: SingletonReconciler {
     self.time = time
     trigger = manager.makeTrigger(maximumDelay: Operator.maximumRetryDelay)
     settings = OperatorSettings(initialEnvironment: environment, openShift: openShift)
+    podDiagnoser = PodDiagnoser(
+      objects: objects, client: client, namespace: namespace,
+      interval: options.podDiagnosisInterval, time: time)
     installer = WorkloadInstaller(
       settings: settings, clusterInfo: clusterInfo, objects: objects,
       upstreamCleaner: UpstreamObjectCleaner(
@@ -55,6 +58,7 @@ final class InstallationReconciler: SingletonReconciler {
       priorityClassResolver: reporter.priorityClassResolver,
       clusterOwner: ClusterOwner(
         clusterInfo.clusterOwner, client: client, environment: environment),
+      podDiagnoser: podDiagnoser,
       l2Advertisements: addressPoolReconciler.customResources.l2Advertisements)
     imagePullTracker = ImagePullTracker(
       settings: settings, objects: objects, client: client, time: time,
@@ -64,9 +68,6 @@ final class InstallationReconciler: SingletonReconciler {
           .warning, reason: EventReason.imagePullTimedOut.rawValue, message, on: metalLB)
       })
     speakers = RunningSpeakerLookup(objects: objects, client: client, namespace: namespace)
-    podDiagnoser = PodDiagnoser(
-      objects: objects, client: client, namespace: namespace,
-      interval: options.podDiagnosisInterval, time: time)
     frrConfigurationCleaner = FRRConfigurationCleaner(
       client: client, namespace: namespace, external: environment.externalFRRK8sNamespace,
       cleansUpBeforeRollout: environment.images.areUpstreamImages, logger: logger)
@@ -154,7 +155,7 @@ final class InstallationReconciler: SingletonReconciler {
       return .done
     }
     do {
-      try await webhookServerSettings.apply()
+      let settingsConflicts = try await webhookServerSettings.apply()
       let running = try await speakers.daemonSet()
       let backend = BGPBackend.effective(for: metalLB, environment: environment, speaker: running)
       if let blocked = try await takeoverCheck.prepareTakeover(for: metalLB, backend: backend) {
@@ -177,35 +178,46 @@ final class InstallationReconciler: SingletonReconciler {
       let pull =
         restart.pausesSpeakerRollout
         ? .finished : try await imagePullTracker.progress(runningSpeakers: running)
-      let unknownKinds = try await installer.install(
-        metalLB, backend: backend, runningSpeakers: running, isAwaitingImage: pull != .finished,
-        pausesSpeakerRollout: restart.pausesSpeakerRollout)
-      let rolloutState = try await rolloutState(of: backend, imagePull: pull).addingPendingSteps(
-        restart.pendingRestarts)
-      let missingPods =
-        try await podDiagnoser.podRejectionProblem(for: backend)
-        ?? (rolloutState == .noMatchingNodes ? .noMatchingNodes(spec) : nil)
+      let outcome = try await installer.install(
+        metalLB, backend: backend, runningSpeakers: running,
+        image: pull == .finished ? .available : .pulling,
+        isImageInUse: imagePullTracker.isImageInUse(), isRestarting: restart.pausesSpeakerRollout)
+      let nameConflict = MetalLBConditions.Problem.nameConflict(
+        outcome.nameConflicts + settingsConflicts)
+      let diagnosis = try await podDiagnoser.diagnose(backend)
+      let progress = try installer.rolloutState(of: backend).addingPendingSteps(
+        restart.pendingRestarts + [outcome.speakerHold?.rawValue].compactMap(\.self))
+      let rolloutState = progress.addingCauses(
+        diagnosis.causes + diagnosis.unreadyNodes.map { "node \($0) is not ready" })
       let problem =
-        try await installationProblem(backend: backend, unknownKinds: unknownKinds, imagePull: pull)
+        try await installationProblem(
+          backend: backend, unknownKinds: outcome.unknownKinds.sorted(), imagePull: pull)
         ?? installer.nodeFailureProblem(for: metalLB, backend: backend).map {
           .init(reason: .nodeFailureUnavailable, message: $0)
         }
-      if rolloutState.isRolledOut { try await frrConfigurationCleaner.finishRollout(for: backend) }
-      let (conflict, timeout) = (
-        self.conflictProblem(),
-        self.progressDeadlineProblem(for: metalLB, rolloutState: rolloutState)
-      )
+      if progress.isRolledOut, nameConflict?.effect != .blocksRollout {
+        try await frrConfigurationCleaner.finishRollout(for: backend)
+      }
+      let conflict = conflictProblem()
+      let problems: [MetalLBConditions.Problem] = [
+        nameConflict, restart.problem, diagnosis.rejection,
+        progress == .noMatchingNodes ? .noMatchingNodes(spec) : nil, conflict, problem,
+        progressDeadlineProblem(for: metalLB, progress: progress, explained: rolloutState),
+        .nodesNotReady(diagnosis.unreadyNodes),
+      ].compactMap(\.self)
       // Report only the highest-ranked problem. An exceeded progress deadline is only a symptom, so it ranks below its
       // possible causes but above problems that do not affect the rollout.
-      let cause = problem?.effect == .unrelatedToRollout ? nil : problem
-      let problems = [restart.problem, missingPods, conflict, cause, timeout, problem]
       try await reporter.report(
-        metalLB, rollout: rolloutState, problem: problems.compactMap(\.self).first)
-      // Poll, because the operator gets no event when an image is pulled, a Pod is rejected, or a missing CRD is
-      // installed.
-      if pull != .finished { return .requeue(after: .seconds(5)) }
-      if !rolloutState.isRolledOut { return .requeue(after: podDiagnoser.interval) }
-      let isKindMissing = !unknownKinds.isEmpty || problem?.reason == .nodeFailureUnavailable
+        metalLB, rollout: rolloutState,
+        problem: problems.first { $0.effect != .unrelatedToRollout } ?? problems.first)
+      // Poll, because the operator gets no event when an image is pulled, a Pod is rejected, a missing CRD is
+      // installed, or another application's object is deleted.
+      if pull != .finished { return .requeue(after: min(.seconds(5), podDiagnoser.interval)) }
+      if !progress.isRolledOut || diagnosis.needsPolling || nameConflict != nil {
+        return .requeue(after: podDiagnoser.interval)
+      }
+      let isKindMissing =
+        !outcome.unknownKinds.isEmpty || problem?.reason == .nodeFailureUnavailable
       return isKindMissing || conflict != nil ? .requeue(after: .seconds(60)) : .done
     } catch let error where !(error is CancellationError) {
       await reportFailure(error, on: metalLB)
@@ -230,19 +242,6 @@ final class InstallationReconciler: SingletonReconciler {
     return isFinal ? .done : .requeue(after: .seconds(5))
   }
 
-  /// Returns the progress of the workloads, including the reasons why Pods are pending.
-  private func rolloutState(
-    of backend: BGPBackend, imagePull pull: ImagePullTracker.Progress
-  ) async throws -> RolloutState {
-    let rolloutState = try installer.rolloutState(of: backend)
-    guard case .waiting(let workloads) = rolloutState else {
-      return pull == .finished
-        ? rolloutState : .waiting("DaemonSet \(ComponentName.speakerImage): pulling the new image")
-    }
-    let details = try await podDiagnoser.pendingPodReasons(for: backend)
-    return .waiting(([workloads] + details).joined(separator: "; "))
-  }
-
   /// Returns a problem if another client keeps reverting the operator's changes.
   private func conflictProblem() -> MetalLBConditions.Problem? {
     let conflicts = installer.objects.conflicts
@@ -256,13 +255,19 @@ final class InstallationReconciler: SingletonReconciler {
   }
 
   /// Returns a problem if the rollout has stopped making progress.
-  private func progressDeadlineProblem(for metalLB: MetalLB, rolloutState: RolloutState)
+  ///
+  /// - Parameters:
+  ///   - progress: The state without its causes. A new cause, such as a longer restart delay, is not progress.
+  ///   - explained: The state with its causes.
+  private func progressDeadlineProblem(
+    for metalLB: MetalLB, progress: RolloutState, explained: RolloutState
+  )
     -> MetalLBConditions.Problem?
   {
     let isExceeded = progressDeadline.withLock {
-      $0.isExceeded(by: rolloutState, generation: metalLB.metadata.generation, now: time.now)
+      $0.isExceeded(by: progress, generation: metalLB.metadata.generation, now: time.now)
     }
-    guard isExceeded, case .waiting(let state) = rolloutState else { return nil }
+    guard isExceeded, case .waiting(let state) = explained else { return nil }
     return .init(
       reason: .progressDeadlineExceeded,
       message: """

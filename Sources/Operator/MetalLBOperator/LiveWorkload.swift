@@ -1,7 +1,7 @@
 import KubernetesAPI
 import OperatorRendering
 
-/// The parts of a DaemonSet's or Deployment's state that show whether its Pods could be created.
+/// The parts of a DaemonSet's or Deployment's state that show whether its Pods could be created and started.
 struct LiveWorkload: Sendable, Hashable {
   var key: ObjectKey
   var metadata: ObjectMeta
@@ -14,6 +14,9 @@ struct LiveWorkload: Sendable, Hashable {
   var createdCount: Int
   /// The number of Pods that have the current template.
   var updatedCount: Int
+  var readyCount: Int
+  /// The number of a DaemonSet's Pods on nodes that are no longer eligible, such as nodes that became unreachable.
+  var misscheduledCount = 0
   /// Whether the workload's controller has observed the current spec, so that the counts are up to date.
   var isGenerationObserved: Bool
   var isRolledOut: Bool
@@ -36,6 +39,8 @@ struct LiveWorkload: Sendable, Hashable {
     desiredCount = status?.desiredNumberScheduled ?? 0
     createdCount = status?.currentNumberScheduled ?? 0
     updatedCount = status?.updatedNumberScheduled ?? 0
+    readyCount = status?.numberReady ?? 0
+    misscheduledCount = status?.numberMisscheduled ?? 0
     isGenerationObserved = status?.observedGeneration == daemonSet.metadata.generation
     isRolledOut = RolloutState([.daemonSet(name, daemonSet)]).isRolledOut
   }
@@ -49,6 +54,7 @@ struct LiveWorkload: Sendable, Hashable {
     desiredCount = deployment.spec?.replicas ?? 1
     createdCount = status?.updatedReplicas ?? 0
     updatedCount = status?.updatedReplicas ?? 0
+    readyCount = status?.readyReplicas ?? 0
     isGenerationObserved = status?.observedGeneration == deployment.metadata.generation
     isRolledOut = RolloutState([.deployment(name, deployment)]).isRolledOut
     let condition = status?.conditions?.first {
@@ -56,6 +62,9 @@ struct LiveWorkload: Sendable, Hashable {
     }
     podCreationFailure = condition?["message"]?.stringValue
   }
+
+  /// The Pod counts, which change whenever a rollout makes progress.
+  var counts: [Int] { [desiredCount, createdCount, updatedCount, readyCount, misscheduledCount] }
 
   var hasAllPods: Bool { createdCount >= desiredCount }
 

@@ -6,6 +6,13 @@ struct MetalLBConditions: Sendable, Hashable {
   struct Problem: Sendable, Hashable {
     var reason: MetalLBReason
     var message: String
+    var effect: Effect
+
+    init(reason: MetalLBReason, message: String) {
+      self.reason = reason
+      self.message = message
+      effect = Self.effect(of: reason)
+    }
   }
 
   /// The rollout state of the workloads, or `nil` if they could not be updated or do not belong to this resource.
@@ -74,10 +81,11 @@ extension MetalLBConditions.Problem {
     case unrelatedToRollout
   }
 
-  var effect: Effect {
+  private static func effect(of reason: MetalLBReason) -> Effect {
     switch reason {
     case .failedToSync, .waitingForNetworkOperator: .delaysRollout
-    case .monitorsUnavailable, .nodeFailureUnavailable, .refusedByFRR: .unrelatedToRollout
+    case .monitorsUnavailable, .nodeFailureUnavailable, .refusedByFRR, .nodesNotReady:
+      .unrelatedToRollout
     // Every other problem keeps the workloads from matching the spec.
     default: .blocksRollout
     }
@@ -94,6 +102,17 @@ extension MetalLBConditions.Problem {
       message: """
         the operator cannot grant the speakers access to the host network: \(message); \
         \(openShiftManifestAdvice)
+        """)
+  }
+
+  /// Returns the problem to report if nodes that should run MetalLB's Pods are not ready, or `nil` if there are none.
+  static func nodesNotReady(_ names: [String]) -> Self? {
+    guard !names.isEmpty else { return nil }
+    return Self(
+      reason: .nodesNotReady,
+      message: """
+        MetalLB is not running on nodes that are not ready: \(names.joined(separator: ", ")); repair \
+        these nodes, or delete their Node objects
         """)
   }
 

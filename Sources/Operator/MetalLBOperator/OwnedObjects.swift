@@ -22,6 +22,7 @@ final class OwnedObjects: Sendable {
   private let time: TimeSource
   private let events = EventSource<(key: ObjectKey, repairDelay: Duration?)>()
   private let applyHistory = Mutex<[ObjectKey: ApplyHistory]>([:])
+  private let skippedObjects = Mutex<Set<ObjectKey>>([])
 
   /// The content that this process last applied to an object, and the backoff state for reapplying it.
   private struct ApplyHistory {
@@ -100,6 +101,23 @@ final class OwnedObjects: Sendable {
       .image
   }
 
+  /// Returns whether another application's object has the name of a rendered object, which must then not be applied.
+  func hasNameConflict(_ object: RenderedObject) async throws -> Bool {
+    let key = ObjectKey(object)
+    guard self.object(key) == nil, isServed(key.resource) else { return false }
+    do {
+      let live = try await client.get(key.resource, key.name.name, namespace: key.name.namespace)
+      return try !LiveObject(live).isReplaceable(by: object)
+    } catch let error as KubernetesError where error.isNotFound {
+      return false
+    } catch let error as KubernetesError
+      where error.isForbidden && key.name.name == WriteRestrictions.name
+    {
+      // MetalLB works without permissions for this policy.
+      return false
+    }
+  }
+
   /// Applies a rendered object, unless the live object is already up to date.
   func apply(_ object: RenderedObject) async throws {
     let key = ObjectKey(object)
@@ -149,6 +167,14 @@ final class OwnedObjects: Sendable {
     guard isChange else { return }
     logger.info(
       live == nil ? "applied object" : "updated object", metadata: ["object": "\(key)"])
+  }
+
+  /// Logs, once for each object, that an optional object could not be applied.
+  func logSkipped(_ object: RenderedObject, because error: KubernetesError) {
+    guard skippedObjects.withLock({ $0.insert(ObjectKey(object)).inserted }) else { return }
+    logger.warning(
+      "cannot apply an optional object; continuing without it",
+      metadata: ["object": "\(object)", "error": "\(error)"])
   }
 
   /// Postpones the write and records a conflict if the same content has been reapplied too often. Returns whether the

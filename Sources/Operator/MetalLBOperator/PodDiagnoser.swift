@@ -1,11 +1,11 @@
 import KubernetesAPI
 import KubernetesClient
+import MetalLBAPI
 import OperatorRendering
 import Synchronization
 import Timekeeping
-import MetalLBAPI
 
-/// Determines why the Pods of a workload are missing or do not start.
+/// Determines why the Pods of a workload are missing or not ready.
 ///
 /// The API server can accept a workload but reject its Pods. A Deployment reports the rejection in its status. A
 /// DaemonSet reports it only in events, which are rate limited and remain after the cause has been fixed. Instead
@@ -14,26 +14,42 @@ final class PodDiagnoser: Sendable {
   /// The annotation that the operator changes to make a workload's controller retry immediately.
   static let retryAnnotation = "metallb.io/retry"
 
-  /// The interval between diagnoses while a workload is not ready. A rejection is reported only after the workload has
+  /// The interval between diagnoses while a workload is not ready. The first diagnosis runs after the workload has
   /// made no progress for this long, because Pods are also missing briefly during every rollout.
   let interval: Duration
   private let objects: OwnedObjects
   private let client: APIClient
   private let namespace: String
   private let time: TimeSource
-  /// The workloads that are missing Pods, keyed by name.
+  /// The workloads that need a diagnosis, keyed by name.
   private let stalls = Mutex<[String: Stall]>([:])
+
+  /// The maximum number of nodes that one diagnosis looks up. Further nodes are assumed to be ready.
+  private static let maximumNodeLookups = 50
 
   private struct Stall {
     var workload: LiveWorkload
-    var startTime: ContinuousClock.Instant
+    var nextDiagnosisTime: ContinuousClock.Instant
     var wasRejected = false
+    /// The message to report if the API server rejects the workload's Pods.
+    var rejection: String?
+    var pods = PodAssessment()
 
     func stillApplies(to other: LiveWorkload) -> Bool {
       workload.metadata.uid == other.metadata.uid && workload.template == other.template
-        && workload.createdCount == other.createdCount
-        && workload.updatedCount == other.updatedCount
+        && workload.counts == other.counts
     }
+  }
+
+  /// The combined results for all workloads.
+  struct Diagnosis {
+    /// The problem to report if the API server rejects Pods that MetalLB needs.
+    var rejection: MetalLBConditions.Problem?
+    /// The other reasons why workloads are not ready.
+    var causes: [String]
+    var unreadyNodes: [String]
+    /// Whether any workload needs another diagnosis.
+    var needsPolling: Bool
   }
 
   init(
@@ -47,63 +63,90 @@ final class PodDiagnoser: Sendable {
     self.time = time
   }
 
-  /// Returns a problem if the API server rejects the Pods of any workload.
-  func podRejectionProblem(for backend: BGPBackend) async throws -> MetalLBConditions.Problem? {
-    let incomplete = try workloads(for: backend).filter { !$0.hasAllPods }
+  /// Diagnoses each workload that has stopped making progress.
+  func diagnose(_ backend: BGPBackend) async throws -> Diagnosis {
     let now = time.now
-    let current = stalls.withLock { stalls in
-      let current = incomplete.map { workload in
-        stalls[workload.metadata.name].flatMap { $0.stillApplies(to: workload) ? $0 : nil }
-          ?? Stall(workload: workload, startTime: now)
+    let workloads = try (LiveWorkload.components(of: backend) + [ComponentName.speakerImage])
+      .compactMap { try objects.workload($0, namespace: namespace) }
+    var current: [Stall] = []
+    for workload in workloads where !workload.isRolledOut || workload.misscheduledCount > 0 {
+      var stall =
+        stall(of: workload) ?? Stall(workload: workload, nextDiagnosisTime: now + interval)
+      if workload.isGenerationObserved, now >= stall.nextDiagnosisTime {
+        stall.workload = workload
+        stall.rejection = try await diagnoseRejection(&stall).map {
+          Self.rejectionMessage(for: workload, reason: $0)
+        }
+        stall.pods = try await assessPods(of: workload) ?? stall.pods
+        // Check less often if only nodes are down, which can last for days.
+        let isSettled = workload.isRolledOut || stall.pods.isRolledOutOnReadyNodes
+        stall.nextDiagnosisTime = now + interval * (isSettled ? 30 : 1)
       }
-      stalls = Dictionary(uniqueKeysWithValues: current.map { ($0.workload.metadata.name, $0) })
-      return current
+      current.append(stall)
     }
-    var messages: [String] = []
-    for (workload, stall) in zip(incomplete, current)
-    where workload.isGenerationObserved && now - stall.startTime >= interval {
-      if let reason = try await diagnoseRejection(of: workload, wasRejected: stall.wasRejected) {
-        messages.append(Self.rejectionMessage(for: workload, reason: reason))
-      }
-    }
-    guard !messages.isEmpty else { return nil }
-    return .init(reason: .podsRejected, message: messages.joined(separator: "; "))
+    let byName = Dictionary(uniqueKeysWithValues: current.map { ($0.workload.metadata.name, $0) })
+    stalls.withLock { $0 = byName }
+    // A rejection of the image pull Pods is not final, because the rollout may be able to proceed without them.
+    let rejections = current.filter { $0.workload.metadata.name != ComponentName.speakerImage }
+      .compactMap(\.rejection)
+    return Diagnosis(
+      rejection: rejections.isEmpty
+        ? nil : .init(reason: .podsRejected, message: rejections.joined(separator: "; ")),
+      causes: current.compactMap { $0.rejection ?? $0.pods.cause },
+      unreadyNodes: Set(current.flatMap(\.pods.unreadyNodes)).sorted(),
+      needsPolling: !current.isEmpty)
   }
 
-  /// Returns the reasons why Pods cannot be scheduled or started. Reports at most one Pod per unready workload.
-  func pendingPodReasons(for backend: BGPBackend) async throws -> [String] {
-    var messages: [String] = []
-    for workload in try workloads(for: backend)
-    where !workload.isRolledOut && workload.createdCount > 0 {
-      let labels = (workload.template?.metadata.labels ?? [:]).map { "\($0.key)=\($0.value)" }
-      let options = ListOptions(
-        labelSelector: labels.sorted().joined(separator: ","),
-        fieldSelector: "status.phase=Pending")
-      do {
-        let pods = try await client.list(Pod.self, namespace: namespace, options: options).items
-        messages += pods.compactMap(Self.pendingReason).prefix(1)
-      } catch let error as KubernetesError where !error.affectsAllRequests {
-        // Ignore the error, because the details are optional. The status still shows that the workload is not ready.
+  /// Returns whether a workload is rolled out, ignoring the nodes that the last diagnosis found not to be ready.
+  func isRolledOut(_ workload: LiveWorkload) -> Bool {
+    workload.isRolledOut || stall(of: workload)?.pods.isRolledOutOnReadyNodes == true
+  }
+
+  /// Returns the number of Pods on nodes that are not ready, for each DaemonSet that has yet to update other nodes.
+  func stuckPodCounts() throws -> [String: Int] {
+    try stalls.withLock { $0 }.compactMapValues { stall in
+      guard let live = try objects.workload(stall.workload.metadata.name, namespace: namespace),
+        stall.stillApplies(to: live), !stall.pods.isRolledOutOnReadyNodes,
+        !stall.pods.unreadyNodes.isEmpty
+      else { return nil }
+      return stall.pods.unreadyNodes.count
+    }
+  }
+
+  private func stall(of workload: LiveWorkload) -> Stall? {
+    stalls.withLock { $0[workload.metadata.name] }.flatMap {
+      $0.stillApplies(to: workload) ? $0 : nil
+    }
+  }
+
+  /// Returns `nil` if the Pods or their nodes cannot be read. The status then still shows which workload is not ready.
+  private func assessPods(of workload: LiveWorkload) async throws -> PodAssessment? {
+    let labels = (workload.template?.metadata.labels ?? [:]).map { "\($0.key)=\($0.value)" }
+    let options = ListOptions(labelSelector: labels.sorted().joined(separator: ","))
+    do {
+      let pods = try await client.list(Pod.self, namespace: namespace, options: options).items
+      var unreadyNodes: Set<String> = []
+      let suspects = Set(pods.filter { !$0.isServing }.compactMap { $0.spec?.nodeName })
+      for name in suspects.sorted().prefix(Self.maximumNodeLookups) {
+        let nodes = try await client.list(
+          Node.self, options: ListOptions(fieldSelector: "metadata.name=\(name)"))
+        if nodes.items.first?.isReady != true { unreadyNodes.insert(name) }
       }
-    }
-    return messages
-  }
-
-  private func workloads(for backend: BGPBackend) throws -> [LiveWorkload] {
-    try LiveWorkload.components(of: backend).compactMap {
-      try objects.workload($0, namespace: namespace)
+      return PodAssessment(workload, pods: pods, unreadyNodes: unreadyNodes)
+    } catch let error as KubernetesError where !error.affectsAllRequests {
+      return nil
     }
   }
 
-  private func diagnoseRejection(of workload: LiveWorkload, wasRejected: Bool) async throws
-    -> String?
-  {
-    guard workload.key.resource == DaemonSet.resource || workload.podCreationFailure != nil,
+  private func diagnoseRejection(_ stall: inout Stall) async throws -> String? {
+    let workload = stall.workload
+    guard !workload.hasAllPods,
+      workload.key.resource == DaemonSet.resource || workload.podCreationFailure != nil,
       let pod = try samplePod(of: workload)
     else { return nil }
     let error = try await client.dryRun(pod: pod)
-    if error == nil, wasRejected { try await requestRetry(workload) }
-    stalls.withLock { $0[workload.metadata.name]?.wasRejected = error != nil }
+    if error == nil, stall.wasRejected { try await requestRetry(workload) }
+    stall.wasRejected = error != nil
     // Treat server errors as rejections too, because an unavailable admission webhook causes a server error.
     let rejections: [KubernetesError.Failure] = [.forbidden, .invalid, .badRequest, .serverError]
     guard let error, rejections.contains(error.failure), !error.isPodCreationForbidden else {
@@ -156,18 +199,6 @@ final class PodDiagnoser: Sendable {
       text += "; \(MetalLBConditions.Problem.openShiftManifestAdvice)"
     }
     return text
-  }
-
-  /// Returns the scheduler's or the kubelet's explanation for a pending Pod, or `nil` if the Pod is starting normally.
-  private static func pendingReason(_ pod: Pod) -> String? {
-    let status = pod.status
-    let scheduling = status?.conditions?.first { $0.type == "PodScheduled" && $0.status == .false }
-    if let message = scheduling?.message {
-      return "Pod \(pod.metadata.name) cannot be scheduled: \(message)"
-    }
-    let containers = (status?.initContainerStatuses ?? []) + (status?.containerStatuses ?? [])
-    let messages = containers.compactMap { $0.state?[path: ["waiting", "message"]]?.stringValue }
-    return messages.first.map { "Pod \(pod.metadata.name) cannot start: \($0)" }
   }
 }
 

@@ -24,6 +24,12 @@ enum RolloutState: Sendable, Hashable {
     return .waiting(all.joined(separator: "; "))
   }
 
+  /// Returns this state with the reasons why the rollout is waiting. Other states are returned unchanged.
+  func addingCauses(_ causes: [String]) -> RolloutState {
+    guard case .waiting(let workloads) = self else { return self }
+    return .waiting(([workloads] + causes).joined(separator: "; "))
+  }
+
   /// A workload's name and its live object, which is `nil` if the workload does not exist yet.
   enum Workload: Sendable, Hashable {
     case deployment(String, Deployment?)
@@ -66,8 +72,11 @@ extension RolloutState.Workload {
     else { return notObservedMessage }
     let desired = deployment.spec?.replicas ?? 1
     let (ready, updated) = (status.readyReplicas ?? 0, status.updatedReplicas ?? 0)
-    if ready == desired, updated == desired { return nil }
+    // The ready count includes old Pods, which keep running until their replacements are ready.
+    let old = (status.replicas ?? 0) - updated
+    if ready == desired, updated == desired, old <= 0 { return nil }
     return ": \(ready)/\(desired) Pods ready, \(updated) up to date"
+      + (old > 0 ? ", \(old) waiting to be replaced" : "")
   }
 
   private static func pendingReason(_ daemonSet: DaemonSet?) -> String? {

@@ -12,7 +12,13 @@ struct RunningSpeakerLookup: Sendable {
     if let own: DaemonSet = try objects.object(ComponentName.speaker, namespace: namespace) {
       return own
     }
-    return try await client.find(DaemonSet.self, ComponentName.speaker, namespace: namespace)
+    do {
+      let object = try await client.get(
+        DaemonSet.resource, ComponentName.speaker, namespace: namespace)
+      return try LiveObject(object).isMarkedAsMetalLB ? object.decode(DaemonSet.self) : nil
+    } catch let error as KubernetesError where error.isNotFound {
+      return nil
+    }
   }
 
   /// Returns whether all speaker Pods are gone.

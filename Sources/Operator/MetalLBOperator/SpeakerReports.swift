@@ -24,7 +24,7 @@ struct SpeakerReports: Sendable {
 
   /// The Services whose status another controller keeps overwriting.
   var contestedServices: [ConfigurationState.ContestedService] {
-    configurationStates.store.values.flatMap(\.contestedServices)
+    configurationStates.store.values.filter { $0.speakerNode == nil }.flatMap(\.contestedServices)
   }
 
   /// The reasons why nodes could not install their nftables rules.

@@ -93,7 +93,8 @@ final class StalePodRestarter: Sendable {
         message: """
           ServiceAccount \(workload.serviceAccountName) does not exist, so the Pods of \
           \(workload.description) cannot use the Kubernetes API; apply the installation manifest \
-          again
+          again, and if this message remains, restart the operator with "kubectl -n \(namespace) \
+          delete pod -l app=metallb,component=operator"
           """)
       return
     }

@@ -57,7 +57,8 @@ struct TakeoverCheck: Sendable {
     let key = ObjectKey(kind, name, namespace: settings.namespace)
     guard objects.object(key) == nil else { return nil }
     do {
-      return ExistingWorkload(name, try await client.get(kind, name, namespace: settings.namespace))
+      let object = try await client.get(kind, name, namespace: settings.namespace)
+      return try LiveObject(object).isMarkedAsMetalLB ? ExistingWorkload(name, object) : nil
     } catch let error as KubernetesError where error.isNotFound {
       return nil
     }

@@ -2,18 +2,20 @@ import ErrorText
 import KubernetesAPI
 import KubernetesClient
 import Logging
+import MetalLBAPI
 import OperatorRendering
 import Synchronization
 
-/// Deletes objects that only upstream's operator creates.
+/// Deletes objects that only a previous installation needs.
 ///
 /// They have no inventory label, so they are looked up by name. The cleanup runs once each time the operator starts. It
-/// deletes only objects that a MetalLB resource owns, because users may have objects with the same names.
+/// checks that each object belongs to MetalLB, because users may have objects with the same names.
 final class UpstreamObjectCleaner: Sendable {
   private let client: APIClient
   private let platform: Platform
   private let logger: Logger
   private let hasCleanedUp = Mutex(false)
+  private let hasRemovedBindings = Mutex(false)
 
   init(client: APIClient, platform: Platform, logger: Logger) {
     self.client = client
@@ -21,27 +23,58 @@ final class UpstreamObjectCleaner: Sendable {
     self.logger = logger
   }
 
+  /// Deletes the objects that only upstream's operator creates.
   func removeObsoleteObjects(namespace: String, keeping kept: Set<ObjectKey>) async throws {
     guard !hasCleanedUp.withLock({ $0 }) else { return }
     for (kind, names) in Self.upstreamObjectNames(on: platform) {
       for name in names {
         let key = ObjectKey(kind, name, namespace: namespace)
-        if !kept.contains(key) { try await remove(key) }
+        guard !kept.contains(key) else { continue }
+        // Upstream's operator sets no owner on its SecurityContextConstraints.
+        try await remove(key) { $0.isOwnedByMetalLB || $0.isSpeakerSCC }
       }
     }
     hasCleanedUp.withLock { $0 = true }
   }
 
-  private func remove(_ key: ObjectKey) async throws {
+  /// Revokes the permissions that a previous installation granted to the controller and the speakers. Call this only
+  /// after its Pods have been replaced.
+  func removeSupersededBindings(namespace: String) async throws {
+    guard !hasRemovedBindings.withLock({ $0 }) else { return }
+    let keys =
+      SupersededBindings.roleBindings.map {
+        ObjectKey(RoleBinding.resource, $0, namespace: namespace)
+      }
+      + SupersededBindings.clusterRoleBindings.map { ObjectKey(ClusterRoleBinding.resource, $0) }
+    for key in keys {
+      try await remove(key) { binding in
+        let subjects = (try? binding.value["subjects"]?.decode([Subject].self)) ?? []
+        let isForComponents = subjects.allSatisfy {
+          $0.kind == "ServiceAccount" && ($0.namespace ?? key.name.namespace) == namespace
+            && [ComponentName.controller, ComponentName.speaker].contains($0.name)
+        }
+        guard isForComponents else { return false }
+        if !key.resource.isNamespaced || binding.isMarkedAsMetalLB
+          || subjects.contains(where: { $0.name == ComponentName.speaker })
+        {
+          return true
+        }
+        // Another application may share the ServiceAccount `controller`, so check what the role is for.
+        let role = try await client.find(Role.self, ComponentName.controller, namespace: namespace)
+        return role?.rules?.contains { $0.apiGroups?.contains(metalLBGroup) == true } ?? false
+      }
+    }
+    hasRemovedBindings.withLock { $0 = true }
+  }
+
+  private func remove(_ key: ObjectKey, if isLeftover: (LiveObject) async throws -> Bool)
+    async throws
+  {
     let namespace = key.name.namespace
     do {
       let object = try LiveObject(
         await client.get(key.resource, key.name.name, namespace: namespace))
-      // Upstream's operator sets no owner on its SecurityContextConstraints. Deleting the object is still safe, because
-      // nothing else uses this name.
-      let isManaged =
-        object.isOwnedByMetalLB || key.resource == SecurityContextConstraints.resource
-      guard isManaged, object.metadata.deletionTimestamp == nil else { return }
+      guard object.metadata.deletionTimestamp == nil, try await isLeftover(object) else { return }
       try await client.delete(
         key.resource, key.name.name, namespace: namespace,
         options: DeleteOptions(propagation: .background, uid: object.metadata.uid))

@@ -35,15 +35,20 @@ final class WebhookServerSettings: Sendable {
   }
 
   /// Applies the ConfigMap with the settings, and restarts the servers that predate its last change.
-  func apply() async throws {
+  ///
+  /// - Returns: The key of the ConfigMap if another application's object has its name, and otherwise nothing.
+  @discardableResult
+  func apply() async throws -> [ObjectKey] {
     let rendered = try TLSSettings.configMap(
       settings.environment.tls, namespace: settings.namespace, owner: owner)
+    guard try await !objects.hasNameConflict(rendered) else { return [ObjectKey(rendered)] }
     try await objects.apply(rendered)
     guard restartsServers, let live = objects.object(ObjectKey(rendered)),
       let changed = Self.lastChangeTime(of: live), changed != lastHandledChangeTime.withLock({ $0 })
-    else { return }
+    else { return [] }
     try await deletePods(olderThan: changed)
     lastHandledChangeTime.withLock { $0 = changed }
+    return []
   }
 
   /// Returns the time of the last change, or `nil` if the settings have always been empty. In that case, no server needs a

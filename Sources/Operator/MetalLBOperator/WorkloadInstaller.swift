@@ -13,103 +13,153 @@ struct WorkloadInstaller: Sendable {
   let upstreamCleaner: UpstreamObjectCleaner
   let priorityClassResolver: PriorityClassResolver
   let clusterOwner: ClusterOwner
+  let podDiagnoser: PodDiagnoser
   /// The informer for L2Advertisements. The network policies must allow traffic to their floating IP hooks.
   let l2Advertisements: Informer<L2Advertisement>
 
   private var namespace: String { settings.namespace }
 
-  /// Applies the objects for `metalLB` and deletes those that are no longer needed.
+  /// The result of one pass over the rendered objects.
+  struct Outcome {
+    /// The Prometheus Operator kinds that were skipped because the cluster has no CRD for them.
+    var unknownKinds: Set<String> = []
+    /// The objects that were skipped because other applications' objects have their names.
+    var nameConflicts: [ObjectKey] = []
+    var speakerHold: RolloutPlan.Hold?
+  }
+
+  /// Applies the objects for `metalLB` and deletes those that are no longer needed, as far as ``RolloutPlan`` allows.
+  /// Nothing is changed if another application's object has the name of a required object.
   ///
   /// - Parameters:
   ///   - running: The DaemonSet of the running speakers.
-  ///   - isAwaitingImage: Whether to leave the speakers unchanged until the nodes have pulled the new image.
-  ///   - pausesSpeakerRollout: Whether to leave the speakers unchanged because they are being restarted.
-  /// - Returns: The Prometheus Operator kinds that were skipped because the cluster has no CRD for them.
+  ///   - image: Whether the nodes have the speaker image.
+  ///   - isImageInUse: Whether the controller already runs the speaker image.
+  ///   - isRestarting: Whether the speakers are being restarted.
   func install(
     _ metalLB: MetalLB, backend: BGPBackend, runningSpeakers running: DaemonSet?,
-    isAwaitingImage: Bool,
-    pausesSpeakerRollout: Bool
-  ) async throws -> [String] {
+    image: RolloutPlan.Image, isImageInUse: Bool, isRestarting: Bool
+  ) async throws -> Outcome {
     var input = renderingInput(for: metalLB, backend: backend)
-    try await priorityClassResolver.resolve(&input, runningSpeakers: running)
     input.capabilitiesInUse = capabilitiesInUse(by: running)
-    input.prepullsSpeakerImage = isAwaitingImage
-    var rendered = try Workloads.render(input)
-    if rendered.contains(where: {
-      !$0.resource.isNamespaced && objects.object(ObjectKey($0)) == nil
-    }) {
-      // A cluster-scoped object is missing. It may have been garbage collected because its owner was recreated.
-      try await clusterOwner.refresh()
-      input.clusterScopedOwner = clusterOwner.reference
-      rendered = try Workloads.render(input)
+    input.prepullsSpeakerImage = image == .pulling
+    input.stuckPodCounts = try podDiagnoser.stuckPodCounts()
+    try await priorityClassResolver.resolve(&input, runningSpeakers: running)
+    let rendered = try await render(&input)
+
+    var outcome = Outcome()
+    for object in rendered where try await objects.hasNameConflict(object) {
+      outcome.nameConflicts.append(ObjectKey(object))
     }
-    let speaker = ObjectKey(DaemonSet.resource, ComponentName.speaker, namespace: namespace)
-    var defersSpeakers =
-      try isAwaitingFRRK8s(for: backend, runningSpeakers: running) || isAwaitingImage
-      || pausesSpeakerRollout
+    guard outcome.nameConflicts.allSatisfy(\.isOptional) else { return outcome }
+
+    var state = RolloutPlan.State(
+      backend: backend, runningBackend: running.flatMap { BGPBackend(speaker: $0) },
+      speakers: phase(of: running.map { LiveWorkload($0) }), controller: .absent,
+      frrK8s: try phase(of: ComponentName.frrK8s), image: image, isImageInUse: isImageInUse,
+      isRestarting: isRestarting, usesUpstreamImages: settings.environment.images.areUpstreamImages)
+    let applicable = rendered.filter { !outcome.nameConflicts.contains(ObjectKey($0)) }
+    outcome.unknownKinds = try await apply(applicable, state: &state)
+
+    outcome.speakerHold = RolloutPlan(state).speakerHold
+    // The writes may have started a rollout, which the removal of old objects must wait for.
+    if outcome.speakerHold == nil {
+      (state.speakers, state.runningBackend) = (try phase(of: ComponentName.speaker), backend)
+    }
+    state.controller = try phase(of: ComponentName.controller)
+    try await removeObsoleteObjects(rendered: rendered, input: input, plan: RolloutPlan(state))
+    return outcome
+  }
+
+  private func render(_ input: inout RenderingInput) async throws -> [RenderedObject] {
+    let rendered = try Workloads.render(input)
+    guard
+      rendered.contains(where: { !$0.resource.isNamespaced && objects.object(ObjectKey($0)) == nil }
+      )
+    else { return rendered }
+    // A cluster-scoped object is missing. It may have been garbage collected because its owner was recreated.
+    try await clusterOwner.refresh()
+    input.clusterScopedOwner = clusterOwner.reference
+    return try Workloads.render(input)
+  }
+
+  /// Applies the objects in order, and records in `state` which of them could not be applied. If one object is
+  /// rejected, the others are still applied before the error is thrown.
+  ///
+  /// - Returns: The kinds that the API server does not serve.
+  private func apply(_ rendered: [RenderedObject], state: inout RolloutPlan.State) async throws
+    -> Set<String>
+  {
     var failures: [any Error] = []
     var unknownKinds: Set<String> = []
-    var hasAdmissionPolicy = true
-    var lacksPrerequisite = false
-    // If one object is rejected, the others are still applied.
-    for object in rendered where !defersSpeakers || ObjectKey(object) != speaker {
-      // The ClusterRoleBinding lets the controller update Pod status. Create the binding only if the admission policy
-      // that restricts those updates is in place.
-      if object.resource == ClusterRoleBinding.resource, !hasAdmissionPolicy { continue }
-      // If a ConfigMap or SecurityContextConstraints could not be applied, keep the running speakers, because new
-      // speakers might not start.
-      if ObjectKey(object) == speaker, lacksPrerequisite, running != nil { continue }
-      guard objects.isServed(object.resource) else {
-        unknownKinds.insert(object.resource.kind)
-        if object.resource.group == NodeFailure.policy.group { hasAdmissionPolicy = false }
-        continue
-      }
+    for object in rendered where RolloutPlan(state).allows(object) {
       do {
-        try await objects.apply(object)
+        if objects.isServed(object.resource) {
+          try await objects.apply(object)
+          continue
+        }
+        unknownKinds.insert(object.resource.kind)
       } catch is CancellationError {
         throw CancellationError()
       } catch let error as KubernetesError
         where error.isNotFound && object.resource.group == Monitors.group
       {
         unknownKinds.insert(object.resource.kind)
+      } catch let error as KubernetesError
+        where object.name.name == WriteRestrictions.name && !error.isTransient
+      {
+        // MetalLB works without this policy. For example, upstream's RBAC rules do not allow the operator to create it.
+        objects.logSkipped(object, because: error)
       } catch {
         if object.name.name == ComponentName.speakerImage,
           error.asKubernetesError?.isTransient != true
         {
-          // A quota or policy forbids the image pull Pods, but the upgrade can proceed without them.
-          defersSpeakers = try isAwaitingFRRK8s(for: backend, runningSpeakers: running)
-          continue
+          state.image = .pullRejected
+          if state.isImageInUse { continue }
         }
         failures.append(error)
-        if object.resource.group == NodeFailure.policy.group { hasAdmissionPolicy = false }
-        if [SecurityContextConstraints.resource, ConfigMap.resource].contains(object.resource) {
-          lacksPrerequisite = true
-        }
+      }
+      if let prerequisite = RolloutPlan.Prerequisite(object.resource) {
+        state.missing.insert(prerequisite)
       }
     }
     if let first = failures.first { throw first }
+    return unknownKinds
+  }
+
+  private func removeObsoleteObjects(
+    rendered: [RenderedObject], input: RenderingInput, plan: RolloutPlan
+  ) async throws {
     var kept = Set(rendered.map { ObjectKey($0) } + [.configuration(in: namespace)])
-    let speakers = try objects.workload(ComponentName.speaker, namespace: namespace)
-    let hasOldSpeakers = defersSpeakers || speakers?.hasOutdatedPods == true
-    if hasOldSpeakers {
+    if plan.kept.contains(.frrStartupFiles) {
       kept.insert(
         ObjectKey(ConfigMap.resource, ObjectName.frrStartupConfigMap, namespace: namespace))
     }
-    if defersSpeakers {
-      // Keep the image pull DaemonSet, or the next reconcile would start pulling the image again.
+    if plan.kept.contains(.imagePull) {
       kept.insert(ObjectKey(DaemonSet.resource, ComponentName.speakerImage, namespace: namespace))
     }
-    let keepsFRRK8s = speakersNeedFRRK8s(
-      afterSwitchingTo: backend, areRolledOut: !defersSpeakers && speakers?.isRolledOut == true)
-    if keepsFRRK8s {
+    if plan.kept.contains(.frrK8s) {
+      var input = input
       input.backend = .frrK8s
       kept.formUnion(try Workloads.render(input).map { ObjectKey($0) })
     }
     try await objects.prune { kept.contains($0) || $0.belongsToOperator }
-    if !keepsFRRK8s, !hasOldSpeakers {
+    if !plan.kept.contains(.upstreamObjects) {
       try await upstreamCleaner.removeObsoleteObjects(namespace: namespace, keeping: kept)
     }
-    return unknownKinds.sorted()
+    if !plan.kept.contains(.supersededBindings) {
+      try await upstreamCleaner.removeSupersededBindings(namespace: namespace)
+    }
+  }
+
+  private func phase(of name: String) throws -> RolloutPlan.Phase {
+    phase(of: try objects.workload(name, namespace: namespace))
+  }
+
+  private func phase(of workload: LiveWorkload?) -> RolloutPlan.Phase {
+    guard let workload else { return .absent }
+    if podDiagnoser.isRolledOut(workload) { return .rolledOut }
+    return workload.hasOutdatedPods ? .outdated : .starting
   }
 
   private func renderingInput(for metalLB: MetalLB, backend: BGPBackend) -> RenderingInput {
@@ -117,7 +167,9 @@ struct WorkloadInstaller: Sendable {
       metalLB: metalLB, environment: settings.environment, platform: clusterInfo.platform,
       backend: backend, apiServerPorts: clusterInfo.apiServerPorts,
       clusterScopedOwner: clusterOwner.reference)
-    input.floatingIPPorts = l2Advertisements.store.values.floatingIPPorts
+    input.hasFloatingIPHooks = l2Advertisements.store.values.contains {
+      $0.spec?.extensions?.floatingIPHook != nil
+    }
     input.supportsAdmissionPolicies =
       objects.isServed(NodeFailure.policy) && objects.isServed(NodeFailure.policyBinding)
     return input
@@ -128,8 +180,6 @@ struct WorkloadInstaller: Sendable {
     NodeFailure.unsupportedReason(for: renderingInput(for: metalLB, backend: backend))
   }
 
-  // MARK: Switching backends
-
   /// Returns the Linux capabilities that running speakers may need, including speakers created from an older template.
   private func capabilitiesInUse(by running: DaemonSet?) -> Set<String> {
     guard let running else { return [] }
@@ -139,31 +189,6 @@ struct WorkloadInstaller: Sendable {
       ObjectKey(SecurityContextConstraints.resource, ObjectName.speakerSecurityContextConstraints))
     let allowed = constraints?.value["allowedCapabilities"]?.arrayValue ?? []
     return current.union(allowed.compactMap(\.stringValue))
-  }
-
-  /// Returns whether the old speakers must keep running because frr-k8s is not ready to take over their announcements.
-  private func isAwaitingFRRK8s(for backend: BGPBackend, runningSpeakers running: DaemonSet?) throws
-    -> Bool
-  {
-    guard backend == .frrK8s, let running, let old = BGPBackend(speaker: running), old != backend
-    else { return false }
-    let frrK8s: DaemonSet? = try objects.object(ComponentName.frrK8s, namespace: namespace)
-    return !RolloutState([.daemonSet(ComponentName.frrK8s, frrK8s)]).isRolledOut
-  }
-
-  /// Returns whether frr-k8s must keep announcing for nodes whose speaker does not use the new backend yet.
-  ///
-  /// Always returns `false` with upstream's images. Upstream's speakers do not stop frr-k8s from announcing, so
-  /// frr-k8s must be removed first.
-  ///
-  /// - Parameter areRolledOut: Whether the speaker rollout has completed.
-  private func speakersNeedFRRK8s(afterSwitchingTo backend: BGPBackend, areRolledOut: Bool) -> Bool
-  {
-    guard backend != .frrK8s, !settings.environment.images.areUpstreamImages, !areRolledOut else {
-      return false
-    }
-    let frrK8s = ObjectKey(DaemonSet.resource, ComponentName.frrK8s, namespace: namespace)
-    return objects.object(frrK8s) != nil
   }
 
   /// Removes all workloads. Call this when there is no MetalLB resource.
@@ -192,7 +217,33 @@ struct WorkloadInstaller: Sendable {
         .deployment(ComponentName.statusCleaner, try object(ComponentName.statusCleaner)),
       ]
     }
-    return RolloutState(workloads)
+    return RolloutState(
+      workloads.filter { workload in
+        guard case .daemonSet(_, let daemonSet?) = workload else { return true }
+        // Omit a DaemonSet that waits only for nodes that are not ready.
+        let live = LiveWorkload(daemonSet)
+        return live.isRolledOut || !podDiagnoser.isRolledOut(live)
+      })
+  }
+}
+
+extension RolloutPlan {
+  fileprivate func allows(_ object: RenderedObject) -> Bool {
+    switch object.resource {
+    case ClusterRoleBinding.resource: bindsNodeFailureRole
+    case DaemonSet.resource: object.name.name != ComponentName.speaker || speakerHold == nil
+    default: true
+    }
+  }
+}
+
+extension RolloutPlan.Prerequisite {
+  fileprivate init?(_ kind: ResourceKind) {
+    switch kind {
+    case NodeFailure.policy, NodeFailure.policyBinding: self = .admissionPolicy
+    case SecurityContextConstraints.resource, ConfigMap.resource: self = .speakerObjects
+    default: return nil
+    }
   }
 }
 

@@ -10,8 +10,7 @@ extension Roles {
         .allow(Verbs.read, "namespaces", "nodes", "services"),
         .allow(["patch", "update"], "services/status"),
         .allow(["create", "patch"], "events"),
-        .allow(Verbs.readAndWrite, "configurationstates", group: metalLBGroup),
-        .allow(Verbs.update, "configurationstates/status", group: metalLBGroup),
+        .allow(Verbs.read, "configurationstates", group: metalLBGroup),
         // The speakers report address conflicts in ServiceL2Status objects.
         .allow(Verbs.read, "servicel2statuses", group: metalLBGroup),
       ] + PolicyRule.clusterAddressRules(verbs: Verbs.read))
@@ -19,16 +18,21 @@ extension Roles {
         name, accounts: [name],
         [
           // The controller creates the Secret with the speakers' gossip key.
-          .allow(Verbs.readAndWrite, "secrets"),
+          .allow(["create"] + Verbs.read, "secrets"),
+          // OpenShift requires `delete` for adding an owner reference.
+          .allow(["delete", "patch"], "secrets", named: [ObjectName.memberlistSecret]),
+          .allow(Verbs.readAndWrite, "configurationstates", group: metalLBGroup),
+          .allow(Verbs.update, "configurationstates/status", group: metalLBGroup),
           .allow(Verbs.read, "configmaps"),
           .allow(["create", "patch"], "configmaps", named: [IPAddressPool.retentionConfigMapName]),
           .allow(["get"], "deployments", group: "apps", named: [name]),
-          .allow(Verbs.lease, "leases", group: "coordination.k8s.io"),
+          .allow(["create"], "leases", group: "coordination.k8s.io"),
+          .allow(
+            Verbs.lease, "leases", group: "coordination.k8s.io", named: ["metallb-controller"]),
           configurationReadRule,
           .allow(
-            ["patch", "update"], "bfdprofiles/status", "bgpadvertisements/status",
-            "bgppeers/status", "communities/status", "ipaddresspools/status",
-            "l2advertisements/status", group: metalLBGroup),
+            ["patch", "update"], "ipaddresspools/status", "l2advertisements/status",
+            group: metalLBGroup),
         ])
   }
 
@@ -51,6 +55,10 @@ extension Roles {
         ["create", "delete", "list", "update", "watch"], "bgpsessionstates",
         group: "frrk8s.metallb.io"),
       .allow(["update"], "bgpsessionstates/status", group: "frrk8s.metallb.io"),
+      .allow(
+        ["*"], "configurationstates", "configurationstates/status", "servicebgpstatuses",
+        "servicebgpstatuses/status", "servicel2statuses", "servicel2statuses/status",
+        group: metalLBGroup),
     ]
     if platform == .openshift {
       let resource = SecurityContextConstraints.resource
@@ -65,9 +73,8 @@ extension Roles {
         .allow(Verbs.read, "namespaces", "nodes", "services"),
         .allow(Verbs.read, "endpointslices", group: "discovery.k8s.io"),
         .allow(["create", "patch"], "events"),
-        .allow(
-          ["*"], "configurationstates", "configurationstates/status", "servicel2statuses",
-          "servicel2statuses/status", group: metalLBGroup),
+        .allow(Verbs.read, "configurationstates", "servicel2statuses", group: metalLBGroup),
+        // The namespace of frr-k8s is not known at installation. `WriteRestrictions` narrows this rule.
         .allow(
           ["create", "delete", "get", "list", "update", "watch"], "frrconfigurations",
           group: "frrk8s.metallb.io"),
@@ -78,8 +85,7 @@ extension Roles {
         "pod-lister", accounts: [name, ComponentName.controller],
         [
           .allow(Verbs.read, "pods", "secrets", "configmaps"),
-          .allow(
-            ["*"], "servicebgpstatuses", "servicebgpstatuses/status", group: metalLBGroup),
+          .allow(Verbs.read, "servicebgpstatuses", group: metalLBGroup),
           configurationReadRule,
         ])
       + role(name, accounts: [name], rules)

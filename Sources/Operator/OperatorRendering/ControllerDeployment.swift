@@ -29,8 +29,8 @@ enum ControllerDeployment {
     var spec = Deployment.Spec(
       selector: LabelSelector(matchLabels: labels),
       template: PodTemplateSpec(
-        metadata: ObjectMeta(labels: labels, annotations: configuration?.annotations ?? [:]),
-        spec: pod))
+        labels: labels, annotations: configuration?.annotations ?? [:], spec: pod,
+        scc: SecurityContextConstraints.restricted, on: input.platform))
     spec.strategy = ["type": "RollingUpdate"]
     if input.usesFastNodeFailure { spec.replicas = 2 }
     let name = ComponentName.controller

@@ -39,8 +39,9 @@ enum FRRK8sDaemonSet {
     let labels = ObjectLabels.frrK8sPod
     var spec = DaemonSet.Spec(
       selector: LabelSelector(matchLabels: labels),
-      template: PodTemplateSpec(metadata: ObjectMeta(labels: labels), spec: pod))
-    spec.updateStrategy = ["type": "RollingUpdate"]
+      template: PodTemplateSpec(
+        labels: labels, spec: pod, scc: SecurityContextConstraints.privileged, on: input.platform))
+    spec.updateStrategy = input.updateStrategy(ofDaemonSet: ComponentName.frrK8s)
     return DaemonSet(
       metadata: ObjectMeta(
         name: ComponentName.frrK8s, namespace: input.namespace, labels: ObjectLabels.frrK8sObject,

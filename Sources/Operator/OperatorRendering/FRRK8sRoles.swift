@@ -59,7 +59,11 @@ extension Roles {
     let resource = SecurityContextConstraints.resource
     return try role(
       "frr-k8s-daemon-scc", binding: "frr-k8s-daemon-scc-binding", accounts: accounts,
-      [.allow(["use"], resource.plural, group: resource.group, named: ["privileged"])])
+      [
+        .allow(
+          ["use"], resource.plural, group: resource.group,
+          named: [SecurityContextConstraints.privileged])
+      ])
   }
 
   /// Returns two ClusterRoles for reading metrics. One is bound to the service account that PodMonitors use, and the

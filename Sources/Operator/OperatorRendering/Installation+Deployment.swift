@@ -18,7 +18,7 @@ extension Installation {
     pod.terminationGracePeriodSeconds = 10
     pod.securityContext = .unprivileged(on: platform)
     let controller = metalLBSpec.controllerConfig
-    pod.nodeSelector = metalLBSpec.controllerNodeSelector
+    pod.nodeSelector = PodSpec.nodeSelector(adding: metalLBSpec.controllerNodeSelector)
     pod.tolerations = metalLBSpec.controllerTolerations
     // Copy only the node affinity. An anti-affinity rule that separates the controller's replicas would also keep these
     // Pods off the controller's nodes.
@@ -29,7 +29,8 @@ extension Installation {
     pod.containers = [container]
     var spec = Deployment.Spec(
       selector: LabelSelector(matchLabels: selector),
-      template: PodTemplateSpec(metadata: ObjectMeta(labels: labels), spec: pod))
+      template: PodTemplateSpec(
+        labels: labels, spec: pod, scc: SecurityContextConstraints.restricted, on: platform))
     spec.replicas = replicas
     return Deployment(
       metadata: ObjectMeta(name: name, namespace: namespace, labels: labels), spec: spec)

@@ -33,8 +33,8 @@ package struct Installation: Sendable {
   /// The spec of the MetalLB resource. Its scheduling settings and resource requirements for the controller also
   /// apply to the operator and the webhook server.
   package var metalLBSpec = MetalLB.Spec()
-  /// The failure policy for the validating webhooks that default to `Fail`. All other webhooks always use `Ignore`.
-  package var validationFailurePolicy = WebhookFailurePolicy.fail
+  /// The failure policy for the webhooks that validate the configuration, or `nil` to use each webhook's default.
+  package var validationFailurePolicy: WebhookFailurePolicy?
   /// The API server ports to allow in the network policies of the operator and the webhook server.
   ///
   /// If empty, all TCP ports are allowed. Allowing only the Service's port is not enough: a network plugin may match
@@ -75,7 +75,7 @@ package struct Installation: Sendable {
     }
     var policies = [
       ("metallb-operator", OperatorDeployment.podLabels),
-      ("webhook-service", WebhookServerDeployment.labels),
+      ("metallb-webhook-service", WebhookServerDeployment.labels),
     ].map { name, pods in
       NetworkPolicies.policy(
         name, namespace: namespace, podSelector: pods,
@@ -94,7 +94,7 @@ package struct Installation: Sendable {
   }
 
   func failurePolicy(of webhook: ValidatingWebhookDescriptor) -> WebhookFailurePolicy {
-    webhook.failurePolicy == .fail ? validationFailurePolicy : .ignore
+    (webhook.isFailurePolicyConfigurable ? validationFailurePolicy : nil) ?? webhook.failurePolicy
   }
 
   /// The image of each component.

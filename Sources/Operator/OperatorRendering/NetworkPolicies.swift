@@ -1,5 +1,4 @@
 import KubernetesAPI
-import MetalLBAPI
 
 /// A destination that Pods in the namespace connect to. Destinations are restricted by port, not by host. Each feature
 /// that makes outgoing connections has a case here and a rule in the network policies of its Pods.
@@ -8,15 +7,17 @@ enum EgressDestination: Sendable, Hashable {
   case apiServer([Int])
   /// DNS servers, because the API server and other destinations may be configured by name.
   case dns(Platform)
-  /// The `floatingIPHook` endpoints on the given ports.
-  case floatingIPEndpoints([Int])
+  /// The `floatingIPHook` endpoints, on any TCP port. The port of the URL is not enough: if the endpoint is a Service,
+  /// policies match its target port.
+  case floatingIPEndpoints
   /// All protocols and ports.
   case all
 
   fileprivate var rule: NetworkPolicy.Rule {
     switch self {
-    case .apiServer(let ports), .floatingIPEndpoints(let ports):
+    case .apiServer(let ports):
       return .init(ports: ports.isEmpty ? [.init()] : ports.map { .init(port: .int($0)) })
+    case .floatingIPEndpoints: return .init(ports: [.init()])
     case .dns(let platform):
       // OpenShift's DNS Service maps port 53 to target port 5353, and some network plugins match on the target port.
       let ports = platform == .openshift ? [53, 5353] : [53]
@@ -36,12 +37,11 @@ enum NetworkPolicies {
   /// Returns the controller's network policy, which lets any client scrape the controller's metrics. The policy is
   /// rendered together with the workloads.
   static func controllerPolicy(_ input: RenderingInput) -> NetworkPolicy {
-    let endpoints = input.floatingIPPorts
-    return policy(
+    policy(
       ComponentName.controller, namespace: input.namespace,
       podSelector: ObjectLabels.pod(ComponentName.controller),
       egress: [.apiServer(input.apiServerPorts), .dns(input.platform)]
-        + (endpoints.isEmpty ? [] : [.floatingIPEndpoints(endpoints)]),
+        + (input.hasFloatingIPHooks ? [.floatingIPEndpoints] : []),
       ingressPorts: ["metricshttps"])
   }
 
@@ -63,13 +63,6 @@ enum NetworkPolicies {
         podSelector: LabelSelector(matchLabels: podSelector), policyTypes: ["Egress", "Ingress"],
         ingress: ingressPorts.isEmpty ? nil : [.init(ports: ingressPorts.map { .init(port: $0) })],
         egress: egress.map(\.rule)))
-  }
-}
-
-extension Sequence<L2Advertisement> {
-  /// The ports of all `floatingIPHook` endpoints, in ascending order.
-  package var floatingIPPorts: [Int] {
-    Set(compactMap { $0.spec?.extensions?.floatingIPHook?.port }).sorted()
   }
 }
 

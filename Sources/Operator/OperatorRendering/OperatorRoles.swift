@@ -37,13 +37,17 @@ extension Roles {
         ["create", "get", "patch"], CustomResourceDefinitions.resource.plural,
         group: CustomResourceDefinitions.resource.group,
         named: CustomResourceDefinitions.frrK8s.map { "\($0.plural).\(frrK8sGroup)" }),
+      .allow(
+        ["delete", "get"], ClusterRoleBinding.resource.plural,
+        group: ClusterRoleBinding.resource.group,
+        named: SupersededBindings.clusterRoleBindings),
     ]
     rules += nodeFailureRules + PolicyRule.authDelegationRules
     if platform == .openshift { rules += openShiftRules }
     return rules
   }
 
-  /// The rules for `nodeFailure`. The `bind` verb lets the operator grant the node failure role to the controller
+  /// The rules for the admission policies. The `bind` verb lets the operator grant the node failure role to the controller
   /// without holding that role's permissions itself.
   private var nodeFailureRules: [PolicyRule] {
     let (own, writing) = ([NodeFailure.name], ["create", "delete", "get", "patch"])
@@ -53,7 +57,9 @@ extension Roles {
       .allow(["bind"], ClusterRole.resource.plural, group: access, named: own),
       .allow(writing, ClusterRoleBinding.resource.plural, group: access, named: own),
       .allow(["list", "watch"], ClusterRoleBinding.resource.plural, group: access),
-      .allow(writing, policies.plural, bindings.plural, group: policies.group, named: own),
+      .allow(
+        writing, policies.plural, bindings.plural, group: policies.group,
+        named: own + [WriteRestrictions.name]),
       .allow(["list", "watch"], policies.plural, bindings.plural, group: policies.group),
     ]
   }
@@ -96,6 +102,12 @@ extension Roles {
       // Speakers use ConfigurationState objects to report that FRR has rejected their configuration.
       .allow(Verbs.read, "configurationstates", group: metalLBGroup),
       .allow(Verbs.lease, "leases", group: "coordination.k8s.io"),
+      .allow(
+        ["delete", "get"], RoleBinding.resource.plural, group: RoleBinding.resource.group,
+        named: SupersededBindings.roleBindings),
+      .allow(
+        ["get"], Role.resource.plural, group: Role.resource.group, named: [ComponentName.controller]
+      ),
     ]
   }
 }

@@ -22,8 +22,10 @@ package struct RenderingInput: Sendable, Hashable {
   package var supportsAdmissionPolicies = true
   /// Whether to pull the speaker image onto the nodes before the speakers restart.
   package var prepullsSpeakerImage = false
-  /// The `floatingIPHook` ports that network policies must allow.
-  package var floatingIPPorts: [Int] = []
+  /// Whether any L2Advertisement has a `floatingIPHook`, which network policies must allow the controller to call.
+  package var hasFloatingIPHooks = false
+  /// The number of Pods that hold up a rollout because their nodes are down, keyed by the name of the DaemonSet.
+  package var stuckPodCounts: [String: Int] = [:]
 
   package init(
     metalLB: MetalLB, environment: OperatorEnvironment, platform: Platform,
@@ -62,5 +64,16 @@ package struct RenderingInput: Sendable, Hashable {
     ObjectMeta(
       name: name, namespace: namespace, labels: ObjectLabels.object(component),
       annotations: annotations)
+  }
+}
+
+extension RenderingInput {
+  /// Returns the strategy that replaces one working Pod at a time. Kubernetes counts a Pod on a node that is down as
+  /// unavailable, so the default limit of one would keep all other nodes from being updated.
+  func updateStrategy(ofDaemonSet name: String) -> JSONValue {
+    guard let stuck = stuckPodCounts[name] else { return ["type": "RollingUpdate"] }
+    return [
+      "type": "RollingUpdate", "rollingUpdate": ["maxUnavailable": .integer(Int64(stuck + 1))],
+    ]
   }
 }

@@ -1,7 +1,7 @@
 import KubernetesAPI
 
-/// The roles and bindings of the service accounts, under upstream's names. They grant only the permissions that the
-/// processes use. Secrets can be read only within the namespace.
+/// The roles and bindings of the service accounts, which grant only the permissions that the processes use. Secrets can
+/// be read only within the namespace.
 struct Roles {
   let platform: Platform
   let namespace: String
@@ -21,7 +21,8 @@ struct Roles {
   func clusterRole(
     _ name: String, binding: String? = nil, accounts: [String], _ rules: [PolicyRule]
   ) throws -> [RenderedObject] {
-    [
+    let (name, binding) = (Self.qualified(name), binding.map(Self.qualified))
+    return [
       try unboundClusterRole(name, rules),
       try RenderedObject(
         ClusterRoleBinding(
@@ -37,7 +38,8 @@ struct Roles {
     _ name: String, binding: String? = nil, accounts: [String], accountNamespace: String? = nil,
     _ rules: [PolicyRule]
   ) throws -> [RenderedObject] {
-    [
+    let (name, binding) = (Self.qualified(name), binding.map(Self.qualified))
+    return [
       try RenderedObject(
         Role(metadata: ObjectMeta(name: name, namespace: namespace), rules: rules)),
       try RenderedObject(
@@ -46,6 +48,16 @@ struct Roles {
           roleRef: RoleReference(kind: "Role", name: name),
           subjects: subjects(accounts, in: accountNamespace))),
     ]
+  }
+
+  /// Adds the prefix `metallb-operator-` to a generic name, after the optional `NAMESPACE:`.
+  ///
+  /// Installers overwrite existing objects. A role with a generic name would replace another application's role, or
+  /// the role that upstream's Pods need until the operator has replaced them.
+  private static func qualified(_ name: String) -> String {
+    let start = name.lastIndex(of: ":").map(name.index(after:)) ?? name.startIndex
+    return name[start...].hasPrefix("metallb")
+      ? name : "\(name[..<start])metallb-operator-\(name[start...])"
   }
 
   private func subjects(_ accounts: [String], in accountNamespace: String? = nil) -> [Subject] {

@@ -7,6 +7,10 @@ package enum SecurityContextConstraints {
     plural: "securitycontextconstraints", isNamespaced: false)
   /// The Pod annotation that requires a specific SCC for the Pod.
   static let requiredAnnotation = "openshift.io/required-scc"
+  /// The built-in SCC for unprivileged Pods, which assigns a user from the namespace's range.
+  static let restricted = "restricted-v2"
+  /// The built-in SCC that frr-k8s uses, as it does upstream.
+  static let privileged = "privileged"
 
   /// Returns constraints that allow only host networking and the speaker's capabilities.
   ///
@@ -52,6 +56,22 @@ package enum SecurityContextConstraints {
         "groups": [],
         "volumes": ["configMap", "downwardAPI", "emptyDir", "projected", "secret"],
       ])
+  }
+}
+
+extension PodTemplateSpec {
+  /// Creates a template whose Pods OpenShift admits only under the SCC `scc`.
+  ///
+  /// Without this requirement, OpenShift prefers any higher-priority SCC that the service account may use. One example
+  /// is `anyuid`, which assigns no user, so the kubelet would refuse to start a container that must not run as root.
+  init(
+    labels: [String: String], annotations: [String: String] = [:], spec: PodSpec, scc: String,
+    on platform: Platform
+  ) {
+    self.init(metadata: ObjectMeta(labels: labels, annotations: annotations), spec: spec)
+    if platform == .openshift {
+      metadata.annotations[SecurityContextConstraints.requiredAnnotation] = scc
+    }
   }
 }
 

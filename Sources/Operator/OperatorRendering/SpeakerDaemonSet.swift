@@ -23,16 +23,13 @@ enum SpeakerDaemonSet {
 
     let labels = ObjectLabels.pod(ComponentName.speaker)
     var annotations = configuration?.annotations ?? [:]
-    if input.platform == .openshift {
-      annotations[SecurityContextConstraints.requiredAnnotation] =
-        ObjectName.speakerSecurityContextConstraints
-    }
     annotations[ExcludedInterfaces.checksumAnnotation] = ExcludedInterfaces.checksum(input)
     var spec = DaemonSet.Spec(
       selector: LabelSelector(matchLabels: labels),
       template: PodTemplateSpec(
-        metadata: ObjectMeta(labels: labels, annotations: annotations), spec: pod))
-    spec.updateStrategy = ["type": "RollingUpdate"]
+        labels: labels, annotations: annotations, spec: pod,
+        scc: ObjectName.speakerSecurityContextConstraints, on: input.platform))
+    spec.updateStrategy = input.updateStrategy(ofDaemonSet: ComponentName.speaker)
     let name = ComponentName.speaker
     let metadata = input.metadata(name, component: name, annotations: priority.annotations)
     return DaemonSet(metadata: metadata, spec: spec)

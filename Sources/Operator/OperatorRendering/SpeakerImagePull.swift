@@ -32,7 +32,9 @@ enum SpeakerImagePull {
     let labels = ObjectLabels.pod(name)
     var spec = DaemonSet.Spec(
       selector: LabelSelector(matchLabels: labels),
-      template: PodTemplateSpec(metadata: ObjectMeta(labels: labels), spec: pod))
+      template: PodTemplateSpec(
+        labels: labels, spec: pod, scc: ObjectName.speakerSecurityContextConstraints,
+        on: input.platform))
     spec.template.metadata.annotations[AppliedImage.annotation] = container.image
     spec.updateStrategy = ["type": "RollingUpdate", "rollingUpdate": ["maxUnavailable": "100%"]]
     return DaemonSet(metadata: input.metadata(name, component: name), spec: spec)

@@ -31,7 +31,8 @@ enum StatusCleaner {
     var spec = Deployment.Spec(
       selector: LabelSelector(matchLabels: labels),
       template: PodTemplateSpec(
-        metadata: ObjectMeta(labels: labels, annotations: annotations), spec: pod))
+        labels: labels, annotations: annotations, spec: pod,
+        scc: SecurityContextConstraints.privileged, on: input.platform))
     // On a single node, the new Pod cannot be scheduled until the old Pod has released its host port.
     spec.strategy = ["type": "RollingUpdate", "rollingUpdate": ["maxUnavailable": 1]]
     return Deployment(

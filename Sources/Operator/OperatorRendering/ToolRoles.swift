@@ -7,6 +7,8 @@ extension Roles {
   func toolRoles() throws -> [RenderedObject] {
     let view: [PolicyRule] = [
       .allow(Verbs.read, "events", "namespaces", "nodes", "pods", "services"),
+      // A Pod that is older than its ServiceAccount has an invalid token.
+      .allow(["list"], "serviceaccounts"),
       // These ConfigMaps hold the legacy configuration, the ARP settings of kube-proxy, the excluded interfaces, and
       // the retained addresses.
       .allow(

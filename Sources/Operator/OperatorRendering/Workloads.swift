@@ -24,7 +24,7 @@ package enum Workloads {
     if input.environment.createsNetworkPolicies {
       objects.append(try RenderedObject(NetworkPolicies.controllerPolicy(input)))
     }
-    objects += try NodeFailure.render(input)
+    objects += try NodeFailure.render(input) + WriteRestrictions.render(input)
     objects += try secrets(input).map { try RenderedObject($0) }
     objects.append(try RenderedObject(ExcludedInterfaces.configMap(input)))
     if input.runsFRRInSpeaker || input.backend == .frrK8s {

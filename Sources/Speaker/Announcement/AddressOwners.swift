@@ -219,8 +219,9 @@ package struct AddressOwners: Sendable {
     for address in addresses
     where servicesByAddress[address] != nil && acquiredTerms[address] == nil {
       let last = latestRecord(of: address)
-      acquiredTerms[address] =
-        last.map { $0.node == localNode ? max(1, $0.term) : $0.term + 1 } ?? 1
+      // Any speaker can write any term. If the largest term has been reached, the rank decides between equal terms.
+      let next = last.map { $0.node == localNode || $0.term == .max ? $0.term : $0.term + 1 }
+      acquiredTerms[address] = max(1, next ?? 1)
     }
   }
 

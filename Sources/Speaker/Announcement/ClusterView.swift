@@ -97,14 +97,12 @@ package struct ClusterView: Sendable, Hashable {
     return staying.isEmpty ? candidates : staying
   }
 
-  /// Returns the nodes that already have a Service's addresses, either as a Node address or on an interface.
+  /// Returns the nodes that have a Service's addresses as Node addresses.
   ///
   /// The result has one set per such address and is usually empty. A node must be in every set to announce the
   /// Service.
   func nodeSetsHoldingAddresses(of service: EligibleService) -> [Set<String>] {
-    service.addresses.compactMap { address in
-      nodeAddresses[address].map { [$0] } ?? service.info.nodesByConfiguredAddress[address]
-    }
+    service.addresses.compactMap { address in nodeAddresses[address].map { [$0] } }
   }
 
   /// A copy of this view without the members whose speaker is restarting.

@@ -55,7 +55,7 @@ package struct Layer2Policy: Sendable, Hashable {
       )
       let holders = cluster.nodeSetsHoldingAddresses(of: service)
       if !holders.isEmpty {
-        // If an address is already configured on some nodes' interfaces, only those nodes may announce it.
+        // Only the node that has an address as its Node address may announce it.
         candidates.removeAll { !holders.allContain($0.node) }
         (cachedElection, owners) = (nil, nil)
       }

@@ -1,4 +1,3 @@
-import ClusterConfiguration
 package import KubernetesAPI
 import MetalLBAPI
 package import NetworkAddresses
@@ -20,8 +19,6 @@ package struct ServiceInfo: Sendable, Hashable {
   package var hasSharingAnnotation: Bool
   /// Whether the Service requests several addresses per family, which are placed on different nodes.
   package var hasMultipleAddresses = false
-  /// The nodes that have each Service address configured on an interface, according to the controller. Usually empty.
-  package var nodesByConfiguredAddress: [IPAddress: Set<String>] = [:]
   package var ports = Ports()
   package var hasOnlyTCPPorts = true
 
@@ -66,7 +63,6 @@ package struct ServiceInfo: Sendable, Hashable {
     let annotations = ServiceAnnotations(service.metadata)
     hasSharingAnnotation = annotations.hasSharingKey
     hasMultipleAddresses = !hasSharingAnnotation && annotations.addressCount ?? 1 > 1
-    nodesByConfiguredAddress = ConfiguredOnNodesAnnotation(annotations).nodesByAddress
     let tcp = service.spec?.ports?.first { $0.effectiveProtocol == .tcp }
     ports = Ports(
       tcp: tcp.flatMap { UInt16(exactly: $0.port) },
@@ -80,21 +76,6 @@ package struct ServiceInfo: Sendable, Hashable {
         addresses.append(address)
       } else {
         nonIPIngressEntries.append(entry.ip ?? entry.hostname ?? "")
-      }
-    }
-  }
-
-  /// Updates ``nodesByConfiguredAddress`` to match the addresses that are currently configured on a node.
-  ///
-  /// The controller's information becomes stale when a virtual IP moves. If the virtual IP is the API server's
-  /// address, an announcement from the previous node could cut the controller off from the API server. The
-  /// controller would then be unable to publish a correction.
-  package mutating func correctConfiguredAddresses(of node: String, to present: Set<IPAddress>) {
-    for (address, holders) in nodesByConfiguredAddress {
-      if !present.contains(address) {
-        nodesByConfiguredAddress[address]?.remove(node)
-      } else if !holders.contains(node) {
-        nodesByConfiguredAddress[address] = [node]
       }
     }
   }

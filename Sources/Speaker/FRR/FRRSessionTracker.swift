@@ -57,13 +57,14 @@ extension FRRSessionTracker.Entry {
     now: ContinuousClock.Instant, timeSinceEpoch: Duration
   ) {
     let state = SessionState(rawValue: session.state.rawValue) ?? .idle
-    establishedAt = session.establishedAt
+    // Ignore a time that is not plausible, so that calculations with it cannot overflow.
+    establishedAt = session.establishedAt.flatMap { 0..<1 << 40 ~= $0 ? $0 : nil }
+    let age = establishedAt.map { max(.zero, timeSinceEpoch - .seconds($0)) } ?? .zero
     // FRR derives this time from the session's uptime, so it can be off by a second.
     if let known = before?.establishedAt, let new = establishedAt, abs(known - new) <= 2 {
       establishedAt = known
     }
     let isSame = before?.status.state == state && before?.establishedAt == establishedAt
-    let age = session.establishedAt.map { max(.zero, timeSinceEpoch - .seconds($0)) } ?? .zero
     status = PeerStatus(
       name: peer.name, port: peer.port, state: state,
       // Keep the previous timestamp while the state is unchanged, so that the value shown to users does not drift.

@@ -187,8 +187,8 @@ actor NodeStateReconciler: Reconciler {
     guard addresses != configurationState.status?.extensions?.nodeAddresses else { return }
     do {
       try await patchExtension("nodeAddresses", to: .strings(addresses), using: client)
-    } catch let error as KubernetesError where error.isNotFound || error.isForbidden {
-      // `ConfigurationStateWriter` recreates a missing object and logs permission errors.
+    } catch let error as KubernetesError where error.isNotFound {
+      // `ConfigurationStateWriter` recreates a missing object.
     }
   }
 
@@ -248,7 +248,7 @@ actor NodeStateReconciler: Reconciler {
       try await patchExtension(
         "kubeProxyFailures", to: list.isEmpty ? .null : .array(list),
         using: client.withTimeout(Self.reportTimeout))
-    } catch let error as KubernetesError where error.isNotFound || error.isForbidden {
+    } catch let error as KubernetesError where error.isNotFound {
       return
     }
   }

@@ -22,8 +22,10 @@ protocol NodeStatusSource<Object>: Sendable {
   func cleanupAction(
     for object: Object, subject: Object.Subject
   ) -> NodeStatusWriter<Object>.CleanupAction
-  /// Called when the API server denies permission to write these objects.
+  /// Called when the API server keeps denying permission to write these objects.
   func didLoseAccess()
+  /// Called after the first successful write, and after the first one that follows ``didLoseAccess()``.
+  func didGainAccess()
 }
 
 extension NodeStatusSource {
@@ -33,6 +35,7 @@ extension NodeStatusSource {
     for object: Object, subject: Object.Subject
   ) -> NodeStatusWriter<Object>.CleanupAction { .keep }
   func didLoseAccess() {}
+  func didGainAccess() {}
 }
 
 /// Keeps this node's status objects of one kind up to date.
@@ -105,8 +108,8 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     var failureCounts: [Object.Subject: Int] = [:]
     /// The writes that are not yet reflected in the informer's cache.
     var pendingWrites = PendingWrites<NamespacedName, Object>()
-    /// Whether the API server has denied access to this kind of object.
-    var isForbidden = false
+    /// The last result that the source was notified of: whether writes are permitted.
+    var hasAccess: Bool?
 
     /// Moves all subjects to the backlog if too many are waiting, and returns whether it did.
     mutating func divertToBacklog() -> Bool {
@@ -135,21 +138,33 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   private static var recheckInterval: Duration { .seconds(30) }
   /// The retry backoff for a subject whose writes keep failing.
   private static var backoff: Backoff {
-    Backoff(initial: .milliseconds(5), cap: .seconds(120), jitter: 0)
+    Backoff(initial: .milliseconds(5), cap: .seconds(30), jitter: 0)
   }
   /// The interval at which a paused backlog checks whether it may continue.
   private static var backlogPollInterval: Duration { .milliseconds(100) }
 
   private let cache: NodeStatusCache<Object>
   private let reconciler: StatusReconciler
+  private let permission: PermissionBackoff
   private let state = Mutex(State())
 
   init(_ cache: NodeStatusCache<Object>, reconciler: StatusReconciler) {
     self.cache = cache
     self.reconciler = reconciler
+    permission = PermissionBackoff(
+      warning:
+        "not permitted to write \(Object.resource.kind) resources; announcements are still logged",
+      time: reconciler.time, logger: reconciler.logger)
     cache.informer.skipOwnWrites(
       lastWrite: { [self] name in state.withLock { $0.pendingWrites.lastWrite(of: name) } },
-      hasBacklog: { [self] in !state.withLock(\.backlog.subjects.isEmpty) })
+      hasBacklog: { [self] in !state.withLock(\.backlog.subjects.isEmpty) },
+      willRelist: { [self] in
+        let written = state.withLock { $0.pendingWrites.discardCompletedWrites() }
+        // The delay lets the watch deliver a write that is newer than the list.
+        for subject in written.compactMap(\.subject) {
+          schedule(subject, after: Self.conflictRetryDelay)
+        }
+      })
     cache.informer.onChange { [self] change in
       let written = state.withLock { state in
         defer { state.pendingWrites.observe(change.key, change.new) }
@@ -254,8 +269,8 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   func reconcile(
     _ subject: Object.Subject, source: any NodeStatusSource<Object>
   ) async throws -> ReconcileResult {
-    guard !state.withLock(\.isForbidden) else { return .done }
-    do {
+    defer { if permission.isDeniedPersistently { recordAccess(false, source: source) } }
+    return try await permission.run {
       switch source.desiredStatus(of: subject) {
       case .unknown: return .done
       case .absent:
@@ -263,14 +278,12 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
         return .done
       case .present(let status): return try await write(status, for: subject, source: source)
       }
-    } catch let error as KubernetesError where error.isForbidden {
-      state.withLock { $0.isForbidden = true }
-      source.didLoseAccess()
-      reconciler.logger.warning(
-        "not permitted to write \(Object.resource.kind) resources; announcements are still logged",
-        metadata: [LogKey.error: "\(error)"])
-      return .done
     }
+  }
+
+  private func recordAccess(_ hasAccess: Bool, source: any NodeStatusSource<Object>) {
+    guard state.withLock({ exchange(&$0.hasAccess, with: hasAccess) }) != hasAccess else { return }
+    if hasAccess { source.didGainAccess() } else { source.didLoseAccess() }
   }
 
   private func write(
@@ -295,6 +308,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
         return .requeue(after: Self.conflictRetryDelay)
       }
       object = written
+      recordAccess(true, source: source)
     }
     for other in own where other.metadata.uid != object.metadata.uid { try await delete(other) }
     var result = ReconcileResult.done

@@ -22,8 +22,6 @@ actor QueryResponder {
   private let time: TimeSource
   private let logger: Logger
   private var rateLimiter = QueryRateLimiter()
-  /// Whether the API server has denied permission to write annotations.
-  private var isForbidden = false
 
   init(
     options: SpeakerOptions, client: APIClient, viewStore: SpeakerViewStore,
@@ -41,12 +39,11 @@ actor QueryResponder {
 
   /// Responds to the query in the object's annotations, if there is one.
   func handleQuery(in object: ConfigurationState) async throws -> ReconcileResult {
-    guard !isForbidden else { return .done }
     guard let view = viewStore.current else { return .requeue(after: .seconds(1)) }
     do {
       return try await handleQuery(in: object, view: view)
     } catch let error as KubernetesError where error.isForbidden {
-      isForbidden = true
+      // The next query is tried again.
       logger.warning(
         "not permitted to respond to diagnostic queries", metadata: [LogKey.error: "\(error)"])
       return .done

@@ -45,7 +45,9 @@ struct SpeakerInformers: Sendable {
     let namespace = options.namespace
     handledLoadBalancerClass = options.handledClass
     let counts = ObjectCounts()
-    let streamed = ListPolicy { Self.relistJitterPerNode * counts.nodes.load(ordering: .relaxed) }
+    let streamed = ListPolicy(isUrgent: true) {
+      Self.relistJitterPerNode * counts.nodes.load(ordering: .relaxed)
+    }
     let compressed = ListPolicy(isCompressed: true, relistJitter: streamed.relistJitter)
     services = Informer(
       client: client, indexes: [StoreIndex(name: Self.addressIndex) { $0.addressKeys }],
@@ -148,10 +150,7 @@ extension SpeakerInformers {
 
   /// Returns a snapshot of one Service.
   func snapshot(of key: NamespacedName, in view: SpeakerView) -> ServiceSnapshot {
-    var info = services.store[key].map { ServiceInfo($0) }
-    if let configured = view.configuredAddresses {
-      info?.correctConfiguredAddresses(of: view.node, to: configured)
-    }
+    let info = services.store[key].map { ServiceInfo($0) }
     func servicesWithAddress(_ address: IPAddress) -> [ServiceInfo] {
       services.store.values(index: Self.addressIndex, key: "\(address)").map { ServiceInfo($0) }
     }
@@ -159,7 +158,9 @@ extension SpeakerInformers {
       key, info,
       endpoints: UsableEndpoints(
         endpointSlices.store.values(index: Self.serviceIndex, key: "\(key)")),
-      configuration: view.configuration, loadBalancerClass: handledLoadBalancerClass,
+      configuration: view.formerConfigurations.configuration(
+        for: info?.addresses ?? [], current: view.configuration),
+      loadBalancerClass: handledLoadBalancerClass,
       servicesWithAddress: servicesWithAddress)
     snapshot.drainTerminatingEndpoints(
       cluster: view.cluster, servicesWithAddress: servicesWithAddress)

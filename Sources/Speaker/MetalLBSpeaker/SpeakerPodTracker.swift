@@ -75,7 +75,9 @@ final class SpeakerPodTracker: ServiceLifecycle.Service {
           return
         }
       }
-      try await group.waitForAll()
+      // Return as soon as either task ends, so that its end is noticed.
+      try await group.next()
+      group.cancelAll()
     }
   }
 

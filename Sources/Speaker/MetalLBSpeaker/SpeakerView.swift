@@ -15,8 +15,8 @@ struct SpeakerView: Sendable, Hashable {
   /// The nodes that run no speaker. Their ARP and NDP replies can come only from the kernel, so a reply indicates an
   /// address conflict.
   var nodesWithoutSpeaker: Set<String> = []
-  /// The addresses that are configured on this node, or nil until they have been read.
-  var configuredAddresses: Set<IPAddress>?
+  /// The earlier configurations that still apply to the addresses that ``configuration`` no longer covers.
+  var formerConfigurations = FormerConfigurations()
 
   /// Whether another speaker is alive and could take over addresses.
   var hasOtherMembers: Bool { cluster.members.contains { $0 != node } }

@@ -47,7 +47,7 @@ actor SpeakerViewReconciler: Reconciler {
   private var startupGracePeriod: StartupGracePeriod?
   private var addressesByNode: [String: [IPAddress]] = [:]
   private var nodesWithoutSpeaker: Set<String> = []
-  private var configuredAddresses: Set<IPAddress>?
+  private var formerConfigurations = FormerConfigurations()
 
   init(
     manager: Manager, options: SpeakerOptions, store: SpeakerViewStore,
@@ -113,7 +113,7 @@ actor SpeakerViewReconciler: Reconciler {
       node: options.nodeName, configuration: configuration, cluster: cluster,
       peerMetadata: peerMetadata,
       nodeAddresses: addressesByNode, nodesWithoutSpeaker: nodesWithoutSpeaker,
-      configuredAddresses: configuredAddresses)
+      formerConfigurations: formerConfigurations)
     store.publish(view)
     coordinator.apply(view)
     for service in informers.services.store.keys { store.scheduleDeferredChecks(for: service) }
@@ -122,6 +122,7 @@ actor SpeakerViewReconciler: Reconciler {
   /// Reloads the configuration and reports its problems. Returns whether the configuration has changed.
   private func loadConfiguration() -> Bool {
     let labels = informers.node(named: options.nodeName)?.metadata.labels
+    let previous = configuration.current?.configuration
     let update = configuration.update(for: .speaker(nodeLabels: labels ?? [:]))
     let assessment = update.assessment
     metrics.recordConfiguration(isStale: !assessment.isValid)
@@ -144,7 +145,11 @@ actor SpeakerViewReconciler: Reconciler {
         metadata: [LogKey.pools: "\(assessment.configuration.pools.map(\.name))"])
     }
     if update.hasPendingReports { queue.add(.configuration, after: DelayedProblems.delay) }
-    return update.hasChanged
+    let oldFormerConfigurations = formerConfigurations
+    let expiry = formerConfigurations.update(
+      from: previous, to: assessment.configuration, now: time.now)
+    if let expiry { queue.add(.configuration, after: expiry - time.now) }
+    return update.hasChanged || formerConfigurations != oldFormerConfigurations
   }
 
   /// Rebuilds every part of the view except the configuration. Returns whether any of them has changed.
@@ -228,9 +233,8 @@ actor SpeakerViewReconciler: Reconciler {
 
   /// Updates the parts of the view that depend on this node's kernel. Returns whether they have changed.
   private func applyKernelAddresses(speakers: [Pod]?) -> Bool {
-    let old = (nodesWithoutSpeaker, configuredAddresses)
+    let old = nodesWithoutSpeaker
     let kernel = store.kernelAddresses
-    configuredAddresses = kernel?.configuredAddresses
     nodesWithoutSpeaker = []
     // If this node's kernel answers for every Service address, other nodes' kernels probably do too, so their replies
     // would not indicate a conflict.
@@ -239,7 +243,7 @@ actor SpeakerViewReconciler: Reconciler {
         .subtracting(cluster?.members ?? [])
         .subtracting(speakers.filter(\.isReady).compactMap { $0.spec?.nodeName })
     }
-    return old != (nodesWithoutSpeaker, configuredAddresses)
+    return old != nodesWithoutSpeaker
   }
 
   private func logClusterChange(from old: ClusterView?, to view: ClusterView) {

@@ -6,6 +6,7 @@ import LabCluster
 import ManualTime
 import MetalLBAPI
 import NetworkAddresses
+import OperatorRendering
 import Synchronization
 import Testing
 import Timekeeping
@@ -70,7 +71,8 @@ import Timekeeping
           "apiVersion": .string(kind.apiVersion), "kind": "Gateway",
           "metadata": ["name": "public", "namespace": .string(namespace)],
           "spec": [
-            "addresses": [["value": "198.18.0.1"], ["type": "Hostname", "value": "example.com"]]
+            "gatewayClassName": .string(namespace),
+            "addresses": [["value": "198.18.0.1"], ["type": "Hostname", "value": "example.com"]],
           ],
         ], kind)
       let name = NamespacedName(namespace: namespace, name: "public")
@@ -88,6 +90,19 @@ import Timekeeping
       #expect(
         explanations.first?.result == .broken
           && explanations.first?.cause?.reason == .gatewayAddressMissing)
+      // The Service of merged Gateways is labeled only with their class.
+      _ = try await client.patch(
+        Service.self, fixture.serviceName.name, namespace: namespace,
+        .merge([
+          "metadata": [
+            "labels": [
+              "gateway.envoyproxy.io/owning-gateway-name": .null,
+              "gateway.envoyproxy.io/owning-gatewayclass": .string(namespace),
+            ]
+          ]
+        ]))
+      #expect(
+        try await inspector.explain(gateway: name).map(\.service.service) == [fixture.serviceName])
     }
   }
 
@@ -668,7 +683,95 @@ import Timekeeping
             labels: [EndpointSlice.serviceNameLabel: "webhook"]),
           addressType: "IPv4", endpoints: [.init(addresses: ["10.0.0.9"])]))
       #expect(try await fixture.inspector(probes: false).status().result == .works)
+
+      // The endpoint is ready, but nothing responds at its address. A dry run reveals this with either failure policy.
+      for policy in ["Fail", "Ignore"] {
+        _ = try await client.patch(
+          registrations, name,
+          .strategicMerge([
+            "webhooks": [
+              ["name": "pools.metallb.io", "failurePolicy": .string(policy), "timeoutSeconds": 1]
+            ]
+          ]))
+        let pool = IPAddressPool(
+          metadata: ObjectMeta(name: "probe", namespace: namespace),
+          spec: .init(addresses: ["10.0.0.0/8"]))
+        // Poll, because there is no event when the API server starts to use a registration.
+        while ((try? await client.create(pool, options: WriteOptions(dryRun: true))) == nil)
+          != (policy == "Fail")
+        {
+          try await Task.sleep(for: .milliseconds(20))
+        }
+        let reader = ClusterReader(client: client)
+        let webhooks = try await reader.unavailableWebhooks(probingIn: namespace)
+          .filter { $0.service.namespace == namespace }
+        #expect(webhooks.map(\.isUnreachable) == [true], "\(policy)")
+        var snapshot = status.cluster
+        snapshot.unavailableWebhooks = webhooks
+        #expect(
+          StatusReport(snapshot, inventory: nil).problems.contains {
+            $0.reason == .webhookUnreachable
+          })
+      }
+      let viewer = ClusterReader(
+        client: try await fixture.makeAccountClient(
+          "viewer", rules: [PolicyRule(apiGroups: ["*"], resources: ["*"], verbs: ["get", "list"])])
+      )
+      let unchecked = try await viewer.unavailableWebhooks(probingIn: namespace)
+      #expect(!unchecked.contains { $0.service.namespace == namespace })
+      #expect(viewer.readIssues.text(commands: CommandBuilder()).contains("not checked"))
       try await client.delete(registrations, name)
+    }
+  }
+
+  @Test
+  func
+    `Every Pod whose ServiceAccount was recreated is reported with the command that restarts it`()
+    async throws
+  {
+    try await withFixture { fixture in
+      let (client, namespace) = (fixture.cluster.client, fixture.cluster.namespace)
+      let image = try ImageReference(Installation.defaultImage)
+      var input = RenderingInput(
+        metalLB: MetalLB(metadata: ObjectMeta(name: "metallb")),
+        environment: OperatorEnvironment(
+          namespace: namespace, images: .init(controller: image, speaker: image)),
+        platform: .kubernetes, backend: .frrK8s)
+      input.prepullsSpeakerImage = true
+      let objects =
+        try Installation(platform: .kubernetes, namespace: namespace, image: image).objects()
+        + Workloads.render(input)
+      let accounts = try objects.filter { $0.resource == ServiceAccount.resource }.map {
+        try $0.value.decode(ServiceAccount.self)
+      }
+      for account in accounts { _ = try await client.create(account) }
+      var pods: [Pod] = []
+      for object in objects {
+        guard
+          var template = try object.value[path: ["spec", "template"]]?.decode(PodTemplateSpec.self)
+        else { continue }
+        (template.metadata.name, template.metadata.namespace) = ("\(object.name.name)-x", namespace)
+        pods.append(try await client.create(Pod(metadata: template.metadata, spec: template.spec)))
+      }
+      func reported() async throws -> [Problem] {
+        try await fixture.inspector(probes: false).status().problems.filter {
+          $0.reason == .serviceAccountRecreated
+        }
+      }
+      #expect(try await reported() == [])
+
+      // Creation times have a resolution of one second, so recreate each account until it is newer than the Pods.
+      let newest = try #require(pods.last?.metadata.creationTimestamp)
+      for account in accounts {
+        repeat {
+          try await client.delete(ServiceAccount.self, account.metadata.name, namespace: namespace)
+        } while try await client.create(account).metadata.creationTimestamp == newest
+      }
+      let problems = try await reported()
+      for name in pods.map(\.metadata.name) {
+        let advice = problems.first { $0.object == "Pod \(name)" }?.advice ?? []
+        #expect("\(advice)".contains("kubectl -n \(namespace) delete pod \(name)"), "\(name)")
+      }
     }
   }
 

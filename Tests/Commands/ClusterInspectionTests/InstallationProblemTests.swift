@@ -7,6 +7,23 @@ import Testing
 
 /// Tests that `metallb status` reports installation problems even while the existing Services remain announced.
 @Suite struct InstallationProblemTests {
+  @Test(arguments: [
+    ("registry.example.org:5000/metallb:v1.4.0", "1.4.0"),
+    ("metallb:v1.4.0@sha256:0123456789abcdef0123456789abcdef", "1.4.0"),
+    ("metallb@sha256:0123456789abcdef0123456789abcdef", "sha256:0123456789ab"),
+  ])
+  func `The version comes from the component's own container`(image: String, version: String) {
+    var pod = PodSpec()
+    pod.containers = [
+      Container(name: "istio-proxy", image: "proxy:9.9"), Container(name: "speaker", image: image),
+    ]
+    let speaker = DaemonSet(
+      metadata: ObjectMeta(name: "speaker", labels: ["component": "speaker"]),
+      spec: .init(
+        selector: LabelSelector(), template: PodTemplateSpec(metadata: ObjectMeta(), spec: pod)))
+    #expect(InstalledComponents(deployments: [], daemonSets: [speaker]).version == version)
+  }
+
   struct Scenario: CustomTestStringConvertible, Sendable {
     var testDescription: String
     var expectedReason: FindingReason

@@ -23,6 +23,20 @@ import Testing
     try expectGolden(report.text(commands: CommandBuilder()), "status.txt")
   }
 
+  @Test(arguments: [false, true])
+  func `An address of two Services is reported unless they share it`(isShared: Bool) {
+    let services = [80, 81].map { port in
+      var service = ShopCluster.service("web\(port)", ["192.0.2.8"])
+      service.spec?.ports = [Service.Port(port: port)]
+      service.metadata.annotations["metallb.io/allow-shared-ip"] = isShared ? "key" : nil
+      return service
+    }
+    let duplicates = report(ShopCluster(), services).problems.filter {
+      $0.reason == .duplicateAddress
+    }
+    #expect(duplicates.map(\.object) == (isShared ? [] : ["192.0.2.8"]))
+  }
+
   @Test(arguments: StatusView.allCases)
   func `Each view matches its golden file`(view: StatusView) throws {
     let text = try report(ShopCluster()).page(

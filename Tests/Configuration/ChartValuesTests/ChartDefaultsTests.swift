@@ -135,6 +135,8 @@ import Testing
     #expect(values.metalLB.spec == spec)
     var options = ChartValues.InstallOptions()
     options.environment = ["DISABLE_NETWORK_POLICIES": "true"]
+    // An explicit policy also applies to creations.
+    options.validationFailurePolicy = .fail
     #expect(values.options == options)
   }
 

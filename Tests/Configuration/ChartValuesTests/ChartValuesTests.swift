@@ -205,7 +205,7 @@ import Testing
       frrMetrics: {resources: {}}
       initContainers: {}
     """,
-    "crds: {enabled: true, validationFailurePolicy: Fail}",
+    "crds: {enabled: true}",
   ])
   func `Does not report default values`(values: String) throws {
     let values = try Self.read(values)

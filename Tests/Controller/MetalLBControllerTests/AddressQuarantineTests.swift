@@ -121,8 +121,7 @@ struct AddressQuarantineTests {
     }
   }
 
-  @Test
-  func `An address found on a node is replaced unless it is announced or was requested`()
+  @Test func `An address that appears on a node is kept with a warning, and skipped afterward`()
     async throws
   {
     try await withHarness { harness in
@@ -130,42 +129,23 @@ struct AddressQuarantineTests {
       let node = harness.cluster.uniqueName("node")
       _ = try await client.create(Node(metadata: ObjectMeta(name: node)))
       try await harness.createPool("gold", ["203.0.113.1-203.0.113.9"])
-      var spec = BGPAdvertisement.Spec()
-      spec.ipAddressPools = ["gold"]
-      _ = try await client.create(
-        BGPAdvertisement(metadata: ObjectMeta(name: "gold", namespace: namespace), spec: spec))
       try await harness.withController {
-        for (number, name) in zip(1..., ["layer2", "bgp", "unused"]) {
-          try await harness.createService(name)
-          try await harness.waitForService(name, toHave: ["203.0.113.\(number)"])
-        }
-        try await reportConflict("203.0.113.1", of: "layer2", announced: true, in: harness)
-        try await waitForReports(in: harness)
-        _ = try await client.create(
-          ServiceBGPStatus(
-            metadata: ObjectMeta(
-              name: "bgp", namespace: namespace,
-              labels: [StatusLabel.serviceName: "bgp", StatusLabel.serviceNamespace: namespace])))
-        try await harness.createService("requested") { $0.spec?.loadBalancerIP = "203.0.113.4" }
-        try await harness.waitForService("requested", toHave: ["203.0.113.4"])
+        try await harness.createService("first")
+        try await harness.waitForService("first", toHave: ["203.0.113.1"])
         _ = try await client.create(
           ConfigurationState(
             metadata: ObjectMeta(
               name: "speaker-\(node)", namespace: namespace,
               labels: [StatusLabel.componentType: "speaker"])))
-        let addresses = (1...5).map { "203.0.113.\($0)" }
+        let addresses = ["203.0.113.1", "203.0.113.2"]
         _ = try await client.patch(
           ConfigurationState.resource, "speaker-\(node)", namespace: namespace,
           .merge(["status": ["extensions": ["nodeAddresses": .strings(addresses)]]]),
           subresource: "status")
-        try await harness.waitForService("unused", toHave: ["203.0.113.6"])
-        for (number, name) in [(1, "layer2"), (2, "bgp"), (4, "requested")] {
-          try await harness.cluster.eventually(Service.self, name, "the annotation") { service in
-            service.map { ServiceAnnotations($0.metadata).configuredOnNodes }
-              == "203.0.113.\(number)=\(node)"
-          }
-          _ = try await harness.waitForEvent("addressOfNode", on: name)
-        }
+        _ = try await harness.waitForEvent("addressOfNode", on: "first")
+        try await harness.createService("second")
+        try await harness.waitForService("second", toHave: ["203.0.113.3"])
+        try await harness.waitForService("first", toHave: ["203.0.113.1"])
       }
       try await client.delete(Node.self, node)
     }

@@ -147,9 +147,12 @@ import WebhookTesting
         let error = try await Self.rejectionOfCreate(
           invalidCase.kind, "bad", invalidCase.spec, in: harness)
         #expect(error?.code == 403, "\(invalidCase.testDescription): \(error?.message ?? "taken")")
+        let webhook = try #require(
+          WebhookServerNames.controller.webhooks.first {
+            $0.resource == invalidCase.kind.resource && $0.operations.contains("CREATE")
+          })
         #expect(
-          error?.message.hasPrefix(
-            "admission webhook \"\(invalidCase.kind.name)\" denied the request: ")
+          error?.message.hasPrefix("admission webhook \"\(webhook.name)\" denied the request: ")
             == true)
         #expect(
           error?.message.contains(invalidCase.expectedMessage) == true,
@@ -438,7 +441,11 @@ import WebhookTesting
     for webhook in WebhookServerNames.controller.webhooks {
       // Deletions must fail open, so that a namespace with these objects can be deleted after the webhook server is
       // gone.
-      #expect(webhook.operations.contains("DELETE") == (webhook.failurePolicy == .ignore))
+      if webhook.operations.contains("DELETE") {
+        #expect(webhook.failurePolicy == .ignore)
+      } else if webhook.operations.contains("UPDATE") {
+        #expect(webhook.failurePolicy == .fail)
+      }
       #expect(!webhook.isAdvisory || webhook.failurePolicy == .ignore)
     }
   }

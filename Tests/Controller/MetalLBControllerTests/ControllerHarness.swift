@@ -134,3 +134,24 @@ func withHarness<Result: Sendable>(
         cluster: cluster, loadBalancerClass: "test.metallb.io/\(cluster.namespace)"))
   }
 }
+
+/// Runs `body` with a harness while Nodes with the given names exist.
+func withHarness(nodes: [String], _ body: (ControllerHarness) async throws -> Void)
+  async throws
+{
+  try await withHarness { harness in
+    func deleteNodes() async {
+      for name in nodes { try? await harness.client.delete(Node.self, name) }
+    }
+    do {
+      for name in nodes {
+        _ = try await harness.client.create(Node(metadata: ObjectMeta(name: name)))
+      }
+      try await body(harness)
+    } catch {
+      await deleteNodes()
+      throw error
+    }
+    await deleteNodes()
+  }
+}

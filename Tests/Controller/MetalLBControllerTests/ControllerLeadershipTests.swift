@@ -94,8 +94,10 @@ import Timekeeping
     return try await harness.cluster.createAccount("controller", rules)
   }
 
-  @Test(.faultInjection)
-  func `A leader that cannot renew its Lease stops, and its successor assigns no address twice`()
+  @Test(.faultInjection, arguments: [500, 403])
+  func `A leader that cannot renew its Lease stops, and its successor assigns no address twice`(
+    status: Int
+  )
     async throws
   {
     try await withHarness { harness in
@@ -118,7 +120,7 @@ import Timekeeping
       let successor = harness.options { $0.podName = "second" }
       try await harness.withController(successor, timing: timing) {
         let partition = try harness.cluster.inject(
-          .status(500), ["leases.coordination.k8s.io"],
+          .status(status), ["leases.coordination.k8s.io"],
           users: ["system:serviceaccount:\(namespace):first"])
         // Create Services both before and after the leader changes.
         let names = (0..<10).map { "late-\($0)" }
@@ -185,11 +187,17 @@ import Timekeeping
     }
   }
 
-  @Test func `Multiple replicas exit with an error if Leases are forbidden`() async throws {
+  @Test(arguments: [false, true])
+  func `Multiple replicas exit with an error if Leases are forbidden`(marksDeadNodePods: Bool)
+    async throws
+  {
     try await withHarness { harness in
       let account = try await createUpstreamAccount(in: harness)
       try await createDeployment(replicas: 2, in: harness)
-      let options = harness.options { $0.deploymentName = "controller" }
+      let options = harness.options {
+        $0.deploymentName = "controller"
+        $0.marksDeadNodePods = marksDeadNodePods
+      }
       await #expect(throws: LeaderElectionError.self) {
         try await harness.withController(options, as: account) {
           // The controller exits on its own before this sleep ends.

@@ -2,6 +2,7 @@ import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
 import LabCluster
+import MetalLBAPI
 import Testing
 
 /// Tests the controller against a server with injected faults.
@@ -65,6 +66,58 @@ struct FaultInjectionTests {
         service?.metadata.annotations["metallb.io/loadBalancerIPs"] = "203.0.113.7"
         _ = try await harness.client.update(try #require(service))
         try await harness.waitForService("web", toHave: ["203.0.113.7"])
+      }
+      #expect(fault.remove().affected == 1)
+    }
+  }
+
+  @Test func `An address is not reassigned while the write that releases it is rejected`()
+    async throws
+  {
+    try await withHarness { harness in
+      try await harness.createPool("gold", ["203.0.113.1-203.0.113.2"])
+      try await harness.withController {
+        try await harness.createService("first")
+        try await harness.waitForService("first", toHave: ["203.0.113.1"])
+        let fault = try harness.cluster.inject(.status(403), ["services/status"], verbs: ["update"])
+        _ = try await harness.client.patch(
+          Service.self, "first", namespace: harness.cluster.namespace,
+          .merge(["spec": ["loadBalancerIP": "203.0.113.2"]]))
+        _ = try await harness.waitForEvent("StatusUpdateFailed", on: "first")
+        try await harness.createService("second")
+        _ = try await harness.waitForEvent("AllocationFailed", on: "second")
+        fault.remove()
+        try await harness.waitForService("second", toHave: ["203.0.113.1"])
+        try await harness.waitForService("first", toHave: ["203.0.113.2"])
+      }
+    }
+  }
+
+  @Test func `A status write that takes five seconds succeeds`() async throws {
+    try await withHarness { harness in
+      try await harness.createPool("gold", ["203.0.113.1"])
+      let fault = try harness.cluster.inject(
+        .latency(.seconds(5)), ["services/status"], verbs: ["update"])
+      try await harness.withController {
+        try await harness.createService("web")
+        _ = try await harness.waitForEvent("IPAllocated", on: "web")
+      }
+      #expect(fault.remove().affected == 1)
+    }
+  }
+
+  @Test(arguments: ["ipaddresspools", "configurationstates"])
+  func `A status is written after a denied attempt`(resource: String) async throws {
+    try await withHarness { harness in
+      try await harness.createPool("gold", ["203.0.113.1"])
+      let fault = try harness.cluster.inject(
+        .status(403), ["\(resource)/status"], verbs: ["update", "patch"], .init(count: 1))
+      _ = try await harness.withController {
+        try await harness.cluster.eventually(IPAddressPool.self, "gold") { $0?.status != nil }
+        try await harness.cluster.eventually(ConfigurationState.self, "controller") {
+          $0?.status != nil
+        }
+        return true
       }
       #expect(fault.remove().affected == 1)
     }

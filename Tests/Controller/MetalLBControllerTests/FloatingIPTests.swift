@@ -85,6 +85,10 @@ private final class RecordingEndpoint: FloatingIPClient {
     let entry = Self.entry("a", 5, "Calling")
     #expect(entry.applying(.outdated(last: 9)).number == 10)
     #expect(entry.applying(.outdated(last: nil)).number == 6)
+    let largest = entry.applying(.outdated(last: .max))
+    #expect(
+      FloatingIPStep(largest, address: Self.address, owner: "b", milliseconds: 1000)
+        == .call(Self.entry("b", .max, "Calling")))
     #expect(
       HTTPFloatingIPClient.parseResponse(statusCode: 409, body: Array(#"{"number": 9}"#.utf8))
         == .outdated(last: 9))
@@ -104,18 +108,20 @@ private final class RecordingEndpoint: FloatingIPClient {
     return try await harness.client.updateStatus(object)
   }
 
-  private func createPoolWithHook(in harness: ControllerHarness) async throws {
+  private func createPoolWithHook(secretName: String? = nil, in harness: ControllerHarness)
+    async throws
+  {
     let (client, namespace) = (harness.client, harness.cluster.namespace)
     try await harness.createPool("gold", ["\(Self.address)/32"])
     var spec = L2Advertisement.Spec()
     spec.extensions = .init()
-    spec.extensions?.floatingIPHook = .init(url: "https://cloud.example/")
+    spec.extensions?.floatingIPHook = .init(url: "https://cloud.example/", secretName: secretName)
     _ = try await client.create(
       L2Advertisement(metadata: ObjectMeta(name: "gold", namespace: namespace), spec: spec))
   }
 
   @Test func `Retries continue when another Service stops sharing the address`() async throws {
-    try await withHarness { harness in
+    try await withHarness(nodes: ["node1", "node2"]) { harness in
       try await createPoolWithHook(in: harness)
       let endpoint = RecordingEndpoint(Array(repeating: .failed("500"), count: 4))
       try await harness.withController(endpoint: endpoint) {
@@ -142,7 +148,7 @@ private final class RecordingEndpoint: FloatingIPClient {
   @Test func `Failed calls are retried, and the final call names the current owner`()
     async throws
   {
-    try await withHarness { harness in
+    try await withHarness(nodes: ["node1", "node2"]) { harness in
       let client = harness.client
       try await createPoolWithHook(in: harness)
       let endpoint = RecordingEndpoint([.failed("500")])
@@ -174,6 +180,61 @@ private final class RecordingEndpoint: FloatingIPClient {
       #expect(endpoint.calls.last?.node == "node2")
       let reasons = try await harness.events(on: "web").map(\.reason)
       #expect(reasons.contains("floatingIPMoved") && reasons.contains("floatingIPFailed"))
+    }
+  }
+
+  @Test(arguments: [false, true])
+  func `A released address that is reused on the same node is moved again`(restarts: Bool)
+    async throws
+  {
+    try await withHarness(nodes: ["node1"]) { harness in
+      let namespace = harness.cluster.namespace
+      try await createPoolWithHook(in: harness)
+      let endpoint = RecordingEndpoint()
+      @Sendable func serve(_ name: String) async throws {
+        try await harness.createService(name)
+        try await harness.waitForService(name, toHave: [Self.address])
+        // A status about a node that does not exist is ignored, although it is the newest.
+        for node in ["node1", "unknown"] {
+          _ = try await createLayer2Status(name, from: node, in: harness)
+        }
+        _ = try await harness.waitForEvent("floatingIPMoved", on: name)
+        try await harness.client.delete(KubernetesAPI.Service.self, name, namespace: namespace)
+      }
+      for names in restarts ? [["first"], ["second"]] : [["first", "second"]] {
+        try await harness.withController(endpoint: endpoint) {
+          for name in names { try await serve(name) }
+        }
+      }
+      #expect(endpoint.calls.map(\.node) == ["node1", "node1"])
+      #expect(Set(endpoint.calls.map(\.number)).count == 2)
+    }
+  }
+
+  @Test func `A Secret is sent only if it has the hook's type and URL`() async throws {
+    try await withHarness(nodes: ["node1"]) { harness in
+      let (client, namespace) = (harness.client, harness.cluster.namespace)
+      let metadata = ObjectMeta(name: "hook", namespace: namespace)
+      let values = ["url": "https://cloud.example/\n", "Authorization": "Bearer secret"]
+      _ = try await client.create(Secret(metadata: metadata, stringData: values))
+      try await createPoolWithHook(secretName: "hook", in: harness)
+      let endpoint = RecordingEndpoint()
+      try await harness.withController(endpoint: endpoint) {
+        try await harness.createService("web")
+        _ = try await createLayer2Status("web", from: "node1", in: harness)
+        _ = try await harness.waitForEvent("floatingIPFailed", on: "web")
+        #expect(endpoint.calls.isEmpty)
+        try await client.delete(Secret.self, "hook", namespace: namespace)
+        let secret = try await client.create(
+          Secret(metadata: metadata, type: "metallb.io/floating-ip-hook", stringData: values))
+        #expect(await endpoint.nextCall()?.node == "node1")
+        #expect(
+          FloatingIPTarget(url: "https://cloud.example/", secret: secret)?.headers
+            == ["Authorization": "Bearer secret"])
+        for url in ["https://other.example/", "https://cloud.example/other"] {
+          #expect(FloatingIPTarget(url: url, secret: secret) == nil)
+        }
+      }
     }
   }
 

@@ -53,9 +53,11 @@ import Timekeeping
   }
 
   @Test func `Pods on a dead node become not ready, and their Services get events`() async throws {
-    try await withHarness { harness in
+    try await withHarness(nodes: ["w1", "w2", "w3"]) { harness in
       let namespace = harness.cluster.namespace
-      for node in ["w1", "w2", "w3"] {
+      // Speakers without a Node would outvote the others if they were counted.
+      let invented = (1...4).map { "invented-\($0)" }
+      for node in ["w1", "w2", "w3"] + invented {
         _ = try await harness.client.create(
           ConfigurationState(
             metadata: ObjectMeta(
@@ -77,9 +79,10 @@ import Timekeeping
       try await harness.withController(harness.options { $0.marksDeadNodePods = true }) {
         // Reports made before the controller has synced are ignored, so repeat them.
         for _ in 0..<20 {
+          try await reportDeadNodes(["w2"], by: invented, in: harness)
           try await reportDeadNodes(["w1"], by: ["w2", "w3"], in: harness)
           if try await becomesNotReady("web-1", in: harness) { break }
-          try await reportDeadNodes([], by: ["w2", "w3"], in: harness)
+          try await reportDeadNodes([], by: ["w2", "w3"] + invented, in: harness)
         }
         let pod = try await harness.client.get(Pod.resource, "web-1", namespace: namespace)
         let condition = pod[path: ["status", "conditions"]]?[0]

@@ -1,5 +1,6 @@
 import ClusterConfiguration
 import KubernetesAPI
+import IPAllocation
 import MetalLBAPI
 import NetworkAddresses
 import Testing
@@ -28,10 +29,6 @@ struct NodeInterfaceAddressesTests {
     return occupied
   }
 
-  private func annotation(of service: Service) -> String? {
-    ServiceAnnotations(service.metadata).configuredOnNodes
-  }
-
   @Test func `A node's address is not auto-assigned, even while its speaker restarts`() {
     var convergence = ServiceConvergence(gold)
     _ = convergence.setOccupiedAddresses(occupiedAddresses(["a": ["203.0.113.0"]]))
@@ -42,43 +39,29 @@ struct NodeInterfaceAddressesTests {
     #expect(convergence.settle(service("third")).service.ingressIPs == ["203.0.113.0"])
   }
 
-  @Test func `A requested node address gets a warning, and the annotation tracks its node`() {
+  @Test(arguments: [true, false])
+  func `An address on a node causes only a warning`(isRequested: Bool) {
     var convergence = ServiceConvergence(gold)
-    _ = convergence.setOccupiedAddresses(occupiedAddresses(["a": ["203.0.113.0"], "b": []]))
-    let decision = convergence.converge(requestingService)
-    #expect(decision.reasons.contains(.addressOfNode))
-    #expect(decision.update?.ingressIPs == ["203.0.113.0"])
-    #expect(decision.update.flatMap(annotation) == "203.0.113.0=a")
-    var web = convergence.settle(requestingService).service
-    #expect(
-      convergence.setOccupiedAddresses(occupiedAddresses(["a": [], "b": ["203.0.113.0"]])).count
-        == 1)
-    web = convergence.settle(web).service
-    #expect(annotation(of: web) == "203.0.113.0=b")
-    #expect(convergence.setOccupiedAddresses(occupiedAddresses(["a": [], "b": []])).count == 1)
-    web = convergence.settle(web).service
-    #expect(annotation(of: web) == nil && web.ingressIPs == ["203.0.113.0"])
+    let web = convergence.settle(isRequested ? requestingService : service()).service
+    let affected = convergence.setOccupiedAddresses(occupiedAddresses(["a": ["203.0.113.0"]]))
+    #expect(affected.map(\.name) == ["web"])
+    let decision = convergence.converge(web)
+    #expect(decision.reasons == [.addressOfNode] && decision.update == nil)
   }
 
-  @Test(arguments: [(["a": []], ["a", "b"]), ([:], ["b"])] as [([String: [String]], [String])])
-  func `The annotation survives restarts until the node reports again or is deleted`(
-    reports: [String: [String]], nodes: [String]
-  ) {
-    var convergence = ServiceConvergence(gold)
-    _ = convergence.setOccupiedAddresses(occupiedAddresses(["a": ["203.0.113.0"]]))
-    let web = convergence.settle(requestingService).service
-    var restarted = ServiceConvergence(gold)
-    _ = restarted.setOccupiedAddresses(occupiedAddresses(["b": []]))
-    #expect(annotation(of: restarted.settle(web).service) == "203.0.113.0=a")
-    #expect(restarted.setOccupiedAddresses(occupiedAddresses(reports, nodes: nodes)).count == 1)
-    #expect(annotation(of: restarted.settle(web).service) == nil)
-  }
-
-  @Test func `The annotation is removed with the address`() {
-    var convergence = ServiceConvergence(gold)
-    _ = convergence.setOccupiedAddresses(occupiedAddresses(["a": ["203.0.113.0"]]))
-    var web = convergence.settle(requestingService).service
-    web.spec?.type = "ClusterIP"
-    #expect(annotation(of: convergence.settle(web).service) == nil)
+  @Test func `A pool that has only addresses of nodes is used`() {
+    var convergence = ServiceConvergence()
+    var occupied = occupiedAddresses(["a": ["203.0.113.1"], "b": ["203.0.113.2"]])
+    occupied.apiServers = [ip("203.0.113.1")]
+    var assembler = ConfigurationAssembler()
+    for (range, expected) in [
+      ("203.0.113.1-203.0.113.3", "203.0.113.3"), ("203.0.113.1-203.0.113.2", "203.0.113.1"),
+    ] {
+      var assessment = assembler.assemble(
+        ConfigurationSources(ipAddressPools: [pool("own", [range])]))
+      assessment.occupiedAddresses = occupied
+      _ = convergence.configure(assessment)
+      #expect(convergence.settle(service(expected)).service.ingressIPs == [expected])
+    }
   }
 }

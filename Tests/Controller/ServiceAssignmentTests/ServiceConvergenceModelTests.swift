@@ -9,7 +9,8 @@ import Testing
 @testable import ServiceAssignment
 
 /// Simulates random histories of a small cluster in which Services are created, changed and deleted, pools change, the
-/// controller restarts and writes fail. The invariants must hold whenever the cluster has converged.
+/// controller restarts and writes fail. No write may create a duplicate address, and the other invariants must
+/// hold whenever the cluster has converged.
 struct ServiceConvergenceModelTests {
   @Test(arguments: ModelSeeds.batches)
   func `The invariants hold after any sequence of events`(batch: Int) {
@@ -41,6 +42,9 @@ private struct ClusterModel {
   var convergence = ServiceConvergence()
   var queue: Set<String> = []
   var lastCreationTime: Int64 = 0
+  var lastVersion = 1
+  /// The writes that gave a Service an address that another Service had and could not share.
+  var duplicateWrites: [String] = []
   /// The addresses of the Services that the current step does not affect, keyed by Service name. They must not change.
   var unaffectedAddresses: [String: [String]] = [:]
 
@@ -65,6 +69,11 @@ private struct ClusterModel {
 
   mutating func randomBool(percentTrue percent: Int) -> Bool {
     Int.random(in: 0..<100, using: &random) < percent
+  }
+
+  mutating func nextVersion() -> String {
+    lastVersion += 1
+    return "\(lastVersion)"
   }
 
   // MARK: Random events
@@ -136,6 +145,7 @@ private struct ClusterModel {
         ["10.0.0.1", "10.0.1.1,fd00:1::1", "fd00:2::", "nonsense"].randomElement(using: &random)
     }
     service.metadata.annotations = annotations
+    service.metadata.resourceVersion = nextVersion()
   }
 
   mutating func changePools() {
@@ -176,12 +186,25 @@ private struct ClusterModel {
     guard let service = services[name] else { return convergence.forget(key) }
     let decision = convergence.converge(service)
     queue.formUnion(decision.evictedServices.map(\.name))
-    if let update = decision.update {
-      if randomBool(percentTrue: 15) {
+    if var update = decision.update {
+      // A write is rejected, or is applied although the controller sees an error.
+      let (isRejected, isResponseLost) = (randomBool(percentTrue: 15), randomBool(percentTrue: 10))
+      if !isRejected {
+        for address in update.ingressIPs where !service.ingressIPs.contains(address) {
+          let others = services.values.filter {
+            $0.spec?.type == "LoadBalancer" && $0.ingressIPs.contains(address)
+          }
+          for other in others where !Self.canShare([update, other]) {
+            duplicateWrites.append("\(name) got \(address) of \(other.metadata.name)")
+          }
+        }
+        update.metadata.resourceVersion = nextVersion()
+        services[name] = update
+      }
+      if isRejected || isResponseLost {
         queue.insert(name)
         return
       }
-      services[name] = update
     }
     convergence.confirmDecision(for: key)
   }
@@ -189,7 +212,7 @@ private struct ClusterModel {
   // MARK: Invariants
 
   mutating func violations() -> [String] {
-    var violations: [String] = []
+    var violations = duplicateWrites
     var holders: [String: [Service]] = [:]
     for (name, service) in services {
       let key = ServiceKey(namespace: "default", name: name)

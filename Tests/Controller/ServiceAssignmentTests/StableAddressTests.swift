@@ -140,6 +140,33 @@ extension ServiceConvergence {
     #expect(convergence.settledAddresses(of: web) == ["203.0.113.1"])
   }
 
+  /// The newcomer takes the first address of each family in `newcomer`.
+  @Test(arguments: [["10.96.0.1"], ["fd96::1"], ["10.96.0.1", "fd96::1"]], [false, true])
+  func `A Service that is created before a restore displaces only one Service`(
+    newcomer: [String], isControllerRunning: Bool
+  ) {
+    let both = pool("gold", ["203.0.113.0/27", "2001:db8::/123"])
+    var original = ServiceConvergence(both)
+    let backup = (0..<30).map { original.settle(dualStackService("s\($0)")).service }
+    var restored = backup
+    for index in restored.indices { restored[index].status = nil }
+    var convergence = ServiceConvergence(both)
+    let first = convergence.settle(service("new", clusterIPs: newcomer)).service
+    convergence.now = Timestamp(seconds: 0)
+    if !isControllerRunning { convergence.adopt([first] + restored) }
+    // The restore takes longer than the quiet period, and the displaced Service is retried throughout.
+    for index in restored.indices {
+      convergence.now = Timestamp(seconds: Int64(index))
+      for retried in [index, 0] {
+        restored[retried] = convergence.settle(restored[retried]).service
+      }
+    }
+    convergence.now = Timestamp(seconds: 40)
+    restored = restored.map { convergence.settle($0).service }
+    #expect(restored.allSatisfy { $0.ingressIPs.count == 2 })
+    #expect(zip(backup, restored).count { $0.ingressIPs != $1.ingressIPs } == 1)
+  }
+
   @Test func `A pool that replaces another one also serves requests for the old name`() {
     var convergence = ServiceConvergence(gold)
     let web = convergence.settle(service(annotations: ["metallb.io/address-pool": "gold"])).service
@@ -168,8 +195,9 @@ extension ServiceConvergence {
 
   @Test func `A retained address cannot be taken through another Service's annotation`() {
     var convergence = makeConvergenceWithDeletedServices()
-    #expect(
-      convergence.settledAddresses(of: restoredService("other", "203.0.113.1")) == ["203.0.113.3"])
+    let other = service(
+      "other", annotations: ["metallb.io/last-addresses": "default/other=203.0.113.1"])
+    #expect(convergence.settledAddresses(of: other) == ["203.0.113.3"])
     #expect(convergence.settledAddresses(of: service("b")) == ["203.0.113.2"])
     #expect(
       convergence.retainedAddresses.filter { $0.retainedSince != nil }.map(\.key) == ["default.a"])
@@ -195,6 +223,32 @@ extension ServiceConvergence {
     #expect(result.ingressIPs == ["203.0.113.1"])
     #expect(decision.reasons == [.ipAllocated, .retentionOverridden])
     #expect(convergence.settledAddresses(of: service("b")) == ["203.0.113.2"])
+  }
+
+  @Test(arguments: ["Services", "external IPs", "retentions"])
+  func `A tenant that fills the pool does not get another namespace's retained address`(
+    filler: String
+  ) {
+    var convergence = makeConvergenceWithDeletedServices()
+    func tenant(_ name: String) -> Service { service(name) { $0.metadata.namespace = "team" } }
+    for (name, address) in [("c", "203.0.113.3"), ("d", "203.0.113.4")] {
+      var filling = tenant(name)
+      if filler == "external IPs" {
+        filling.spec?.type = "ClusterIP"
+        filling.spec?.externalIPs = [address]
+      }
+      _ = convergence.settle(filling)
+      if filler == "retentions" { convergence.forget(ServiceKey(filling.namespacedName)) }
+    }
+    let decisions = ["e", "f", "g"].map { convergence.settle(tenant($0)).decision }
+    let assigned = decisions.flatMap { $0.update?.ingressIPs ?? [] }
+    #expect(assigned == (filler == "retentions" ? ["203.0.113.3", "203.0.113.4"] : []))
+    if filler != "external IPs" {
+      let owner = ServiceKey(namespace: "default", name: "a")
+      #expect(
+        decisions[2].outcome == .failed(.allocation(.retained(ip("203.0.113.1"), for: owner))))
+    }
+    #expect(convergence.settledAddresses(of: service("a")) == ["203.0.113.1"])
   }
 
   @Test func `A retention ends when it expires or retainFor is removed from the pool`() {
@@ -339,6 +393,21 @@ extension ServiceConvergence {
     var gateway = dualStackService(policy: policy)
     gateway.spec?.externalIPs = ["203.0.113.3"]
     #expect(convergence.settledAddresses(of: gateway) == ["203.0.113.3", "2001:db8::"])
+  }
+
+  @Test func `A Service of merged Gateways has exactly its external IPs, also after a restart`() {
+    var convergence = ServiceConvergence(externalIPPool)
+    var gateway = serviceWithExternalIP("203.0.113.3")
+    for hosts in [[3, 2], [3, 2, 4], [2, 4], [4]] {
+      let addresses = hosts.map { "203.0.113.\($0)" }
+      gateway.spec?.externalIPs = addresses
+      gateway = convergence.settle(gateway).service
+      #expect(gateway.ingressIPs == addresses)
+      var restarted = ServiceConvergence(externalIPPool)
+      restarted.adopt([gateway])
+      let decision = restarted.converge(gateway)
+      #expect(decision.update == nil && decision.events == [])
+    }
   }
 
   @Test func `An address outside all pools is reported once`() {

@@ -9,13 +9,11 @@ import Testing
     case .addressPool:
       "Requests an address from the pool with this name, such as `production`. This also works for a pool with `autoAssign: false`."
     case .loadBalancerIPs:
-      "Requests a specific address, such as `192.0.2.10`. For a dual-stack Service, list one IPv4 and one IPv6 address, separated by a comma. The addresses must belong to a pool that the Service can use. Do not combine this annotation with `spec.loadBalancerIP`."
+      "Requests a specific address, such as `192.0.2.10`. For a dual-stack Service, list one IPv4 and one IPv6 address, separated by a comma. With `PreferDualStack`, one address is enough. The addresses must belong to a pool that the Service can use. Do not combine this annotation with `spec.loadBalancerIP`."
     case .allowSharedIP:
       "Allows Services with the same value to share an address. The value is a sharing key of your choice. The Services must use different ports, and must either all have `externalTrafficPolicy: Cluster` or select the same Pods."
     case .allocatedFromPool:
       "Names the pool that the addresses of the Service come from. The controller sets this annotation. Do not edit it."
-    case .configuredOnNodes:
-      "Present only if an address of the Service is also configured on a node's network interface, for example by keepalived. Lists the addresses and their nodes, such as `192.0.2.10=worker-1`. No other node announces the Service. The controller sets this annotation. Upstream MetalLB does not support it."
     case .lastAddresses:
       "Records the most recent addresses of the Service, such as `default/web=192.0.2.10`. The controller sets this annotation, and [prefers these addresses](../concepts/address-allocation.md#when-an-address-changes) when the Service needs addresses again. Upstream MetalLB ignores it."
     case .addressCount:
@@ -111,10 +109,28 @@ import Testing
     ("frrk8s.metallb.io/vrf", "on BGPSessionState", "The VRF of the session."),
   ]
 
+  private static let secretTypes: [DocumentedKey] = [
+    (
+      "metallb.io/floating-ip-hook", "as the type of a Secret",
+      "Allows a [floating IP hook](../configuration/layer2.md#move-floating-ips-through-a-cloud-api) to send the contents of the Secret to the URL in its key `url`."
+    )
+  ]
+
+  private static let serviceConditions: [DocumentedKey] = [
+    (
+      "metallb.io/AddressShareable", "in `status.conditions` of a Service with a sharing key",
+      "Records a digest of the sharing key, ports and traffic policy with which the Service got its address. After a restart, the controller uses it to find the Service whose change caused a conflict."
+    )
+  ]
+
   @Test func `Every annotation and label in the source code is described`() throws {
     let used = try SourceFile.all(containing: "metallb.io/")
       .flatMap { $0.captures(/"((?:\w+\.)*metallb\.io\/(?!v\d)[\w-]+)"/) }
-    let described = (Self.otherAnnotations + Self.internalAnnotations + Self.labels).map(\.name)
+    let described =
+      [
+        Self.otherAnnotations, Self.internalAnnotations, Self.labels, Self.secretTypes,
+        Self.serviceConditions,
+      ].joined().map(\.name)
     #expect(Set(used).subtracting(ServiceAnnotation.allCases.map(\.key)) == Set(described))
   }
 
@@ -140,6 +156,10 @@ import Testing
     }
     page.add("## Annotations on other objects")
     add(Self.otherAnnotations)
+    page.add("## Conditions on Services")
+    add(Self.serviceConditions)
+    page.add("## Secret types")
+    add(Self.secretTypes)
     page.add("## Labels")
     page.add(
       """

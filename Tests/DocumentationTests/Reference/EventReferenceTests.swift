@@ -19,6 +19,8 @@ import Testing
       try SourceFile.all(containing: " Condition(").map(\.name).sorted() == [
         "AddressPoolReconciler.swift", "ConfigurationState+Assessment.swift",
         "MetalLBConditions.swift",
+        // The annotation reference describes this file's only condition.
+        "ServiceStatusView.swift",
       ])
   }
 

@@ -38,7 +38,7 @@ enum ReasonDescriptions {
     case .foreignIngress:
       "The status of the Service contains entries that belong to no pool. They usually come from another load balancer controller. The message includes a command that removes them."
     case .addressOfNode:
-      "The Service has the address of a node, or a virtual IP that is configured on a node. No other node announces the Service, and it captures traffic to that address on its ports. Request a different address unless you intend this."
+      "The Service has the address of a node, or a virtual IP that is configured on a node. If the Node's status lists the address, no other node announces the Service. The Service captures traffic to that address on its ports. Request a different address unless you intend this."
     case .addressOfAPIServer:
       "The Service has an address of the API server, which can cut off the nodes from the control plane. Request a different address unless you intend this."
     case .addressInServiceNetwork:
@@ -48,9 +48,15 @@ enum ReasonDescriptions {
     case .addressNotAnnounced:
       "An address in `spec.externalIPs`, or in the status of a Service of another class, is not announced. The message names the cause and the fix. See [Gateway API](../configuration/gateway-api.md)."
     case .retentionOverridden:
-      "The Service received an address that was retained for a deleted Service, because it requested the address or the pool was full."
+      "The Service received an address that was retained for a deleted Service, because it is in the same namespace and requested the address or found the pool full."
     case .invalidAnnotation:
       "The `metallb.io/last-addresses` annotation is malformed and is ignored. The controller maintains this annotation, so remove it from your manifest."
+    case .addressExpiring:
+      "A change of the configuration has made an address of the Service invalid. The Service keeps the address for 10 seconds, and loses it unless the configuration allows it again."
+    case .addressLost:
+      "The Service has lost one of its addresses and keeps the others. The `ClearAssignment` event gives the reason."
+    case .statusUpdateFailed:
+      "The API server rejected the status of the Service or did not respond in time, for example because of an admission webhook. The controller retries. Until then, no other Service gets the old or the new address."
     case .internalError:
       "An assigned address does not belong to any known pool. This indicates a bug in MetalLB."
     }
@@ -361,6 +367,16 @@ enum ReasonDescriptions {
       (
         .degraded,
         "Another client, such as a GitOps tool, keeps changing or deleting an object that the operator manages. The operator restores the object less and less often, down to once a minute."
+      )
+    case .nameConflict:
+      (
+        .degraded,
+        "An object of another application has the name of an object that the operator creates. The operator leaves that object unchanged. See [Share a namespace](../installation/manifest.md#share-a-namespace)."
+      )
+    case .nodesNotReady:
+      (
+        .degraded,
+        "Some nodes with MetalLB Pods are not ready. A rollout that has finished on all other nodes still counts as successful."
       )
     case .progressDeadlineExceeded:
       (

@@ -156,7 +156,7 @@ def vrf(guest):
             # These are the routes that the guide describes.
             guest(f"""ip link add red up type vrf table 10; ip link set eth6 master red; {VRF.configure("eth6", 11)}
                 ip route add 10.244.1.0/24 dev veth0 vrf red; ip route add fd00:244:1::/64 dev veth0 vrf red
-                ip route add 198.18.5.0/24 dev red; ip route add fd00:5::/64 dev red metric 1""")
+                ip route add 198.18.5.0/24 dev red; ip route add fd00:5::/64 dev eth6""")
             wait_until(lambda: has_sessions(birdc), f"BGP and BFD are up in the {attempt} VRF")
             wait_until(lambda: "VRF" not in warnings(), "the warning is gone")
             expect_served(addresses)

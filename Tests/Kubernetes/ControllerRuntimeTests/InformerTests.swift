@@ -343,10 +343,18 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
-  @Test func `a silent watch is closed and resumed from its last version`() async throws {
+  @Test(arguments: [("12", "9"), ("5", nil)])
+  func `a silent watch is resumed, unless the server's version has gone back`(
+    serverVersion: String, resumedVersion: String?
+  ) async throws {
     let clock = ManualClock()
     try await ScriptedServer.run { request, response in
       try await response.sendHead(200)
+      guard request.query("watch") != nil else {
+        try await response.write(
+          #"{"metadata":{"resourceVersion":"\#(serverVersion)"},"items":[]}"#)
+        return try await response.end()
+      }
       if request.query("sendInitialEvents") != nil {
         try await response.write(
           #"{"type":"BOOKMARK","object":{"metadata":{"resourceVersion":"9","#
@@ -360,9 +368,10 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       try await withRunningInformer(informer) { _ in
         try await informer.waitForSync()
         await clock.waitForSleepers()
-        clock.advance(by: .seconds(375))
-        while server.requests.count < 2 { await Task.yield() }
-        #expect(server.requests[1].query("resourceVersion") == "9")
+        clock.advance(by: .seconds(75))
+        while server.requests.count < 3 { await Task.yield() }
+        #expect(server.requests[1].query("limit") == "1")
+        #expect(server.requests[2].query("resourceVersion") == resumedVersion)
       }
     }
   }

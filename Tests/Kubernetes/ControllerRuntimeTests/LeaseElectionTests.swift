@@ -29,6 +29,21 @@ import Testing
     startTime.advanced(by: .seconds(seconds))
   }
 
+  @Test func `the number of transitions stays within 32 bits`() {
+    var spec = Lease.Spec()
+    spec.leaseTransitions = Int(Int32.max)
+    var election = makeElection(identity: "a")
+    let released = Lease(metadata: ObjectMeta(name: "lease", namespace: "ns"), spec: spec)
+    guard
+      case .update(let lease) = election.nextStep(
+        for: released, now: startTime, wallTime: wallClockTime)
+    else {
+      Issue.record("no takeover")
+      return
+    }
+    #expect(lease.spec?.leaseTransitions == 1)
+  }
+
   @Test func `a missing lease is created`() {
     var election = makeElection(identity: "a")
     guard

@@ -75,7 +75,7 @@ private struct WatchDriver {
     #expect(!options.sendsInitialEvents)
     let seconds = options.timeoutSeconds ?? 0
     #expect(240...360 ~= seconds)
-    #expect(idleTimeout == .seconds(seconds + 15))
+    #expect(idleTimeout == .seconds(seconds + 5))
   }
 
   @Test func `events update the store, and bookmarks update only the resource version`() {
@@ -236,7 +236,7 @@ private struct WatchDriver {
   }
 
   @Test(arguments: [
-    KubernetesError.Failure.serverError, .timeout, .connection, .malformedResponse, .credentials,
+    KubernetesError.Failure.serverError, .timeout, .malformedResponse, .credentials,
     .forbidden, .notFound, .conflict, .tooManyRequests,
   ])
   func `other failures back off and resume from the last version`(
@@ -288,9 +288,21 @@ private struct WatchDriver {
     }
   }
 
-  @Test func `a long-running watch that the server closes is reopened immediately`() {
+  @Test func `a broken watch is resumed, but an unreachable server leads to a list`() {
     var driver = WatchDriver.watching()
-    #expect(watchStartVersion(in: driver.step(.watchEnded, after: .seconds(300))) == "10")
+    _ = driver.step(.failed(KubernetesError(.connection)))
+    #expect(watchStartVersion(in: driver.step(.waitFinished)) == "10")
+    _ = driver.step(.failed(KubernetesError(.connection)))
+    #expect(driver.step(.waitFinished) == [.list])
+  }
+
+  @Test(arguments: [false, true], ["9", "10", "11"])
+  func `a silent watch is resumed unless the server is behind it`(isClosed: Bool, server: String) {
+    var driver = WatchDriver.watching()
+    #expect(
+      driver.step(isClosed ? .watchEnded : .watchTimedOut, after: .seconds(75)) == [.checkVersion])
+    let actions = driver.step(.versionChecked(serverVersion: server))
+    #expect(server == "9" ? actions == [.list] : watchStartVersion(in: actions) == "10")
   }
 
   @Test func `watches that the server closes immediately are retried with backoff`() {
@@ -308,6 +320,8 @@ private struct WatchDriver {
   @Test func `a watch that times out reconnects from the last resource version`() {
     var driver = WatchDriver.watching()
     _ = driver.step(.received(.upsert(configMap("a", version: "11"), version: "11")))
-    #expect(watchStartVersion(in: driver.step(.watchTimedOut, after: .seconds(400))) == "11")
+    #expect(driver.step(.watchTimedOut, after: .seconds(400)) == [.checkVersion])
+    #expect(driver.step(.failed(KubernetesError(.timeout))).last == .wait(.seconds(1)))
+    #expect(watchStartVersion(in: driver.step(.waitFinished)) == "11")
   }
 }

@@ -89,10 +89,14 @@ import Testing
         containerStates: [Self.imagePullFailure, initializing], speakerCount: 2,
         elapsed: ImagePullTracker.timeout)
         == .failed("not found"))
-    #expect(
-      ImagePullTracker.progress(
-        containerStates: [], speakerCount: 2, elapsed: ImagePullTracker.timeout)
-        == .finished)
+    // Without image pull Pods, only other Pods can show that the image exists.
+    for isImageInUse in [true, false] {
+      #expect(
+        ImagePullTracker.progress(
+          containerStates: [], speakerCount: 2, elapsed: ImagePullTracker.timeout,
+          isImageInUse: isImageInUse)
+          == (isImageInUse ? .finished : .running))
+    }
   }
 
   @Test func `Speakers restart with a new image once their nodes have it`() async throws {
@@ -114,6 +118,11 @@ import Testing
         #expect(degraded.message.contains(newer))
         #expect(degraded.message.contains("not found"))
         #expect(degraded.message.contains("SPEAKER_IMAGE"))
+        // The image is not rolled out even if no speaker is ready, as when the only speaker has been deleted.
+        try await fixture.reportPods(of: "speaker", created: 0, updated: 0)
+        try await fixture.cluster.eventually(MetalLB.self, "metallb", "the speakers are missing") {
+          $0?.condition(.progressing)?.message.contains("DaemonSet speaker: 0/2") == true
+        }
         let speaker = try await fixture.client.get(
           DaemonSet.self, "speaker", namespace: fixture.namespace)
         #expect(speaker.spec?.template.spec.containers?.first?.image == OperatorFixture.image)

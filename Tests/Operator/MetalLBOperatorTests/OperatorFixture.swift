@@ -34,6 +34,15 @@ struct OperatorFixture {
 
   static let image = "example.org/metallb:v1@sha256:\(String(repeating: "0", count: 64))"
 
+  /// Returns the operator's environment, with `variables` added to the required ones.
+  func environment(_ variables: [String: String]) throws -> OperatorEnvironment {
+    try OperatorEnvironment(
+      variables: [
+        "OPERATOR_NAMESPACE": namespace, "CONTROLLER_IMAGE": Self.image,
+        "SPEAKER_IMAGE": Self.image,
+      ].merging(variables) { $1 })
+  }
+
   /// Runs an operator while `body` runs, either with the manifest's permissions or with the given client.
   func withOperator<Result>(
     _ variables: [String: String] = [:], identity: String = "one", usesLeaderElection: Bool = false,
@@ -41,13 +50,8 @@ struct OperatorFixture {
     onTLSChange: @escaping @Sendable (OperatorEnvironment.TLSOptions) -> Void = { _ in },
     _ body: () async throws -> Result
   ) async throws -> Result {
-    let environment = try OperatorEnvironment(
-      variables: [
-        "OPERATOR_NAMESPACE": namespace, "CONTROLLER_IMAGE": Self.image,
-        "SPEAKER_IMAGE": Self.image,
-      ].merging(variables) { $1 })
     var options = OperatorOptions(
-      environment: environment, usesLeaderElection: usesLeaderElection,
+      environment: try environment(variables), usesLeaderElection: usesLeaderElection,
       leaseTiming: LeaseTiming(
         duration: .seconds(15), renewDeadline: .seconds(10), retryPeriod: .milliseconds(200)),
       identity: identity)

@@ -109,7 +109,10 @@ import Testing
         _ = try await fixture.client.create(
           [
             "apiVersion": "v1", "kind": "ConfigMap", "immutable": true,
-            "metadata": ["name": "frr-startup", "namespace": .string(fixture.namespace)],
+            "metadata": [
+              "name": "frr-startup", "namespace": .string(fixture.namespace),
+              "labels": ["app": "metallb"],
+            ],
           ], ConfigMap.resource)
         try await setBackend(.frr, fixture)
         try await fixture.eventuallyCondition(

@@ -149,7 +149,7 @@ import Testing
   @Test func `An API error is reported in the status and retried`() async throws {
     try await withOperatorFixture { fixture in
       // Cause an API error with an existing Deployment whose immutable selector differs from the rendered one.
-      let labels = ["app": "in-the-way"]
+      let labels = ["app": "metallb", "component": "in-the-way"]
       var pod = PodSpec()
       pod.containers = [Container(name: "a", image: "b")]
       let blocker = try await fixture.client.create(

@@ -7,7 +7,7 @@ import Testing
 @Suite struct RolloutStateTests {
   private static func deployment(
     generation: Int64 = 2, observed: Int64? = 2, replicas: Int? = nil, ready: Int? = 1,
-    updated: Int? = 1
+    updated: Int? = 1, total: Int? = nil
   ) -> Deployment {
     var spec = Deployment.Spec(
       selector: LabelSelector(),
@@ -19,6 +19,7 @@ import Testing
     status.observedGeneration = observed
     status.readyReplicas = ready
     status.updatedReplicas = updated
+    status.replicas = total ?? updated
     deployment.status = status
     return deployment
   }
@@ -71,6 +72,10 @@ import Testing
     Row(
       testDescription: "a replica of an old version",
       controller: deployment(replicas: 2, ready: 2, updated: 1),
+      expectedUnreadyWorkload: "Deployment controller"),
+    Row(
+      testDescription: "an old replica is ready, but its replacement is not",
+      controller: deployment(total: 2),
       expectedUnreadyWorkload: "Deployment controller"),
     Row(
       testDescription: "not scheduled everywhere", speaker: daemonSet(current: 2),

@@ -41,6 +41,7 @@ import Testing
     (nil, .failedToSync, .inProgress),
     (.ready, .waitingForNetworkOperator, .inProgress),
     (.ready, .monitorsUnavailable, .current),
+    (.ready, .nodesNotReady, .current),
     (.waiting("x"), .monitorsUnavailable, .inProgress),
   ]
 

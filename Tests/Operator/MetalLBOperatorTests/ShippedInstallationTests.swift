@@ -37,8 +37,12 @@ struct ShippedInstallationTests {
 
   /// Returns a client that authenticates with the token of a service account, once its permissions are in effect.
   func client(
-    forAccount account: String, _ fixture: OperatorFixture
+    forAccount account: String, boundTo pod: Pod? = nil, _ fixture: OperatorFixture
   ) async throws -> APIClient {
+    var spec: JSONValue = ["expirationSeconds": 3600]
+    spec["boundObjectRef"] = pod.map {
+      ["apiVersion": "v1", "kind": "Pod", "name": .string($0.metadata.name)]
+    }
     let path = ServiceAccount.resource.path(
       namespace: fixture.namespace, name: account, subresource: "token")
     let response = try await fixture.client.send(
@@ -46,7 +50,7 @@ struct ShippedInstallationTests {
         .post, path,
         json: [
           "apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest",
-          "spec": ["expirationSeconds": 3600],
+          "spec": spec,
         ]))
     let token = try #require(response[path: ["status", "token"]]?.stringValue)
     try await fixture.cluster.waitForRBAC()
@@ -319,6 +323,8 @@ struct ShippedInstallationTests {
     try await withOperatorFixture(isExclusive: true) { fixture in
       for var example in examples {
         let kind = example["kind"]?.stringValue ?? ""
+        // The user chooses the operator's namespace.
+        #expect(example[path: ["metadata", "namespace"]] == nil)
         let versions = (example["apiVersion"]?.stringValue ?? "").split(separator: "/")
         // Skip the v1beta1 BGPPeer, because converting it requires the webhook server.
         if kind == "BGPPeer", versions.last == "v1beta1" { continue }

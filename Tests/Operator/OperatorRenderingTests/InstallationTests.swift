@@ -28,7 +28,13 @@ import Testing
     for object in try installation.objects() where object.resource.isNamespaced {
       #expect(object.name.namespace == "elsewhere", "\(object)")
     }
-    #expect(!(try installation.objects().contains { $0.value.jsonText.contains("metallb-system") }))
+    for object in try installation.objects() {
+      // Upstream's ClusterRoleBindings have these names in every namespace.
+      let text = SupersededBindings.clusterRoleBindings.reduce(object.value.jsonText) {
+        $0.replacing($1, with: "")
+      }
+      #expect(!text.contains("metallb-system"), "\(object)")
+    }
   }
 
   @Test(arguments: Platform.allCases)
@@ -66,9 +72,14 @@ import Testing
         let groups = rule["apiGroups"]?.arrayValue?.compactMap(\.stringValue) ?? []
         if object.resource.kind == "ClusterRole" { #expect(!resources.contains("secrets")) }
         if groups.contains("rbac.authorization.k8s.io") {
-          #expect(object.description == "ClusterRole metallb-manager-role")
-          let isReading = rule["verbs"] == ["list", "watch"]
-          #expect(isReading || rule["resourceNames"] == ["metallb-node-failure"])
+          #expect(object.name.name == "metallb-manager-role")
+          let isReading = rule["verbs"] == ["list", "watch"] || rule["verbs"] == ["get"]
+          let isRevoking =
+            rule["verbs"] == ["delete", "get"]
+            && [SupersededBindings.roleBindings, SupersededBindings.clusterRoleBindings].contains {
+              rule["resourceNames"] == .strings($0)
+            }
+          #expect(isReading || isRevoking || rule["resourceNames"] == ["metallb-node-failure"])
         }
         #expect(!groups.contains("*") && !resources.contains("*"))
       }
@@ -89,8 +100,11 @@ import Testing
           .value.decode(Service.self))
       for (webhook, expected) in zip(registration, names.webhooks) {
         // The MetalLB webhook may fail open, because the operator validates the resource again before acting on it.
-        let isFree = expected.isAdvisory || [.metalLB, .bfdProfileDeletion].contains(expected)
+        let isFree =
+          expected.isAdvisory || [.metalLB, .bfdProfileDeletion].contains(expected)
+          || expected.operations == ["CREATE"] && expected != .bfdProfile
         #expect(webhook["failurePolicy"] == (isFree ? "Ignore" : "Fail"))
+        #expect(webhook["timeoutSeconds"] == (isFree ? 3 : nil as JSONValue?))
         #expect(webhook["sideEffects"] == "None")
         let client = webhook[path: ["clientConfig", "service"]]
         #expect(client?["name"]?.stringValue == service.metadata.name)
@@ -112,6 +126,20 @@ import Testing
           $0.containerPort == 9443
         } == true)
       #expect(objects.contains { $0.resource == Secret.resource && $0.name.name == names.secret })
+    }
+  }
+
+  @Test func `The failure policy Fail also applies to creations, but not to the MetalLB resource`()
+    throws
+  {
+    var installation = try Self.installation(.kubernetes)
+    installation.validationFailurePolicy = .fail
+    for webhook in try installation.objects().flatMap({ $0.value["webhooks"]?.arrayValue ?? [] }) {
+      let rule = try #require(webhook["rules"]?[0])
+      let isFree =
+        rule["resources"] == ["metallbs"]
+        || rule["operations"]?.arrayValue?.contains("DELETE") == true
+      #expect(webhook["failurePolicy"] == (isFree ? "Ignore" : "Fail"), "\(rule)")
     }
   }
 
@@ -167,7 +195,7 @@ import Testing
   @Test(arguments: Platform.allCases)
   func `The installed Pods can reach the API server on any port`(platform: Platform) throws {
     var installation = try Self.installation(platform)
-    let names = ["metallb-operator", "webhook-service"]
+    let names = ["metallb-operator", "metallb-webhook-service"]
     let policies = try Self.policies(installation).filter { names.contains($0.metadata.name) }
     #expect(policies.map(\.metadata.name) == names)
     for policy in policies {
@@ -201,7 +229,7 @@ import Testing
     }
     #expect(pods.count == 2)
     for pod in pods {
-      #expect(pod["nodeSelector"] == ["role": "infra"])
+      #expect(pod["nodeSelector"] == ["kubernetes.io/os": "linux", "role": "infra"])
       #expect(pod["tolerations"] == [["operator": "Exists"]])
       #expect(pod["priorityClassName"] == "high")
       #expect(pod["affinity"] == ["nodeAffinity": [:]])

@@ -42,7 +42,8 @@ import Testing
       ]
     } + [
       Connection(controllerLabels, 443, "a floatingIPHook"),
-      Connection(controllerLabels, 8443, "a floatingIPHook on a port of its own"),
+      Connection(
+        controllerLabels, 8443, "a floatingIPHook behind a Service with another target port"),
       Connection(toolsLabels, 6443, "metallb status in a Pod"),
       Connection(toolsLabels, 5000, over: "UDP", "metallb explain of a Service"),
     ]
@@ -55,22 +56,14 @@ import Testing
     Connection(operatorLabels, 9443, "webhooks of MetalLB objects"),
   ]
 
-  /// Returns all policies and Pods in the namespace, with several `floatingIPHook` endpoints configured.
+  /// Returns all policies and Pods in the namespace, by default with a `floatingIPHook` configured.
   private static func policiesAndPods(
-    on platform: Platform
+    on platform: Platform, hasFloatingIPHooks: Bool = true
   ) throws -> (policies: [NetworkPolicy], pods: [PodTemplateSpec]) {
     let image = try ImageReference(Installation.defaultImage)
     var input = try WorkloadsTests.input(platform)
     input.apiServerPorts = input.environment.apiServerPorts(discovered: [6443])
-    input.floatingIPPorts =
-      [
-        "https://one.example", "https://two.example:8443/path", "https://[2001:db8::1]/",
-      ].map { url in
-        var advertisement = L2Advertisement(metadata: ObjectMeta(name: url), spec: .init())
-        advertisement.spec?.extensions = .init()
-        advertisement.spec?.extensions?.floatingIPHook = .init(url: url)
-        return advertisement
-      }.floatingIPPorts
+    input.hasFloatingIPHooks = hasFloatingIPHooks
     let objects =
       try Installation(platform: platform, image: image).objects() + Workloads.render(input)
     return (
@@ -131,7 +124,7 @@ import Testing
   }
 
   @Test func `All other traffic is denied`() throws {
-    let (policies, pods) = try Self.policiesAndPods(on: .kubernetes)
+    let (policies, pods) = try Self.policiesAndPods(on: .kubernetes, hasFloatingIPHooks: false)
     for connection in [
       Connection(Self.controllerLabels, 25, "mail"),
       Connection(Self.controllerLabels, 123, over: "UDP", "time"),

@@ -356,10 +356,10 @@ import Testing
   }
 
   @Test func `OpenShift's Prometheus has access to the namespace`() throws {
-    let role = try bundle.yaml("manifests/prometheus-k8s_role.yaml")
+    let role = try bundle.yaml("manifests/metallb-operator-prometheus-k8s_role.yaml")
     #expect(role[path: ["rules"]]?[0]?["resources"] == ["endpoints", "pods", "services"])
-    let binding = try bundle.yaml("manifests/prometheus-k8s_rolebinding.yaml")
-    #expect(binding["roleRef"]?["name"] == "prometheus-k8s")
+    let binding = try bundle.yaml("manifests/metallb-operator-prometheus-k8s_rolebinding.yaml")
+    #expect(binding["roleRef"]?["name"] == "metallb-operator-prometheus-k8s")
     #expect(binding["subjects"]?[0]?["namespace"] == "openshift-monitoring")
   }
 

@@ -12,8 +12,6 @@ import Testing
     case source(String, String)
     /// Upstream's controller or speaker needs the permission, according to the roles in upstream's manifests.
     case upstream
-    /// Nothing uses the permission yet. The value names the feature that it is reserved for.
-    case reserved(String)
   }
 
   /// The justification for each permission, keyed by service account and resource. Resources of the core group have no
@@ -61,6 +59,10 @@ import Testing
       "Operator/OperatorRendering/NodeFailure.swift", "roleRef: RoleReference("),
     "manager-account clusterrolebindings.rbac.authorization.k8s.io": .source(
       "Operator/MetalLBOperator/OwnedKinds.swift", "ClusterRoleBinding.resource"),
+    "manager-account rolebindings.rbac.authorization.k8s.io": .source(
+      "Operator/MetalLBOperator/UpstreamObjectCleaner.swift", "RoleBinding.resource"),
+    "manager-account roles.rbac.authorization.k8s.io": .source(
+      "Operator/MetalLBOperator/UpstreamObjectCleaner.swift", "Role.self"),
     "manager-account validatingadmissionpolicies.admissionregistration.k8s.io": .source(
       "Operator/MetalLBOperator/OwnedKinds.swift", "NodeFailure.policy,"),
     "manager-account validatingadmissionpolicybindings.admissionregistration.k8s.io": .source(
@@ -112,7 +114,8 @@ import Testing
       "Controller/MetalLBController/ControllerInformers.swift", "Informer<ServiceL2Status>"),
     "controller pods": .upstream,
     "controller servicebgpstatuses.metallb.io": .upstream,
-    "controller servicebgpstatuses/status.metallb.io": .upstream,
+    "controller l2advertisements/status.metallb.io": .source(
+      "Controller/MetalLBController/FloatingIPs/FloatingIPReconciler.swift", "updateStatus"),
     "controller events": .source(
       "Controller/MetalLBController/MetalLBControllerService+Leader.swift", "EventRecorder("),
     "controller secrets": .source(
@@ -140,7 +143,7 @@ import Testing
     "speaker servicebgpstatuses.metallb.io": .upstream,
     "speaker servicebgpstatuses/status.metallb.io": .upstream,
     "speaker securitycontextconstraints.security.openshift.io": .source(
-      "Operator/OperatorRendering/SpeakerDaemonSet.swift", "requiredAnnotation"),
+      "Operator/OperatorRendering/SpeakerDaemonSet.swift", "scc: ObjectName.speaker"),
     "speaker daemonsets.apps": .source(
       "Speaker/MetalLBSpeaker/ShutdownInspector.swift", "DaemonSet.self"),
     "speaker bgpsessionstates.frrk8s.metallb.io": .source(
@@ -193,9 +196,6 @@ import Testing
       }
       users["controller \(plural).metallb.io"] = .upstream
       users["speaker \(plural).metallb.io"] = .upstream
-      if plural != "ipaddresspools" {
-        users["controller \(plural)/status.metallb.io"] = .reserved("status.extensions")
-      }
     }
     for (resource, text) in [
       ("addresspools.metallb.io", "ConfigurationKind(\\.addressPools)"),
@@ -251,6 +251,41 @@ import Testing
   @Test(arguments: Platform.allCases) func `Every permission is used`(platform: Platform) throws {
     for name in try Self.permissionKeys(platform).sorted() {
       #expect(Self.justifications[name] != nil, "\(name)")
+    }
+  }
+
+  @Test(arguments: Platform.allCases)
+  func `Outside the namespace, the controller and the speakers write only what they must`(
+    platform: Platform
+  ) throws {
+    let objects = try Installation(
+      platform: platform, image: ImageReference(Installation.defaultImage)
+    ).objects()
+    for (account, expected) in [
+      ("controller", ["events", "services/status"]), ("speaker", ["events", "frrconfigurations"]),
+    ] {
+      let role = try #require(
+        objects.first { $0.description == "ClusterRole metallb-system:metallb-operator-\(account)" }
+      )
+      let rules = try role.value.decode(ClusterRole.self).rules ?? []
+      let writing = rules.filter { !Set($0.verbs).isSubset(of: ["get", "list", "watch"]) }
+      #expect(writing.flatMap { $0.resources ?? [] }.sorted() == expected)
+    }
+  }
+
+  @Test(arguments: Platform.allCases)
+  func `The admission policy covers every resource that a speaker can write`(platform: Platform)
+    throws
+  {
+    let policy = try WorkloadsTests.object(
+      WorkloadsTests.input(platform), "ValidatingAdmissionPolicy", WriteRestrictions.name)
+    let covered = (policy[path: ["spec", "matchConstraints", "resourceRules"]]?.arrayValue ?? [])
+      .flatMap { $0["resources"]?.arrayValue ?? [] }.compactMap(\.stringValue)
+    // These requests change no object that MetalLB reads.
+    let exempt = ["events", "subjectaccessreviews", "tokenreviews"]
+    for (account, rule) in try Self.permissions(platform)
+    where account == "speaker" && !Set(rule.verbs).isSubset(of: ["get", "list", "watch", "use"]) {
+      #expect(Set(rule.resources ?? []).subtracting(covered + exempt) == [])
     }
   }
 

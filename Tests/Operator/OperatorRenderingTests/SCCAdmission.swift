@@ -27,6 +27,8 @@ struct SCCAdmission {
   var constraintsByName: [String: Constraints]
   /// The names of the SCCs that each service account may use in addition to `restricted-v2`.
   var sccNamesByAccount: [String: [String]]
+  /// The SCCs with a priority that every service account may use. OpenShift tries them first.
+  var prioritizedSCCNames: [String] = []
   /// The namespace's range of UIDs and GIDs.
   var idRange: Range<Int64>
   var seLinuxLevel: String
@@ -35,7 +37,8 @@ struct SCCAdmission {
   func admit(_ template: PodTemplateSpec) throws(Rejection) -> (scc: String, pod: PodSpec) {
     let required = template.metadata.annotations["openshift.io/required-scc"]
     let usable =
-      ["restricted-v2"] + (sccNamesByAccount[template.spec.serviceAccountName ?? ""] ?? [])
+      prioritizedSCCNames + ["restricted-v2"]
+      + (sccNamesByAccount[template.spec.serviceAccountName ?? ""] ?? [])
     var violations: [String: Set<Violation>] = [:]
     for name in usable where required == nil || name == required {
       guard let scc = constraintsByName[name] else { continue }

@@ -124,6 +124,19 @@ import Testing
     }
   }
 
+  @Test(arguments: BGPBackend.allCases)
+  func `Every Pod keeps its SCC if its account may also use anyuid`(backend: BGPBackend) throws {
+    let objects = try Workloads.render(Self.input(backend, []))
+    let cluster = try cluster(with: objects)
+    var widened = cluster
+    widened.prioritizedSCCNames = ["anyuid"]
+    for (name, template) in try Self.podTemplates(in: objects + installedObjects) {
+      let scc = try cluster.admit(template).scc
+      #expect(try widened.admit(template).scc == scc, "\(name)")
+      #expect(template.metadata.annotations["openshift.io/required-scc"] == scc, "\(name)")
+    }
+  }
+
   @Test func `After a change of backend or options, the SCC admits the old and the new speakers`()
     throws
   {

@@ -133,7 +133,10 @@ import Testing
       changes: Set(
         argumentChanges(
           in: speakerContainer, from: "--frrk8s-namespace=frr-k8s-system",
-          to: "--frrk8s-namespace=there"))
+          to: "--frrk8s-namespace=there")
+      ).union([
+        #"ValidatingAdmissionPolicy metallb-write-restrictions.spec.variables.frrK8sNamespace.expression: "\"frr-k8s-system\"" > "\"there\"""#
+      ])
     ) {
       $0.frrk8sConfig = .init()
       $0.frrk8sConfig?.namespace = "there"

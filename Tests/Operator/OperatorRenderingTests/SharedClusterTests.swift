@@ -1,3 +1,4 @@
+import Foundation
 import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
@@ -37,6 +38,52 @@ import Testing
       default: continue
       }
       #expect(try !Self.selectsOtherPods(object.value[path: path]), "\(object)")
+    }
+  }
+
+  /// Returns everything that an installer or the operator applies.
+  private static func allObjects(_ platform: Platform, _ backend: BGPBackend) throws
+    -> [RenderedObject]
+  {
+    var input = try WorkloadsTests.input(platform) { spec in
+      spec.nodeSelector = ["role": "edge"]
+      spec.controllerNodeSelector = ["role": "infra"]
+    }
+    input.backend = backend
+    input.prepullsSpeakerImage = true
+    var installation = try installation(platform)
+    installation.metalLBSpec = try #require(input.metalLB.spec)
+    return try installation.objects() + Workloads.render(input)
+  }
+
+  @Test(arguments: Platform.allCases, BGPBackend.allCases)
+  func `Every Pod runs only on Linux nodes, under its own account`(
+    platform: Platform, backend: BGPBackend
+  ) throws {
+    for object in try Self.allObjects(platform, backend) {
+      guard
+        let template = try object.value[path: ["spec", "template"]]?.decode(PodTemplateSpec.self)
+      else { continue }
+      #expect(template.spec.nodeSelector?["kubernetes.io/os"] == "linux", "\(object)")
+      #expect(template.spec.serviceAccountName != nil, "\(object)")
+    }
+  }
+
+  /// Installers overwrite objects without checking their owner.
+  @Test(arguments: Platform.allCases, ["metallb-system", "kube-system"])
+  func `Every installed object has a specific name, or the guide lists it`(
+    platform: Platform, namespace: String
+  ) throws {
+    let page = URL(filePath: #filePath).appending(path: "../../../../docs/installation/manifest.md")
+    let guide = try String(contentsOf: page.standardized, encoding: .utf8)
+    let section = try #require(
+      guide.components(separatedBy: "\n## ").first { $0.hasPrefix("Share a namespace") })
+    var installation = try Self.installation(platform)
+    (installation.namespace, installation.createsNamespace) = (namespace, false)
+    for object in try installation.objects() {
+      let name = object.name.name.replacing("\(namespace):", with: "")
+      let isListed = object.resource == ServiceAccount.resource && section.contains("`\(name)`")
+      #expect(name.hasPrefix("metallb-") || isListed, "\(object)")
     }
   }
 

@@ -112,7 +112,7 @@ import Testing
   }
 
   @Test func `nodeFailure stays disabled if Pod updates cannot be restricted`() throws {
-    let plain = try Self.input()
+    var plain = try Self.input()
     var input = try Self.input { $0.extensions = .init(nodeFailure: "Fast") }
     #expect(NodeFailure.unsupportedReason(for: plain) == nil)
     #expect(NodeFailure.unsupportedReason(for: input) == nil)
@@ -120,9 +120,9 @@ import Testing
     #expect(
       kinds.filter { $0.contains("Policy") || $0.contains("Role") } == [
         "NetworkPolicy", "ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding",
-        "ClusterRoleBinding",
+        "ClusterRoleBinding", "ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding",
       ])
-    input.supportsAdmissionPolicies = false
+    (input.supportsAdmissionPolicies, plain.supportsAdmissionPolicies) = (false, false)
     #expect(NodeFailure.unsupportedReason(for: input)?.contains("Kubernetes 1.30") == true)
     #expect(try Workloads.render(input).map(\.value) == Workloads.render(plain).map(\.value))
     input.supportsAdmissionPolicies = true
@@ -171,7 +171,8 @@ import Testing
     let kinds = try Workloads.render(Self.input(.openshift)).map(\.resource.kind)
     #expect(
       kinds == [
-        "SecurityContextConstraints", "NetworkPolicy", "ConfigMap", "Service", "Service",
+        "SecurityContextConstraints", "NetworkPolicy", "ValidatingAdmissionPolicy",
+        "ValidatingAdmissionPolicyBinding", "ConfigMap", "Service", "Service",
         "DaemonSet", "Deployment",
       ])
   }

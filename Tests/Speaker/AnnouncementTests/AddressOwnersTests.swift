@@ -81,6 +81,19 @@ import Testing
     #expect(cluster.ownership.desiredStatus(of: serviceKey, exists: true, now: now) == .absent)
   }
 
+  @Test(arguments: [(Int64.max, Int64.max), (.max - 1, .max), (.min, 1)])
+  func `An address is taken over from a failed node with any term`(term: Int64, expected: Int64)
+    throws
+  {
+    var cluster = Cluster()
+    cluster.view.members = ["node1"]
+    let change = try cluster.reconcile(
+      service: serviceKey, [addresses[0]], records: [ownershipRecord(node: "node2", terms: [term])],
+      now: now)
+    #expect(change.outcome.announcement?.addresses == [addresses[0]])
+    #expect(cluster.ownership.owners.terms(of: serviceKey) == [addresses[0]: expected])
+  }
+
   @Test func `Upstream's order applies if any speaker cannot record owners`() throws {
     var cluster = Cluster()
     cluster.view.extensions.remove(.balancedOwnership)

@@ -206,13 +206,6 @@ extension ConfiguredBGPAdvertisement {
     BGPScenario("this node has the address", .announce(hostRoutes)) {
       $0.cluster.nodeAddresses = .of("node1", "192.168.1.240")
     },
-    BGPScenario("the address is configured on another node", .withhold(.node(.addressOfOtherNode)))
-    {
-      $0.service?.markAddressesConfigured(on: ["node2"])
-    },
-    BGPScenario("the address is configured on this node and another", .announce(hostRoutes)) {
-      $0.service?.markAddressesConfigured(on: ["node1", "node2"])
-    },
     BGPScenario("the exclusion is ignored", .announce(hostRoutes)) {
       $0.cluster.nodes["node1"]?.labels[NodeInfo.exclusionLabel] = ""
       $0.policy.ignoresExclusionLabel = true

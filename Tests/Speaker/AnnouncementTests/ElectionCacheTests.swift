@@ -35,7 +35,7 @@ import Testing
   ])
 
   /// The cache must be transparent: the uncached rules give the same result after any sequence of changes.
-  @Test(arguments: 0..<40 as Range<UInt64>)
+  @Test(arguments: 0..<sampleSize(of: 40 as UInt64))
   func `The cached result matches a full election (long)`(seed: UInt64) throws {
     var generator = SeededGenerator(seed: seed)
     let names = (0..<12).map { "node\($0)" }
@@ -117,7 +117,7 @@ import Testing
   }
 
   /// Nodes join and leave while Services are reconciled, first with provisional leaders and then with exact ones.
-  @Test(arguments: 0..<3 as Range<UInt64>)
+  @Test(arguments: 0..<sampleSize(of: 3 as UInt64))
   func `In a large cluster, a node finds its own addresses before other owners (long)`(
     seed: UInt64
   ) throws {

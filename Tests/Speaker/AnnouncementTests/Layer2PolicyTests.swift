@@ -82,13 +82,6 @@ extension Node {
   }
 }
 
-extension ServiceInfo {
-  /// Marks the Service's addresses as configured on nodes.
-  mutating func markAddressesConfigured(on nodes: Set<String>) {
-    for address in addresses { nodesByConfiguredAddress[address] = nodes }
-  }
-}
-
 extension NodeAddresses {
   static func of(_ node: String, _ address: String) -> NodeAddresses {
     NodeAddresses([Node.node(node, address)])
@@ -343,23 +336,6 @@ extension ServiceInfo {
       $0.cluster.extensions = .interfaceAvailability
       $0.cluster.interfaces = ["node3": .eth0]
       $0.cluster.kubeProxyFailedMembers = ["node3"]
-    },
-    Layer2Scenario(
-      "the address is configured on another node", .withhold(.ownedByOtherNode("node1"))
-    ) {
-      $0.service?.markAddressesConfigured(on: ["node1"])
-    },
-    Layer2Scenario("the address is configured on this node and another", Layer2Scenario.announced())
-    {
-      $0.service?.markAddressesConfigured(on: ["node1", "node3"])
-    },
-    Layer2Scenario("the address has just left this node") {
-      $0.service?.markAddressesConfigured(on: ["node3"])
-      $0.service?.correctConfiguredAddresses(of: "node3", to: [])
-    },
-    Layer2Scenario("the address has just moved to this node", Layer2Scenario.announced()) {
-      $0.service?.markAddressesConfigured(on: ["node1"])
-      $0.service?.correctConfiguredAddresses(of: "node3", to: Set(ServiceInfo.web.addresses))
     },
     Layer2Scenario("this node is drained", .withhold(.ownedByOtherNode("node1"))) {
       $0.cluster.extensions = .draining

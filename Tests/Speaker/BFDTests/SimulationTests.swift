@@ -14,7 +14,7 @@ struct SimulationTests {
   }
 
   @Test func `Sessions come up within two seconds and stay up with any settings (long)`() {
-    for seed in 0..<1_000 as Range<UInt64> {
+    for seed in 0..<sampleSize(of: 1_000 as UInt64) {
       var simulation = Simulation(seed: seed) { Self.randomize(&$0, &$1) }
       simulation.run(for: .seconds(2)) { $0.isUp }
       #expect(simulation.isUp, "seed \(seed)")
@@ -24,7 +24,7 @@ struct SimulationTests {
   }
 
   @Test func `Changing the settings never takes a session down`() {
-    for seed in 0..<500 as Range<UInt64> {
+    for seed in 0..<sampleSize(of: 500 as UInt64) {
       var simulation = Simulation(seed: seed) { Self.randomize(&$0, &$1) }
       for _ in 0..<20 {
         let pause = Duration.milliseconds(Int.random(in: 0...5_000, using: &simulation.generator))
@@ -56,7 +56,7 @@ struct SimulationTests {
   }
 
   @Test func `Both ends detect a broken path in time and recover when it is restored`() {
-    for seed in 0..<500 as Range<UInt64> {
+    for seed in 0..<sampleSize(of: 500 as UInt64) {
       var simulation = Simulation(seed: seed) { Self.randomize(&$0, &$1) }
       simulation.run(for: .seconds(20))
       simulation.isLinkDown = true
@@ -78,7 +78,7 @@ struct SimulationTests {
   }
 
   @Test func `A restarted peer is detected immediately and the session recovers`() {
-    for seed in 0..<500 as Range<UInt64> {
+    for seed in 0..<sampleSize(of: 500 as UInt64) {
       var simulation = Simulation(seed: seed) { Self.randomize(&$0, &$1) }
       simulation.run(for: .seconds(20))
       simulation.kill(0)
@@ -94,7 +94,7 @@ struct SimulationTests {
   }
 
   @Test func `A single-hop end and a multihop end converge on one kind (long)`() {
-    for seed in 0..<1_000 as Range<UInt64> {
+    for seed in 0..<sampleSize(of: 1_000 as UInt64) {
       var kinds: [SessionKind] = [.singleHop, .multihop]
       var simulation = Simulation(seed: seed) { settings, _ in settings.kind = kinds.removeFirst() }
       simulation.oneWayDelayMicroseconds = 10...50_000

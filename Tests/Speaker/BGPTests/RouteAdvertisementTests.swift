@@ -264,7 +264,7 @@ struct RouteAdvertisementTests {
   }
 
   /// After thousands of random changes, reconnects and slow reads, the peer has exactly the desired routes.
-  @Test(arguments: 0..<20 as Range<UInt64>)
+  @Test(arguments: 0..<sampleSize(of: 20 as UInt64))
   func `A peer converges on the desired routes after random events (long)`(
     seed: UInt64
   ) {

@@ -23,6 +23,17 @@ import Testing
     return session
   }
 
+  @Test func `An implausible session time is ignored`() throws {
+    var tracker = FRRSessionTracker()
+    let peers = try configuredPeers([peer("a")])
+    let events = [1, Int64.min, .max].map { time in
+      tracker.update(
+        [session(.established, since: time)], of: peers, now: start,
+        timeSinceEpoch: startTimeSinceEpoch)
+    }
+    #expect(events.last?.isEmpty == true)
+  }
+
   @Test func `Each session change is reported once`() throws {
     var tracker = FRRSessionTracker()
     let peers = try configuredPeers([peer("a"), peer("other", "192.0.2.2")])

@@ -72,7 +72,7 @@ struct ForgedMessageTests {
     }
   }
 
-  @Test(arguments: 0..<20 as Range<UInt64>)
+  @Test(arguments: 0..<sampleSize(of: 20 as UInt64))
   func `Any sequence of forged messages is refuted within one exchange`(seed: UInt64) throws {
     var generator = SeededGenerator(seed: seed)
     for _ in 0..<500 {

@@ -1,4 +1,5 @@
 import Foundation
+import SeededRandomness
 import Testing
 
 @testable import Membership
@@ -73,14 +74,18 @@ struct MixedClusterTests {
     }
   }
 
-  @Test(arguments: 0..<5) func `LAN-profile members keep up with fast ones`(seed: Int) throws {
+  @Test(arguments: 0..<sampleSize(of: 5)) func `LAN-profile members keep up with fast ones`(
+    seed: Int
+  ) throws {
     var simulation = try makeMixedCluster(seed: seed)
     simulation.network.lossRate = 0.02
     simulation.run(for: .seconds(120))
     #expect(simulation.allDepartures == [])
   }
 
-  @Test(arguments: 0..<5) func `Fast members notify the others of a death`(seed: Int) throws {
+  @Test(arguments: 0..<sampleSize(of: 5)) func `Fast members notify the others of a death`(
+    seed: Int
+  ) throws {
     for victim in 0...1 {
       var simulation = try makeMixedCluster(seed: seed)
       let time = simulation.now
@@ -97,7 +102,7 @@ struct MixedClusterTests {
     UInt8(truncatingIfNeeded: $0 * 7)
   }
 
-  @Test(arguments: SimulatedProfile.allCases, 0..<3)
+  @Test(arguments: SimulatedProfile.allCases, 0..<sampleSize(of: 3))
   func `Only some members have metadata`(profile: SimulatedProfile, seed: Int) throws {
     var simulation = try Simulation.converged(
       nodes: 6, parameters: profile.parameters, seed: seed

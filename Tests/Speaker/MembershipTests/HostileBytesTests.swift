@@ -34,7 +34,7 @@ struct HostileBytesTests {
     }
   }
 
-  @Test(arguments: 0..<8)
+  @Test(arguments: 0..<sampleSize(of: 8))
   func `Random bytes do not crash the decoders`(seed: Int) {
     var generator = SeededGenerator(seed: UInt64(seed))
     for _ in 0..<2000 {
@@ -45,7 +45,7 @@ struct HostileBytesTests {
     }
   }
 
-  @Test(arguments: 0..<8)
+  @Test(arguments: 0..<sampleSize(of: 8))
   func `Mutated recordings do not crash the decoders`(seed: Int) {
     var generator = SeededGenerator(seed: UInt64(1000 + seed))
     for _ in 0..<2000 {
@@ -67,7 +67,7 @@ struct HostileBytesTests {
     }
   }
 
-  @Test(arguments: 0..<8)
+  @Test(arguments: 0..<sampleSize(of: 8))
   func `Random LZW codes decompress or throw`(seed: Int) {
     var generator = SeededGenerator(seed: UInt64(2000 + seed))
     for _ in 0..<500 {

@@ -1,3 +1,4 @@
+import SeededRandomness
 import Testing
 
 @testable import Membership
@@ -21,7 +22,7 @@ struct NodeFailureDetectorTests {
     return simulation
   }
 
-  @Test(arguments: [2, 3, 5, 30], 0..<5)
+  @Test(arguments: [2, 3, 5, 30], 0..<sampleSize(of: 5))
   func `All members declare a node that loses power dead between 3.2 and 3.7 seconds later`(
     count: Int, seed: Int
   ) throws {
@@ -38,7 +39,7 @@ struct NodeFailureDetectorTests {
     }
   }
 
-  @Test(arguments: [2, 3, 5, 30], 0..<5)
+  @Test(arguments: [2, 3, 5, 30], 0..<sampleSize(of: 5))
   func `With no unreachable timeout, a powered-off node is declared dead within a second`(
     count: Int, seed: Int
   ) throws {
@@ -71,7 +72,7 @@ struct NodeFailureDetectorTests {
     #expect(simulation.allReportHealth(1, \.isDead) == staysOn)
   }
 
-  @Test(arguments: [2, 3, 5, 30], 0..<5)
+  @Test(arguments: [2, 3, 5, 30], 0..<sampleSize(of: 5))
   func `With fast rejoin, an isolated node is alive again within a second after a long outage`(
     count: Int, seed: Int
   ) throws {
@@ -96,7 +97,7 @@ struct NodeFailureDetectorTests {
       }, within: .seconds(1))
   }
 
-  @Test(arguments: [2, 3, 5], 0..<5)
+  @Test(arguments: [2, 3, 5], 0..<sampleSize(of: 5))
   func `A crashed speaker is reported as down until it restarts`(count: Int, seed: Int) throws {
     var simulation = try makeCluster(count, seed: seed)
     simulation.kill(1)
@@ -145,7 +146,9 @@ struct NodeFailureDetectorTests {
     }
   }
 
-  @Test(arguments: 0..<5) func `A busy speaker is neither down nor dead`(seed: Int) throws {
+  @Test(arguments: 0..<sampleSize(of: 5)) func `A busy speaker is neither down nor dead`(seed: Int)
+    throws
+  {
     var simulation = try makeCluster(4, seed: seed)
     for _ in 0..<20 {
       simulation.pause(1)
@@ -168,7 +171,7 @@ struct NodeFailureDetectorTests {
     }
   }
 
-  @Test(arguments: 0..<5)
+  @Test(arguments: 0..<sampleSize(of: 5))
   func `A stalled member treats a speaker that was declared dead meanwhile as down`(seed: Int)
     throws
   {
@@ -191,7 +194,7 @@ struct NodeFailureDetectorTests {
     #expect(simulation.nodeHealthChanges == [])
   }
 
-  @Test(arguments: 0..<5)
+  @Test(arguments: 0..<sampleSize(of: 5))
   func `Failure detection falls back to gossip if a firewall drops probes`(seed: Int) throws {
     var simulation = try makeCluster(4, seed: seed) { $0.network.dropsKernelProbes = true }
     simulation.network.lossRate = 0.1
@@ -213,15 +216,16 @@ struct NodeFailureDetectorTests {
       until: { $0.allReportHealth(1) { $0 == .speakerGone } }, within: .milliseconds(400))
   }
 
-  @Test(arguments: 0..<5) func `A firewall added later causes no false positives`(seed: Int) throws
-  {
+  @Test(arguments: 0..<sampleSize(of: 5)) func `A firewall added later causes no false positives`(
+    seed: Int
+  ) throws {
     var simulation = try makeCluster(4, seed: seed)
     simulation.network.dropsKernelProbes = true
     simulation.run(for: .seconds(600))
     #expect(simulation.nodeHealthChanges == [])
   }
 
-  @Test(arguments: 0..<5)
+  @Test(arguments: 0..<sampleSize(of: 5))
   func `A node that is isolated for three seconds declares no other node dead`(seed: Int) throws {
     var simulation = try makeCluster(4, seed: seed, unreachableTimeout: .zero)
     simulation.network.partition([0], from: [1, 2, 3])
@@ -232,7 +236,7 @@ struct NodeFailureDetectorTests {
     try simulation.run(until: { $0.nodeHealth.isEmpty }, within: .seconds(5))
   }
 
-  @Test(arguments: 0..<5)
+  @Test(arguments: 0..<sampleSize(of: 5))
   func `A broken path between two nodes causes no false positives`(seed: Int) throws {
     var simulation = try makeCluster(4, seed: seed)
     simulation.network.partition([0], from: [1])
@@ -240,7 +244,7 @@ struct NodeFailureDetectorTests {
     #expect(simulation.nodeHealthChanges == [])
   }
 
-  @Test(arguments: 0..<5, [Duration.zero, .seconds(3)])
+  @Test(arguments: 0..<sampleSize(of: 5), [Duration.zero, .seconds(3)])
   func `Two failures within a second are detected`(seed: Int, tolerated: Duration) throws {
     var simulation = try makeCluster(5, seed: seed, unreachableTimeout: tolerated)
     simulation.powerOff(1)

@@ -1,3 +1,4 @@
+import SeededRandomness
 import Testing
 
 @testable import Membership
@@ -5,7 +6,7 @@ import Testing
 /// Tests a replay attack, in which an attacker without the key records a cluster's datagrams and resends them. The
 /// replayed datagrams still decrypt successfully.
 struct ReplayTests {
-  @Test(arguments: 0..<5)
+  @Test(arguments: 0..<sampleSize(of: 5))
   func `Replayed datagrams change nothing`(seed: Int) throws {
     let key = try #require(GossipKey(bytes: Array(repeating: 7, count: 32)))
     let count = 3

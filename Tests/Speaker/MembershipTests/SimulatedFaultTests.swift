@@ -1,3 +1,4 @@
+import SeededRandomness
 import Testing
 
 @testable import Membership
@@ -7,7 +8,7 @@ import Testing
 struct SimulatedFaultTests {
   // MARK: Crashes
 
-  @Test(arguments: SimulatedProfile.allCases, 0..<10)
+  @Test(arguments: SimulatedProfile.allCases, 0..<sampleSize(of: 10))
   func `All members detect a crash in time`(profile: SimulatedProfile, seed: Int)
     throws
   {
@@ -83,7 +84,7 @@ struct SimulatedFaultTests {
 
   // MARK: Leaving
 
-  @Test(arguments: SimulatedProfile.allCases, 0..<5)
+  @Test(arguments: SimulatedProfile.allCases, 0..<sampleSize(of: 5))
   func `A leave is detected immediately`(profile: SimulatedProfile, seed: Int) throws {
     var simulation = try Simulation.converged(
       nodes: 5, parameters: profile.parameters, seed: seed)
@@ -109,7 +110,7 @@ struct SimulatedFaultTests {
     try simulation.run(until: { $0.isConverged }, within: .seconds(2))
   }
 
-  @Test(arguments: 0..<10)
+  @Test(arguments: 0..<sampleSize(of: 10))
   func `A leave is detected quickly with 50 percent datagram loss`(seed: Int) throws {
     var simulation = try Simulation.converged(nodes: 5, seed: seed)
     simulation.network.lossRate = 0.5
@@ -135,7 +136,7 @@ struct SimulatedFaultTests {
 
   // MARK: Refutations
 
-  @Test(arguments: SimulatedProfile.allCases, 0..<5)
+  @Test(arguments: SimulatedProfile.allCases, 0..<sampleSize(of: 5))
   func `A falsely suspected member stays alive`(profile: SimulatedProfile, seed: Int) throws {
     var simulation = try Simulation.converged(
       nodes: 5, parameters: profile.parameters, seed: seed)
@@ -152,7 +153,7 @@ struct SimulatedFaultTests {
     }
   }
 
-  @Test(arguments: SimulatedProfile.allCases, 0..<5)
+  @Test(arguments: SimulatedProfile.allCases, 0..<sampleSize(of: 5))
   func `A member falsely declared dead rejoins`(profile: SimulatedProfile, seed: Int) throws {
     var simulation = try Simulation.converged(
       nodes: 5, parameters: profile.parameters, seed: seed)
@@ -209,7 +210,7 @@ struct SimulatedFaultTests {
     }
   }
 
-  @Test(arguments: 0..<3)
+  @Test(arguments: 0..<sampleSize(of: 3))
   func `A node that stalls during a suspicion does not declare the suspect dead`(
     seed: Int
   ) throws {

@@ -1,3 +1,4 @@
+import SeededRandomness
 import Testing
 
 @testable import Membership
@@ -6,7 +7,7 @@ import Testing
 struct SimulationTests {
   // MARK: Convergence
 
-  @Test(arguments: [2, 3, 5, 20], 0..<3)
+  @Test(arguments: [2, 3, 5, 20], 0..<sampleSize(of: 3))
   func `All members discover each other`(count: Int, seed: Int) throws {
     var simulation = try Simulation(nodes: count, seed: seed)
     for node in 0..<count {
@@ -20,7 +21,7 @@ struct SimulationTests {
     }
   }
 
-  @Test(arguments: 0..<5)
+  @Test(arguments: 0..<sampleSize(of: 5))
   func `All members discover each other with 20 percent datagram loss`(seed: Int) throws {
     var simulation = try Simulation(nodes: 8, seed: seed)
     simulation.network.lossRate = 0.2
@@ -28,7 +29,7 @@ struct SimulationTests {
     try simulation.run(until: { $0.isConverged }, within: .seconds(20))
   }
 
-  @Test(arguments: 0..<3)
+  @Test(arguments: 0..<sampleSize(of: 3))
   func `Clusters with different keys or labels do not merge`(seed: Int) throws {
     let keys = [1, 2].compactMap { GossipKey(bytes: Array(repeating: $0, count: 32)) }
     var simulation = try Simulation(nodes: 6, seed: seed) { configuration, index in
@@ -43,7 +44,7 @@ struct SimulationTests {
     }
   }
 
-  @Test(arguments: 0..<3)
+  @Test(arguments: 0..<sampleSize(of: 3))
   func `Key rotation causes no membership events`(seed: Int) throws {
     let keys = try [1, 2].map {
       try #require(GossipKey(bytes: Array(repeating: UInt8($0), count: 32)))
@@ -78,7 +79,7 @@ struct SimulationTests {
     for node in simulation.nodes { #expect(node.reportedEvents.isEmpty) }
   }
 
-  @Test(arguments: [SimulatedProfile.lan, .fast], 0..<3)
+  @Test(arguments: [SimulatedProfile.lan, .fast], 0..<sampleSize(of: 3))
   func `No member is declared dead at 10 percent loss`(profile: SimulatedProfile, seed: Int)
     throws
   {
@@ -89,7 +90,7 @@ struct SimulationTests {
     #expect(simulation.allDepartures == [])
   }
 
-  @Test(arguments: 0..<5)
+  @Test(arguments: 0..<sampleSize(of: 5))
   func `Indirect pings keep a member alive when one path is broken`(seed: Int) throws {
     var simulation = try Simulation.converged(nodes: 4, seed: seed)
     simulation.network.partition([0], from: [1])
@@ -97,7 +98,7 @@ struct SimulationTests {
     #expect(simulation.allDepartures == [])
   }
 
-  @Test(arguments: 0..<5)
+  @Test(arguments: 0..<sampleSize(of: 5))
   func `TCP pings keep a member alive when UDP is blocked`(seed: Int) throws {
     var simulation = try Simulation.converged(nodes: 2, seed: seed)
     simulation.network.partition([0], from: [1])
@@ -112,7 +113,7 @@ struct SimulationTests {
 
   // MARK: Metadata
 
-  @Test(arguments: 0..<5)
+  @Test(arguments: 0..<sampleSize(of: 5))
   func `Changed metadata reaches all members`(seed: Int) throws {
     var simulation = try Simulation.converged(nodes: 10, seed: seed)
     simulation.callStateMachine(of: 4) { stateMachine, now, generator in
@@ -142,7 +143,7 @@ struct SimulationTests {
     }
   }
 
-  @Test(arguments: 0..<3)
+  @Test(arguments: 0..<sampleSize(of: 3))
   func `The same seed produces the same run`(seed: Int) throws {
     func run() throws -> [String] {
       var simulation = try Simulation.converged(nodes: 5, seed: seed)

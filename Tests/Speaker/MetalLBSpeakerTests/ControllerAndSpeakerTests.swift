@@ -41,28 +41,6 @@ import Testing
     }
   }
 
-  @Test func `An address that is configured on a node is announced only from that node`()
-    async throws
-  {
-    try await SpeakerFixture.with { fixture in
-      var kernel = KernelAddresses()
-      kernel.configuredAddresses = [fixture.address]
-      try await withController(fixture) {
-        try await fixture.withSpeaker(on: fixture.nodes[0]) { leader in
-          try await fixture.withSpeaker(on: fixture.nodes[1]) { other in
-            try await leader.waitUntilAnnouncing([fixture.address])
-            other.announcer.kernelAddresses = kernel
-            try await leader.waitUntilAnnouncing([])
-            try await other.waitUntilAnnouncing([fixture.address])
-            other.announcer.kernelAddresses = KernelAddresses()
-            try await other.waitUntilAnnouncing([])
-            try await leader.waitUntilAnnouncing([fixture.address])
-          }
-        }
-      }
-    }
-  }
-
   @Test(arguments: PoolSource.allCases)
   func `Status entries from other controllers are kept and do not block announcements`(
     poolSource: PoolSource

@@ -1,6 +1,7 @@
 import Membership
 import NetworkAddresses
 import SpeakerSimulation
+import SeededRandomness
 import Testing
 
 /// Tests which outages cause a failover with the default settings, and how long the failover takes.
@@ -92,7 +93,7 @@ import Testing
     try expectNoMove(nodes: nodes, outage: .bothDirections, seed: 7)
   }
 
-  @Test(arguments: [3, 5], 0..<6 as Range<UInt64>)
+  @Test(arguments: [3, 5], 0..<sampleSize(of: 6 as UInt64))
   func `A node that was isolated for four seconds takes no address from other nodes (long)`(
     nodes: Int, seed: UInt64
   ) throws {
@@ -214,7 +215,7 @@ import Testing
   }
 
   /// A member that missed the node's return would keep answering for that node's addresses for several seconds.
-  @Test(arguments: 0..<3 as Range<UInt64>)
+  @Test(arguments: 0..<sampleSize(of: 3 as UInt64))
   func `All members immediately accept a speaker that they had declared dead`(seed: UInt64) throws {
     var simulation = try makeConvergedCluster(5, seed: seed)
     let node = try nodeOwningAddresses(in: simulation)

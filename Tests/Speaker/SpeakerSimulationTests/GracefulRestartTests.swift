@@ -1,6 +1,7 @@
 import Membership
 import NetworkAddresses
 import SpeakerSimulation
+import SeededRandomness
 import Testing
 
 /// Tests graceful restart, in which speakers probe the kernels of silent nodes. The tests use memberlist's default
@@ -43,7 +44,7 @@ import Testing
     #expect(longest <= limit, "\(simulation.ownershipSummary)", sourceLocation: sourceLocation)
   }
 
-  @Test(arguments: 0..<5 as Range<UInt64>, [2, 3, 5])
+  @Test(arguments: 0..<sampleSize(of: 5 as UInt64), [2, 3, 5])
   func `A rolling restart moves no address and leaves none unanswered (long)`(
     seed: UInt64, nodes: Int
   ) throws {
@@ -63,7 +64,9 @@ import Testing
 
   /// The kubelet restarts a speaker immediately after the first crash, but waits 10 seconds after the second. By then,
   /// gossip has declared the speaker dead.
-  @Test(arguments: 0..<10 as Range<UInt64>, [(2, 3), (3, 3), (5, 3), (3, 13), (3, 22), (5, 13)])
+  @Test(
+    arguments: 0..<sampleSize(of: 10 as UInt64),
+    [(2, 3), (3, 3), (5, 3), (3, 13), (3, 22), (5, 13)])
   func `A crashed speaker keeps its addresses and other nodes soon answer on its behalf (long)`(
     seed: UInt64, row: (nodes: Int, seconds: Int)
   ) throws {
@@ -79,7 +82,7 @@ import Testing
     #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
   }
 
-  @Test(arguments: 0..<5 as Range<UInt64>, [2, 3, 5])
+  @Test(arguments: 0..<sampleSize(of: 5 as UInt64), [2, 3, 5])
   func `The addresses of a node that loses power fail over within a second (long)`(
     seed: UInt64, nodes: Int
   ) throws {
@@ -93,7 +96,7 @@ import Testing
     #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
   }
 
-  @Test(arguments: 0..<5 as Range<UInt64>)
+  @Test(arguments: 0..<sampleSize(of: 5 as UInt64))
   func `A node that fails while its speaker restarts is replaced immediately`(seed: UInt64) throws {
     var simulation = try makeConvergedCluster(3, seed: seed)
     simulation.terminate(0, after: .milliseconds(300))
@@ -103,7 +106,7 @@ import Testing
     #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
   }
 
-  @Test(arguments: 0..<5 as Range<UInt64>)
+  @Test(arguments: 0..<sampleSize(of: 5 as UInt64))
   func `A third node answers for a restarting speaker if its helper fails`(seed: UInt64) throws {
     var simulation = try makeConvergedCluster(4, seed: seed)
     simulation.terminate(0, after: .milliseconds(300))
@@ -115,7 +118,7 @@ import Testing
     #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
   }
 
-  @Test(arguments: 0..<5 as Range<UInt64>)
+  @Test(arguments: 0..<sampleSize(of: 5 as UInt64))
   func `A speaker that does not return loses its addresses after 30 seconds`(seed: UInt64) throws {
     var simulation = try makeConvergedCluster(3, seed: seed)
     simulation.kill(0)
@@ -125,7 +128,7 @@ import Testing
     #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
   }
 
-  @Test(arguments: 0..<5 as Range<UInt64>)
+  @Test(arguments: 0..<sampleSize(of: 5 as UInt64))
   func `An address is withdrawn when it loses its endpoints while its owner's speaker is down`(
     seed: UInt64
   ) throws {
@@ -137,7 +140,7 @@ import Testing
     #expect(simulation.services.values.allSatisfy { !simulation.isAnswered($0.address) })
   }
 
-  @Test(arguments: 0..<5 as Range<UInt64>)
+  @Test(arguments: 0..<sampleSize(of: 5 as UInt64))
   func `The client learns the new MAC address of a node that restarts`(seed: UInt64) throws {
     var simulation = try makeConvergedCluster(3, seed: seed)
     simulation.terminate(0, after: .milliseconds(300))

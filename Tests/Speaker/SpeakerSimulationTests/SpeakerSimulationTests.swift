@@ -2,6 +2,7 @@ import Foundation
 import Membership
 import NetworkAddresses
 import SpeakerSimulation
+import SeededRandomness
 import Testing
 
 @Suite struct SpeakerSimulationTests {
@@ -24,14 +25,14 @@ import Testing
     #expect(isSettled, "\(simulation.ownershipSummary)")
   }
 
-  @Test(arguments: 0..<5 as Range<UInt64>)
+  @Test(arguments: 0..<sampleSize(of: 5 as UInt64))
   func `The addresses of a crashed node fail over within two seconds`(seed: UInt64) throws {
     var simulation = try makeConvergedCluster(3, seed: seed)
     simulation.cutPower(0)
     runToConvergence(&simulation, within: .seconds(2))
   }
 
-  @Test(arguments: 0..<5 as Range<UInt64>)
+  @Test(arguments: 0..<sampleSize(of: 5 as UInt64))
   func `Losing a node does not move the addresses of other nodes`(seed: UInt64) throws {
     var simulation = try makeConvergedCluster(4, seed: seed)
     let lost = simulation.services.values.map(\.address).filter { simulation.owners(of: $0) == [1] }
@@ -43,7 +44,7 @@ import Testing
     #expect(moved.count == lost.count)
   }
 
-  @Test(arguments: 0..<5 as Range<UInt64>)
+  @Test(arguments: 0..<sampleSize(of: 5 as UInt64))
   func `A starting node does not answer for addresses that other nodes own`(seed: UInt64) throws {
     var simulation = try makeConvergedCluster(3, seed: seed)
     for node in 0..<3 {
@@ -60,7 +61,7 @@ import Testing
     }
   }
 
-  @Test(arguments: 0..<5 as Range<UInt64>)
+  @Test(arguments: 0..<sampleSize(of: 5 as UInt64))
   func `Every address has an owner while a node shuts down gracefully`(seed: UInt64) throws {
     var simulation = try makeConvergedCluster(3, seed: seed)
     simulation.terminate(2)
@@ -73,7 +74,7 @@ import Testing
     #expect(simulation.hasExpectedOwners)
   }
 
-  @Test(arguments: 0..<5 as Range<UInt64>)
+  @Test(arguments: 0..<sampleSize(of: 5 as UInt64))
   func `A node whose link goes down hands over all its addresses using gossip`(seed: UInt64) throws
   {
     var simulation = try makeConvergedCluster(3, seed: seed)
@@ -90,7 +91,7 @@ import Testing
     runToConvergence(&simulation, within: .seconds(2))
   }
 
-  @Test(arguments: 0..<5 as Range<UInt64>, SpeakerSimulation.PeerIdentification.allCases)
+  @Test(arguments: 0..<sampleSize(of: 5 as UInt64), SpeakerSimulation.PeerIdentification.allCases)
   func `Each address has one owner when gossip is partitioned but the link is shared`(
     seed: UInt64, peerIdentification: SpeakerSimulation.PeerIdentification
   ) throws {
@@ -157,7 +158,7 @@ import Testing
   }
 
   /// A node that mistook another speaker for a conflicting host would abandon the address.
-  @Test(arguments: 0..<5 as Range<UInt64>, SpeakerSimulation.PeerIdentification.allCases)
+  @Test(arguments: 0..<sampleSize(of: 5 as UInt64), SpeakerSimulation.PeerIdentification.allCases)
   func `No address is lost when an interface appears on all nodes at about the same time`(
     seed: UInt64, peerIdentification: SpeakerSimulation.PeerIdentification
   ) throws {
@@ -177,7 +178,7 @@ import Testing
     #expect(simulation.conflictCount == 0)
   }
 
-  @Test(arguments: 0..<5 as Range<UInt64>)
+  @Test(arguments: 0..<sampleSize(of: 5 as UInt64))
   func `Nodes that gossip over different IP families share the addresses`(seed: UInt64) throws {
     var simulation = try SpeakerSimulation(
       nodes: 4, services: 12, mixesFamilies: true, seed: seed)
@@ -190,7 +191,7 @@ import Testing
     #expect(simulation.conflictCount == 0)
   }
 
-  @Test(arguments: 0..<5 as Range<UInt64>)
+  @Test(arguments: 0..<sampleSize(of: 5 as UInt64))
   func `A node rejoins the cluster when its kernel stops rejecting gossip`(seed: UInt64)
     throws
   {
@@ -201,7 +202,7 @@ import Testing
     runToConvergence(&simulation, within: .seconds(12))
   }
 
-  @Test(arguments: 0..<3 as Range<UInt64>)
+  @Test(arguments: 0..<sampleSize(of: 3 as UInt64))
   func `A node that loses the API server keeps its announcements`(seed: UInt64) throws {
     var simulation = try makeConvergedCluster(3, seed: seed)
     simulation.network.apiDisconnectedNodes = [0, 1, 2]

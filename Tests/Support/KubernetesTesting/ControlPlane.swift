@@ -45,7 +45,7 @@ struct ControlPlane: Sendable {
 
   /// Returns the path of a binary in the `KUBEBUILDER_ASSETS` directory, or otherwise where `hack/kubernetes` installs
   /// it.
-  private static func path(ofBinary name: String) throws -> String {
+  static func path(ofBinary name: String) throws -> String {
     let own = URL(filePath: #filePath).appending(path: "../../../../.build/kubernetes/bin")
     for directory in [
       processEnvironment()["KUBEBUILDER_ASSETS", default: ""], own.standardized.path,

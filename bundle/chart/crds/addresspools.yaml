@@ -2,6 +2,8 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: addresspools.metallb.io
+  annotations:
+    helm.sh/resource-policy: keep
 spec:
   group: metallb.io
   names:
@@ -19,11 +21,9 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: >-
-          AddressPool defines a range of addresses for LoadBalancer Services together with the protocol that announces
-          them. The operator writes all AddressPools to the ConfigMap named "config". For new installations, use
-          IPAddressPool with an L2Advertisement or a BGPAdvertisement, which offer more options.
-        required: [spec]
+        description: AddressPool defines a range of addresses for LoadBalancer Services together with the protocol that announces them. The operator writes all AddressPools to the ConfigMap named "config". For new installations, use IPAddressPool with an L2Advertisement or a BGPAdvertisement, which offer more options.
+        required:
+        - spec
         properties:
           apiVersion:
             type: string
@@ -36,64 +36,51 @@ spec:
           spec:
             type: object
             description: Addresses of the pool and how they are announced.
-            required: [protocol, addresses]
+            required:
+            - protocol
+            - addresses
             properties:
               protocol:
                 type: string
-                description: >-
-                  Protocol that announces the addresses: "layer2" (ARP and NDP) or "bgp".
-                enum: [layer2, bgp]
+                description: 'Protocol that announces the addresses: "layer2" (ARP and NDP) or "bgp".'
+                enum:
+                - layer2
+                - bgp
               addresses:
                 type: array
-                description: >-
-                  IPv4 and IPv6 addresses of the pool. Each entry is a CIDR block, such as 192.0.2.0/24, or an inclusive
-                  range, such as 192.0.2.10-192.0.2.50. Entries must not overlap with each other or with another pool.
+                description: IPv4 and IPv6 addresses of the pool. Each entry is a CIDR block, such as 192.0.2.0/24, or an inclusive range, such as 192.0.2.10-192.0.2.50. Entries must not overlap with each other or with another pool.
                 items:
                   type: string
               autoAssign:
                 type: boolean
-                description: >-
-                  Whether MetalLB assigns addresses from this pool automatically. If false, a Service gets an address
-                  from this pool only if it requests the pool or one of its addresses. Defaults to true.
+                description: Whether MetalLB assigns addresses from this pool automatically. If false, a Service gets an address from this pool only if it requests the pool or one of its addresses. Defaults to true.
                 default: true
               bgpAdvertisements:
                 type: array
-                description: >-
-                  BGP attributes of the routes, for a pool whose protocol is "bgp". Each entry produces one route for
-                  each assigned address. If omitted, each address is advertised as a host route without communities.
+                description: BGP attributes of the routes, for a pool whose protocol is "bgp". Each entry produces one route for each assigned address. If omitted, each address is advertised as a host route without communities.
                 items:
                   type: object
                   properties:
                     aggregationLength:
                       type: integer
-                      description: >-
-                        Prefix length of the advertised IPv4 routes, from 1 to 32. Defaults to 32, which advertises one
-                        route per address. With 24, for example, 192.0.2.10 is advertised as 192.0.2.0/24. The resulting
-                        prefix must not be larger than the pool's CIDR block.
+                      description: Prefix length of the advertised IPv4 routes, from 1 to 32. Defaults to 32, which advertises one route per address. With 24, for example, 192.0.2.10 is advertised as 192.0.2.0/24. The resulting prefix must not be larger than the pool's CIDR block.
                       format: int32
                       minimum: 1
                       default: 32
                     aggregationLengthV6:
                       type: integer
-                      description: >-
-                        Prefix length of the advertised IPv6 routes, up to 128. Defaults to 128, which advertises one
-                        route per address. The resulting prefix must not be larger than the pool's CIDR block.
+                      description: Prefix length of the advertised IPv6 routes, up to 128. Defaults to 128, which advertises one route per address. The resulting prefix must not be larger than the pool's CIDR block.
                       format: int32
                       default: 128
                     localPref:
                       type: integer
-                      description: >-
-                        BGP LOCAL_PREF attribute of the routes. Routers prefer the route with the highest value. Applies
-                        to iBGP sessions only and has no effect on eBGP sessions. A value of 0 is the same as omitting
-                        the field.
+                      description: BGP LOCAL_PREF attribute of the routes. Routers prefer the route with the highest value. Applies to iBGP sessions only and has no effect on eBGP sessions. A value of 0 is the same as omitting the field.
                       format: int64
                       minimum: 0
                       maximum: 4294967295
                     communities:
                       type: array
-                      description: >-
-                        Standard BGP communities to attach to the routes. Each entry is two numbers from 0 to 65535
-                        separated by a colon, such as 64512:7.
+                      description: Standard BGP communities to attach to the routes. Each entry is two numbers from 0 to 65535 separated by a colon, such as 64512:7.
                       items:
                         type: string
           status:
@@ -102,14 +89,18 @@ spec:
             properties:
               conditions:
                 type: array
-                description: >-
-                  Conditions of the pool. The Accepted condition is True if the pool is part of the configuration. If
-                  the condition is False, the message explains why.
+                description: Conditions of the pool. The Accepted condition is True if the pool is part of the configuration. If the condition is False, the message explains why.
                 x-kubernetes-list-type: map
-                x-kubernetes-list-map-keys: [type]
+                x-kubernetes-list-map-keys:
+                - type
                 items:
                   type: object
-                  required: [lastTransitionTime, message, reason, status, type]
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
                   properties:
                     type:
                       type: string
@@ -118,14 +109,14 @@ spec:
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
                       type: string
-                      description: >-
-                        Whether the condition applies: True, False, or Unknown.
-                      enum: ["True", "False", Unknown]
+                      description: 'Whether the condition applies: True, False, or Unknown.'
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
                     observedGeneration:
                       type: integer
-                      description: >-
-                        The metadata.generation that the condition is based on. If it is lower than the current
-                        generation, the condition is out of date.
+                      description: The metadata.generation that the condition is based on. If it is lower than the current generation, the condition is out of date.
                       format: int64
                       minimum: 0
                     lastTransitionTime:
@@ -150,11 +141,9 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: >-
-          AddressPool defines a range of addresses for LoadBalancer Services together with the protocol that announces
-          them. The operator writes all AddressPools to the ConfigMap named "config". For new installations, use
-          IPAddressPool with an L2Advertisement or a BGPAdvertisement, which offer more options.
-        required: [spec]
+        description: AddressPool defines a range of addresses for LoadBalancer Services together with the protocol that announces them. The operator writes all AddressPools to the ConfigMap named "config". For new installations, use IPAddressPool with an L2Advertisement or a BGPAdvertisement, which offer more options.
+        required:
+        - spec
         properties:
           apiVersion:
             type: string
@@ -167,67 +156,54 @@ spec:
           spec:
             type: object
             description: Addresses of the pool and how they are announced.
-            required: [protocol, addresses]
+            required:
+            - protocol
+            - addresses
             properties:
               name:
                 type: string
                 description: Ignored. The name of the pool is metadata.name.
               protocol:
                 type: string
-                description: >-
-                  Protocol that announces the addresses: "layer2" (ARP and NDP) or "bgp".
-                enum: [layer2, bgp]
+                description: 'Protocol that announces the addresses: "layer2" (ARP and NDP) or "bgp".'
+                enum:
+                - layer2
+                - bgp
               addresses:
                 type: array
-                description: >-
-                  IPv4 and IPv6 addresses of the pool. Each entry is a CIDR block, such as 192.0.2.0/24, or an inclusive
-                  range, such as 192.0.2.10-192.0.2.50. Entries must not overlap with each other or with another pool.
+                description: IPv4 and IPv6 addresses of the pool. Each entry is a CIDR block, such as 192.0.2.0/24, or an inclusive range, such as 192.0.2.10-192.0.2.50. Entries must not overlap with each other or with another pool.
                 items:
                   type: string
               autoAssign:
                 type: boolean
-                description: >-
-                  Whether MetalLB assigns addresses from this pool automatically. If false, a Service gets an address
-                  from this pool only if it requests the pool or one of its addresses. Defaults to true.
+                description: Whether MetalLB assigns addresses from this pool automatically. If false, a Service gets an address from this pool only if it requests the pool or one of its addresses. Defaults to true.
                 default: true
               bgpAdvertisements:
                 type: array
-                description: >-
-                  BGP attributes of the routes, for a pool whose protocol is "bgp". Each entry produces one route for
-                  each assigned address. If omitted, each address is advertised as a host route without communities.
+                description: BGP attributes of the routes, for a pool whose protocol is "bgp". Each entry produces one route for each assigned address. If omitted, each address is advertised as a host route without communities.
                 items:
                   type: object
                   properties:
                     aggregationLength:
                       type: integer
-                      description: >-
-                        Prefix length of the advertised IPv4 routes, from 1 to 32. Defaults to 32, which advertises one
-                        route per address. With 24, for example, 192.0.2.10 is advertised as 192.0.2.0/24. The resulting
-                        prefix must not be larger than the pool's CIDR block.
+                      description: Prefix length of the advertised IPv4 routes, from 1 to 32. Defaults to 32, which advertises one route per address. With 24, for example, 192.0.2.10 is advertised as 192.0.2.0/24. The resulting prefix must not be larger than the pool's CIDR block.
                       format: int32
                       minimum: 1
                       default: 32
                     aggregationLengthV6:
                       type: integer
-                      description: >-
-                        Prefix length of the advertised IPv6 routes, up to 128. Defaults to 128, which advertises one
-                        route per address. The resulting prefix must not be larger than the pool's CIDR block.
+                      description: Prefix length of the advertised IPv6 routes, up to 128. Defaults to 128, which advertises one route per address. The resulting prefix must not be larger than the pool's CIDR block.
                       format: int32
                       default: 128
                     localPref:
                       type: integer
-                      description: >-
-                        BGP LOCAL_PREF attribute of the routes. Routers prefer the route with the highest value. Applies
-                        to iBGP sessions only and has no effect on eBGP sessions. A value of 0 is the same as omitting
-                        the field.
+                      description: BGP LOCAL_PREF attribute of the routes. Routers prefer the route with the highest value. Applies to iBGP sessions only and has no effect on eBGP sessions. A value of 0 is the same as omitting the field.
                       format: int64
                       minimum: 0
                       maximum: 4294967295
                     communities:
                       type: array
-                      description: >-
-                        Standard BGP communities to attach to the routes. Each entry is two numbers from 0 to 65535
-                        separated by a colon, such as 64512:7.
+                      description: Standard BGP communities to attach to the routes. Each entry is two numbers from 0 to 65535 separated by a colon, such as 64512:7.
                       items:
                         type: string
           status:
@@ -236,14 +212,18 @@ spec:
             properties:
               conditions:
                 type: array
-                description: >-
-                  Conditions of the pool. The Accepted condition is True if the pool is part of the configuration. If
-                  the condition is False, the message explains why.
+                description: Conditions of the pool. The Accepted condition is True if the pool is part of the configuration. If the condition is False, the message explains why.
                 x-kubernetes-list-type: map
-                x-kubernetes-list-map-keys: [type]
+                x-kubernetes-list-map-keys:
+                - type
                 items:
                   type: object
-                  required: [lastTransitionTime, message, reason, status, type]
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
                   properties:
                     type:
                       type: string
@@ -252,14 +232,14 @@ spec:
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
                       type: string
-                      description: >-
-                        Whether the condition applies: True, False, or Unknown.
-                      enum: ["True", "False", Unknown]
+                      description: 'Whether the condition applies: True, False, or Unknown.'
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
                     observedGeneration:
                       type: integer
-                      description: >-
-                        The metadata.generation that the condition is based on. If it is lower than the current
-                        generation, the condition is out of date.
+                      description: The metadata.generation that the condition is based on. If it is lower than the current generation, the condition is out of date.
                       format: int64
                       minimum: 0
                     lastTransitionTime:

@@ -2,6 +2,8 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: bfdprofiles.metallb.io
+  annotations:
+    helm.sh/resource-policy: keep
 spec:
   group: metallb.io
   names:
@@ -32,10 +34,7 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: >-
-          BFDProfile defines the timers and options for Bidirectional Forwarding Detection (BFD, RFC 5880), which
-          detects a failed BGP peer much faster than the BGP hold timer. To use a profile, set spec.bfdProfile of a
-          BGPPeer to its name.
+        description: BFDProfile defines the timers and options for Bidirectional Forwarding Detection (BFD, RFC 5880), which detects a failed BGP peer much faster than the BGP hold timer. To use a profile, set spec.bfdProfile of a BGPPeer to its name.
         properties:
           apiVersion:
             type: string
@@ -52,53 +51,37 @@ spec:
             properties:
               receiveInterval:
                 type: integer
-                description: >-
-                  Minimum interval at which the node can receive BFD control packets, in milliseconds, from 10 to 60000.
-                  Defaults to 300.
+                description: Minimum interval at which the node can receive BFD control packets, in milliseconds, from 10 to 60000. Defaults to 300.
                 format: int32
                 minimum: 10
                 maximum: 60000
               transmitInterval:
                 type: integer
-                description: >-
-                  Minimum interval at which the node sends BFD control packets, in milliseconds, from 10 to 60000.
-                  Defaults to 300.
+                description: Minimum interval at which the node sends BFD control packets, in milliseconds, from 10 to 60000. Defaults to 300.
                 format: int32
                 minimum: 10
                 maximum: 60000
               detectMultiplier:
                 type: integer
-                description: >-
-                  Number of consecutive missed control packets, from 2 to 255, after which the peer declares the session
-                  down. Defaults to 3. The peer's detection time is this number multiplied by the negotiated transmit
-                  interval.
+                description: Number of consecutive missed control packets, from 2 to 255, after which the peer declares the session down. Defaults to 3. The peer's detection time is this number multiplied by the negotiated transmit interval.
                 format: int32
                 minimum: 2
                 maximum: 255
               echoInterval:
                 type: integer
-                description: >-
-                  Minimum interval between BFD echo packets, in milliseconds, from 10 to 60000. Defaults to 50. The node
-                  sends echo packets only if echoMode is true, but the interval always applies to the peer's echo
-                  packets.
+                description: Minimum interval between BFD echo packets, in milliseconds, from 10 to 60000. Defaults to 50. The node sends echo packets only if echoMode is true, but the interval always applies to the peer's echo packets.
                 format: int32
                 minimum: 10
                 maximum: 60000
               echoMode:
                 type: boolean
-                description: >-
-                  Whether the node sends BFD echo packets, which the peer loops back. Echo mode is not available on
-                  multihop sessions, and the FRR backends support it for IPv4 only. Defaults to false.
+                description: Whether the node sends BFD echo packets, which the peer loops back. Echo mode is not available on multihop sessions, and the FRR backends support it for IPv4 only. Defaults to false.
               passiveMode:
                 type: boolean
-                description: >-
-                  Whether the node waits for the peer to send the first BFD control packet. At least one side of a
-                  session must be active. Defaults to false.
+                description: Whether the node waits for the peer to send the first BFD control packet. At least one side of a session must be active. Defaults to false.
               minimumTtl:
                 type: integer
-                description: >-
-                  Lowest TTL that is accepted in incoming BFD control packets, from 1 to 254. Applies to multihop
-                  sessions only. If omitted, the native backend accepts any TTL, and FRR requires 254.
+                description: Lowest TTL that is accepted in incoming BFD control packets, from 1 to 254. Applies to multihop sessions only. If omitted, the native backend accepts any TTL, and FRR requires 254.
                 format: int32
                 minimum: 1
                 maximum: 254

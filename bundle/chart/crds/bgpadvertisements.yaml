@@ -2,6 +2,8 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: bgpadvertisements.metallb.io
+  annotations:
+    helm.sh/resource-policy: keep
 spec:
   group: metallb.io
   names:
@@ -33,9 +35,7 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: >-
-          BGPAdvertisement advertises the assigned addresses of IPAddressPools to BGP peers and sets the attributes of
-          the routes.
+        description: BGPAdvertisement advertises the assigned addresses of IPAddressPools to BGP peers and sets the attributes of the routes.
         properties:
           apiVersion:
             type: string
@@ -47,69 +47,49 @@ spec:
             type: object
           spec:
             type: object
-            description: >-
-              Which addresses are advertised, from which nodes, to which peers, and with which attributes. An empty spec
-              advertises all pools from all nodes to all peers.
+            description: Which addresses are advertised, from which nodes, to which peers, and with which attributes. An empty spec advertises all pools from all nodes to all peers.
             default: {}
             x-kubernetes-validations:
-            - rule: >-
-                !has(self.serviceSelectors) || size(self.serviceSelectors) == 0 ||
-                ((!has(self.aggregationLength) || self.aggregationLength == 32) &&
-                (!has(self.aggregationLengthV6) || self.aggregationLengthV6 == 128))
+            - rule: '!has(self.serviceSelectors) || size(self.serviceSelectors) == 0 || ((!has(self.aggregationLength) || self.aggregationLength == 32) && (!has(self.aggregationLengthV6) || self.aggregationLengthV6 == 128))'
               message: serviceSelectors and aggregationLength are mutually exclusive
             properties:
               aggregationLength:
                 type: integer
-                description: >-
-                  Prefix length of the advertised IPv4 routes, from 1 to 32. Defaults to 32, which advertises one route
-                  per address. With 24, for example, 192.0.2.10 is advertised as 192.0.2.0/24. The resulting prefix must
-                  not be larger than the pool's CIDR block.
+                description: Prefix length of the advertised IPv4 routes, from 1 to 32. Defaults to 32, which advertises one route per address. With 24, for example, 192.0.2.10 is advertised as 192.0.2.0/24. The resulting prefix must not be larger than the pool's CIDR block.
                 format: int32
                 minimum: 1
                 default: 32
               aggregationLengthV6:
                 type: integer
-                description: >-
-                  Prefix length of the advertised IPv6 routes, up to 128. Defaults to 128, which advertises one route
-                  per address. The resulting prefix must not be larger than the pool's CIDR block.
+                description: Prefix length of the advertised IPv6 routes, up to 128. Defaults to 128, which advertises one route per address. The resulting prefix must not be larger than the pool's CIDR block.
                 format: int32
                 default: 128
               localPref:
                 type: integer
-                description: >-
-                  BGP LOCAL_PREF attribute of the routes. Routers prefer the route with the highest value. Applies to
-                  iBGP sessions only and has no effect on eBGP sessions. A value of 0 is the same as omitting the field.
+                description: BGP LOCAL_PREF attribute of the routes. Routers prefer the route with the highest value. Applies to iBGP sessions only and has no effect on eBGP sessions. A value of 0 is the same as omitting the field.
                 format: int64
                 minimum: 0
                 maximum: 4294967295
               communities:
                 type: array
-                description: >-
-                  BGP communities to attach to the routes. Each entry is a standard community, such as 64512:7, a large
-                  community, such as large:64512:1:2, or a name that is defined in a Community resource.
+                description: BGP communities to attach to the routes. Each entry is a standard community, such as 64512:7, a large community, such as large:64512:1:2, or a name that is defined in a Community resource.
                 items:
                   type: string
               ipAddressPools:
                 type: array
-                description: >-
-                  Names of the IPAddressPools to advertise. If both this field and ipAddressPoolSelectors are empty, all
-                  pools are advertised.
+                description: Names of the IPAddressPools to advertise. If both this field and ipAddressPoolSelectors are empty, all pools are advertised.
                 items:
                   type: string
               ipAddressPoolSelectors:
                 type: array
-                description: >-
-                  Label selectors for the IPAddressPools to advertise, in addition to the pools in ipAddressPools. A
-                  pool must match at least one selector. If both fields are empty, all pools are advertised.
+                description: Label selectors for the IPAddressPools to advertise, in addition to the pools in ipAddressPools. A pool must match at least one selector. If both fields are empty, all pools are advertised.
                 items:
                   type: object
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
-                      description: >-
-                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
-                        match.
+                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
                       additionalProperties:
                         type: string
                     matchExpressions:
@@ -118,37 +98,32 @@ spec:
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
-                        required: [key, operator]
+                        required:
+                        - key
+                        - operator
                         properties:
                           key:
                             type: string
                             description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: >-
-                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
+                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                           values:
                             type: array
-                            description: >-
-                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
-                              DoesNotExist.
+                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
               nodeSelectors:
                 type: array
-                description: >-
-                  Label selectors for the nodes that advertise the routes. A node must match at least one selector. If
-                  empty, all nodes that run a speaker are eligible.
+                description: Label selectors for the nodes that advertise the routes. A node must match at least one selector. If empty, all nodes that run a speaker are eligible.
                 items:
                   type: object
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
-                      description: >-
-                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
-                        match.
+                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
                       additionalProperties:
                         type: string
                     matchExpressions:
@@ -157,20 +132,19 @@ spec:
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
-                        required: [key, operator]
+                        required:
+                        - key
+                        - operator
                         properties:
                           key:
                             type: string
                             description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: >-
-                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
+                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                           values:
                             type: array
-                            description: >-
-                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
-                              DoesNotExist.
+                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
@@ -181,19 +155,14 @@ spec:
                   type: string
               serviceSelectors:
                 type: array
-                description: >-
-                  Label selectors for the Services to advertise. A Service must match at least one selector. If empty,
-                  all Services with an address from the selected pools are advertised. Cannot be combined with route
-                  aggregation (aggregationLength or aggregationLengthV6).
+                description: Label selectors for the Services to advertise. A Service must match at least one selector. If empty, all Services with an address from the selected pools are advertised. Cannot be combined with route aggregation (aggregationLength or aggregationLengthV6).
                 items:
                   type: object
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
-                      description: >-
-                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
-                        match.
+                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
                       additionalProperties:
                         type: string
                     matchExpressions:
@@ -202,20 +171,19 @@ spec:
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
-                        required: [key, operator]
+                        required:
+                        - key
+                        - operator
                         properties:
                           key:
                             type: string
                             description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: >-
-                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
+                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                           values:
                             type: array
-                            description: >-
-                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
-                              DoesNotExist.
+                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
@@ -226,52 +194,42 @@ spec:
                 properties:
                   asPathPrepend:
                     type: integer
-                    description: >-
-                      Number of extra times to prepend the local ASN to the AS path, from 1 to 10. Routers prefer
-                      shorter paths, so use this to mark a backup site. Applies to eBGP sessions only. Not supported by
-                      the frr-k8s backends.
+                    description: Number of extra times to prepend the local ASN to the AS path, from 1 to 10. Routers prefer shorter paths, so use this to mark a backup site. Applies to eBGP sessions only. Not supported by the frr-k8s backends.
                     format: int32
                     minimum: 1
                     maximum: 10
                   med:
                     type: integer
-                    description: >-
-                      BGP MULTI_EXIT_DISC (MED) attribute of the routes. Among routes from the same AS, routers prefer
-                      the lowest value. If omitted, MetalLB does not set a MED. Not supported by the frr-k8s backends.
+                    description: BGP MULTI_EXIT_DISC (MED) attribute of the routes. Among routes from the same AS, routers prefer the lowest value. If omitted, MetalLB does not set a MED. Not supported by the frr-k8s backends.
                     format: int64
                     minimum: 0
                     maximum: 4294967295
                   linkBandwidth:
                     type: string
-                    description: >-
-                      If set to "Endpoints", each route carries a link bandwidth extended community, so that routers can
-                      use weighted ECMP. The bandwidth is proportional to the number of ready endpoints on the node.
-                      Applies only to Services with externalTrafficPolicy set to "Local". Cannot be combined with route
-                      aggregation. Not supported by the frr-k8s backends.
-                    enum: [Endpoints]
+                    description: If set to "Endpoints", each route carries a link bandwidth extended community, so that routers can use weighted ECMP. The bandwidth is proportional to the number of ready endpoints on the node. Applies only to Services with externalTrafficPolicy set to "Local". Cannot be combined with route aggregation. Not supported by the frr-k8s backends.
+                    enum:
+                    - Endpoints
                   maxNextHops:
                     type: integer
-                    description: >-
-                      Maximum number of nodes that advertise each Service. Use this if the router limits the number of
-                      ECMP paths. If omitted, all eligible nodes advertise the Service. Cannot be combined with route
-                      aggregation.
+                    description: Maximum number of nodes that advertise each Service. Use this if the router limits the number of ECMP paths. If omitted, all eligible nodes advertise the Service. Cannot be combined with route aggregation.
                     format: int32
                     minimum: 1
                   drainOn:
                     type: array
-                    description: >-
-                      Node states that move traffic away from a node, provided that another eligible node can advertise
-                      the Service. "Cordoned" means that the node is unschedulable. "OutOfService" means that the node
-                      has the node.kubernetes.io/out-of-service taint. The other values are Node conditions and require
-                      Kubernetes 1.37 or later. If omitted, none of these states has an effect.
+                    description: Node states that move traffic away from a node, provided that another eligible node can advertise the Service. "Cordoned" means that the node is unschedulable. "OutOfService" means that the node has the node.kubernetes.io/out-of-service taint. The other values are Node conditions and require Kubernetes 1.37 or later. If omitted, none of these states has an effect.
                     items:
                       type: string
-                      enum: [Cordoned, OutOfService, MaintenancePlanned, DrainInProgress, Drained, MaintenanceInProgress, GracefulNodeShutdownInProgress]
+                      enum:
+                      - Cordoned
+                      - OutOfService
+                      - MaintenancePlanned
+                      - DrainInProgress
+                      - Drained
+                      - MaintenanceInProgress
+                      - GracefulNodeShutdownInProgress
                   extendedCommunities:
                     type: array
-                    description: >-
-                      BGP extended communities to attach to the routes. Each entry is a route target, such as
-                      rt:64512:7, or a site of origin, such as soo:192.0.2.1:7. Not supported by the frr-k8s backends.
+                    description: BGP extended communities to attach to the routes. Each entry is a route target, such as rt:64512:7, or a site of origin, such as soo:192.0.2.1:7. Not supported by the frr-k8s backends.
                     items:
                       type: string
           status:

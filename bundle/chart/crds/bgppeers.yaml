@@ -2,6 +2,8 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: bgppeers.metallb.io
+  annotations:
+    helm.sh/resource-policy: keep
 spec:
   group: metallb.io
   names:
@@ -10,15 +12,6 @@ spec:
     plural: bgppeers
     singular: bgppeer
   scope: Namespaced
-  conversion:
-    strategy: Webhook
-    webhook:
-      conversionReviewVersions: [v1, v1beta1]
-      clientConfig:
-        service:
-          name: metallb-webhook-service
-          namespace: metallb-system
-          path: /convert
   versions:
   - name: v1beta2
     served: true
@@ -41,9 +34,7 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: >-
-          BGPPeer defines a router that the speakers establish BGP sessions with. Each selected node has its own
-          session. A BGPAdvertisement determines which routes the router receives.
+        description: BGPPeer defines a router that the speakers establish BGP sessions with. Each selected node has its own session. A BGPAdvertisement determines which routes the router receives.
         properties:
           apiVersion:
             type: string
@@ -56,54 +47,42 @@ spec:
           spec:
             type: object
             description: Address of the router and settings of the BGP sessions.
-            required: [myASN]
+            required:
+            - myASN
             properties:
               myASN:
                 type: integer
-                description: >-
-                  Autonomous system number (ASN) of the nodes, from 1 to 4294967295. The session is iBGP if the router
-                  has the same ASN, and eBGP otherwise.
+                description: Autonomous system number (ASN) of the nodes, from 1 to 4294967295. The session is iBGP if the router has the same ASN, and eBGP otherwise.
                 format: int64
                 minimum: 0
                 maximum: 4294967295
               peerASN:
                 type: integer
-                description: >-
-                  Autonomous system number (ASN) of the router, from 1 to 4294967295. Set either peerASN or dynamicASN.
+                description: Autonomous system number (ASN) of the router, from 1 to 4294967295. Set either peerASN or dynamicASN.
                 format: int64
                 minimum: 0
                 maximum: 4294967295
               dynamicASN:
                 type: string
-                description: >-
-                  Accepts the ASN that the router sends instead of requiring a specific number. If set to "internal",
-                  the router must have the same ASN as the node. If set to "external", it must have a different ASN. Set
-                  either peerASN or dynamicASN.
-                enum: [internal, external]
+                description: Accepts the ASN that the router sends instead of requiring a specific number. If set to "internal", the router must have the same ASN as the node. If set to "external", it must have a different ASN. Set either peerASN or dynamicASN.
+                enum:
+                - internal
+                - external
               localASN:
                 type: integer
-                description: >-
-                  ASN to present to this router instead of myASN. Use this with the FRR backends, which allow only one
-                  myASN per node and VRF. The FRR backends support it for eBGP sessions only.
+                description: ASN to present to this router instead of myASN. Use this with the FRR backends, which allow only one myASN per node and VRF. The FRR backends support it for eBGP sessions only.
                 format: int64
                 minimum: 1
                 maximum: 4294967295
               peerAddress:
                 type: string
-                description: >-
-                  IPv4 or IPv6 address of the router. Host names are not supported. Set either "peerAddress" or
-                  "interface".
+                description: IPv4 or IPv6 address of the router. Host names are not supported. Set either "peerAddress" or "interface".
               interface:
                 type: string
-                description: >-
-                  Name of the node's network interface for an unnumbered BGP session, such as eth1. The speaker
-                  discovers the router's IPv6 link-local address on this interface. Set either "peerAddress" or
-                  "interface".
+                description: Name of the node's network interface for an unnumbered BGP session, such as eth1. The speaker discovers the router's IPv6 link-local address on this interface. Set either "peerAddress" or "interface".
               sourceAddress:
                 type: string
-                description: >-
-                  Local IP address to connect from. The address must exist on the node, so this field is usually
-                  combined with nodeSelectors. If omitted, the kernel selects the source address.
+                description: Local IP address to connect from. The address must exist on the node, so this field is usually combined with nodeSelectors. If omitted, the kernel selects the source address.
               peerPort:
                 type: integer
                 description: TCP port of the router, up to 16384. Defaults to 179.
@@ -112,22 +91,13 @@ spec:
                 default: 179
               holdTime:
                 type: string
-                description: >-
-                  BGP hold time to propose, as a duration such as 90s. The session uses the lower of this value and the
-                  router's hold time, and closes if no message arrives within that time. Must be from 3s to 65535s, or
-                  0s to disable the timer. Defaults to three times keepaliveTime. If both holdTime and keepaliveTime are
-                  omitted, the native backend uses 90s, and the FRR backends use FRR's default.
+                description: BGP hold time to propose, as a duration such as 90s. The session uses the lower of this value and the router's hold time, and closes if no message arrives within that time. Must be from 3s to 65535s, or 0s to disable the timer. Defaults to three times keepaliveTime. If both holdTime and keepaliveTime are omitted, the native backend uses 90s, and the FRR backends use FRR's default.
               keepaliveTime:
                 type: string
-                description: >-
-                  Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults
-                  to one third of the hold time. The native backend never uses an interval longer than that.
+                description: Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults to one third of the hold time. The native backend never uses an interval longer than that.
               connectTime:
                 type: string
-                description: >-
-                  Time to wait between connection attempts, as a duration in whole seconds from 1s to 65535s. If
-                  omitted, the native backend retries within 1 second, or within 5 seconds after a configuration error,
-                  and the FRR backends use FRR's default.
+                description: Time to wait between connection attempts, as a duration in whole seconds from 1s to 65535s. If omitted, the native backend retries within 1 second, or within 5 seconds after a configuration error, and the FRR backends use FRR's default.
                 x-kubernetes-validations:
                 - rule: duration(self).getSeconds() >= 1 && duration(self).getSeconds() <= 65535
                   message: connectTime must be between 1s and 65535s
@@ -135,24 +105,17 @@ spec:
                   message: connectTime must be a whole number of seconds
               routerID:
                 type: string
-                description: >-
-                  BGP router ID of the node, written as an IPv4 address. If omitted, the native backend uses the node's
-                  first IPv4 address, or a hash of the node name if the node has no IPv4 address. With the FRR backends,
-                  all peers of a node must use the same router ID.
+                description: BGP router ID of the node, written as an IPv4 address. If omitted, the native backend uses the node's first IPv4 address, or a hash of the node name if the node has no IPv4 address. With the FRR backends, all peers of a node must use the same router ID.
               nodeSelectors:
                 type: array
-                description: >-
-                  Label selectors for the nodes that connect to this router. A node must match at least one selector. If
-                  empty, all nodes that run a speaker connect.
+                description: Label selectors for the nodes that connect to this router. A node must match at least one selector. If empty, all nodes that run a speaker connect.
                 items:
                   type: object
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
-                      description: >-
-                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
-                        match.
+                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
                       additionalProperties:
                         type: string
                     matchExpressions:
@@ -161,34 +124,28 @@ spec:
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
-                        required: [key, operator]
+                        required:
+                        - key
+                        - operator
                         properties:
                           key:
                             type: string
                             description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: >-
-                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
+                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                           values:
                             type: array
-                            description: >-
-                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
-                              DoesNotExist.
+                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
               password:
                 type: string
-                description: >-
-                  Password for TCP MD5 authentication (RFC 2385), up to 80 bytes without spaces. Anyone who can read
-                  this resource can read the password, so prefer passwordSecret. Cannot be combined with passwordSecret.
+                description: Password for TCP MD5 authentication (RFC 2385), up to 80 bytes without spaces. Anyone who can read this resource can read the password, so prefer passwordSecret. Cannot be combined with passwordSecret.
               passwordSecret:
                 type: object
-                description: >-
-                  Secret whose "password" key contains the password for TCP MD5 authentication. The Secret must have the
-                  type kubernetes.io/basic-auth and be in MetalLB's namespace. Cannot be combined with the "password"
-                  field.
+                description: Secret whose "password" key contains the password for TCP MD5 authentication. The Secret must have the type kubernetes.io/basic-auth and be in MetalLB's namespace. Cannot be combined with the "password" field.
                 nullable: true
                 x-kubernetes-map-type: atomic
                 properties:
@@ -200,38 +157,26 @@ spec:
                     description: Ignored. MetalLB always reads the Secret from its own namespace.
               bfdProfile:
                 type: string
-                description: >-
-                  Name of the BFDProfile to use for fast failure detection. The router must also have BFD enabled. If
-                  omitted, the session does not use BFD.
+                description: Name of the BFDProfile to use for fast failure detection. The router must also have BFD enabled. If omitted, the session does not use BFD.
               enableGracefulRestart:
                 type: boolean
-                description: >-
-                  Whether to use BGP graceful restart (RFC 4724), which lets the router keep a node's routes while its
-                  speaker restarts. Defaults to true with the native backend and to false with the FRR backends. The
-                  restart time is 45 seconds. The value cannot be changed after it is set.
+                description: Whether to use BGP graceful restart (RFC 4724), which lets the router keep a node's routes while its speaker restarts. Defaults to true with the native backend and to false with the FRR backends. The restart time is 45 seconds. The value cannot be changed after it is set.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: enableGracefulRestart cannot be changed after it is set; delete and re-create the BGPPeer
               ebgpMultiHop:
                 type: boolean
-                description: >-
-                  Set to true if the router is an eBGP peer that is more than one hop away. BFD then also uses a
-                  multihop session. Not allowed if peerASN equals myASN. Defaults to false.
+                description: Set to true if the router is an eBGP peer that is more than one hop away. BFD then also uses a multihop session. Not allowed if peerASN equals myASN. Defaults to false.
               vrf:
                 type: string
-                description: >-
-                  Name of the node's Linux VRF device in which the session is established. If omitted, the session uses
-                  the default VRF.
+                description: Name of the node's Linux VRF device in which the session is established. If omitted, the session uses the default VRF.
               disableMP:
                 type: boolean
-                description: >-
-                  Deprecated and ignored. Use dualStackAddressFamily to select the address families of a session.
+                description: Deprecated and ignored. Use dualStackAddressFamily to select the address families of a session.
                 default: false
               dualStackAddressFamily:
                 type: boolean
-                description: >-
-                  Whether to advertise both IPv4 and IPv6 routes over the session. Defaults to false, which advertises
-                  only routes of the same address family as peerAddress. Unnumbered sessions always carry both families.
+                description: Whether to advertise both IPv4 and IPv6 routes over the session. Defaults to false, which advertises only routes of the same address family as peerAddress. Unnumbered sessions always carry both families.
                 default: false
               extensions:
                 type: object
@@ -240,19 +185,13 @@ spec:
                 properties:
                   ttlSecurityHops:
                     type: integer
-                    description: >-
-                      Enables TTL security (GTSM, RFC 5082) and sets the maximum number of hops to the router, from 1 to
-                      254. Packets from farther away are dropped. The router must also have TTL security enabled. Must
-                      be at least 2 if ebgpMultiHop is true. Not supported by the frr-k8s backends.
+                    description: Enables TTL security (GTSM, RFC 5082) and sets the maximum number of hops to the router, from 1 to 254. Packets from farther away are dropped. The router must also have TTL security enabled. Must be at least 2 if ebgpMultiHop is true. Not supported by the frr-k8s backends.
                     format: int32
                     minimum: 1
                     maximum: 254
                   acceptConnections:
                     type: boolean
-                    description: >-
-                      Whether the speakers also accept connections that the router initiates. A speaker listens on TCP
-                      port 179 only while this field is true for at least one of its BGPPeers. Defaults to false.
-                      Supported by the native backend only.
+                    description: Whether the speakers also accept connections that the router initiates. A speaker listens on TCP port 179 only while this field is true for at least one of its BGPPeers. Defaults to false. Supported by the native backend only.
           status:
             type: object
             description: Reserved for future use. MetalLB does not write a status for this kind.
@@ -279,9 +218,7 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: >-
-          BGPPeer defines a router that the speakers establish BGP sessions with. Each selected node has its own
-          session. A BGPAdvertisement determines which routes the router receives.
+        description: BGPPeer defines a router that the speakers establish BGP sessions with. Each selected node has its own session. A BGPAdvertisement determines which routes the router receives.
         properties:
           apiVersion:
             type: string
@@ -294,13 +231,14 @@ spec:
           spec:
             type: object
             description: Address of the router and settings of the BGP sessions.
-            required: [myASN, peerASN, peerAddress]
+            required:
+            - myASN
+            - peerASN
+            - peerAddress
             properties:
               myASN:
                 type: integer
-                description: >-
-                  Autonomous system number (ASN) of the nodes, from 1 to 4294967295. The session is iBGP if the router
-                  has the same ASN, and eBGP otherwise.
+                description: Autonomous system number (ASN) of the nodes, from 1 to 4294967295. The session is iBGP if the router has the same ASN, and eBGP otherwise.
                 format: int64
                 minimum: 0
                 maximum: 4294967295
@@ -315,9 +253,7 @@ spec:
                 description: IPv4 or IPv6 address of the router. Host names are not supported.
               sourceAddress:
                 type: string
-                description: >-
-                  Local IP address to connect from. The address must exist on the node, so this field is usually
-                  combined with nodeSelectors. If omitted, the kernel selects the source address.
+                description: Local IP address to connect from. The address must exist on the node, so this field is usually combined with nodeSelectors. If omitted, the kernel selects the source address.
               peerPort:
                 type: integer
                 description: TCP port of the router, up to 16384. Defaults to 179.
@@ -325,35 +261,22 @@ spec:
                 maximum: 16384
               holdTime:
                 type: string
-                description: >-
-                  BGP hold time to propose, as a duration such as 90s. The session uses the lower of this value and the
-                  router's hold time, and closes if no message arrives within that time. Must be from 3s to 65535s, or
-                  0s to disable the timer. Defaults to three times keepaliveTime. If both holdTime and keepaliveTime are
-                  omitted, the native backend uses 90s, and the FRR backends use FRR's default.
+                description: BGP hold time to propose, as a duration such as 90s. The session uses the lower of this value and the router's hold time, and closes if no message arrives within that time. Must be from 3s to 65535s, or 0s to disable the timer. Defaults to three times keepaliveTime. If both holdTime and keepaliveTime are omitted, the native backend uses 90s, and the FRR backends use FRR's default.
               keepaliveTime:
                 type: string
-                description: >-
-                  Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults
-                  to one third of the hold time. The native backend never uses an interval longer than that.
+                description: Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults to one third of the hold time. The native backend never uses an interval longer than that.
               routerID:
                 type: string
-                description: >-
-                  BGP router ID of the node, written as an IPv4 address. If omitted, the native backend uses the node's
-                  first IPv4 address, or a hash of the node name if the node has no IPv4 address. With the FRR backends,
-                  all peers of a node must use the same router ID.
+                description: BGP router ID of the node, written as an IPv4 address. If omitted, the native backend uses the node's first IPv4 address, or a hash of the node name if the node has no IPv4 address. With the FRR backends, all peers of a node must use the same router ID.
               nodeSelectors:
                 type: array
-                description: >-
-                  Label selectors for the nodes that connect to this router. A node must match at least one selector. If
-                  empty, all nodes that run a speaker connect.
+                description: Label selectors for the nodes that connect to this router. A node must match at least one selector. If empty, all nodes that run a speaker connect.
                 items:
                   type: object
                   properties:
                     matchLabels:
                       type: object
-                      description: >-
-                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
-                        match.
+                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
                       additionalProperties:
                         type: string
                     matchExpressions:
@@ -361,38 +284,32 @@ spec:
                       description: Requirements on the labels of an object. All requirements must be met.
                       items:
                         type: object
-                        required: [key, operator, values]
+                        required:
+                        - key
+                        - operator
+                        - values
                         properties:
                           key:
                             type: string
                             description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: >-
-                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
+                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                           values:
                             type: array
-                            description: >-
-                              Label values to compare with. This API version requires at least one value, but ignores
-                              the values for Exists and DoesNotExist.
+                            description: Label values to compare with. This API version requires at least one value, but ignores the values for Exists and DoesNotExist.
                             minItems: 1
                             items:
                               type: string
               password:
                 type: string
-                description: >-
-                  Password for TCP MD5 authentication (RFC 2385), up to 80 bytes without spaces. To keep the password in
-                  a Secret, use passwordSecret in v1beta2.
+                description: Password for TCP MD5 authentication (RFC 2385), up to 80 bytes without spaces. To keep the password in a Secret, use passwordSecret in v1beta2.
               bfdProfile:
                 type: string
-                description: >-
-                  Name of the BFDProfile to use for fast failure detection. The router must also have BFD enabled. If
-                  omitted, the session does not use BFD.
+                description: Name of the BFDProfile to use for fast failure detection. The router must also have BFD enabled. If omitted, the session does not use BFD.
               ebgpMultiHop:
                 type: boolean
-                description: >-
-                  Set to true if the router is an eBGP peer that is more than one hop away. BFD then also uses a
-                  multihop session. Not allowed if peerASN equals myASN. Defaults to false.
+                description: Set to true if the router is an eBGP peer that is more than one hop away. BFD then also uses a multihop session. Not allowed if peerASN equals myASN. Defaults to false.
           status:
             type: object
             description: Reserved for future use. MetalLB does not write a status for this kind.

@@ -2,6 +2,8 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: communities.metallb.io
+  annotations:
+    helm.sh/resource-policy: keep
 spec:
   group: metallb.io
   names:
@@ -19,8 +21,7 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: >-
-          Community defines names for BGP community values. A BGPAdvertisement can use these names in spec.communities.
+        description: Community defines names for BGP community values. A BGPAdvertisement can use these names in spec.communities.
         properties:
           apiVersion:
             type: string
@@ -43,13 +44,10 @@ spec:
                   properties:
                     name:
                       type: string
-                      description: >-
-                        Name to use in a BGPAdvertisement, such as "no-advertise". Must be unique across all Community
-                        resources.
+                      description: Name to use in a BGPAdvertisement, such as "no-advertise". Must be unique across all Community resources.
                     value:
                       type: string
-                      description: >-
-                        A standard community, such as 65535:65282, or a large community, such as large:64512:1:2.
+                      description: A standard community, such as 65535:65282, or a large community, such as large:64512:1:2.
           status:
             type: object
             description: Reserved for future use. MetalLB does not write a status for this kind.

@@ -2,6 +2,8 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: configurationstates.metallb.io
+  annotations:
+    helm.sh/resource-policy: keep
 spec:
   group: metallb.io
   names:
@@ -29,9 +31,7 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: >-
-          ConfigurationState reports whether the controller or a speaker considers the configuration valid. There is one
-          ConfigurationState for the controller and one for each speaker. Do not edit this resource.
+        description: ConfigurationState reports whether the controller or a speaker considers the configuration valid. There is one ConfigurationState for the controller and one for each speaker. Do not edit this resource.
         properties:
           apiVersion:
             type: string
@@ -47,11 +47,11 @@ spec:
             properties:
               result:
                 type: string
-                description: >-
-                  Validation result: "Valid" if the component applied the whole configuration, "Invalid" if it rejected
-                  at least one resource that affects it, or "Unknown" if it has not validated the configuration yet. The
-                  rest of the configuration stays in effect when a resource is rejected.
-                enum: [Valid, Invalid, Unknown]
+                description: 'Validation result: "Valid" if the component applied the whole configuration, "Invalid" if it rejected at least one resource that affects it, or "Unknown" if it has not validated the configuration yet. The rest of the configuration stays in effect when a resource is rejected.'
+                enum:
+                - Valid
+                - Invalid
+                - Unknown
               errorSummary:
                 type: string
                 description: Configuration errors, one per line. Omitted if the configuration is valid.
@@ -59,10 +59,16 @@ spec:
                 type: array
                 description: Conditions that list the errors and warnings that the component found in the configuration.
                 x-kubernetes-list-type: map
-                x-kubernetes-list-map-keys: [type]
+                x-kubernetes-list-map-keys:
+                - type
                 items:
                   type: object
-                  required: [lastTransitionTime, message, reason, status, type]
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
                   properties:
                     type:
                       type: string
@@ -71,14 +77,14 @@ spec:
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
                       type: string
-                      description: >-
-                        Whether the condition applies: True, False, or Unknown.
-                      enum: ["True", "False", Unknown]
+                      description: 'Whether the condition applies: True, False, or Unknown.'
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
                     observedGeneration:
                       type: integer
-                      description: >-
-                        The metadata.generation that the condition is based on. If it is lower than the current
-                        generation, the condition is out of date.
+                      description: The metadata.generation that the condition is based on. If it is lower than the current generation, the condition is out of date.
                       format: int64
                       minimum: 0
                     lastTransitionTime:
@@ -101,12 +107,13 @@ spec:
                 properties:
                   quarantined:
                     type: array
-                    description: >-
-                      Addresses that are temporarily excluded from assignment because another host on the network uses
-                      them. Reported by the controller only.
+                    description: Addresses that are temporarily excluded from assignment because another host on the network uses them. Reported by the controller only.
                     items:
                       type: object
-                      required: [address, hardwareAddress, until]
+                      required:
+                      - address
+                      - hardwareAddress
+                      - until
                       properties:
                         address:
                           type: string
@@ -120,12 +127,11 @@ spec:
                           format: date-time
                   contestedServices:
                     type: array
-                    description: >-
-                      Up to ten Services whose load balancer status another controller keeps overwriting. Reported by
-                      the controller only.
+                    description: Up to ten Services whose load balancer status another controller keeps overwriting. Reported by the controller only.
                     items:
                       type: object
-                      required: [service]
+                      required:
+                      - service
                       properties:
                         service:
                           type: string
@@ -135,37 +141,28 @@ spec:
                           description: Field manager of the other controller. Omitted if it is unknown.
                   kubeProxyFailures:
                     type: array
-                    description: >-
-                      Nodes on which kube-proxy has failed. Reported by speakers only. A node without kube-proxy's rules
-                      usually cannot reach the API server, so one healthy speaker lists the failures of all nodes.
+                    description: Nodes on which kube-proxy has failed. Reported by speakers only. A node without kube-proxy's rules usually cannot reach the API server, so one healthy speaker lists the failures of all nodes.
                     items:
                       type: object
                       description: A node on which kube-proxy has failed.
-                      required: [node, reason]
+                      required:
+                      - node
+                      - reason
                       properties:
                         node:
                           type: string
                           description: Name of the node.
                         reason:
                           type: string
-                          description: >-
-                            Kind of failure. "NotResponding" means that kube-proxy is down but its rules still work.
-                            "RulesOutdated" means that kube-proxy is down and a Service that has changed since then fails
-                            on the node. "RulesMissing" means that the node does not translate Service addresses. In the
-                            last two cases, other nodes take over the node's addresses.
+                          description: Kind of failure. "NotResponding" means that kube-proxy is down but its rules still work. "RulesOutdated" means that kube-proxy is down and a Service that has changed since then fails on the node. "RulesMissing" means that the node does not translate Service addresses. In the last two cases, other nodes take over the node's addresses.
                   nodeAddresses:
                     type: array
-                    description: >-
-                      IP addresses that are configured on the network interfaces of this speaker's node, including
-                      virtual IPs of keepalived or kube-vip. The controller assigns these addresses only to Services
-                      that request them. Reported by speakers only.
+                    description: IP addresses that are configured on the network interfaces of this speaker's node, including virtual IPs of keepalived or kube-vip. The controller assigns these addresses only to Services that request them. Reported by speakers only.
                     maxItems: 1024
                     items:
                       type: string
                   deadNodes:
                     type: array
-                    description: >-
-                      Names of the nodes that this speaker has detected as failed. Reported by speakers only, and only
-                      if spec.extensions.nodeFailure is set to "Fast" in the MetalLB resource.
+                    description: Names of the nodes that this speaker has detected as failed. Reported by speakers only, and only if spec.extensions.nodeFailure is set to "Fast" in the MetalLB resource.
                     items:
                       type: string

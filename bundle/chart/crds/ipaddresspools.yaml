@@ -2,6 +2,8 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: ipaddresspools.metallb.io
+  annotations:
+    helm.sh/resource-policy: keep
 spec:
   group: metallb.io
   names:
@@ -29,10 +31,9 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: >-
-          IPAddressPool defines the IP addresses that MetalLB can assign to LoadBalancer Services. The addresses become
-          reachable only if an L2Advertisement or a BGPAdvertisement selects the pool.
-        required: [spec]
+        description: IPAddressPool defines the IP addresses that MetalLB can assign to LoadBalancer Services. The addresses become reachable only if an L2Advertisement or a BGPAdvertisement selects the pool.
+        required:
+        - spec
         properties:
           apiVersion:
             type: string
@@ -45,62 +46,45 @@ spec:
           spec:
             type: object
             description: Addresses of the pool and the Services that can use them.
-            required: [addresses]
+            required:
+            - addresses
             properties:
               addresses:
                 type: array
-                description: >-
-                  IPv4 and IPv6 addresses of the pool. Each entry is a CIDR block, such as 192.0.2.0/24, or an inclusive
-                  range, such as 192.0.2.10-192.0.2.50. Entries must not overlap with each other or with another pool.
+                description: IPv4 and IPv6 addresses of the pool. Each entry is a CIDR block, such as 192.0.2.0/24, or an inclusive range, such as 192.0.2.10-192.0.2.50. Entries must not overlap with each other or with another pool.
                 items:
                   type: string
               autoAssign:
                 type: boolean
-                description: >-
-                  Whether MetalLB assigns addresses from this pool automatically. If false, a Service gets an address
-                  from this pool only if it requests the pool or one of its addresses. Defaults to true.
+                description: Whether MetalLB assigns addresses from this pool automatically. If false, a Service gets an address from this pool only if it requests the pool or one of its addresses. Defaults to true.
                 default: true
               avoidBuggyIPs:
                 type: boolean
-                description: >-
-                  Whether to skip IPv4 addresses that end in .0 or .255, which some network devices drop. Defaults to
-                  false.
+                description: Whether to skip IPv4 addresses that end in .0 or .255, which some network devices drop. Defaults to false.
                 default: false
               serviceAllocation:
                 type: object
-                description: >-
-                  Restricts the pool to certain namespaces or Services and sets its priority among matching pools. A
-                  Service must satisfy both the namespace and the Service restrictions. Among the pools that match a
-                  Service, those that set this field are tried first. If omitted, any Service can use the pool.
+                description: Restricts the pool to certain namespaces or Services and sets its priority among matching pools. A Service must satisfy both the namespace and the Service restrictions. Among the pools that match a Service, those that set this field are tried first. If omitted, any Service can use the pool.
                 nullable: true
                 properties:
                   priority:
                     type: integer
-                    description: >-
-                      Priority of the pool if several pools with serviceAllocation match a Service. Lower numbers are
-                      tried first, and 1 is the highest priority. Pools with priority 0, the default, are tried last.
-                      Pools with equal priority are tried in name order.
+                    description: Priority of the pool if several pools with serviceAllocation match a Service. Lower numbers are tried first, and 1 is the highest priority. Pools with priority 0, the default, are tried last. Pools with equal priority are tried in name order.
                   namespaces:
                     type: array
-                    description: >-
-                      Names of the namespaces whose Services can use the pool. If both this field and namespaceSelectors
-                      are empty, all namespaces can use it.
+                    description: Names of the namespaces whose Services can use the pool. If both this field and namespaceSelectors are empty, all namespaces can use it.
                     items:
                       type: string
                   namespaceSelectors:
                     type: array
-                    description: >-
-                      Label selectors for the namespaces whose Services can use the pool, in addition to those listed in
-                      the "namespaces" field. A namespace must match at least one selector.
+                    description: Label selectors for the namespaces whose Services can use the pool, in addition to those listed in the "namespaces" field. A namespace must match at least one selector.
                     items:
                       type: object
                       x-kubernetes-map-type: atomic
                       properties:
                         matchLabels:
                           type: object
-                          description: >-
-                            Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
-                            match.
+                          description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
                           additionalProperties:
                             type: string
                         matchExpressions:
@@ -109,37 +93,32 @@ spec:
                           x-kubernetes-list-type: atomic
                           items:
                             type: object
-                            required: [key, operator]
+                            required:
+                            - key
+                            - operator
                             properties:
                               key:
                                 type: string
                                 description: Label key that the requirement applies to.
                               operator:
                                 type: string
-                                description: >-
-                                  How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
+                                description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                               values:
                                 type: array
-                                description: >-
-                                  Label values to compare with. Required for In and NotIn, and must be empty for Exists
-                                  and DoesNotExist.
+                                description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                 x-kubernetes-list-type: atomic
                                 items:
                                   type: string
                   serviceSelectors:
                     type: array
-                    description: >-
-                      Label selectors for the Services that can use the pool. A Service must match at least one
-                      selector. If empty, the labels of the Service are not checked.
+                    description: Label selectors for the Services that can use the pool. A Service must match at least one selector. If empty, the labels of the Service are not checked.
                     items:
                       type: object
                       x-kubernetes-map-type: atomic
                       properties:
                         matchLabels:
                           type: object
-                          description: >-
-                            Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
-                            match.
+                          description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
                           additionalProperties:
                             type: string
                         matchExpressions:
@@ -148,20 +127,19 @@ spec:
                           x-kubernetes-list-type: atomic
                           items:
                             type: object
-                            required: [key, operator]
+                            required:
+                            - key
+                            - operator
                             properties:
                               key:
                                 type: string
                                 description: Label key that the requirement applies to.
                               operator:
                                 type: string
-                                description: >-
-                                  How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
+                                description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                               values:
                                 type: array
-                                description: >-
-                                  Label values to compare with. Required for In and NotIn, and must be empty for Exists
-                                  and DoesNotExist.
+                                description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                 x-kubernetes-list-type: atomic
                                 items:
                                   type: string
@@ -172,37 +150,30 @@ spec:
                 properties:
                   retainFor:
                     type: string
-                    description: >-
-                      How long the addresses of a deleted Service are kept for a new Service with the same namespace and
-                      name, as a duration such as 30m or 24h. An explicit request from the same namespace ends the
-                      retention early, and so does a Service that finds no other free address. If omitted, addresses are
-                      released immediately.
+                    description: How long the addresses of a deleted Service are kept for a new Service with the same namespace and name, as a duration such as 30m or 24h. An explicit request from the same namespace ends the retention early, and so does a Service that finds no other free address. If omitted, addresses are released immediately.
                   externalIPs:
                     type: string
-                    description: >-
-                      Whether addresses of this pool in spec.externalIPs of a LoadBalancer Service count as a request.
-                      With "Request", a Service that has no address yet and requests nothing else gets these addresses.
-                      Envoy Gateway passes the addresses of a Gateway this way. Defaults to "Ignore".
-                    enum: [Ignore, Request]
+                    description: Whether addresses of this pool in spec.externalIPs of a LoadBalancer Service count as a request. With "Request", a Service that has no address yet and requests nothing else gets these addresses. Envoy Gateway passes the addresses of a Gateway this way. Defaults to "Ignore".
+                    enum:
+                    - Ignore
+                    - Request
                   announceForClasses:
                     type: array
-                    description: >-
-                      Load balancer classes of other controllers. If such a controller writes an address of this pool
-                      into the status of a Service, the speakers announce the address, unless serviceAllocation excludes
-                      the Service or another Service has the address. MetalLB never changes the status of these Services.
+                    description: Load balancer classes of other controllers. If such a controller writes an address of this pool into the status of a Service, the speakers announce the address, unless serviceAllocation excludes the Service or another Service has the address. MetalLB never changes the status of these Services.
                     items:
                       type: string
                       minLength: 1
                   replaces:
                     type: string
-                    description: >-
-                      Name of an IPAddressPool that this pool takes the place of. Use it to rename a pool. The old pool is
-                      ignored, so the two may overlap, and advertisements and Services that name the old pool use this
-                      pool instead.
+                    description: Name of an IPAddressPool that this pool takes the place of. Use it to rename a pool. The old pool is ignored, so the two may overlap, and advertisements and Services that name the old pool use this pool instead.
           status:
             type: object
             description: Number of assigned and available addresses, as reported by the controller.
-            required: [assignedIPv4, assignedIPv6, availableIPv4, availableIPv6]
+            required:
+            - assignedIPv4
+            - assignedIPv6
+            - availableIPv4
+            - availableIPv6
             properties:
               assignedIPv4:
                 type: integer
@@ -218,7 +189,5 @@ spec:
                 format: int64
               availableIPv6:
                 type: integer
-                description: >-
-                  Number of IPv6 addresses that are not assigned. For very large pools, the value is capped at the
-                  largest signed 64-bit integer.
+                description: Number of IPv6 addresses that are not assigned. For very large pools, the value is capped at the largest signed 64-bit integer.
                 format: int64

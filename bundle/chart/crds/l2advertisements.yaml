@@ -2,6 +2,8 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: l2advertisements.metallb.io
+  annotations:
+    helm.sh/resource-policy: keep
 spec:
   group: metallb.io
   names:
@@ -33,9 +35,7 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: >-
-          L2Advertisement announces the assigned addresses of IPAddressPools on the local network, using ARP for IPv4
-          and NDP for IPv6. One node at a time receives the traffic for each address.
+        description: L2Advertisement announces the assigned addresses of IPAddressPools on the local network, using ARP for IPv4 and NDP for IPv6. One node at a time receives the traffic for each address.
         properties:
           apiVersion:
             type: string
@@ -47,32 +47,24 @@ spec:
             type: object
           spec:
             type: object
-            description: >-
-              Which addresses are announced, from which nodes, and on which interfaces. An empty spec announces all
-              pools and makes all nodes and interfaces eligible.
+            description: Which addresses are announced, from which nodes, and on which interfaces. An empty spec announces all pools and makes all nodes and interfaces eligible.
             default: {}
             properties:
               ipAddressPools:
                 type: array
-                description: >-
-                  Names of the IPAddressPools to advertise. If both this field and ipAddressPoolSelectors are empty, all
-                  pools are advertised.
+                description: Names of the IPAddressPools to advertise. If both this field and ipAddressPoolSelectors are empty, all pools are advertised.
                 items:
                   type: string
               ipAddressPoolSelectors:
                 type: array
-                description: >-
-                  Label selectors for the IPAddressPools to advertise, in addition to the pools in ipAddressPools. A
-                  pool must match at least one selector. If both fields are empty, all pools are advertised.
+                description: Label selectors for the IPAddressPools to advertise, in addition to the pools in ipAddressPools. A pool must match at least one selector. If both fields are empty, all pools are advertised.
                 items:
                   type: object
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
-                      description: >-
-                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
-                        match.
+                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
                       additionalProperties:
                         type: string
                     matchExpressions:
@@ -81,37 +73,32 @@ spec:
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
-                        required: [key, operator]
+                        required:
+                        - key
+                        - operator
                         properties:
                           key:
                             type: string
                             description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: >-
-                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
+                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                           values:
                             type: array
-                            description: >-
-                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
-                              DoesNotExist.
+                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
               nodeSelectors:
                 type: array
-                description: >-
-                  Label selectors for the nodes that can announce the addresses. A node must match at least one
-                  selector. If empty, all nodes that run a speaker are eligible.
+                description: Label selectors for the nodes that can announce the addresses. A node must match at least one selector. If empty, all nodes that run a speaker are eligible.
                 items:
                   type: object
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
-                      description: >-
-                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
-                        match.
+                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
                       additionalProperties:
                         type: string
                     matchExpressions:
@@ -120,44 +107,37 @@ spec:
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
-                        required: [key, operator]
+                        required:
+                        - key
+                        - operator
                         properties:
                           key:
                             type: string
                             description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: >-
-                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
+                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                           values:
                             type: array
-                            description: >-
-                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
-                              DoesNotExist.
+                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
               interfaces:
                 type: array
-                description: >-
-                  Names of the network interfaces to announce on, such as eth1. If empty, all interfaces are used,
-                  except those that the speaker excludes, such as container interfaces.
+                description: Names of the network interfaces to announce on, such as eth1. If empty, all interfaces are used, except those that the speaker excludes, such as container interfaces.
                 items:
                   type: string
               serviceSelectors:
                 type: array
-                description: >-
-                  Label selectors for the Services to announce. A Service must match at least one selector. If empty,
-                  all Services with an address from the selected pools are announced.
+                description: Label selectors for the Services to announce. A Service must match at least one selector. If empty, all Services with an address from the selected pools are announced.
                 items:
                   type: object
                   x-kubernetes-map-type: atomic
                   properties:
                     matchLabels:
                       type: object
-                      description: >-
-                        Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
-                        match.
+                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
                       additionalProperties:
                         type: string
                     matchExpressions:
@@ -166,32 +146,30 @@ spec:
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
-                        required: [key, operator]
+                        required:
+                        - key
+                        - operator
                         properties:
                           key:
                             type: string
                             description: Label key that the requirement applies to.
                           operator:
                             type: string
-                            description: >-
-                              How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
+                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                           values:
                             type: array
-                            description: >-
-                              Label values to compare with. Required for In and NotIn, and must be empty for Exists and
-                              DoesNotExist.
+                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                             x-kubernetes-list-type: atomic
                             items:
                               type: string
               preferredNodeSelectors:
                 type: array
-                description: >-
-                  Preferences for the node that announces an address. A node's score is the sum of the weights of the
-                  entries that match it. Eligible nodes with the highest score are chosen first. Other eligible nodes
-                  remain available for failover.
+                description: Preferences for the node that announces an address. A node's score is the sum of the weights of the entries that match it. Eligible nodes with the highest score are chosen first. Other eligible nodes remain available for failover.
                 items:
                   type: object
-                  required: [weight, preference]
+                  required:
+                  - weight
+                  - preference
                   properties:
                     weight:
                       type: integer
@@ -201,15 +179,12 @@ spec:
                       maximum: 100
                     preference:
                       type: object
-                      description: >-
-                        Label selector for the nodes that receive the weight. An empty selector matches all nodes.
+                      description: Label selector for the nodes that receive the weight. An empty selector matches all nodes.
                       x-kubernetes-map-type: atomic
                       properties:
                         matchLabels:
                           type: object
-                          description: >-
-                            Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must
-                            match.
+                          description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
                           additionalProperties:
                             type: string
                         matchExpressions:
@@ -218,20 +193,19 @@ spec:
                           x-kubernetes-list-type: atomic
                           items:
                             type: object
-                            required: [key, operator]
+                            required:
+                            - key
+                            - operator
                             properties:
                               key:
                                 type: string
                                 description: Label key that the requirement applies to.
                               operator:
                                 type: string
-                                description: >-
-                                  How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.
+                                description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                               values:
                                 type: array
-                                description: >-
-                                  Label values to compare with. Required for In and NotIn, and must be empty for Exists
-                                  and DoesNotExist.
+                                description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                 x-kubernetes-list-type: atomic
                                 items:
                                   type: string
@@ -242,75 +216,64 @@ spec:
                 properties:
                   duplicateAddressDetection:
                     type: string
-                    description: >-
-                      Whether to check for other hosts that use a newly assigned address before the address is
-                      announced: "Enabled" (the default) or "Disabled". The check takes about 0.3 seconds and does not
-                      delay failover.
-                    enum: [Enabled, Disabled]
+                    description: 'Whether to check for other hosts that use a newly assigned address before the address is announced: "Enabled" (the default) or "Disabled". The check takes about 0.3 seconds and does not delay failover.'
+                    enum:
+                    - Enabled
+                    - Disabled
                   gratuitousRefreshSeconds:
                     type: integer
-                    description: >-
-                      Interval at which to repeat gratuitous ARP and unsolicited NDP messages for each address, in
-                      seconds, from 10 to 86400. If omitted, spec.speakerGratuitousARPInterval of the MetalLB resource
-                      applies. If neither field is set, the messages are not repeated periodically.
+                    description: Interval at which to repeat gratuitous ARP and unsolicited NDP messages for each address, in seconds, from 10 to 86400. If omitted, spec.speakerGratuitousARPInterval of the MetalLB resource applies. If neither field is set, the messages are not repeated periodically.
                     format: int32
                     minimum: 10
                     maximum: 86400
                   drainOn:
                     type: array
-                    description: >-
-                      Node states that move addresses to another node, provided that another eligible node exists.
-                      "Cordoned" means that the node is unschedulable. "OutOfService" means that the node has the
-                      node.kubernetes.io/out-of-service taint. The other values are Node conditions and require
-                      Kubernetes 1.37 or later. If omitted, none of these states has an effect.
+                    description: Node states that move addresses to another node, provided that another eligible node exists. "Cordoned" means that the node is unschedulable. "OutOfService" means that the node has the node.kubernetes.io/out-of-service taint. The other values are Node conditions and require Kubernetes 1.37 or later. If omitted, none of these states has an effect.
                     items:
                       type: string
-                      enum: [Cordoned, OutOfService, MaintenancePlanned, DrainInProgress, Drained, MaintenanceInProgress, GracefulNodeShutdownInProgress]
+                      enum:
+                      - Cordoned
+                      - OutOfService
+                      - MaintenancePlanned
+                      - DrainInProgress
+                      - Drained
+                      - MaintenanceInProgress
+                      - GracefulNodeShutdownInProgress
                   ownership:
                     type: string
-                    description: >-
-                      How addresses are distributed among nodes. With "Upstream", the default, a hash determines the
-                      node, so a node that recovers takes its addresses back. With "Balanced", a new address goes to the
-                      node that has the fewest addresses, and stays there until the node fails or is drained, or until
-                      you run "metallb rebalance". "Balanced" takes effect only when all speakers support it. The
-                      lowercase forms of these values are deprecated but still accepted.
-                    enum: [Upstream, Balanced, upstream, balanced]
+                    description: How addresses are distributed among nodes. With "Upstream", the default, a hash determines the node, so a node that recovers takes its addresses back. With "Balanced", a new address goes to the node that has the fewest addresses, and stays there until the node fails or is drained, or until you run "metallb rebalance". "Balanced" takes effect only when all speakers support it. The lowercase forms of these values are deprecated but still accepted.
+                    enum:
+                    - Upstream
+                    - Balanced
+                    - upstream
+                    - balanced
                   onRestart:
                     type: string
-                    description: >-
-                      What happens to a node's addresses while its speaker restarts. With "Keep", the default, the
-                      addresses stay on the node and another node responds to ARP and NDP requests on its behalf, so
-                      connections stay open. With "Move", the addresses fail over to another node. Use "Move" if your
-                      switches use dynamic ARP inspection.
-                    enum: [Keep, Move]
+                    description: What happens to a node's addresses while its speaker restarts. With "Keep", the default, the addresses stay on the node and another node responds to ARP and NDP requests on its behalf, so connections stay open. With "Move", the addresses fail over to another node. Use "Move" if your switches use dynamic ARP inspection.
+                    enum:
+                    - Keep
+                    - Move
                   addressResolution:
                     type: string
-                    description: >-
-                      Whether nodes respond to ARP and NDP requests for the addresses: "Enabled" (the default) or
-                      "Disabled". Use "Disabled" together with floatingIPHook in cloud networks that do not learn
-                      addresses from ARP.
-                    enum: [Enabled, Disabled]
+                    description: 'Whether nodes respond to ARP and NDP requests for the addresses: "Enabled" (the default) or "Disabled". Use "Disabled" together with floatingIPHook in cloud networks that do not learn addresses from ARP.'
+                    enum:
+                    - Enabled
+                    - Disabled
                   floatingIPHook:
                     type: object
-                    description: >-
-                      HTTPS endpoint that MetalLB calls whenever an address moves to a different node. Use this in cloud
-                      networks where only the provider's API can move an address.
+                    description: Experimental. HTTPS endpoint that MetalLB calls whenever an address is assigned or moves to a different node. Use this in cloud networks where only the provider's API can move an address.
                     nullable: true
-                    required: [url]
+                    required:
+                    - url
                     properties:
                       url:
                         type: string
-                        description: >-
-                          URL to call, such as https://floating-ip.example.org/move. Must use HTTPS and must not contain
-                          a user name or password.
+                        description: URL to call, such as https://floating-ip.example.org/move. Must use HTTPS and must not contain a user name or password.
                         pattern: ^https://[^/]
                         maxLength: 2048
                       secretName:
                         type: string
-                        description: >-
-                          Name of a Secret in MetalLB's namespace. Each key of the Secret is sent as an HTTP header,
-                          such as Authorization. The exception is ca.crt, which contains the CA certificates to trust
-                          instead of the default ones.
+                        description: Name of a Secret of the type metallb.io/floating-ip-hook in MetalLB's namespace. Its key url must contain the URL of this hook. The optional key ca.crt contains the CA certificates to trust instead of the default ones. Every other key is sent as an HTTP header, such as Authorization.
           status:
             type: object
             description: Results of the calls to spec.extensions.floatingIPHook. Empty if no hook is configured.
@@ -324,7 +287,11 @@ spec:
                     description: State of the most recent floatingIPHook call for each address.
                     items:
                       type: object
-                      required: [address, node, number, state]
+                      required:
+                      - address
+                      - node
+                      - number
+                      - state
                       properties:
                         address:
                           type: string
@@ -334,20 +301,17 @@ spec:
                           description: Name of the node that the address is being moved to.
                         previousNode:
                           type: string
-                          description: >-
-                            Name of the node that previously held this address, as last accepted by the endpoint.
+                          description: Name of the node that previously held this address, as last accepted by the endpoint.
                         number:
                           type: integer
-                          description: >-
-                            Sequence number that increases each time the address moves to a different node. The endpoint
-                            can use it to discard outdated requests.
+                          description: Sequence number that increases each time the address moves to a different node. The endpoint can use it to discard outdated requests.
                           format: int64
                         state:
                           type: string
-                          description: >-
-                            State of the call: "Calling" while the controller is still trying to call the endpoint, or
-                            "Accepted" after the endpoint has accepted the move.
-                          enum: [Calling, Accepted]
+                          description: 'State of the call: "Calling" while the controller is still trying to call the endpoint, or "Accepted" after the endpoint has accepted the move.'
+                          enum:
+                          - Calling
+                          - Accepted
                         message:
                           type: string
                           description: Reason why the most recent call failed.

@@ -2,6 +2,8 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: metallbs.metallb.io
+  annotations:
+    helm.sh/resource-policy: keep
 spec:
   group: metallb.io
   names:
@@ -32,10 +34,7 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: >-
-          The MetalLB resource instructs the operator to deploy the controller and the speakers. It must be named
-          "metallb" and be in the operator's namespace. Deleting it removes these components, but keeps the pools,
-          peers, and advertisements.
+        description: The MetalLB resource instructs the operator to deploy the controller and the speakers. It must be named "metallb" and be in the operator's namespace. Deleting it removes these components, but keeps the pools, peers, and advertisements.
         properties:
           apiVersion:
             type: string
@@ -55,54 +54,45 @@ spec:
                 description: Deprecated and ignored. The operator's environment variables determine the images.
               nodeSelector:
                 type: object
-                description: >-
-                  Labels that a node must have to run a speaker. Only nodes that run a speaker can announce addresses.
-                  If omitted, speakers run on all Linux nodes whose taints they tolerate.
+                description: Labels that a node must have to run a speaker. Only nodes that run a speaker can announce addresses. If omitted, speakers run on all Linux nodes whose taints they tolerate.
                 nullable: true
                 additionalProperties:
                   type: string
               speakerTolerations:
                 type: array
-                description: >-
-                  Additional tolerations for the speaker Pods. Speakers always tolerate the NoSchedule taints of control
-                  plane nodes.
+                description: Additional tolerations for the speaker Pods. Speakers always tolerate the NoSchedule taints of control plane nodes.
                 items:
                   type: object
                   properties:
                     key:
                       type: string
-                      description: >-
-                        Taint key to tolerate. If the key is empty and the operator is "Exists", the toleration matches
-                        all taints.
+                      description: Taint key to tolerate. If the key is empty and the operator is "Exists", the toleration matches all taints.
                     operator:
                       type: string
-                      description: >-
-                        How the taint's value is compared: "Equal" (the default) or "Exists", which matches any value.
+                      description: 'How the taint''s value is compared: "Equal" (the default) or "Exists", which matches any value.'
                     value:
                       type: string
                       description: Taint value to tolerate. Must be empty if the operator is "Exists".
                     effect:
                       type: string
-                      description: >-
-                        Taint effect to tolerate: NoSchedule, PreferNoSchedule, or NoExecute. If empty, all effects are
-                        tolerated.
+                      description: 'Taint effect to tolerate: NoSchedule, PreferNoSchedule, or NoExecute. If empty, all effects are tolerated.'
                     tolerationSeconds:
                       type: integer
-                      description: >-
-                        Number of seconds that the Pod keeps running after the taint is added. Requires the NoExecute
-                        effect. If omitted, the taint is tolerated indefinitely.
+                      description: Number of seconds that the Pod keeps running after the taint is added. Requires the NoExecute effect. If omitted, the taint is tolerated indefinitely.
                       format: int64
               logLevel:
                 type: string
-                description: >-
-                  Log level of the controller and the speakers: "all", "debug", "info", "warn", "error", or "none".
-                  Defaults to "info".
-                enum: [all, debug, info, warn, error, none]
+                description: 'Log level of the controller and the speakers: "all", "debug", "info", "warn", "error", or "none". Defaults to "info".'
+                enum:
+                - all
+                - debug
+                - info
+                - warn
+                - error
+                - none
               controllerNodeSelector:
                 type: object
-                description: >-
-                  Labels that a node must have to run the controller. If omitted, the controller can run on any Linux
-                  node.
+                description: Labels that a node must have to run the controller. If omitted, the controller can run on any Linux node.
                 nullable: true
                 additionalProperties:
                   type: string
@@ -114,26 +104,19 @@ spec:
                   properties:
                     key:
                       type: string
-                      description: >-
-                        Taint key to tolerate. If the key is empty and the operator is "Exists", the toleration matches
-                        all taints.
+                      description: Taint key to tolerate. If the key is empty and the operator is "Exists", the toleration matches all taints.
                     operator:
                       type: string
-                      description: >-
-                        How the taint's value is compared: "Equal" (the default) or "Exists", which matches any value.
+                      description: 'How the taint''s value is compared: "Equal" (the default) or "Exists", which matches any value.'
                     value:
                       type: string
                       description: Taint value to tolerate. Must be empty if the operator is "Exists".
                     effect:
                       type: string
-                      description: >-
-                        Taint effect to tolerate: NoSchedule, PreferNoSchedule, or NoExecute. If empty, all effects are
-                        tolerated.
+                      description: 'Taint effect to tolerate: NoSchedule, PreferNoSchedule, or NoExecute. If empty, all effects are tolerated.'
                     tolerationSeconds:
                       type: integer
-                      description: >-
-                        Number of seconds that the Pod keeps running after the taint is added. Requires the NoExecute
-                        effect. If omitted, the taint is tolerated indefinitely.
+                      description: Number of seconds that the Pod keeps running after the taint is added. Requires the NoExecute effect. If omitted, the taint is tolerated indefinitely.
                       format: int64
               controllerConfig:
                 type: object
@@ -142,14 +125,10 @@ spec:
                 properties:
                   priorityClassName:
                     type: string
-                    description: >-
-                      Name of the PriorityClass for the controller Pods. Defaults to system-cluster-critical if the
-                      namespace allows that class. To use no PriorityClass, set this field to an empty string.
+                    description: Name of the PriorityClass for the controller Pods. Defaults to system-cluster-critical if the namespace allows that class. To use no PriorityClass, set this field to an empty string.
                   runtimeClassName:
                     type: string
-                    description: >-
-                      Name of the RuntimeClass for the controller Pods. If omitted, the default container runtime is
-                      used.
+                    description: Name of the RuntimeClass for the controller Pods. If omitted, the default container runtime is used.
                   affinity:
                     type: object
                     description: Affinity rules for the controller Pods, in the same format as spec.affinity of a Pod.
@@ -162,13 +141,13 @@ spec:
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             type: array
-                            description: >-
-                              Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node
-                              satisfies them.
+                            description: Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node satisfies them.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
-                              required: [preference, weight]
+                              required:
+                              - preference
+                              - weight
                               properties:
                                 weight:
                                   type: integer
@@ -181,64 +160,59 @@ spec:
                                   properties:
                                     matchExpressions:
                                       type: array
-                                      description: >-
-                                        Requirements on the labels of an object. All requirements must be met.
+                                      description: Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
                                             description: Label key that the requirement applies to.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the label is compared with the "values" field: In, NotIn, Exists,
-                                              DoesNotExist, Gt, or Lt.
+                                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, DoesNotExist, Gt, or Lt.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Label values to compare with. Required for In and NotIn, empty for Exists
-                                              and DoesNotExist, and a single integer for Gt and Lt.
+                                            description: Label values to compare with. Required for In and NotIn, empty for Exists and DoesNotExist, and a single integer for Gt and Lt.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                                     matchFields:
                                       type: array
                                       description: Requirements on the fields of a node. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
-                                            description: >-
-                                              Node field that the requirement applies to. Only metadata.name is
-                                              supported.
+                                            description: Node field that the requirement applies to. Only metadata.name is supported.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the node field is compared with the "values" field: In or NotIn.
+                                            description: 'How the node field is compared with the "values" field: In or NotIn.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Value to compare the field with. The list must have exactly one entry.
+                                            description: Value to compare the field with. The list must have exactly one entry.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                           requiredDuringSchedulingIgnoredDuringExecution:
                             type: object
-                            description: >-
-                              Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not
-                              evicted if the rules stop being satisfied.
+                            description: Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not evicted if the rules stop being satisfied.
                             nullable: true
                             x-kubernetes-map-type: atomic
-                            required: [nodeSelectorTerms]
+                            required:
+                            - nodeSelectorTerms
                             properties:
                               nodeSelectorTerms:
                                 type: array
-                                description: >-
-                                  Sets of node requirements. A node must meet all requirements of at least one set.
+                                description: Sets of node requirements. A node must meet all requirements of at least one set.
                                 x-kubernetes-list-type: atomic
                                 items:
                                   type: object
@@ -246,51 +220,48 @@ spec:
                                   properties:
                                     matchExpressions:
                                       type: array
-                                      description: >-
-                                        Requirements on the labels of an object. All requirements must be met.
+                                      description: Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
                                             description: Label key that the requirement applies to.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the label is compared with the "values" field: In, NotIn, Exists,
-                                              DoesNotExist, Gt, or Lt.
+                                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, DoesNotExist, Gt, or Lt.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Label values to compare with. Required for In and NotIn, empty for Exists
-                                              and DoesNotExist, and a single integer for Gt and Lt.
+                                            description: Label values to compare with. Required for In and NotIn, empty for Exists and DoesNotExist, and a single integer for Gt and Lt.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                                     matchFields:
                                       type: array
                                       description: Requirements on the fields of a node. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
-                                            description: >-
-                                              Node field that the requirement applies to. Only metadata.name is
-                                              supported.
+                                            description: Node field that the requirement applies to. Only metadata.name is supported.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the node field is compared with the "values" field: In or NotIn.
+                                            description: 'How the node field is compared with the "values" field: In or NotIn.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Value to compare the field with. The list must have exactly one entry.
+                                            description: Value to compare the field with. The list must have exactly one entry.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                       podAffinity:
                         type: object
                         description: Rules that place the Pods in the same topology domain as certain other Pods.
@@ -298,13 +269,13 @@ spec:
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             type: array
-                            description: >-
-                              Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node
-                              satisfies them.
+                            description: Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node satisfies them.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
-                              required: [podAffinityTerm, weight]
+                              required:
+                              - podAffinityTerm
+                              - weight
                               properties:
                                 weight:
                                   type: integer
@@ -313,122 +284,106 @@ spec:
                                 podAffinityTerm:
                                   type: object
                                   description: The other Pods and the topology domain that this rule refers to.
-                                  required: [topologyKey]
+                                  required:
+                                  - topologyKey
                                   properties:
                                     topologyKey:
                                       type: string
-                                      description: >-
-                                        Node label that defines the topology domain, such as kubernetes.io/hostname.
-                                        Nodes with the same value are in the same domain.
+                                      description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
                                     labelSelector:
                                       type: object
-                                      description: >-
-                                        Label selector for the other Pods. If omitted, the rule matches no Pods.
+                                      description: Label selector for the other Pods. If omitted, the rule matches no Pods.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
-                                          description: >-
-                                            Requirements on the labels of an object. All requirements must be met.
+                                          description: Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
-                                            required: [key, operator]
+                                            required:
+                                            - key
+                                            - operator
                                             properties:
                                               key:
                                                 type: string
                                                 description: Label key that the requirement applies to.
                                               operator:
                                                 type: string
-                                                description: >-
-                                                  How the label is compared with the "values" field: In, NotIn, Exists,
-                                                  or DoesNotExist.
+                                                description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                               values:
                                                 type: array
-                                                description: >-
-                                                  Label values to compare with. Required for In and NotIn, and must be
-                                                  empty for Exists and DoesNotExist.
+                                                description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                                 x-kubernetes-list-type: atomic
-                                                items: {type: string}
+                                                items:
+                                                  type: string
                                         matchLabels:
                                           type: object
-                                          description: >-
-                                            Labels that an object must have, as key-value pairs. All pairs and all
-                                            matchExpressions must match.
-                                          additionalProperties: {type: string}
+                                          description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                          additionalProperties:
+                                            type: string
                                     namespaceSelector:
                                       type: object
-                                      description: >-
-                                        Label selector for the namespaces of the other Pods, in addition to those listed
-                                        in the "namespaces" field. An empty selector matches all namespaces.
+                                      description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
-                                          description: >-
-                                            Requirements on the labels of an object. All requirements must be met.
+                                          description: Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
-                                            required: [key, operator]
+                                            required:
+                                            - key
+                                            - operator
                                             properties:
                                               key:
                                                 type: string
                                                 description: Label key that the requirement applies to.
                                               operator:
                                                 type: string
-                                                description: >-
-                                                  How the label is compared with the "values" field: In, NotIn, Exists,
-                                                  or DoesNotExist.
+                                                description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                               values:
                                                 type: array
-                                                description: >-
-                                                  Label values to compare with. Required for In and NotIn, and must be
-                                                  empty for Exists and DoesNotExist.
+                                                description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                                 x-kubernetes-list-type: atomic
-                                                items: {type: string}
+                                                items:
+                                                  type: string
                                         matchLabels:
                                           type: object
-                                          description: >-
-                                            Labels that an object must have, as key-value pairs. All pairs and all
-                                            matchExpressions must match.
-                                          additionalProperties: {type: string}
+                                          description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                          additionalProperties:
+                                            type: string
                                     namespaces:
                                       type: array
-                                      description: >-
-                                        Namespaces of the other Pods. If both this field and namespaceSelector are
-                                        omitted, the Pod's own namespace is used.
+                                      description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
                                       x-kubernetes-list-type: atomic
-                                      items: {type: string}
+                                      items:
+                                        type: string
                                     matchLabelKeys:
                                       type: array
-                                      description: >-
-                                        Keys of labels whose values must be the same on the other Pods as on the Pod
-                                        being scheduled.
+                                      description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
                                       x-kubernetes-list-type: atomic
-                                      items: {type: string}
+                                      items:
+                                        type: string
                                     mismatchLabelKeys:
                                       type: array
-                                      description: >-
-                                        Label keys for which the other Pods must not have the same value as the Pod
-                                        being scheduled.
+                                      description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
                                       x-kubernetes-list-type: atomic
-                                      items: {type: string}
+                                      items:
+                                        type: string
                           requiredDuringSchedulingIgnoredDuringExecution:
                             type: array
-                            description: >-
-                              Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not
-                              evicted if the rules stop being satisfied.
+                            description: Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not evicted if the rules stop being satisfied.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
-                              required: [topologyKey]
+                              required:
+                              - topologyKey
                               properties:
                                 topologyKey:
                                   type: string
-                                  description: >-
-                                    Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes
-                                    with the same value are in the same domain.
+                                  description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
                                 labelSelector:
                                   type: object
                                   description: Label selector for the other Pods. If omitted, the rule matches no Pods.
@@ -436,92 +391,81 @@ spec:
                                   properties:
                                     matchExpressions:
                                       type: array
-                                      description: >-
-                                        Requirements on the labels of an object. All requirements must be met.
+                                      description: Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
                                             description: Label key that the requirement applies to.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the label is compared with the "values" field: In, NotIn, Exists, or
-                                              DoesNotExist.
+                                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Label values to compare with. Required for In and NotIn, and must be empty
-                                              for Exists and DoesNotExist.
+                                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                                     matchLabels:
                                       type: object
-                                      description: >-
-                                        Labels that an object must have, as key-value pairs. All pairs and all
-                                        matchExpressions must match.
-                                      additionalProperties: {type: string}
+                                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                      additionalProperties:
+                                        type: string
                                 namespaceSelector:
                                   type: object
-                                  description: >-
-                                    Label selector for the namespaces of the other Pods, in addition to those listed in
-                                    the "namespaces" field. An empty selector matches all namespaces.
+                                  description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
-                                      description: >-
-                                        Requirements on the labels of an object. All requirements must be met.
+                                      description: Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
                                             description: Label key that the requirement applies to.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the label is compared with the "values" field: In, NotIn, Exists, or
-                                              DoesNotExist.
+                                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Label values to compare with. Required for In and NotIn, and must be empty
-                                              for Exists and DoesNotExist.
+                                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                                     matchLabels:
                                       type: object
-                                      description: >-
-                                        Labels that an object must have, as key-value pairs. All pairs and all
-                                        matchExpressions must match.
-                                      additionalProperties: {type: string}
+                                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                      additionalProperties:
+                                        type: string
                                 namespaces:
                                   type: array
-                                  description: >-
-                                    Namespaces of the other Pods. If both this field and namespaceSelector are omitted,
-                                    the Pod's own namespace is used.
+                                  description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
                                   x-kubernetes-list-type: atomic
-                                  items: {type: string}
+                                  items:
+                                    type: string
                                 matchLabelKeys:
                                   type: array
-                                  description: >-
-                                    Keys of labels whose values must be the same on the other Pods as on the Pod being
-                                    scheduled.
+                                  description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
                                   x-kubernetes-list-type: atomic
-                                  items: {type: string}
+                                  items:
+                                    type: string
                                 mismatchLabelKeys:
                                   type: array
-                                  description: >-
-                                    Label keys for which the other Pods must not have the same value as the Pod being
-                                    scheduled.
+                                  description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
                                   x-kubernetes-list-type: atomic
-                                  items: {type: string}
+                                  items:
+                                    type: string
                       podAntiAffinity:
                         type: object
                         description: Rules that keep the Pods out of the topology domains of certain other Pods.
@@ -529,13 +473,13 @@ spec:
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             type: array
-                            description: >-
-                              Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node
-                              satisfies them.
+                            description: Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node satisfies them.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
-                              required: [podAffinityTerm, weight]
+                              required:
+                              - podAffinityTerm
+                              - weight
                               properties:
                                 weight:
                                   type: integer
@@ -544,122 +488,106 @@ spec:
                                 podAffinityTerm:
                                   type: object
                                   description: The other Pods and the topology domain that this rule refers to.
-                                  required: [topologyKey]
+                                  required:
+                                  - topologyKey
                                   properties:
                                     topologyKey:
                                       type: string
-                                      description: >-
-                                        Node label that defines the topology domain, such as kubernetes.io/hostname.
-                                        Nodes with the same value are in the same domain.
+                                      description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
                                     labelSelector:
                                       type: object
-                                      description: >-
-                                        Label selector for the other Pods. If omitted, the rule matches no Pods.
+                                      description: Label selector for the other Pods. If omitted, the rule matches no Pods.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
-                                          description: >-
-                                            Requirements on the labels of an object. All requirements must be met.
+                                          description: Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
-                                            required: [key, operator]
+                                            required:
+                                            - key
+                                            - operator
                                             properties:
                                               key:
                                                 type: string
                                                 description: Label key that the requirement applies to.
                                               operator:
                                                 type: string
-                                                description: >-
-                                                  How the label is compared with the "values" field: In, NotIn, Exists,
-                                                  or DoesNotExist.
+                                                description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                               values:
                                                 type: array
-                                                description: >-
-                                                  Label values to compare with. Required for In and NotIn, and must be
-                                                  empty for Exists and DoesNotExist.
+                                                description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                                 x-kubernetes-list-type: atomic
-                                                items: {type: string}
+                                                items:
+                                                  type: string
                                         matchLabels:
                                           type: object
-                                          description: >-
-                                            Labels that an object must have, as key-value pairs. All pairs and all
-                                            matchExpressions must match.
-                                          additionalProperties: {type: string}
+                                          description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                          additionalProperties:
+                                            type: string
                                     namespaceSelector:
                                       type: object
-                                      description: >-
-                                        Label selector for the namespaces of the other Pods, in addition to those listed
-                                        in the "namespaces" field. An empty selector matches all namespaces.
+                                      description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
-                                          description: >-
-                                            Requirements on the labels of an object. All requirements must be met.
+                                          description: Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
-                                            required: [key, operator]
+                                            required:
+                                            - key
+                                            - operator
                                             properties:
                                               key:
                                                 type: string
                                                 description: Label key that the requirement applies to.
                                               operator:
                                                 type: string
-                                                description: >-
-                                                  How the label is compared with the "values" field: In, NotIn, Exists,
-                                                  or DoesNotExist.
+                                                description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                               values:
                                                 type: array
-                                                description: >-
-                                                  Label values to compare with. Required for In and NotIn, and must be
-                                                  empty for Exists and DoesNotExist.
+                                                description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                                 x-kubernetes-list-type: atomic
-                                                items: {type: string}
+                                                items:
+                                                  type: string
                                         matchLabels:
                                           type: object
-                                          description: >-
-                                            Labels that an object must have, as key-value pairs. All pairs and all
-                                            matchExpressions must match.
-                                          additionalProperties: {type: string}
+                                          description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                          additionalProperties:
+                                            type: string
                                     namespaces:
                                       type: array
-                                      description: >-
-                                        Namespaces of the other Pods. If both this field and namespaceSelector are
-                                        omitted, the Pod's own namespace is used.
+                                      description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
                                       x-kubernetes-list-type: atomic
-                                      items: {type: string}
+                                      items:
+                                        type: string
                                     matchLabelKeys:
                                       type: array
-                                      description: >-
-                                        Keys of labels whose values must be the same on the other Pods as on the Pod
-                                        being scheduled.
+                                      description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
                                       x-kubernetes-list-type: atomic
-                                      items: {type: string}
+                                      items:
+                                        type: string
                                     mismatchLabelKeys:
                                       type: array
-                                      description: >-
-                                        Label keys for which the other Pods must not have the same value as the Pod
-                                        being scheduled.
+                                      description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
                                       x-kubernetes-list-type: atomic
-                                      items: {type: string}
+                                      items:
+                                        type: string
                           requiredDuringSchedulingIgnoredDuringExecution:
                             type: array
-                            description: >-
-                              Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not
-                              evicted if the rules stop being satisfied.
+                            description: Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not evicted if the rules stop being satisfied.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
-                              required: [topologyKey]
+                              required:
+                              - topologyKey
                               properties:
                                 topologyKey:
                                   type: string
-                                  description: >-
-                                    Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes
-                                    with the same value are in the same domain.
+                                  description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
                                 labelSelector:
                                   type: object
                                   description: Label selector for the other Pods. If omitted, the rule matches no Pods.
@@ -667,92 +595,81 @@ spec:
                                   properties:
                                     matchExpressions:
                                       type: array
-                                      description: >-
-                                        Requirements on the labels of an object. All requirements must be met.
+                                      description: Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
                                             description: Label key that the requirement applies to.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the label is compared with the "values" field: In, NotIn, Exists, or
-                                              DoesNotExist.
+                                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Label values to compare with. Required for In and NotIn, and must be empty
-                                              for Exists and DoesNotExist.
+                                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                                     matchLabels:
                                       type: object
-                                      description: >-
-                                        Labels that an object must have, as key-value pairs. All pairs and all
-                                        matchExpressions must match.
-                                      additionalProperties: {type: string}
+                                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                      additionalProperties:
+                                        type: string
                                 namespaceSelector:
                                   type: object
-                                  description: >-
-                                    Label selector for the namespaces of the other Pods, in addition to those listed in
-                                    the "namespaces" field. An empty selector matches all namespaces.
+                                  description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
-                                      description: >-
-                                        Requirements on the labels of an object. All requirements must be met.
+                                      description: Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
                                             description: Label key that the requirement applies to.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the label is compared with the "values" field: In, NotIn, Exists, or
-                                              DoesNotExist.
+                                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Label values to compare with. Required for In and NotIn, and must be empty
-                                              for Exists and DoesNotExist.
+                                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                                     matchLabels:
                                       type: object
-                                      description: >-
-                                        Labels that an object must have, as key-value pairs. All pairs and all
-                                        matchExpressions must match.
-                                      additionalProperties: {type: string}
+                                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                      additionalProperties:
+                                        type: string
                                 namespaces:
                                   type: array
-                                  description: >-
-                                    Namespaces of the other Pods. If both this field and namespaceSelector are omitted,
-                                    the Pod's own namespace is used.
+                                  description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
                                   x-kubernetes-list-type: atomic
-                                  items: {type: string}
+                                  items:
+                                    type: string
                                 matchLabelKeys:
                                   type: array
-                                  description: >-
-                                    Keys of labels whose values must be the same on the other Pods as on the Pod being
-                                    scheduled.
+                                  description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
                                   x-kubernetes-list-type: atomic
-                                  items: {type: string}
+                                  items:
+                                    type: string
                                 mismatchLabelKeys:
                                   type: array
-                                  description: >-
-                                    Label keys for which the other Pods must not have the same value as the Pod being
-                                    scheduled.
+                                  description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
                                   x-kubernetes-list-type: atomic
-                                  items: {type: string}
+                                  items:
+                                    type: string
                   annotations:
                     type: object
                     description: Annotations to add to the controller Pods.
@@ -761,23 +678,20 @@ spec:
                       type: string
                   resources:
                     type: object
-                    description: >-
-                      CPU and memory requests and limits for the controller container, in the same format as in a Pod.
-                      If omitted, the container has no limits. In that case, it requests 100m of CPU if the Pod has a
-                      system-critical priority class.
+                    description: CPU and memory requests and limits for the controller container, in the same format as in a Pod. If omitted, the container has no limits. In that case, it requests 100m of CPU if the Pod has a system-critical priority class.
                     nullable: true
                     properties:
                       claims:
                         type: array
-                        description: >-
-                          Resource claims that the container uses, for dynamic resource allocation. Each entry must
-                          refer to a resource claim of the Pod.
+                        description: Resource claims that the container uses, for dynamic resource allocation. Each entry must refer to a resource claim of the Pod.
                         nullable: true
                         x-kubernetes-list-type: map
-                        x-kubernetes-list-map-keys: [name]
+                        x-kubernetes-list-map-keys:
+                        - name
                         items:
                           type: object
-                          required: [name]
+                          required:
+                          - name
                           properties:
                             name:
                               type: string
@@ -787,8 +701,7 @@ spec:
                               description: Name of a request within the claim. If empty, the whole claim is used.
                       limits:
                         type: object
-                        description: >-
-                          Maximum amount of each resource that the container can use, such as 200Mi for memory.
+                        description: Maximum amount of each resource that the container can use, such as 200Mi for memory.
                         nullable: true
                         additionalProperties:
                           anyOf:
@@ -813,13 +726,10 @@ spec:
                 properties:
                   priorityClassName:
                     type: string
-                    description: >-
-                      Name of the PriorityClass for the speaker Pods. Defaults to system-node-critical if the namespace
-                      allows that class. To use no PriorityClass, set this field to an empty string.
+                    description: Name of the PriorityClass for the speaker Pods. Defaults to system-node-critical if the namespace allows that class. To use no PriorityClass, set this field to an empty string.
                   runtimeClassName:
                     type: string
-                    description: >-
-                      Name of the RuntimeClass for the speaker Pods. If omitted, the default container runtime is used.
+                    description: Name of the RuntimeClass for the speaker Pods. If omitted, the default container runtime is used.
                   affinity:
                     type: object
                     description: Affinity rules for the speaker Pods, in the same format as spec.affinity of a Pod.
@@ -832,13 +742,13 @@ spec:
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             type: array
-                            description: >-
-                              Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node
-                              satisfies them.
+                            description: Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node satisfies them.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
-                              required: [preference, weight]
+                              required:
+                              - preference
+                              - weight
                               properties:
                                 weight:
                                   type: integer
@@ -851,64 +761,59 @@ spec:
                                   properties:
                                     matchExpressions:
                                       type: array
-                                      description: >-
-                                        Requirements on the labels of an object. All requirements must be met.
+                                      description: Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
                                             description: Label key that the requirement applies to.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the label is compared with the "values" field: In, NotIn, Exists,
-                                              DoesNotExist, Gt, or Lt.
+                                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, DoesNotExist, Gt, or Lt.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Label values to compare with. Required for In and NotIn, empty for Exists
-                                              and DoesNotExist, and a single integer for Gt and Lt.
+                                            description: Label values to compare with. Required for In and NotIn, empty for Exists and DoesNotExist, and a single integer for Gt and Lt.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                                     matchFields:
                                       type: array
                                       description: Requirements on the fields of a node. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
-                                            description: >-
-                                              Node field that the requirement applies to. Only metadata.name is
-                                              supported.
+                                            description: Node field that the requirement applies to. Only metadata.name is supported.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the node field is compared with the "values" field: In or NotIn.
+                                            description: 'How the node field is compared with the "values" field: In or NotIn.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Value to compare the field with. The list must have exactly one entry.
+                                            description: Value to compare the field with. The list must have exactly one entry.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                           requiredDuringSchedulingIgnoredDuringExecution:
                             type: object
-                            description: >-
-                              Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not
-                              evicted if the rules stop being satisfied.
+                            description: Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not evicted if the rules stop being satisfied.
                             nullable: true
                             x-kubernetes-map-type: atomic
-                            required: [nodeSelectorTerms]
+                            required:
+                            - nodeSelectorTerms
                             properties:
                               nodeSelectorTerms:
                                 type: array
-                                description: >-
-                                  Sets of node requirements. A node must meet all requirements of at least one set.
+                                description: Sets of node requirements. A node must meet all requirements of at least one set.
                                 x-kubernetes-list-type: atomic
                                 items:
                                   type: object
@@ -916,51 +821,48 @@ spec:
                                   properties:
                                     matchExpressions:
                                       type: array
-                                      description: >-
-                                        Requirements on the labels of an object. All requirements must be met.
+                                      description: Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
                                             description: Label key that the requirement applies to.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the label is compared with the "values" field: In, NotIn, Exists,
-                                              DoesNotExist, Gt, or Lt.
+                                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, DoesNotExist, Gt, or Lt.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Label values to compare with. Required for In and NotIn, empty for Exists
-                                              and DoesNotExist, and a single integer for Gt and Lt.
+                                            description: Label values to compare with. Required for In and NotIn, empty for Exists and DoesNotExist, and a single integer for Gt and Lt.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                                     matchFields:
                                       type: array
                                       description: Requirements on the fields of a node. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
-                                            description: >-
-                                              Node field that the requirement applies to. Only metadata.name is
-                                              supported.
+                                            description: Node field that the requirement applies to. Only metadata.name is supported.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the node field is compared with the "values" field: In or NotIn.
+                                            description: 'How the node field is compared with the "values" field: In or NotIn.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Value to compare the field with. The list must have exactly one entry.
+                                            description: Value to compare the field with. The list must have exactly one entry.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                       podAffinity:
                         type: object
                         description: Rules that place the Pods in the same topology domain as certain other Pods.
@@ -968,13 +870,13 @@ spec:
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             type: array
-                            description: >-
-                              Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node
-                              satisfies them.
+                            description: Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node satisfies them.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
-                              required: [podAffinityTerm, weight]
+                              required:
+                              - podAffinityTerm
+                              - weight
                               properties:
                                 weight:
                                   type: integer
@@ -983,122 +885,106 @@ spec:
                                 podAffinityTerm:
                                   type: object
                                   description: The other Pods and the topology domain that this rule refers to.
-                                  required: [topologyKey]
+                                  required:
+                                  - topologyKey
                                   properties:
                                     topologyKey:
                                       type: string
-                                      description: >-
-                                        Node label that defines the topology domain, such as kubernetes.io/hostname.
-                                        Nodes with the same value are in the same domain.
+                                      description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
                                     labelSelector:
                                       type: object
-                                      description: >-
-                                        Label selector for the other Pods. If omitted, the rule matches no Pods.
+                                      description: Label selector for the other Pods. If omitted, the rule matches no Pods.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
-                                          description: >-
-                                            Requirements on the labels of an object. All requirements must be met.
+                                          description: Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
-                                            required: [key, operator]
+                                            required:
+                                            - key
+                                            - operator
                                             properties:
                                               key:
                                                 type: string
                                                 description: Label key that the requirement applies to.
                                               operator:
                                                 type: string
-                                                description: >-
-                                                  How the label is compared with the "values" field: In, NotIn, Exists,
-                                                  or DoesNotExist.
+                                                description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                               values:
                                                 type: array
-                                                description: >-
-                                                  Label values to compare with. Required for In and NotIn, and must be
-                                                  empty for Exists and DoesNotExist.
+                                                description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                                 x-kubernetes-list-type: atomic
-                                                items: {type: string}
+                                                items:
+                                                  type: string
                                         matchLabels:
                                           type: object
-                                          description: >-
-                                            Labels that an object must have, as key-value pairs. All pairs and all
-                                            matchExpressions must match.
-                                          additionalProperties: {type: string}
+                                          description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                          additionalProperties:
+                                            type: string
                                     namespaceSelector:
                                       type: object
-                                      description: >-
-                                        Label selector for the namespaces of the other Pods, in addition to those listed
-                                        in the "namespaces" field. An empty selector matches all namespaces.
+                                      description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
-                                          description: >-
-                                            Requirements on the labels of an object. All requirements must be met.
+                                          description: Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
-                                            required: [key, operator]
+                                            required:
+                                            - key
+                                            - operator
                                             properties:
                                               key:
                                                 type: string
                                                 description: Label key that the requirement applies to.
                                               operator:
                                                 type: string
-                                                description: >-
-                                                  How the label is compared with the "values" field: In, NotIn, Exists,
-                                                  or DoesNotExist.
+                                                description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                               values:
                                                 type: array
-                                                description: >-
-                                                  Label values to compare with. Required for In and NotIn, and must be
-                                                  empty for Exists and DoesNotExist.
+                                                description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                                 x-kubernetes-list-type: atomic
-                                                items: {type: string}
+                                                items:
+                                                  type: string
                                         matchLabels:
                                           type: object
-                                          description: >-
-                                            Labels that an object must have, as key-value pairs. All pairs and all
-                                            matchExpressions must match.
-                                          additionalProperties: {type: string}
+                                          description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                          additionalProperties:
+                                            type: string
                                     namespaces:
                                       type: array
-                                      description: >-
-                                        Namespaces of the other Pods. If both this field and namespaceSelector are
-                                        omitted, the Pod's own namespace is used.
+                                      description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
                                       x-kubernetes-list-type: atomic
-                                      items: {type: string}
+                                      items:
+                                        type: string
                                     matchLabelKeys:
                                       type: array
-                                      description: >-
-                                        Keys of labels whose values must be the same on the other Pods as on the Pod
-                                        being scheduled.
+                                      description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
                                       x-kubernetes-list-type: atomic
-                                      items: {type: string}
+                                      items:
+                                        type: string
                                     mismatchLabelKeys:
                                       type: array
-                                      description: >-
-                                        Label keys for which the other Pods must not have the same value as the Pod
-                                        being scheduled.
+                                      description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
                                       x-kubernetes-list-type: atomic
-                                      items: {type: string}
+                                      items:
+                                        type: string
                           requiredDuringSchedulingIgnoredDuringExecution:
                             type: array
-                            description: >-
-                              Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not
-                              evicted if the rules stop being satisfied.
+                            description: Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not evicted if the rules stop being satisfied.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
-                              required: [topologyKey]
+                              required:
+                              - topologyKey
                               properties:
                                 topologyKey:
                                   type: string
-                                  description: >-
-                                    Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes
-                                    with the same value are in the same domain.
+                                  description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
                                 labelSelector:
                                   type: object
                                   description: Label selector for the other Pods. If omitted, the rule matches no Pods.
@@ -1106,92 +992,81 @@ spec:
                                   properties:
                                     matchExpressions:
                                       type: array
-                                      description: >-
-                                        Requirements on the labels of an object. All requirements must be met.
+                                      description: Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
                                             description: Label key that the requirement applies to.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the label is compared with the "values" field: In, NotIn, Exists, or
-                                              DoesNotExist.
+                                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Label values to compare with. Required for In and NotIn, and must be empty
-                                              for Exists and DoesNotExist.
+                                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                                     matchLabels:
                                       type: object
-                                      description: >-
-                                        Labels that an object must have, as key-value pairs. All pairs and all
-                                        matchExpressions must match.
-                                      additionalProperties: {type: string}
+                                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                      additionalProperties:
+                                        type: string
                                 namespaceSelector:
                                   type: object
-                                  description: >-
-                                    Label selector for the namespaces of the other Pods, in addition to those listed in
-                                    the "namespaces" field. An empty selector matches all namespaces.
+                                  description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
-                                      description: >-
-                                        Requirements on the labels of an object. All requirements must be met.
+                                      description: Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
                                             description: Label key that the requirement applies to.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the label is compared with the "values" field: In, NotIn, Exists, or
-                                              DoesNotExist.
+                                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Label values to compare with. Required for In and NotIn, and must be empty
-                                              for Exists and DoesNotExist.
+                                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                                     matchLabels:
                                       type: object
-                                      description: >-
-                                        Labels that an object must have, as key-value pairs. All pairs and all
-                                        matchExpressions must match.
-                                      additionalProperties: {type: string}
+                                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                      additionalProperties:
+                                        type: string
                                 namespaces:
                                   type: array
-                                  description: >-
-                                    Namespaces of the other Pods. If both this field and namespaceSelector are omitted,
-                                    the Pod's own namespace is used.
+                                  description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
                                   x-kubernetes-list-type: atomic
-                                  items: {type: string}
+                                  items:
+                                    type: string
                                 matchLabelKeys:
                                   type: array
-                                  description: >-
-                                    Keys of labels whose values must be the same on the other Pods as on the Pod being
-                                    scheduled.
+                                  description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
                                   x-kubernetes-list-type: atomic
-                                  items: {type: string}
+                                  items:
+                                    type: string
                                 mismatchLabelKeys:
                                   type: array
-                                  description: >-
-                                    Label keys for which the other Pods must not have the same value as the Pod being
-                                    scheduled.
+                                  description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
                                   x-kubernetes-list-type: atomic
-                                  items: {type: string}
+                                  items:
+                                    type: string
                       podAntiAffinity:
                         type: object
                         description: Rules that keep the Pods out of the topology domains of certain other Pods.
@@ -1199,13 +1074,13 @@ spec:
                         properties:
                           preferredDuringSchedulingIgnoredDuringExecution:
                             type: array
-                            description: >-
-                              Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node
-                              satisfies them.
+                            description: Weighted rules that the scheduler tries to satisfy. A Pod is still scheduled if no node satisfies them.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
-                              required: [podAffinityTerm, weight]
+                              required:
+                              - podAffinityTerm
+                              - weight
                               properties:
                                 weight:
                                   type: integer
@@ -1214,122 +1089,106 @@ spec:
                                 podAffinityTerm:
                                   type: object
                                   description: The other Pods and the topology domain that this rule refers to.
-                                  required: [topologyKey]
+                                  required:
+                                  - topologyKey
                                   properties:
                                     topologyKey:
                                       type: string
-                                      description: >-
-                                        Node label that defines the topology domain, such as kubernetes.io/hostname.
-                                        Nodes with the same value are in the same domain.
+                                      description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
                                     labelSelector:
                                       type: object
-                                      description: >-
-                                        Label selector for the other Pods. If omitted, the rule matches no Pods.
+                                      description: Label selector for the other Pods. If omitted, the rule matches no Pods.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
-                                          description: >-
-                                            Requirements on the labels of an object. All requirements must be met.
+                                          description: Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
-                                            required: [key, operator]
+                                            required:
+                                            - key
+                                            - operator
                                             properties:
                                               key:
                                                 type: string
                                                 description: Label key that the requirement applies to.
                                               operator:
                                                 type: string
-                                                description: >-
-                                                  How the label is compared with the "values" field: In, NotIn, Exists,
-                                                  or DoesNotExist.
+                                                description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                               values:
                                                 type: array
-                                                description: >-
-                                                  Label values to compare with. Required for In and NotIn, and must be
-                                                  empty for Exists and DoesNotExist.
+                                                description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                                 x-kubernetes-list-type: atomic
-                                                items: {type: string}
+                                                items:
+                                                  type: string
                                         matchLabels:
                                           type: object
-                                          description: >-
-                                            Labels that an object must have, as key-value pairs. All pairs and all
-                                            matchExpressions must match.
-                                          additionalProperties: {type: string}
+                                          description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                          additionalProperties:
+                                            type: string
                                     namespaceSelector:
                                       type: object
-                                      description: >-
-                                        Label selector for the namespaces of the other Pods, in addition to those listed
-                                        in the "namespaces" field. An empty selector matches all namespaces.
+                                      description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
                                       x-kubernetes-map-type: atomic
                                       properties:
                                         matchExpressions:
                                           type: array
-                                          description: >-
-                                            Requirements on the labels of an object. All requirements must be met.
+                                          description: Requirements on the labels of an object. All requirements must be met.
                                           x-kubernetes-list-type: atomic
                                           items:
                                             type: object
-                                            required: [key, operator]
+                                            required:
+                                            - key
+                                            - operator
                                             properties:
                                               key:
                                                 type: string
                                                 description: Label key that the requirement applies to.
                                               operator:
                                                 type: string
-                                                description: >-
-                                                  How the label is compared with the "values" field: In, NotIn, Exists,
-                                                  or DoesNotExist.
+                                                description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                               values:
                                                 type: array
-                                                description: >-
-                                                  Label values to compare with. Required for In and NotIn, and must be
-                                                  empty for Exists and DoesNotExist.
+                                                description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                                 x-kubernetes-list-type: atomic
-                                                items: {type: string}
+                                                items:
+                                                  type: string
                                         matchLabels:
                                           type: object
-                                          description: >-
-                                            Labels that an object must have, as key-value pairs. All pairs and all
-                                            matchExpressions must match.
-                                          additionalProperties: {type: string}
+                                          description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                          additionalProperties:
+                                            type: string
                                     namespaces:
                                       type: array
-                                      description: >-
-                                        Namespaces of the other Pods. If both this field and namespaceSelector are
-                                        omitted, the Pod's own namespace is used.
+                                      description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
                                       x-kubernetes-list-type: atomic
-                                      items: {type: string}
+                                      items:
+                                        type: string
                                     matchLabelKeys:
                                       type: array
-                                      description: >-
-                                        Keys of labels whose values must be the same on the other Pods as on the Pod
-                                        being scheduled.
+                                      description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
                                       x-kubernetes-list-type: atomic
-                                      items: {type: string}
+                                      items:
+                                        type: string
                                     mismatchLabelKeys:
                                       type: array
-                                      description: >-
-                                        Label keys for which the other Pods must not have the same value as the Pod
-                                        being scheduled.
+                                      description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
                                       x-kubernetes-list-type: atomic
-                                      items: {type: string}
+                                      items:
+                                        type: string
                           requiredDuringSchedulingIgnoredDuringExecution:
                             type: array
-                            description: >-
-                              Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not
-                              evicted if the rules stop being satisfied.
+                            description: Rules that must be satisfied for a Pod to be scheduled on a node. Running Pods are not evicted if the rules stop being satisfied.
                             x-kubernetes-list-type: atomic
                             items:
                               type: object
-                              required: [topologyKey]
+                              required:
+                              - topologyKey
                               properties:
                                 topologyKey:
                                   type: string
-                                  description: >-
-                                    Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes
-                                    with the same value are in the same domain.
+                                  description: Node label that defines the topology domain, such as kubernetes.io/hostname. Nodes with the same value are in the same domain.
                                 labelSelector:
                                   type: object
                                   description: Label selector for the other Pods. If omitted, the rule matches no Pods.
@@ -1337,92 +1196,81 @@ spec:
                                   properties:
                                     matchExpressions:
                                       type: array
-                                      description: >-
-                                        Requirements on the labels of an object. All requirements must be met.
+                                      description: Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
                                             description: Label key that the requirement applies to.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the label is compared with the "values" field: In, NotIn, Exists, or
-                                              DoesNotExist.
+                                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Label values to compare with. Required for In and NotIn, and must be empty
-                                              for Exists and DoesNotExist.
+                                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                                     matchLabels:
                                       type: object
-                                      description: >-
-                                        Labels that an object must have, as key-value pairs. All pairs and all
-                                        matchExpressions must match.
-                                      additionalProperties: {type: string}
+                                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                      additionalProperties:
+                                        type: string
                                 namespaceSelector:
                                   type: object
-                                  description: >-
-                                    Label selector for the namespaces of the other Pods, in addition to those listed in
-                                    the "namespaces" field. An empty selector matches all namespaces.
+                                  description: Label selector for the namespaces of the other Pods, in addition to those listed in the "namespaces" field. An empty selector matches all namespaces.
                                   x-kubernetes-map-type: atomic
                                   properties:
                                     matchExpressions:
                                       type: array
-                                      description: >-
-                                        Requirements on the labels of an object. All requirements must be met.
+                                      description: Requirements on the labels of an object. All requirements must be met.
                                       x-kubernetes-list-type: atomic
                                       items:
                                         type: object
-                                        required: [key, operator]
+                                        required:
+                                        - key
+                                        - operator
                                         properties:
                                           key:
                                             type: string
                                             description: Label key that the requirement applies to.
                                           operator:
                                             type: string
-                                            description: >-
-                                              How the label is compared with the "values" field: In, NotIn, Exists, or
-                                              DoesNotExist.
+                                            description: 'How the label is compared with the "values" field: In, NotIn, Exists, or DoesNotExist.'
                                           values:
                                             type: array
-                                            description: >-
-                                              Label values to compare with. Required for In and NotIn, and must be empty
-                                              for Exists and DoesNotExist.
+                                            description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
                                             x-kubernetes-list-type: atomic
-                                            items: {type: string}
+                                            items:
+                                              type: string
                                     matchLabels:
                                       type: object
-                                      description: >-
-                                        Labels that an object must have, as key-value pairs. All pairs and all
-                                        matchExpressions must match.
-                                      additionalProperties: {type: string}
+                                      description: Labels that an object must have, as key-value pairs. All pairs and all matchExpressions must match.
+                                      additionalProperties:
+                                        type: string
                                 namespaces:
                                   type: array
-                                  description: >-
-                                    Namespaces of the other Pods. If both this field and namespaceSelector are omitted,
-                                    the Pod's own namespace is used.
+                                  description: Namespaces of the other Pods. If both this field and namespaceSelector are omitted, the Pod's own namespace is used.
                                   x-kubernetes-list-type: atomic
-                                  items: {type: string}
+                                  items:
+                                    type: string
                                 matchLabelKeys:
                                   type: array
-                                  description: >-
-                                    Keys of labels whose values must be the same on the other Pods as on the Pod being
-                                    scheduled.
+                                  description: Keys of labels whose values must be the same on the other Pods as on the Pod being scheduled.
                                   x-kubernetes-list-type: atomic
-                                  items: {type: string}
+                                  items:
+                                    type: string
                                 mismatchLabelKeys:
                                   type: array
-                                  description: >-
-                                    Label keys for which the other Pods must not have the same value as the Pod being
-                                    scheduled.
+                                  description: Label keys for which the other Pods must not have the same value as the Pod being scheduled.
                                   x-kubernetes-list-type: atomic
-                                  items: {type: string}
+                                  items:
+                                    type: string
                   annotations:
                     type: object
                     description: Annotations to add to the speaker Pods.
@@ -1431,23 +1279,20 @@ spec:
                       type: string
                   resources:
                     type: object
-                    description: >-
-                      CPU and memory requests and limits for the speaker container, in the same format as in a Pod. If
-                      omitted, the container has no limits. In that case, it requests 100m of CPU if the Pod has a
-                      system-critical priority class.
+                    description: CPU and memory requests and limits for the speaker container, in the same format as in a Pod. If omitted, the container has no limits. In that case, it requests 100m of CPU if the Pod has a system-critical priority class.
                     nullable: true
                     properties:
                       claims:
                         type: array
-                        description: >-
-                          Resource claims that the container uses, for dynamic resource allocation. Each entry must
-                          refer to a resource claim of the Pod.
+                        description: Resource claims that the container uses, for dynamic resource allocation. Each entry must refer to a resource claim of the Pod.
                         nullable: true
                         x-kubernetes-list-type: map
-                        x-kubernetes-list-map-keys: [name]
+                        x-kubernetes-list-map-keys:
+                        - name
                         items:
                           type: object
-                          required: [name]
+                          required:
+                          - name
                           properties:
                             name:
                               type: string
@@ -1457,8 +1302,7 @@ spec:
                               description: Name of a request within the claim. If empty, the whole claim is used.
                       limits:
                         type: object
-                        description: >-
-                          Maximum amount of each resource that the container can use, such as 200Mi for memory.
+                        description: Maximum amount of each resource that the container can use, such as 200Mi for memory.
                         nullable: true
                         additionalProperties:
                           anyOf:
@@ -1478,24 +1322,14 @@ spec:
                           x-kubernetes-int-or-string: true
               loadBalancerClass:
                 type: string
-                description: >-
-                  Load balancer class that MetalLB handles, such as example.com/metallb. If set, MetalLB handles only
-                  Services with this value in spec.loadBalancerClass. If omitted, it handles only Services that have no
-                  class.
+                description: Load balancer class that MetalLB handles, such as example.com/metallb. If set, MetalLB handles only Services with this value in spec.loadBalancerClass. If omitted, it handles only Services that have no class.
                 pattern: ^([a-z0-9A-Z]([\w.\-]*[a-z0-9A-Z])?/)?[a-z0-9A-Z]([\w.\-]*[a-z0-9A-Z])?$
               bgpBackend:
                 type: string
-                description: >-
-                  BGP implementation to use: "native" (built into the speaker), "frr" (FRR in the speaker Pod),
-                  "frr-k8s" (deployed by the operator), or "frr-k8s-external" (deployed separately). If omitted,
-                  existing speakers keep their backend. New installations use "native", or "frr-k8s-external" if the
-                  operator runs with DEPLOY_FRRK8S_FROM_CNO set to true.
+                description: 'BGP implementation to use: "native" (built into the speaker), "frr" (FRR in the speaker Pod), "frr-k8s" (deployed by the operator), or "frr-k8s-external" (deployed separately). If omitted, existing speakers keep their backend. New installations use "native", or "frr-k8s-external" if the operator runs with DEPLOY_FRRK8S_FROM_CNO set to true.'
               speakerGratuitousARPInterval:
                 type: string
-                description: >-
-                  Interval at which speakers repeat gratuitous ARP and unsolicited NDP messages for each address, as a
-                  duration such as 60s. An L2Advertisement can override it with
-                  spec.extensions.gratuitousRefreshSeconds. If omitted or 0, the messages are not repeated periodically.
+                description: Interval at which speakers repeat gratuitous ARP and unsolicited NDP messages for each address, as a duration such as 60s. An L2Advertisement can override it with spec.extensions.gratuitousRefreshSeconds. If omitted or 0, the messages are not repeated periodically.
               frrk8sConfig:
                 type: object
                 description: Settings for the frr-k8s and frr-k8s-external backends.
@@ -1503,22 +1337,15 @@ spec:
                 properties:
                   alwaysBlock:
                     type: array
-                    description: >-
-                      CIDR blocks to protect, such as the Pod and Service networks. The frr-k8s daemons never accept
-                      routes to these blocks from a peer. Applies only if bgpBackend is "frr-k8s".
+                    description: CIDR blocks to protect, such as the Pod and Service networks. The frr-k8s daemons never accept routes to these blocks from a peer. Applies only if bgpBackend is "frr-k8s".
                     items:
                       type: string
                   namespace:
                     type: string
-                    description: >-
-                      Namespace that frr-k8s runs in if bgpBackend is "frr-k8s-external". Required for that backend,
-                      unless the operator has the FRRK8S_EXTERNAL_NAMESPACE environment variable.
+                    description: Namespace that frr-k8s runs in if bgpBackend is "frr-k8s-external". Required for that backend, unless the operator has the FRRK8S_EXTERNAL_NAMESPACE environment variable.
                   secretPassthrough:
                     type: boolean
-                    description: >-
-                      Whether to pass the passwordSecret reference of a BGPPeer to frr-k8s instead of the password
-                      itself. The Secret must then exist in the namespace of frr-k8s. Applies only if bgpBackend is
-                      "frr-k8s-external". Defaults to false.
+                    description: Whether to pass the passwordSecret reference of a BGPPeer to frr-k8s instead of the password itself. The Secret must then exist in the namespace of frr-k8s. Applies only if bgpBackend is "frr-k8s-external". Defaults to false.
               extensions:
                 type: object
                 description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
@@ -1526,21 +1353,19 @@ spec:
                 properties:
                   gossipProfile:
                     type: string
-                    description: >-
-                      How quickly speakers detect a failed node. If omitted, layer 2 addresses stay on a node through 3
-                      seconds of silence and move within 4 seconds of a crash, or after about 6 seconds while upstream
-                      MetalLB speakers are running. With "Upstream", detection always takes about 6 seconds. With
-                      "Fast", it takes less than 1 second, but half a second of packet loss can then move addresses and
-                      reset their connections, and gossip traffic is about four times as high. The lowercase forms of
-                      these values are deprecated but still accepted.
-                    enum: [Upstream, Fast, upstream, fast]
+                    description: How quickly speakers detect a failed node. If omitted, layer 2 addresses stay on a node through 3 seconds of silence and move within 4 seconds of a crash, or after about 6 seconds while upstream MetalLB speakers are running. With "Upstream", detection always takes about 6 seconds. With "Fast", it takes less than 1 second, but half a second of packet loss can then move addresses and reset their connections, and gossip traffic is about four times as high. The lowercase forms of these values are deprecated but still accepted.
+                    enum:
+                    - Upstream
+                    - Fast
+                    - upstream
+                    - fast
                   bmpCollector:
                     type: object
-                    description: >-
-                      BGP Monitoring Protocol (BMP, RFC 7854) collector to which the speakers report their sessions and
-                      advertised routes. Supported by the native backend only.
+                    description: BGP Monitoring Protocol (BMP, RFC 7854) collector to which the speakers report their sessions and advertised routes. Supported by the native backend only.
                     nullable: true
-                    required: [address, port]
+                    required:
+                    - address
+                    - port
                     properties:
                       address:
                         type: string
@@ -1552,24 +1377,20 @@ spec:
                         maximum: 65535
                   sidecarResources:
                     type: object
-                    description: >-
-                      CPU and memory requests and limits for each additional container of the frr and frr-k8s backends,
-                      in the same format as in a Pod. Applies to FRR, its sidecars, the init containers, and the status
-                      cleaner. Set this field if a ResourceQuota requires limits. If omitted, these containers have no
-                      limits.
+                    description: CPU and memory requests and limits for each additional container of the frr and frr-k8s backends, in the same format as in a Pod. Applies to FRR, its sidecars, the init containers, and the status cleaner. Set this field if a ResourceQuota requires limits. If omitted, these containers have no limits.
                     nullable: true
                     properties:
                       claims:
                         type: array
-                        description: >-
-                          Resource claims that the container uses, for dynamic resource allocation. Each entry must
-                          refer to a resource claim of the Pod.
+                        description: Resource claims that the container uses, for dynamic resource allocation. Each entry must refer to a resource claim of the Pod.
                         nullable: true
                         x-kubernetes-list-type: map
-                        x-kubernetes-list-map-keys: [name]
+                        x-kubernetes-list-map-keys:
+                        - name
                         items:
                           type: object
-                          required: [name]
+                          required:
+                          - name
                           properties:
                             name:
                               type: string
@@ -1579,8 +1400,7 @@ spec:
                               description: Name of a request within the claim. If empty, the whole claim is used.
                       limits:
                         type: object
-                        description: >-
-                          Maximum amount of each resource that the container can use, such as 200Mi for memory.
+                        description: Maximum amount of each resource that the container can use, such as 200Mi for memory.
                         nullable: true
                         additionalProperties:
                           anyOf:
@@ -1600,57 +1420,39 @@ spec:
                           x-kubernetes-int-or-string: true
                   bfdScheduling:
                     type: string
-                    description: >-
-                      CPU scheduling policy of the speaker's BFD thread: "Normal" (the default) or "Realtime". With
-                      "Realtime", BFD takes priority over ordinary processes, which prevents false failure detections on
-                      busy nodes with short BFD intervals. "Realtime" also adds the SYS_NICE capability to the speakers.
-                      Supported by the native backend only. The lowercase forms of these values are deprecated but still
-                      accepted.
-                    enum: [Normal, Realtime, normal, realtime]
+                    description: 'CPU scheduling policy of the speaker''s BFD thread: "Normal" (the default) or "Realtime". With "Realtime", BFD takes priority over ordinary processes, which prevents false failure detections on busy nodes with short BFD intervals. "Realtime" also adds the SYS_NICE capability to the speakers. Supported by the native backend only. The lowercase forms of these values are deprecated but still accepted.'
+                    enum:
+                    - Normal
+                    - Realtime
+                    - normal
+                    - realtime
                   nodeFailure:
                     type: string
-                    description: >-
-                      If set to "Fast", the Pods of a failed node are removed from Service endpoints within about 2
-                      seconds, instead of the 40 to 50 seconds that Kubernetes takes. When a majority of the speakers
-                      report the node as failed, the controller sets the Ready condition of these Pods to False.
-                      Database operators that watch Pod readiness can then also fail over sooner. Speakers then detect a
-                      failed node in less than 1 second, so half a second of packet loss can move layer 2 addresses and
-                      reset their connections. Requires Kubernetes 1.30 or later and at least three nodes. The lowercase
-                      value "fast" is deprecated but still accepted.
-                    enum: [Fast, fast]
+                    description: If set to "Fast", the Pods of a failed node are removed from Service endpoints within about 2 seconds, instead of the 40 to 50 seconds that Kubernetes takes. When a majority of the speakers report the node as failed, the controller sets the Ready condition of these Pods to False. Database operators that watch Pod readiness can then also fail over sooner. Speakers then detect a failed node in less than 1 second, so half a second of packet loss can move layer 2 addresses and reset their connections. Requires Kubernetes 1.30 or later and at least three nodes. The lowercase value "fast" is deprecated but still accepted.
+                    enum:
+                    - Fast
+                    - fast
                   hostRules:
                     type: string
-                    description: >-
-                      Whether announced addresses behave like host addresses: "Enabled" or "Disabled" (the default). If
-                      enabled, an address responds to ping while one of its Services is working, and rejects connections
-                      to ports that no Service uses. Each speaker then maintains the nftables table "inet metallb" and
-                      has the NET_ADMIN capability. Requires kube-proxy in nftables or iptables mode.
-                    enum: [Enabled, Disabled]
+                    description: 'Whether announced addresses behave like host addresses: "Enabled" or "Disabled" (the default). If enabled, an address responds to ping while one of its Services is working, and rejects connections to ports that no Service uses. Each speaker then maintains the nftables table "inet metallb" and has the NET_ADMIN capability. Requires kube-proxy in nftables or iptables mode.'
+                    enum:
+                    - Enabled
+                    - Disabled
                   connectionHandover:
                     type: string
-                    description: >-
-                      Whether open TCP connections survive when an address moves to another node or a router rehashes
-                      its ECMP flows: "Enabled" or "Disabled" (the default). If enabled, a node forwards the packets of
-                      unknown connections to the nodes that may hold them. While all layer 2 Services are covered,
-                      speakers also detect a failed node in less than 1 second. Each speaker then maintains nftables
-                      rules and has the NET_ADMIN capability. Requires kube-proxy in nftables or iptables mode, and the
-                      nodes that announce an address must share a subnet.
-                    enum: [Enabled, Disabled]
+                    description: 'Whether open TCP connections survive when an address moves to another node or a router rehashes its ECMP flows: "Enabled" or "Disabled" (the default). If enabled, a node forwards the packets of unknown connections to the nodes that may hold them. While all layer 2 Services are covered, speakers also detect a failed node in less than 1 second. Each speaker then maintains nftables rules and has the NET_ADMIN capability. Requires kube-proxy in nftables or iptables mode, and the nodes that announce an address must share a subnet.'
+                    enum:
+                    - Enabled
+                    - Disabled
                   exclusionLabelPolicy:
                     type: string
-                    description: >-
-                      How speakers treat the node label node.kubernetes.io/exclude-from-external-load-balancers, which
-                      kubeadm and Talos add to control plane nodes. With "Honor", labeled nodes do not announce
-                      addresses. With "Ignore", the label has no effect. The default is "Honor", unless the operator
-                      runs with IGNORE_EXCLUDE_LB=true.
-                    enum: [Honor, Ignore]
+                    description: How speakers treat the node label node.kubernetes.io/exclude-from-external-load-balancers, which kubeadm and Talos add to control plane nodes. With "Honor", labeled nodes do not announce addresses. With "Ignore", the label has no effect. The default is "Honor", unless the operator runs with IGNORE_EXCLUDE_LB=true.
+                    enum:
+                    - Honor
+                    - Ignore
                   excludedInterfaces:
                     type: array
-                    description: >-
-                      Regular expressions for network interfaces on which speakers never announce in layer 2 mode, such
-                      as "^wg" or "^eth1$". An expression can match any part of the name. The list is added to the
-                      default list, which covers the loopback interface and the interfaces of containers and virtual
-                      machines. Changing the list restarts the speakers.
+                    description: Regular expressions for network interfaces on which speakers never announce in layer 2 mode, such as "^wg" or "^eth1$". An expression can match any part of the name. The list is added to the default list, which covers the loopback interface and the interfaces of containers and virtual machines. Changing the list restarts the speakers.
                     items:
                       type: string
                       minLength: 1
@@ -1663,21 +1465,21 @@ spec:
               observedGeneration:
                 type: integer
                 format: int64
-                description: >-
-                  The metadata.generation that the status describes, or -1 if the operator has not processed the
-                  resource yet. Helm and Flux wait until it equals the current generation.
+                description: The metadata.generation that the status describes, or -1 if the operator has not processed the resource yet. Helm and Flux wait until it equals the current generation.
               conditions:
                 type: array
-                description: >-
-                  Conditions of the installation: Available (all components are ready), Progressing (a rollout is in
-                  progress), Degraded (a problem needs attention), Upgradeable (the components are ready and not
-                  degraded), Reconciling (the operator is still working toward the spec), Stalled (the rollout cannot
-                  finish without your intervention), and PlatformSupported (the cluster meets MetalLB's requirements).
+                description: 'Conditions of the installation: Available (all components are ready), Progressing (a rollout is in progress), Degraded (a problem needs attention), Upgradeable (the components are ready and not degraded), Reconciling (the operator is still working toward the spec), Stalled (the rollout cannot finish without your intervention), and PlatformSupported (the cluster meets MetalLB''s requirements).'
                 x-kubernetes-list-type: map
-                x-kubernetes-list-map-keys: [type]
+                x-kubernetes-list-map-keys:
+                - type
                 items:
                   type: object
-                  required: [lastTransitionTime, message, reason, status, type]
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
                   properties:
                     type:
                       type: string
@@ -1686,14 +1488,14 @@ spec:
                       pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
                     status:
                       type: string
-                      description: >-
-                        Whether the condition applies: True, False, or Unknown.
-                      enum: ["True", "False", Unknown]
+                      description: 'Whether the condition applies: True, False, or Unknown.'
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
                     observedGeneration:
                       type: integer
-                      description: >-
-                        The metadata.generation that the condition is based on. If it is lower than the current
-                        generation, the condition is out of date.
+                      description: The metadata.generation that the condition is based on. If it is lower than the current generation, the condition is out of date.
                       format: int64
                       minimum: 0
                     lastTransitionTime:

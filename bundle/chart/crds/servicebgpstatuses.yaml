@@ -2,6 +2,8 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: servicebgpstatuses.metallb.io
+  annotations:
+    helm.sh/resource-policy: keep
 spec:
   group: metallb.io
   names:
@@ -29,9 +31,7 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: >-
-          ServiceBGPStatus lists the BGP peers to which one node advertises a Service. Speakers create it in MetalLB's
-          namespace. Do not edit this resource.
+        description: ServiceBGPStatus lists the BGP peers to which one node advertises a Service. Speakers create it in MetalLB's namespace. Do not edit this resource.
         properties:
           apiVersion:
             type: string

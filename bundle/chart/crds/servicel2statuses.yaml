@@ -2,6 +2,8 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: servicel2statuses.metallb.io
+  annotations:
+    helm.sh/resource-policy: keep
 spec:
   group: metallb.io
   names:
@@ -29,9 +31,7 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: >-
-          ServiceL2Status reports the node that announces a Service in layer 2 mode. Speakers create it in MetalLB's
-          namespace. Do not edit this resource.
+        description: ServiceL2Status reports the node that announces a Service in layer 2 mode. Speakers create it in MetalLB's namespace. Do not edit this resource.
         properties:
           apiVersion:
             type: string
@@ -68,9 +68,7 @@ spec:
                   message: Value is immutable
               interfaces:
                 type: array
-                description: >-
-                  Network interfaces that the Service is announced on. Omitted if the announcement is not limited to
-                  specific interfaces.
+                description: Network interfaces that the Service is announced on. Omitted if the announcement is not limited to specific interfaces.
                 items:
                   type: object
                   properties:
@@ -86,7 +84,10 @@ spec:
                     description: Addresses of the Service that another host on the network also uses.
                     items:
                       type: object
-                      required: [address, hardwareAddress, announced]
+                      required:
+                      - address
+                      - hardwareAddress
+                      - announced
                       properties:
                         address:
                           type: string
@@ -99,15 +100,14 @@ spec:
                           description: Network interface on which the conflicting host was detected.
                         announced:
                           type: boolean
-                          description: >-
-                            True if the node continues to announce the address despite the conflict. False if the
-                            conflict was detected before the address was first announced.
+                          description: True if the node continues to announce the address despite the conflict. False if the conflict was detected before the address was first announced.
                   previous:
                     type: object
-                    description: >-
-                      Most recent move of the Service to this node. Omitted if no other node announced the Service
-                      before.
-                    required: [node, at, cause]
+                    description: Most recent move of the Service to this node. Omitted if no other node announced the Service before.
+                    required:
+                    - node
+                    - at
+                    - cause
                     properties:
                       node:
                         type: string
@@ -118,35 +118,26 @@ spec:
                         format: date-time
                       cause:
                         type: string
-                        description: >-
-                          Reason for the move: Death (the previous node failed), Handover (its speaker shut down), Drain
-                          (it was drained), Configuration (the configuration, labels, interfaces, or endpoints changed),
-                          Rebalance (a user rebalanced the addresses), or Start (this node's speaker started and took
-                          the address back). Older speakers write these values in lowercase.
+                        description: 'Reason for the move: Death (the previous node failed), Handover (its speaker shut down), Drain (it was drained), Configuration (the configuration, labels, interfaces, or endpoints changed), Rebalance (a user rebalanced the addresses), or Start (this node''s speaker started and took the address back). Older speakers write these values in lowercase.'
                       gapMilliseconds:
                         type: integer
-                        description: >-
-                          Upper bound on how long the Service went unannounced, in milliseconds. It is measured from the
-                          last contact with the previous node.
+                        description: Upper bound on how long the Service went unannounced, in milliseconds. It is measured from the last contact with the previous node.
                         format: int64
                   addresses:
                     type: array
-                    description: >-
-                      Addresses of the Service that this node owns. Reported only if ownership is "Balanced", and only
-                      for Services that have several addresses per IP family. If omitted, the node owns all addresses of
-                      the Service.
+                    description: Addresses of the Service that this node owns. Reported only if ownership is "Balanced", and only for Services that have several addresses per IP family. If omitted, the node owns all addresses of the Service.
                     items:
                       type: object
-                      required: [address, term]
+                      required:
+                      - address
+                      - term
                       properties:
                         address:
                           type: string
                           description: IP address that this node owns.
                         term:
                           type: integer
-                          description: >-
-                            Counter that increases each time the address gets a new owner. If two nodes claim the same
-                            address, the node with the higher term owns it.
+                          description: Counter that increases each time the address gets a new owner. If two nodes claim the same address, the node with the higher term owns it.
                           format: int64
                   announced:
                     type: boolean

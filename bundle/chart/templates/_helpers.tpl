@@ -112,6 +112,7 @@ Arguments: root context, name of the workload's values. */}}
 {{- range $key, $value := index $root.Values (index . 1) -}}
   {{- if not (kindIs "invalid" $value) -}}{{- $_ := set $pod $key $value -}}{{- end -}}
 {{- end -}}
+{{- $_ := set $pod "nodeSelector" (merge (dict) ($pod.nodeSelector | default dict) (dict "kubernetes.io/os" "linux")) -}}
 {{- toJson $pod -}}
 {{- end -}}
 

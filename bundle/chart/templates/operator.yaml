@@ -165,6 +165,16 @@ rules:
 - apiGroups:
   - rbac.authorization.k8s.io
   resources:
+  - clusterrolebindings
+  resourceNames:
+  - metallb-system:controller
+  - metallb-system:speaker
+  verbs:
+  - delete
+  - get
+- apiGroups:
+  - rbac.authorization.k8s.io
+  resources:
   - clusterroles
   resourceNames:
   - metallb-node-failure
@@ -195,6 +205,7 @@ rules:
   - validatingadmissionpolicybindings
   resourceNames:
   - metallb-node-failure
+  - metallb-write-restrictions
   verbs:
   - create
   - delete
@@ -347,6 +358,26 @@ rules:
   - get
   - patch
   - update
+- apiGroups:
+  - rbac.authorization.k8s.io
+  resources:
+  - rolebindings
+  resourceNames:
+  - config-watcher
+  - controller
+  - pod-lister
+  - speaker
+  verbs:
+  - delete
+  - get
+- apiGroups:
+  - rbac.authorization.k8s.io
+  resources:
+  - roles
+  resourceNames:
+  - controller
+  verbs:
+  - get
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -365,7 +396,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: {{ .Release.Namespace }}:controller
+  name: {{ .Release.Namespace }}:metallb-operator-controller
 rules:
 - apiGroups:
   - ""
@@ -396,21 +427,9 @@ rules:
   resources:
   - configurationstates
   verbs:
-  - create
-  - delete
   - get
   - list
-  - patch
-  - update
   - watch
-- apiGroups:
-  - metallb.io
-  resources:
-  - configurationstates/status
-  verbs:
-  - get
-  - patch
-  - update
 - apiGroups:
   - metallb.io
   resources:
@@ -441,11 +460,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: {{ .Release.Namespace }}:controller
+  name: {{ .Release.Namespace }}:metallb-operator-controller
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: {{ .Release.Namespace }}:controller
+  name: {{ .Release.Namespace }}:metallb-operator-controller
 subjects:
 - kind: ServiceAccount
   name: controller
@@ -454,7 +473,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: controller
+  name: metallb-operator-controller
   namespace: {{ .Release.Namespace }}
 rules:
 - apiGroups:
@@ -463,12 +482,38 @@ rules:
   - secrets
   verbs:
   - create
+  - get
+  - list
+  - watch
+- apiGroups:
+  - ""
+  resources:
+  - secrets
+  resourceNames:
+  - metallb-memberlist
+  verbs:
+  - delete
+  - patch
+- apiGroups:
+  - metallb.io
+  resources:
+  - configurationstates
+  verbs:
+  - create
   - delete
   - get
   - list
   - patch
   - update
   - watch
+- apiGroups:
+  - metallb.io
+  resources:
+  - configurationstates/status
+  verbs:
+  - get
+  - patch
+  - update
 - apiGroups:
   - ""
   resources:
@@ -500,6 +545,14 @@ rules:
   - leases
   verbs:
   - create
+- apiGroups:
+  - coordination.k8s.io
+  resources:
+  - leases
+  resourceNames:
+  - metallb-controller
+  verbs:
+  - create
   - delete
   - get
   - patch
@@ -520,10 +573,6 @@ rules:
 - apiGroups:
   - metallb.io
   resources:
-  - bfdprofiles/status
-  - bgpadvertisements/status
-  - bgppeers/status
-  - communities/status
   - ipaddresspools/status
   - l2advertisements/status
   verbs:
@@ -533,12 +582,12 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: controller
+  name: metallb-operator-controller
   namespace: {{ .Release.Namespace }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: controller
+  name: metallb-operator-controller
 subjects:
 - kind: ServiceAccount
   name: controller
@@ -566,7 +615,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: {{ .Release.Namespace }}:speaker
+  name: {{ .Release.Namespace }}:metallb-operator-speaker
 rules:
 - apiGroups:
   - ""
@@ -597,11 +646,11 @@ rules:
   - metallb.io
   resources:
   - configurationstates
-  - configurationstates/status
   - servicel2statuses
-  - servicel2statuses/status
   verbs:
-  - '*'
+  - get
+  - list
+  - watch
 - apiGroups:
   - frrk8s.metallb.io
   resources:
@@ -626,11 +675,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: {{ .Release.Namespace }}:speaker
+  name: {{ .Release.Namespace }}:metallb-operator-speaker
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: {{ .Release.Namespace }}:speaker
+  name: {{ .Release.Namespace }}:metallb-operator-speaker
 subjects:
 - kind: ServiceAccount
   name: speaker
@@ -639,7 +688,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: pod-lister
+  name: metallb-operator-pod-lister
   namespace: {{ .Release.Namespace }}
 rules:
 - apiGroups:
@@ -656,9 +705,10 @@ rules:
   - metallb.io
   resources:
   - servicebgpstatuses
-  - servicebgpstatuses/status
   verbs:
-  - '*'
+  - get
+  - list
+  - watch
 - apiGroups:
   - metallb.io
   resources:
@@ -676,12 +726,12 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: pod-lister
+  name: metallb-operator-pod-lister
   namespace: {{ .Release.Namespace }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: pod-lister
+  name: metallb-operator-pod-lister
 subjects:
 - kind: ServiceAccount
   name: speaker
@@ -693,7 +743,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: speaker
+  name: metallb-operator-speaker
   namespace: {{ .Release.Namespace }}
 rules:
 - apiGroups:
@@ -720,16 +770,27 @@ rules:
   - bgpsessionstates/status
   verbs:
   - update
+- apiGroups:
+  - metallb.io
+  resources:
+  - configurationstates
+  - configurationstates/status
+  - servicebgpstatuses
+  - servicebgpstatuses/status
+  - servicel2statuses
+  - servicel2statuses/status
+  verbs:
+  - '*'
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: speaker
+  name: metallb-operator-speaker
   namespace: {{ .Release.Namespace }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: speaker
+  name: metallb-operator-speaker
 subjects:
 - kind: ServiceAccount
   name: speaker
@@ -885,7 +946,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: {{ .Release.Namespace }}:webhook-server
+  name: {{ .Release.Namespace }}:metallb-operator-webhook-server
 rules:
 - apiGroups:
   - ""
@@ -925,11 +986,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: {{ .Release.Namespace }}:webhook-server
+  name: {{ .Release.Namespace }}:metallb-operator-webhook-server
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: {{ .Release.Namespace }}:webhook-server
+  name: {{ .Release.Namespace }}:metallb-operator-webhook-server
 subjects:
 - kind: ServiceAccount
   name: webhook-server
@@ -938,7 +999,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: webhook-server
+  name: metallb-operator-webhook-server
   namespace: {{ .Release.Namespace }}
 rules:
 - apiGroups:
@@ -972,12 +1033,12 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: webhook-server
+  name: metallb-operator-webhook-server
   namespace: {{ .Release.Namespace }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: webhook-server
+  name: metallb-operator-webhook-server
 subjects:
 - kind: ServiceAccount
   name: webhook-server
@@ -986,7 +1047,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: {{ .Release.Namespace }}:kube-rbac-proxy
+  name: {{ .Release.Namespace }}:metallb-operator-kube-rbac-proxy
 rules:
 - apiGroups:
   - authentication.k8s.io
@@ -1004,11 +1065,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: {{ .Release.Namespace }}:kube-rbac-proxy
+  name: {{ .Release.Namespace }}:metallb-operator-kube-rbac-proxy
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: {{ .Release.Namespace }}:kube-rbac-proxy
+  name: {{ .Release.Namespace }}:metallb-operator-kube-rbac-proxy
 subjects:
 - kind: ServiceAccount
   name: controller
@@ -1020,7 +1081,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: {{ .Release.Namespace }}:frr-k8s-daemon
+  name: {{ .Release.Namespace }}:metallb-operator-frr-k8s-daemon
 rules:
 - apiGroups:
   - ""
@@ -1088,11 +1149,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: {{ .Release.Namespace }}:frr-k8s-daemon
+  name: {{ .Release.Namespace }}:metallb-operator-frr-k8s-daemon
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: {{ .Release.Namespace }}:frr-k8s-daemon
+  name: {{ .Release.Namespace }}:metallb-operator-frr-k8s-daemon
 subjects:
 - kind: ServiceAccount
   name: frr-k8s-daemon
@@ -1101,7 +1162,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: frr-k8s-daemon-role
+  name: metallb-operator-frr-k8s-daemon-role
   namespace: {{ .Release.Namespace }}
 rules:
 - apiGroups:
@@ -1125,12 +1186,12 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: frr-k8s-daemon-rolebinding
+  name: metallb-operator-frr-k8s-daemon-rolebinding
   namespace: {{ .Release.Namespace }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: frr-k8s-daemon-role
+  name: metallb-operator-frr-k8s-daemon-role
 subjects:
 - kind: ServiceAccount
   name: frr-k8s-daemon
@@ -1139,7 +1200,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: frr-k8s-nodestate-cleaner-role
+  name: metallb-operator-frr-k8s-nodestate-cleaner-role
   namespace: {{ .Release.Namespace }}
 rules:
 - apiGroups:
@@ -1163,12 +1224,12 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: frr-k8s-nodestate-cleaner-rolebinding
+  name: metallb-operator-frr-k8s-nodestate-cleaner-rolebinding
   namespace: {{ .Release.Namespace }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: frr-k8s-nodestate-cleaner-role
+  name: metallb-operator-frr-k8s-nodestate-cleaner-role
 subjects:
 - kind: ServiceAccount
   name: frr-k8s-daemon
@@ -1177,7 +1238,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: {{ .Release.Namespace }}:frr-k8s-proxy
+  name: {{ .Release.Namespace }}:metallb-operator-frr-k8s-proxy
 rules:
 - apiGroups:
   - authentication.k8s.io
@@ -1195,11 +1256,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: {{ .Release.Namespace }}:frr-k8s-proxy
+  name: {{ .Release.Namespace }}:metallb-operator-frr-k8s-proxy
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: {{ .Release.Namespace }}:frr-k8s-proxy
+  name: {{ .Release.Namespace }}:metallb-operator-frr-k8s-proxy
 subjects:
 - kind: ServiceAccount
   name: frr-k8s-daemon
@@ -1208,7 +1269,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: {{ .Release.Namespace }}:metrics-reader
+  name: {{ .Release.Namespace }}:metallb-operator-metrics-reader
 rules:
 - nonResourceURLs:
   - /metrics
@@ -1218,11 +1279,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: {{ .Release.Namespace }}:metrics-reader
+  name: {{ .Release.Namespace }}:metallb-operator-metrics-reader
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: {{ .Release.Namespace }}:metrics-reader
+  name: {{ .Release.Namespace }}:metallb-operator-metrics-reader
 subjects:
 - kind: ServiceAccount
   name: metrics-reader
@@ -1255,6 +1316,12 @@ rules:
   - get
   - list
   - watch
+- apiGroups:
+  - ""
+  resources:
+  - serviceaccounts
+  verbs:
+  - list
 - apiGroups:
   - ""
   resources:
@@ -1402,7 +1469,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: webhook-service
+  name: metallb-webhook-service
   namespace: {{ .Release.Namespace }}
 spec:
   podSelector:
@@ -1491,6 +1558,7 @@ webhooks:
     - metallbs
     scope: '*'
   sideEffects: None
+  timeoutSeconds: 3
 - name: addresspoolvalidationwebhook.metallb.io
   admissionReviewVersions:
   - v1
@@ -1506,12 +1574,32 @@ webhooks:
     apiVersions:
     - v1beta1
     operations:
-    - CREATE
     - UPDATE
     resources:
     - addresspools
     scope: '*'
   sideEffects: None
+- name: addresspoolcreationwebhook.metallb.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: metallb-operator-webhook-service
+      namespace: {{ .Release.Namespace }}
+      path: /validate-metallb-io-v1beta1-addresspool
+  failurePolicy: {{ (.Values.crds).validationFailurePolicy | default "Ignore" }}
+  rules:
+  - apiGroups:
+    - metallb.io
+    apiVersions:
+    - v1beta1
+    operations:
+    - CREATE
+    resources:
+    - addresspools
+    scope: '*'
+  sideEffects: None
+  timeoutSeconds: 3
 ---
 apiVersion: v1
 kind: Secret
@@ -1553,7 +1641,6 @@ webhooks:
     apiVersions:
     - v1beta2
     operations:
-    - CREATE
     - UPDATE
     resources:
     - bgppeers
@@ -1594,7 +1681,6 @@ webhooks:
     apiVersions:
     - v1beta1
     operations:
-    - CREATE
     - UPDATE
     resources:
     - bgpadvertisements
@@ -1636,7 +1722,6 @@ webhooks:
     apiVersions:
     - v1beta1
     operations:
-    - CREATE
     - UPDATE
     resources:
     - ipaddresspools
@@ -1657,7 +1742,6 @@ webhooks:
     apiVersions:
     - v1beta1
     operations:
-    - CREATE
     - UPDATE
     resources:
     - l2advertisements
@@ -1683,6 +1767,7 @@ webhooks:
     - bfdprofiles
     scope: '*'
   sideEffects: None
+  timeoutSeconds: 3
 - name: ipaddresspoolplanwebhook.metallb.io
   admissionReviewVersions:
   - v1
@@ -1768,6 +1853,90 @@ webhooks:
     scope: '*'
   sideEffects: None
   timeoutSeconds: 3
+- name: bgppeercreationwebhook.metallb.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: metallb-webhook-service
+      namespace: {{ .Release.Namespace }}
+      path: /validate-metallb-io-v1beta2-bgppeer
+  failurePolicy: {{ (.Values.crds).validationFailurePolicy | default "Ignore" }}
+  rules:
+  - apiGroups:
+    - metallb.io
+    apiVersions:
+    - v1beta2
+    operations:
+    - CREATE
+    resources:
+    - bgppeers
+    scope: '*'
+  sideEffects: None
+  timeoutSeconds: 3
+- name: bgpadvertisementcreationwebhook.metallb.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: metallb-webhook-service
+      namespace: {{ .Release.Namespace }}
+      path: /validate-metallb-io-v1beta1-bgpadvertisement
+  failurePolicy: {{ (.Values.crds).validationFailurePolicy | default "Ignore" }}
+  rules:
+  - apiGroups:
+    - metallb.io
+    apiVersions:
+    - v1beta1
+    operations:
+    - CREATE
+    resources:
+    - bgpadvertisements
+    scope: '*'
+  sideEffects: None
+  timeoutSeconds: 3
+- name: ipaddresspoolcreationwebhook.metallb.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: metallb-webhook-service
+      namespace: {{ .Release.Namespace }}
+      path: /validate-metallb-io-v1beta1-ipaddresspool
+  failurePolicy: {{ (.Values.crds).validationFailurePolicy | default "Ignore" }}
+  rules:
+  - apiGroups:
+    - metallb.io
+    apiVersions:
+    - v1beta1
+    operations:
+    - CREATE
+    resources:
+    - ipaddresspools
+    scope: '*'
+  sideEffects: None
+  timeoutSeconds: 3
+- name: l2advertisementcreationwebhook.metallb.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: metallb-webhook-service
+      namespace: {{ .Release.Namespace }}
+      path: /validate-metallb-io-v1beta1-l2advertisement
+  failurePolicy: {{ (.Values.crds).validationFailurePolicy | default "Ignore" }}
+  rules:
+  - apiGroups:
+    - metallb.io
+    apiVersions:
+    - v1beta1
+    operations:
+    - CREATE
+    resources:
+    - l2advertisements
+    scope: '*'
+  sideEffects: None
+  timeoutSeconds: 3
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -1791,6 +1960,7 @@ spec:
     spec:
       serviceAccountName: webhook-server
       terminationGracePeriodSeconds: 10
+      {{- include "metallb.placement" (list . "webhookServer") }}
       securityContext:
         runAsUser: 65534
         runAsNonRoot: true
@@ -1868,7 +2038,6 @@ spec:
             drop:
             - ALL
           readOnlyRootFilesystem: true
-      {{- include "metallb.placement" (list . "webhookServer") }}
   revisionHistoryLimit: 3
 ---
 apiVersion: apps/v1
@@ -1894,6 +2063,7 @@ spec:
     spec:
       serviceAccountName: manager-account
       terminationGracePeriodSeconds: 10
+      {{- include "metallb.placement" (list . "operator") }}
       securityContext:
         runAsUser: 65534
         runAsNonRoot: true
@@ -1961,4 +2131,3 @@ spec:
             drop:
             - ALL
           readOnlyRootFilesystem: true
-      {{- include "metallb.placement" (list . "operator") }}

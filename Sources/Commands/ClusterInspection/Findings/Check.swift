@@ -129,6 +129,8 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case noNode = "NoNode"
   case noOwner = "NoOwner"
   case twoOwners = "TwoOwners"
+  /// Services have the same address although they may not share it.
+  case duplicateAddress = "DuplicateAddress"
   case otherOwner = "OtherOwner"
   case interfaceMissing = "InterfaceMissing"
   case outsideSubnet = "OutsideSubnet"
@@ -176,6 +178,8 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case notInstalled = "NotInstalled"
   case componentNotReady = "PartNotReady"
   case operatorMissing = "OperatorMissing"
+  /// A Pod's token is invalid because its ServiceAccount was recreated.
+  case serviceAccountRecreated = "ServiceAccountRecreated"
   /// The MetalLB resource is `Degraded` or `Stalled`.
   case degraded = "Degraded"
   case nodesWithoutSpeaker = "NodesWithoutSpeaker"
@@ -184,6 +188,8 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case likelyMistake = "LikelyMistake"
   /// The API server rejects changes to objects because their webhook does not respond.
   case webhookUnavailable = "WebhookUnserved"
+  /// The API server cannot call a webhook server that has ready Pods.
+  case webhookUnreachable = "WebhookUnreachable"
   /// FRR rejected the configuration, so changes do not reach the routers.
   case rejectedByFRR = "RefusedByFRR"
   /// A node recently lost its addresses because it was up but did not forward traffic.

@@ -15,9 +15,11 @@ struct GatewayChecker {
   let name: NamespacedName
   /// The IP addresses in `spec.addresses`. Hostnames and named addresses are omitted.
   let requestedAddresses: [IPAddress]
+  private let className: String?
 
   init(_ name: NamespacedName, _ gateway: JSONValue) {
     self.name = name
+    className = gateway[path: ["spec", "gatewayClassName"]]?.stringValue
     requestedAddresses = (gateway[path: ["spec", "addresses"]]?.arrayValue ?? []).compactMap {
       entry in
       entry["type"] ?? "IPAddress" == "IPAddress"
@@ -29,12 +31,15 @@ struct GatewayChecker {
   /// namespace means all namespaces.
   var serviceSelectors: [(namespace: String?, labels: String)] {
     let envoy = "gateway.envoyproxy.io/owning-gateway"
-    return [
+    let own: [(namespace: String?, labels: String)] = [
       (name.namespace, "gateway.networking.k8s.io/gateway-name=\(name.name)"),
       (nil, "\(envoy)-name=\(name.name),\(envoy)-namespace=\(name.namespace)"),
       (name.namespace, "projectcontour.io/owning-gateway-name=\(name.name)"),
       (name.namespace, "istio.io/gateway-name=\(name.name)"),
     ]
+    // With `mergeGateways`, Envoy Gateway creates one Service for all Gateways of a class.
+    guard let className else { return own }
+    return own + [(namespace: nil, labels: "\(envoy)class=\(className)")]
   }
 
   /// Returns one check for each requested address.

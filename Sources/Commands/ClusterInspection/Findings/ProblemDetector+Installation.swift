@@ -44,6 +44,8 @@ extension ProblemDetector {
 
   /// Reports the `Degraded` and `Stalled` conditions that the operator set on the MetalLB resource.
   func conditionProblems() -> [Problem] {
+    // An operator that cannot authenticate cannot update the conditions either.
+    guard !stalePods.contains(where: \.metadata.isOperator) else { return [] }
     var messages: Set<String> = []
     let isRejectedByFRR = !ConfigurationState.frrRejections(in: cluster.configurationStates.items)
       .isEmpty
@@ -63,7 +65,7 @@ extension ProblemDetector {
 
   func workloadProblems() -> [Problem] {
     missingOperatorProblems() + missingWorkloadProblems() + scaledDownWorkloadProblems()
-      + unreadyPodProblems() + missingPodProblems()
+      + stalePodProblems() + unreadyPodProblems() + missingPodProblems()
       + speakerCoverageProblems()
   }
 
@@ -135,18 +137,52 @@ extension ProblemDetector {
     }
   }
 
-  private func unreadyPodProblems() -> [Problem] {
-    componentPods.filter { !$0.isReady }.sortedByName().map { pod in
-      let node = pod.componentName == "speaker" ? pod.spec?.nodeName : nil
-      let state = (pod.readinessTransitionTime ?? pod.metadata.creationTimestamp).map {
-        "has not been ready for \(cluster.now.duration(since: $0).ageText)"
-      }
+  /// Reports Pods whose token is invalid because their ServiceAccount was recreated.
+  private func stalePodProblems() -> [Problem] {
+    stalePods.map { pod in
+      let (name, isOperator) = (pod.metadata.name, pod.metadata.isOperator)
+      let command = commands.kubectl("delete pod \(name)", in: namespace)
+      let isPerNode = pod.spec?.hostNetwork == true
       return Problem(
-        .failed, .componentNotReady, "Pod \(pod.metadata.name)",
-        "\(pod.componentName)\(node.map { " on \($0)" } ?? "") \(state ?? "is not ready")\(pod.notReadyReasonSuffix)"
-          + (pod.terminationMessage.map { "; last error: \($0)" } ?? ""),
-        advice: [commands.inspectAdvice(for: pod)], nodes: node.map { [$0] } ?? [])
+        .failed, .serviceAccountRecreated, "Pod \(name)",
+        "the API server rejects the token of \(pod.componentName) Pod \(name), because ServiceAccount \(pod.spec?.serviceAccountName ?? "") was recreated"
+          + (isOperator ? "; the conditions of the MetalLB resource are outdated" : ""),
+        advice: [
+          .command(
+            command, fixesProblem: !isPerNode,
+            otherwise: "unless the operator restarts these Pods, delete them one at a time")
+        ])
     }
+  }
+
+  /// The running Pods that are older than their ServiceAccount. A Pod is admitted only if its account exists, so the
+  /// account must have been recreated.
+  private var stalePods: [Pod] {
+    componentPods.filter { pod in
+      let account = cluster.serviceAccounts.first {
+        $0.metadata.name == pod.spec?.serviceAccountName
+      }
+      guard let recreated = account?.metadata.creationTimestamp,
+        let created = pod.metadata.creationTimestamp
+      else { return false }
+      return created < recreated && pod.metadata.deletionTimestamp == nil
+    }.sortedByName()
+  }
+
+  private func unreadyPodProblems() -> [Problem] {
+    let stale = Set(stalePods.map(\.metadata.name))
+    return componentPods.filter { !$0.isReady && !stale.contains($0.metadata.name) }.sortedByName()
+      .map { pod in
+        let node = pod.componentName == "speaker" ? pod.spec?.nodeName : nil
+        let state = (pod.readinessTransitionTime ?? pod.metadata.creationTimestamp).map {
+          "has not been ready for \(cluster.now.duration(since: $0).ageText)"
+        }
+        return Problem(
+          .failed, .componentNotReady, "Pod \(pod.metadata.name)",
+          "\(pod.componentName)\(node.map { " on \($0)" } ?? "") \(state ?? "is not ready")\(pod.notReadyReasonSuffix)"
+            + (pod.terminationMessage.map { "; last error: \($0)" } ?? ""),
+          advice: [commands.inspectAdvice(for: pod)], nodes: node.map { [$0] } ?? [])
+      }
   }
 
   /// Reports workloads that have fewer Pods than they should. Pods that exist but are not ready are reported by
@@ -247,7 +283,7 @@ extension Pod {
   fileprivate var isMetalLBComponent: Bool {
     let labels = metadata.labels
     return ["metallb", "frr-k8s"].contains(labels["app"] ?? labels["app.kubernetes.io/name"] ?? "")
-      || metadata.isOperator
+      || metadata.isOperator || labels["component"] == "statuscleaner"
   }
 
   /// The time at which the Pod last became ready or unready.
@@ -255,6 +291,6 @@ extension Pod {
     status?.conditions?.first { $0.type == "Ready" }?.lastTransitionTime
   }
 
-  /// The tag of the first container's image.
-  var imageVersion: String? { spec?.containers?.first?.imageVersion }
+  /// The version of the component's image.
+  var imageVersion: String? { spec?.containers?.componentVersion }
 }

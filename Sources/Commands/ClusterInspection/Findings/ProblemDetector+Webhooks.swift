@@ -1,8 +1,9 @@
 import KubernetesAPI
+import MetalLBAPI
 
 /// Finds problems with the admission and conversion webhooks.
 extension ProblemDetector {
-  /// Reports webhooks that have no ready endpoints.
+  /// Reports webhooks that have no ready endpoints or that the API server cannot reach.
   func webhookProblems() -> [Problem] {
     // Components that are missing entirely are reported as a separate problem.
     let isPartial = cluster.components?.missingComponents.isEmpty == false
@@ -12,11 +13,18 @@ extension ProblemDetector {
       let isRejecting = !webhook.rejectedKinds.isEmpty
       let consequence =
         isRejecting
-        ? "the API server rejects all changes to \(webhook.rejectedKinds.formattedList())"
-        : "older API versions of \(webhook.unconvertibleKinds.formattedList()) cannot be read"
+        ? "the API server rejects changes to \(webhook.rejectedKinds.formattedList())"
+        : webhook.unconvertibleKinds.isEmpty
+          ? "changes are not validated"
+          : "older API versions of \(webhook.unconvertibleKinds.formattedList()) cannot be read"
       let cause: String
       let advice: Advice
-      if let name = webhook.deployment {
+      if webhook.isUnreachable {
+        cause = "the API server cannot reach webhook Service \(webhook.service)"
+        advice = .nextStep(
+          "allow TCP port \(WebhookServerNames.port) from the control plane to the Pods in namespace \(webhookNamespace), and do not send these requests through an HTTP proxy"
+        )
+      } else if let name = webhook.deployment {
         let isScaledToZero = webhook.replicas == 0
         cause =
           isScaledToZero
@@ -33,7 +41,9 @@ extension ProblemDetector {
         advice = Self.reinstallAdvice
       }
       return Problem(
-        isRejecting ? .failed : .warning, .webhookUnavailable, "Service \(webhook.service)",
+        isRejecting ? .failed : .warning,
+        webhook.isUnreachable ? .webhookUnreachable : .webhookUnavailable,
+        "Service \(webhook.service)",
         "\(cause), so \(consequence)", advice: [advice])
     }
   }

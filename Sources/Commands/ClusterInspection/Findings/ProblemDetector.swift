@@ -135,7 +135,19 @@ struct ProblemDetector {
 
   private func serviceProblems() -> [Problem] {
     guard let inventory, !cluster.configuration.pools.isEmpty else { return [] }
-    return pendingServiceProblems(in: inventory)
+    let duplicates = inventory.duplicateAddresses.map { address, services in
+      Problem(
+        .failed, .duplicateAddress, "\(address)",
+        "\(address) is assigned to \(services.map { "\($0)" }.formattedList()), which may not share it",
+        advice: [
+          .nextStep(
+            "find out why the controller cannot update the Services",
+            command: commands.kubectl(
+              "get events -A --field-selector reason=\(ServiceEvent.Reason.statusUpdateFailed.rawValue)"
+            ))
+        ])
+    }
+    return duplicates + pendingServiceProblems(in: inventory)
       + inventory.rows.filter {
         // The announcement of a new Service may not have begun yet.
         $0.state == .notAnnounced

@@ -175,6 +175,19 @@ package struct ServiceInventory: Sendable {
   /// The addresses excluded from automatic allocation, even if this installation has not assigned them.
   var excludedAddresses: Set<IPAddress> { convergence.allocator.excludedAddresses }
 
+  /// The addresses that are in the status of several Services that may not share them, in ascending order.
+  var duplicateAddresses: [(address: IPAddress, services: [NamespacedName])] {
+    var services: [IPAddress: [NamespacedName]] = [:]
+    for row in rows where convergence.isManaged(row.service) {
+      for address in row.addresses { services[address, default: []].append(row.name) }
+    }
+    return services.filter { address, names in
+      // The allocator has adopted the address only for Services that may share it.
+      let holders = convergence.allocator.services(on: address)
+      return names.count > 1 && !holders.isEmpty && holders.count < names.count
+    }.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
+  }
+
   /// The pending Services and their allocation failures. `failure` is nil if an address is available.
   package var pendingServices: [(name: NamespacedName, failure: ServiceDecision.Failure?)] {
     var convergence = convergence

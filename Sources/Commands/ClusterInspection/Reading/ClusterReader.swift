@@ -69,6 +69,8 @@ package final class ClusterReader: Sendable {
     package var failedRequests: Set<String> = []
     /// The namespace where RBAC denied a speaker query, or nil if no query was denied.
     package var forbiddenQueryNamespace: String?
+    /// The reason why the webhooks could not be tested with a dry run, or nil if they were tested or are not registered.
+    package var webhookProbeFailure: ReadFailure?
     /// The namespaces of other MetalLB installations.
     package var otherInstallations: [String] = []
     /// The user's name, for the suggested role binding. Nil if no request was forbidden or the server does not report

@@ -28,8 +28,10 @@ package struct ClusterSnapshot: Sendable {
   package var bgpStatuses: ReadResult<[ServiceBGPStatus]>
   package var configurationStates: ReadResult<[ConfigurationState]>
   package var bgpSessionStates: ReadResult<[BGPSessionState]>
-  /// The webhooks with no ready endpoints. Empty if webhooks were not checked.
+  /// The webhooks that the API server cannot call. Empty if webhooks were not checked.
   package var unavailableWebhooks: [UnavailableWebhook] = []
+  /// The ServiceAccounts in MetalLB's namespace. Empty if they were not looked up or cannot be read.
+  package var serviceAccounts: [ServiceAccount] = []
   /// The kube-proxy Pods. Empty if there are none or they cannot be read.
   package var kubeProxyPods: [Pod] = []
   /// The `FailedCreate` events in MetalLB's namespace, which report rejected Pods. Empty if they were not looked up.

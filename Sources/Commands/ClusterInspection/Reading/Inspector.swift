@@ -310,13 +310,15 @@ package struct Inspector: Sendable {
   ) async throws -> StatusReport {
     let reader = ClusterReader(client: client, time: time)
     async let found = reader.loadBalancerServices(fallbackNamespace: namespace ?? self.namespace)
-    async let webhooks = reader.unavailableWebhooks()
     // Events about Nodes are stored in the default namespace.
     async let servingFailures = reader.list(
       Event.self, in: "default",
       options: ListOptions(fieldSelector: "reason=\(EventReason.nodeNotServing.rawValue)"),
       reportsFailure: false)
     var cluster = try await readSnapshot(using: reader)
+    let installation = cluster.location.namespace
+    async let webhooks = reader.unavailableWebhooks(probingIn: sendsProbes ? installation : nil)
+    async let accounts = reader.list(ServiceAccount.self, in: installation, reportsFailure: false)
     let (services, isPartial) = try await found
     var inventory: ServiceInventory?
     if let services = services.value {
@@ -335,6 +337,7 @@ package struct Inspector: Sendable {
     // the report incomplete.
     cluster.copyReadFailures(from: reader)
     cluster.unavailableWebhooks = try await webhooks
+    cluster.serviceAccounts = try await accounts.items
     cluster.nodeNotServingEvents = try await servingFailures.items
     inventory?.markUnknownStates(in: cluster, isPartial: isPartial)
     if cluster.components?.all.contains(where: { $0.readyCount < max($0.desiredCount, 1) }) == true

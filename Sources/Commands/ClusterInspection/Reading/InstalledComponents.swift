@@ -12,7 +12,7 @@ package struct InstalledComponents: Sendable, Hashable {
     package var name: String
     package var readyCount: Int
     package var desiredCount: Int
-    /// The image tag, or nil if the image has no tag.
+    /// The image tag or, without a tag, the abbreviated digest. Nil if the image has neither.
     package var version: String?
     /// The workload's kind: `Deployment` or `DaemonSet`.
     package var kind: String
@@ -51,7 +51,7 @@ package struct InstalledComponents: Sendable, Hashable {
       all.append(
         Component(
           name: name, readyCount: deployment.status?.readyReplicas ?? 0,
-          desiredCount: deployment.spec?.replicas ?? 1, version: containers.first?.imageVersion,
+          desiredCount: deployment.spec?.replicas ?? 1, version: containers.componentVersion,
           kind: "Deployment", objectName: deployment.metadata.name))
     }
     for daemonSet in (daemonSets ?? []).sortedByName() {
@@ -70,7 +70,7 @@ package struct InstalledComponents: Sendable, Hashable {
         Component(
           name: isSpeaker ? "speaker" : "frr-k8s", readyCount: daemonSet.status?.numberReady ?? 0,
           desiredCount: daemonSet.status?.desiredNumberScheduled ?? 0,
-          version: containers.first?.imageVersion, kind: "DaemonSet",
+          version: containers.componentVersion, kind: "DaemonSet",
           objectName: daemonSet.metadata.name))
     }
     isComplete = deployments != nil && daemonSets != nil
@@ -150,15 +150,25 @@ extension Container {
     return (path.split(separator: "/").last ?? "").split(separator: ":")
   }
 
-  /// The tag of the image, without the `v` before a version number.
-  var imageVersion: String? {
-    guard let tag = imageNameAndTag.dropFirst().first else { return nil }
+  /// The tag of the image, without the `v` before a version number. Falls back to the abbreviated digest.
+  fileprivate var imageVersion: String? {
+    guard let tag = imageNameAndTag.dropFirst().first else {
+      return image?.split(separator: "@").dropFirst().first.map {
+        String($0.prefix("sha256:".count + 12))
+      }
+    }
     let isNumbered = tag.first == "v" && tag.dropFirst().first?.isNumber == true
     return String(isNumbered ? tag.dropFirst() : tag)
   }
 }
 
 extension [Container] {
+  /// The version of the container that runs a MetalLB component. An injected sidecar may come first.
+  var componentVersion: String? {
+    let names = ["manager", "controller", "metallb-controller", "speaker", "metallb-speaker"]
+    return (first { names.contains($0.name) } ?? first)?.imageVersion
+  }
+
   /// The value of `--name=value`, with one or two dashes.
   fileprivate func optionValue(_ name: String) -> String? {
     for argument in flatMap({ ($0.command ?? []) + ($0.args ?? []) }) {

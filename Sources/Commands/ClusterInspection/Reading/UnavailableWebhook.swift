@@ -3,13 +3,15 @@ package import KubernetesAPI
 import KubernetesClient
 import MetalLBAPI
 
-/// A webhook Service for MetalLB's objects that has no ready Pod.
+/// A webhook Service for MetalLB's objects that has no ready Pod, or that the API server cannot reach.
 package struct UnavailableWebhook: Sendable, Hashable {
   package var service: NamespacedName
   /// The kinds that cannot be modified while the webhook is down, as sorted plural names.
   package var rejectedKinds: [String] = []
   /// The kinds that need the webhook for conversion. Their older API versions cannot be read or written.
   package var unconvertibleKinds: [String] = []
+  /// Whether the Service has ready Pods, but a dry run showed that the API server cannot call them.
+  package var isUnreachable = false
   /// The name of the Deployment that should run the webhook's Pods, or nil if none was found.
   package var deployment: String?
   /// The Deployment's desired number of replicas.
@@ -21,18 +23,29 @@ extension ClusterReader {
     group: "admissionregistration.k8s.io", version: "v1", kind: "ValidatingWebhookConfiguration",
     plural: "validatingwebhookconfigurations", isNamespaced: false)
 
-  /// Returns the MetalLB and frr-k8s webhooks that have no ready endpoints.
-  func unavailableWebhooks() async throws -> [UnavailableWebhook] {
+  /// Returns the MetalLB and frr-k8s webhooks that have no ready endpoints or that the API server cannot reach.
+  ///
+  /// - Parameter namespace: The namespace for the dry runs that test reachability, or nil to skip them.
+  package func unavailableWebhooks(probingIn namespace: String?) async throws
+    -> [UnavailableWebhook]
+  {
     var found: [NamespacedName: UnavailableWebhook] = [:]
+    // The kind of pool whose creation each Service validates.
+    var probes: [NamespacedName: ResourceKind] = [:]
     let registrations = try await read(Self.webhookConfigurationKind, in: nil) {
       try await client.list(Self.webhookConfigurationKind).items
     }
     for registration in registrations.value ?? [] {
       for webhook in registration["webhooks"]?.arrayValue ?? [] {
+        guard let service = webhook["clientConfig"]?.webhookService else { continue }
+        if let kind = [IPAddressPool.resource, AddressPool.resource].first(
+          where: webhook.validatesCreation)
+        {
+          probes[service] = kind
+          if found[service] == nil { found[service] = UnavailableWebhook(service: service) }
+        }
         // If the field is absent, the policy is Fail.
-        guard webhook["failurePolicy"] != "Ignore",
-          let service = webhook["clientConfig"]?.webhookService
-        else { continue }
+        guard webhook["failurePolicy"] != "Ignore" else { continue }
         let kinds = (webhook["rules"]?.arrayValue ?? []).filter(\.matchesMetalLBGroup).flatMap {
           rule in
           (rule["resources"]?.arrayValue ?? []).compactMap(\.stringValue)
@@ -53,14 +66,51 @@ extension ClusterReader {
       found[service, default: UnavailableWebhook(service: service)].unconvertibleKinds.append(
         String(name.prefix { $0 != "." }))
     }
-    var unavailable: [UnavailableWebhook] = []
-    for webhook in found.values.sorted(by: { $0.service < $1.service }) {
-      guard let slices = try await endpointSlices(of: webhook.service),
-        !UsableEndpoints(slices).hasAny
-      else { continue }
-      unavailable.append(try await addingDeploymentDetails(to: webhook))
+    return try await withThrowingTaskGroup(of: UnavailableWebhook?.self) { group in
+      for webhook in found.values {
+        let kind = webhook.service.namespace == namespace ? probes[webhook.service] : nil
+        group.addTask { try await self.check(webhook, probing: kind) }
+      }
+      var unavailable: [UnavailableWebhook] = []
+      for try await case let webhook? in group { unavailable.append(webhook) }
+      return unavailable.sorted { $0.service < $1.service }
     }
-    return unavailable
+  }
+
+  /// Returns the webhook with details about its failure, or nil if no failure was found.
+  private func check(_ webhook: UnavailableWebhook, probing kind: ResourceKind?) async throws
+    -> UnavailableWebhook?
+  {
+    var webhook = webhook
+    if try await endpointSlices(of: webhook.service).map({ UsableEndpoints($0).hasAny }) != false {
+      guard let kind, try await isWebhookUnreachable(for: kind, in: webhook.service.namespace)
+      else { return nil }
+      webhook.isUnreachable = true
+    }
+    return try await addingDeploymentDetails(to: webhook)
+  }
+
+  /// Creates an invalid pool as a dry run. The API server gives no sign when it skips a webhook that it cannot reach,
+  /// except that it accepts such a pool.
+  private func isWebhookUnreachable(for kind: ResourceKind, in namespace: String) async throws
+    -> Bool
+  {
+    var pool: JSONValue = [
+      "apiVersion": .string(kind.apiVersion), "kind": .string(kind.kind),
+      "metadata": ["name": "metallb-webhook-probe", "namespace": .string(namespace)],
+      "spec": ["addresses": ["not-an-address"]],
+    ]
+    if kind == AddressPool.resource { pool[path: ["spec", "protocol"]] = "layer2" }
+    do {
+      _ = try await client.create(pool, kind, options: WriteOptions(dryRun: true))
+      return true
+    } catch let error as KubernetesError where !error.affectsAllRequests {
+      if error.message.contains("failed calling webhook") { return true }
+      if !error.message.contains(".\(metalLBGroup)\" denied the request") {
+        updateReadIssues { $0.webhookProbeFailure = error.isRBACDenied ? .forbidden : .failed }
+      }
+      return false
+    }
   }
 
   private func addingDeploymentDetails(to webhook: UnavailableWebhook) async throws
@@ -91,6 +141,14 @@ extension JSONValue {
     guard let name = self[path: ["service", "name"]]?.stringValue else { return nil }
     return NamespacedName(
       namespace: self[path: ["service", "namespace"]]?.stringValue ?? "", name: name)
+  }
+
+  /// Returns whether a webhook is called when an object of a MetalLB kind is created.
+  fileprivate func validatesCreation(of kind: ResourceKind) -> Bool {
+    (self["rules"]?.arrayValue ?? []).contains { rule in
+      rule.matchesMetalLBGroup && rule["operations"]?.arrayValue?.contains("CREATE") == true
+        && rule["resources"]?.arrayValue?.contains(.string(kind.plural)) == true
+    }
   }
 
   /// Whether a webhook rule lists a MetalLB or frr-k8s API group.

@@ -32,8 +32,8 @@ extension Duration {
 
   /// The duration in milliseconds with one decimal place, for example `0.2 ms`.
   package var latencyText: String {
-    let microseconds = components.seconds * 1_000_000 + components.attoseconds / 1_000_000_000_000
-    let tenths = (microseconds + 50) / 100
+    // Speakers report the duration, so calculate with a type that no reported value can overflow.
+    let tenths = (attoseconds / 1_000_000_000_000 + 50) / 100
     return "\(tenths / 10).\(tenths % 10) ms"
   }
 }

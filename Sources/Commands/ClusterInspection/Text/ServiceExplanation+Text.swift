@@ -96,6 +96,11 @@ extension ClusterReader.ReadIssues {
     commands.user = user
     var lines = failedRequests.sorted().map { style.paragraph("warning: failed to query \($0)") }
       .joined()
+    if let failure = webhookProbeFailure {
+      lines += style.paragraph(
+        "note: webhook reachability not checked: cannot create a pool as a dry run (\(failure.rawValue))"
+      )
+    }
     if !otherInstallations.isEmpty {
       lines += style.sentence(
         "MetalLB is also installed in \(otherInstallations.formattedList()). To inspect another installation, run:",

@@ -42,6 +42,8 @@ final class FloatingIPReconciler: Reconciler {
     /// The last status written for each address, which may be newer than the informer's cached copy.
     var lastWrittenStatuses: [IPAddress: L2Advertisement.FloatingIP] = [:]
     var failureCounts: [IPAddress: Int] = [:]
+    /// The addresses that a Service has received, and for which no call has been recorded since.
+    var newlyAssignedAddresses: Set<IPAddress> = []
   }
 
   let queue: WorkQueue<IPAddress>
@@ -78,7 +80,10 @@ final class FloatingIPReconciler: Reconciler {
   var watches: [Watch<IPAddress>] {
     [
       .handling(configuration.changes) { [weak self] in self?.configure($0.configuration) },
-      .handling(informers.services) { [weak self] in self?.enqueueAddresses(of: $0.key) },
+      .handling(informers.services) { [weak self] change in
+        self?.recordNewAddresses(change)
+        self?.enqueueAddresses(of: change.key)
+      },
       .handling(informers.layer2Statuses) { [weak self] change in
         guard let service = change.new?.announcedService ?? change.old?.announcedService else {
           return
@@ -102,6 +107,18 @@ final class FloatingIPReconciler: Reconciler {
     }
     guard hadHooks || hasHooks else { return }
     for service in informers.services.store.keys { enqueueAddresses(of: service) }
+  }
+
+  /// Records the addresses that a Service has just received, unless another Service already uses them.
+  private func recordNewAddresses(_ change: Change<Service>) {
+    guard let old = change.old, let new = change.new else { return }
+    state.withLock { state in
+      guard state.hasHooks else { return }
+      let added = Set(new.ingressIPs).subtracting(old.ingressIPs).compactMap { IPAddress($0) }
+      for address in added where state.assignments[address]?.service ?? change.key == change.key {
+        state.newlyAssignedAddresses.insert(address)
+      }
+    }
   }
 
   /// Queues the addresses of a Service after the Service or its owning node changes.
@@ -157,18 +174,22 @@ final class FloatingIPReconciler: Reconciler {
       .status?.extensions?.floatingIPs?.first { $0.address == text }
     let lastStatus = state.withLock { $0.lastWrittenStatuses[address] } ?? stored
     let statuses = informers.layer2Statuses.store.values
-    let owner = statuses.filter { $0.announcedService == assignment.service }.owner(of: text)
+    let owner = statuses.filter { $0.announcedService == assignment.service && nodeExists($0) }
+      .owner(of: text)
     let step = FloatingIPStep(
-      lastStatus, address: text, owner: owner, milliseconds: time.wallClock.microseconds / 1000)
+      lastStatus, address: text, owner: owner,
+      isNewlyAssigned: state.withLock { $0.newlyAssignedAddresses.contains(address) },
+      milliseconds: time.wallClock.microseconds / 1000)
     guard case .call(let entry) = step else { return .done }
     // Persist the entry before the call so that the next leader continues with a higher request number.
     try await writeStatus(entry, for: address, assignment: assignment)
-    let response = await hookClient.send(
+    state.withLock { _ = $0.newlyAssignedAddresses.remove(address) }
+    let response = try await send(
       FloatingIPRequest(
         address: text, node: entry.node,
         providerID: informers.nodes.store[NamespacedName(name: entry.node)]?.spec?.providerID,
         previousNode: entry.previousNode, number: entry.number),
-      to: try await resolveTarget(for: assignment.hook))
+      to: assignment.hook)
     metrics.countFloatingIPCall(response)
     let updated = entry.applying(response)
     try await writeStatus(updated, for: address, assignment: assignment)
@@ -185,24 +206,27 @@ final class FloatingIPReconciler: Reconciler {
     return .requeue(after: min(Self.maximumRetryDelay, .seconds(1 << min(failures - 1, 6))))
   }
 
-  private func resolveTarget(for hook: L2Advertisement.FloatingIPHook) async throws
-    -> FloatingIPTarget
+  /// Returns whether a status names an existing Node, or `true` if the controller is not permitted to read Nodes.
+  private func nodeExists(_ status: ServiceL2Status) -> Bool {
+    informers.nodes.unavailableError != nil
+      || informers.nodes.store[NamespacedName(name: status.status?.node ?? "")] != nil
+  }
+
+  private func send(_ request: FloatingIPRequest, to hook: L2Advertisement.FloatingIPHook)
+    async throws -> FloatingIPResponse
   {
-    var target = FloatingIPTarget(url: hook.url)
-    guard let name = hook.secretName,
-      let secret = try await client.find(Secret.self, name, namespace: namespace)
-    else { return target }
-    for key in (secret.data ?? [:]).keys {
-      guard let value = secret.value(key).map({ String(decoding: $0, as: UTF8.self) }) else {
-        continue
-      }
-      if key == "ca.crt" {
-        target.caBundle = value
-      } else {
-        target.headers[key] = value.filter { !$0.isNewline }
-      }
+    guard let name = hook.secretName else {
+      return await hookClient.send(request, to: FloatingIPTarget(url: hook.url))
     }
-    return target
+    // All problems have the same message, so that it reveals nothing about other Secrets.
+    guard let secret = try await client.find(Secret.self, name, namespace: namespace),
+      let target = FloatingIPTarget(url: hook.url, secret: secret)
+    else {
+      return .failed(
+        "floatingIPHook.secretName: Secret \"\(name)\" must exist, have the type \(FloatingIPTarget.secretType), and contain the URL of the hook in the key \"url\""
+      )
+    }
+    return await hookClient.send(request, to: target)
   }
 
   private func writeStatus(

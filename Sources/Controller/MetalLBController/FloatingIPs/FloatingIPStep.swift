@@ -16,20 +16,24 @@ enum FloatingIPStep: Hashable {
   /// - Parameters:
   ///   - lastStatus: The last recorded call.
   ///   - owner: The node that currently owns the address.
+  ///   - isNewlyAssigned: Whether a Service has received the address since the last call. The address may have been
+  ///     moved elsewhere while it was unused, so the endpoint is called even if the owner is the same.
   ///   - milliseconds: The current Unix time in milliseconds.
   init(
-    _ lastStatus: L2Advertisement.FloatingIP?, address: String, owner: String?, milliseconds: Int64
+    _ lastStatus: L2Advertisement.FloatingIP?, address: String, owner: String?,
+    isNewlyAssigned: Bool = false, milliseconds: Int64
   ) {
     guard let owner else {
       self = .done
       return
     }
-    guard let lastStatus, lastStatus.node == owner else {
+    guard let lastStatus, lastStatus.node == owner, !isNewlyAssigned else {
+      let previous = lastStatus.flatMap { $0.state == .accepted ? $0.node : $0.previousNode }
       self = .call(
         L2Advertisement.FloatingIP(
           address: address, node: owner,
-          previousNode: lastStatus.flatMap { $0.state == .accepted ? $0.node : $0.previousNode },
-          number: max((lastStatus?.number ?? 0) + 1, milliseconds), state: .calling))
+          previousNode: isNewlyAssigned ? nil : previous,
+          number: max(lastStatus?.number.saturatingSuccessor ?? 0, milliseconds), state: .calling))
       return
     }
     // Repeat the call, unless the endpoint has accepted it.
@@ -52,10 +56,15 @@ extension L2Advertisement.FloatingIP {
     switch response {
     case .accepted: (next.state, next.message) = (.accepted, nil)
     case .outdated(let last):
-      next.number = max(number, last ?? number) + 1
+      next.number = max(number, last ?? number).saturatingSuccessor
       next.message = "the hook endpoint rejected request number \(number) as outdated"
     case .failed(let reason): next.message = reason
     }
     return next
   }
+}
+
+extension Int64 {
+  /// The next request number. The endpoint can report any number, including the largest.
+  fileprivate var saturatingSuccessor: Int64 { self == .max ? self : self + 1 }
 }

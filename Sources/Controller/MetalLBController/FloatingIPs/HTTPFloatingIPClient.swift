@@ -25,6 +25,25 @@ struct FloatingIPTarget: Hashable, Sendable {
   var caBundle: String?
 }
 
+extension FloatingIPTarget {
+  static let secretType = "metallb.io/floating-ip-hook"
+
+  /// Returns nil unless the Secret was created for this URL. Otherwise, anyone who can edit an L2Advertisement could
+  /// have any Secret sent to a server of their choice.
+  init?(url: String, secret: Secret) {
+    var values: [String: String] = [:]
+    for key in (secret.data ?? [:]).keys {
+      values[key] = secret.value(key).map { String(decoding: $0, as: UTF8.self) }
+    }
+    let caBundle = values.removeValue(forKey: "ca.crt")
+    values = values.mapValues { $0.filter { !$0.isNewline } }
+    guard secret.type == Self.secretType, values.removeValue(forKey: "url") == url else {
+      return nil
+    }
+    self.init(url: url, headers: values, caBundle: caBundle)
+  }
+}
+
 protocol FloatingIPClient: Sendable {
   func send(_ call: FloatingIPRequest, to target: FloatingIPTarget) async -> FloatingIPResponse
 }

@@ -28,6 +28,7 @@ final class NodeFailureReconciler: SingletonReconciler {
 
   let trigger: Trigger
   private let speakerStates: Informer<ConfigurationState>
+  private let nodes: Informer<Node>
   private let endpointSlices: Informer<EndpointSlice>
   private let client: APIClient
   private let recorder: EventRecorder
@@ -63,15 +64,24 @@ final class NodeFailureReconciler: SingletonReconciler {
       labelSelector: "\(StatusLabel.componentType)=speaker", isOptional: true, time: time,
       logger: logger
     ) { $0.dropUnusedFields() }
+    nodes = Informer(
+      client: client, listPolicy: ListPolicy(isCompressed: true), time: time, logger: logger
+    ) { node in
+      node = Node(
+        metadata: ObjectMeta(
+          name: node.metadata.name, uid: node.metadata.uid,
+          resourceVersion: node.metadata.resourceVersion))
+    }
     endpointSlices = Informer(client: client, time: time, logger: logger) { $0.dropUnusedFields() }
   }
 
   /// The services that must run alongside the reconciler.
-  var services: [any ServiceLifecycle.Service] { [recorder, speakerStates, endpointSlices] }
+  var services: [any ServiceLifecycle.Service] { [recorder, speakerStates, nodes, endpointSlices] }
 
   var watches: [Watch<Void>] {
     [
       .changes(of: speakerStates) { $0.old?.status != $0.new?.status },
+      .changes(of: nodes) { $0.old == nil || $0.new == nil },
       // Endpoint changes are irrelevant while all nodes are healthy.
       .changes(of: endpointSlices) { _ in
         self.state.withLock { !$0.decision.suspectedNodes.isEmpty }
@@ -84,9 +94,11 @@ final class NodeFailureReconciler: SingletonReconciler {
     state.withLock { $0.vote = vote }
   }
 
-  /// The nodes that each speaker considers dead, keyed by the speaker's node.
+  /// The nodes that each speaker considers dead, keyed by the speaker's node. A report counts only if that Node
+  /// exists, so that nobody can gain votes by inventing speakers.
   private var deadNodeReports: [String: Set<String>] {
     Dictionary(speakerStates.store.values.compactMap(\.deadNodeReport)) { first, _ in first }
+      .filter { nodes.store[NamespacedName(name: $0.key)] != nil }
   }
 
   func reconcile() async throws -> ReconcileResult {

@@ -2,12 +2,13 @@ import KubernetesAPI
 
 /// One example for each kind that users create. Web consoles offer these examples as templates (`alm-examples`).
 enum BundleExamples {
-  static func all(namespace: String) -> JSONValue {
+  /// The examples have no namespace, because the user chooses the operator's namespace.
+  static var all: JSONValue {
     .array(
       examples.map { example in
         var object: JSONValue = [
           "apiVersion": .string(example.version), "kind": .string(example.kind),
-          "metadata": ["name": .string(example.name), "namespace": .string(namespace)],
+          "metadata": ["name": .string(example.name)],
         ]
         object["spec"] = example.spec
         return object

@@ -61,7 +61,7 @@ struct ClusterServiceVersion {
     let internalKinds = try ownedCRDs().filter { !$0.isUserFacing }.map(\.name)
     let namespace = installation.namespace
     return [
-      "alm-examples": BundleExamples.all(namespace: namespace).prettyPrinted(),
+      "alm-examples": BundleExamples.all.prettyPrinted(),
       "capabilities": "Full Lifecycle",
       "categories": "Networking",
       "certified": "false",

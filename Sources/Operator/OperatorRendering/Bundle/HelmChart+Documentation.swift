@@ -26,7 +26,7 @@ extension HelmChart {
 
       ## Values
 
-      Helm validates values against `values.schema.json` and rejects misspelled names.
+      Helm validates values against `values.schema.json` and rejects misspelled names. Unknown top-level keys, which may hold YAML anchors, cause only a warning.
 
       | Value | Default | Description |
       |---|---|---|
@@ -86,7 +86,7 @@ extension HelmChart {
     case "additionalLabels":
       path.contains("Rule") ? "`environment.PROMETHEUSRULE_LABELS`" : "`environment.MONITOR_LABELS`"
     case "validationFailurePolicy":
-      "the failure policy of the validating webhooks (`Fail` or `Ignore`)"
+      "the failure policy of the validating webhooks for both new and changed resources (`Fail` or `Ignore`)"
     case "configInline": "the ConfigMap `config`"
     default: "no setting; the default always applies"
     }

@@ -32,6 +32,8 @@ extension HelmChart {
         ?? valueSchema(for: value.path, in: object)
     }
     schema = declaringGroupsAsObjects(in: schema, allowsUnknownKeys: false)
+    // A top-level key may only hold a YAML anchor, or come from a parent chart. The installation notes list such keys.
+    schema["additionalProperties"] = nil
     for setting in settings {
       var own = setting.schemaIncludingMembers
       // If upstream's chart has a group with the same name, add its members to the schema.

@@ -1,19 +1,40 @@
 import CEmbeddedFiles
 import ChartValues
-import KubernetesAPI
+package import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
 
 /// Generates the Helm chart, which contains the same objects as the manifest plus a `MetalLB` resource built from
 /// values. It supports the upstream chart values that have an equivalent here.
 ///
-/// Helm installs the files in `crds/` once and never updates or deletes them. A Job therefore applies the CRDs of
-/// each version (`metallb install-crds`). The Job also annotates the CRDs, so that Helm does not delete any that
-/// were installed by upstream's chart.
+/// Helm applies the files in `crds/` only during an installation, and never deletes them. A Job therefore applies the
+/// CRDs of each version (`metallb install-crds`).
 package enum HelmChart {
+  /// The path of Helm's resource policy annotation. Unless it is set to `keep`, an upgrade from upstream's chart
+  /// deletes the CRDs that the release installed.
+  package static let resourcePolicyPath = ["metadata", "annotations", "helm.sh/resource-policy"]
+
+  /// Returns each CRD in two parts: the file in `crds/`, and the conversion webhook, if there is one.
+  ///
+  /// The conversion webhook refers to the release's namespace, and the files in `crds/` cannot be templates. Helm 4
+  /// applies those files at every installation, so they must not contain a field that is changed afterward.
+  package static func definitions(namespace: String) throws -> [(
+    plural: String, definition: JSONValue, conversion: JSONValue?
+  )] {
+    try CustomResourceDefinitions.packaged(namespace: namespace).map { plural, text in
+      var definition = try JSONValue(yaml: text)
+      definition[path: resourcePolicyPath] = "keep"
+      let path = ["spec", "conversion"]
+      guard let conversion = definition[path: path], conversion["strategy"] == "Webhook" else {
+        return (plural, definition, nil)
+      }
+      definition[path: path] = nil
+      return (plural, definition, conversion)
+    }
+  }
+
   /// Returns all files of the chart, sorted by path.
   package static func files() throws -> [OperatorBundle.File] {
-    let definitions = CustomResourceDefinitions.packaged(namespace: Installation.defaultNamespace)
     let names = try CustomResourceDefinitions.yaml.map {
       try JSONValue(yaml: $0.text)[path: ["metadata", "name"]] ?? .null
     }
@@ -35,7 +56,9 @@ package enum HelmChart {
       "@DEFAULT_RESOURCES@": Installation.defaultResources.jsonText,
       "@CRD_NAMES@": JSONValue.array(names).jsonText,
     ])
-    files += definitions.map { OperatorBundle.File(path: "crds/\($0.plural).yaml", text: $0.text) }
+    files += try definitions(namespace: Installation.defaultNamespace).map {
+      OperatorBundle.File(path: "crds/\($0.plural).yaml", text: try $0.definition.yamlText())
+    }
     return files.sorted { $0.path < $1.path }
   }
 
@@ -148,15 +171,20 @@ package enum HelmChart {
         .replacing(
           "chart-resources", with: "{{ include \"metallb.resources\" (list . \"\(group)\") }}"
         )
-        .replacing(
-          "failurePolicy: Fail",
-          with: "failurePolicy: {{ (.Values.crds).validationFailurePolicy | default \"Fail\" }}")
+        .replacing(/chart-policy-(\w+)/) {
+          "{{ (.Values.crds).validationFailurePolicy | default \"\($0.output.1)\" }}"
+        }
       return addingConditionalBlocks(to: text, for: object)
     }
     return documents.map { "---\n\($0)" }.joined()
   }
 
   private static func withPlaceholders(_ object: RenderedObject) -> JSONValue {
+    if let webhooks = object.value["webhooks"]?.arrayValue {
+      var value = object.value
+      value["webhooks"] = .array(webhooks.map(withFailurePolicyPlaceholder))
+      return value
+    }
     guard object.resource == Deployment.resource else { return object.value }
     let path = ["spec", "template", "spec"]
     var pod = object.value[path: path] ?? [:]
@@ -172,6 +200,16 @@ package enum HelmChart {
     var value = object.value
     value[path: path] = pod
     return value
+  }
+
+  private static func withFailurePolicyPlaceholder(_ webhook: JSONValue) -> JSONValue {
+    let all = WebhookServerNames.operator.webhooks + WebhookServerNames.controller.webhooks
+    guard let descriptor = all.first(where: { $0.name == webhook["name"]?.stringValue }),
+      descriptor.isFailurePolicyConfigurable
+    else { return webhook }
+    var webhook = webhook
+    webhook["failurePolicy"] = .string("chart-policy-\(descriptor.failurePolicy.rawValue)")
+    return webhook
   }
 
   /// Adds the template blocks that depend on chart values: image pull Secrets for a ServiceAccount, and a condition

@@ -110,7 +110,7 @@ extension BGPReconciler {
       request.addQueryItem("limit", "1")
       let page = try await reconciler.client.send(request)
       return (page["items"]?.arrayValue?.count ?? 0)
-        + Int(page["metadata"]?["remainingItemCount"]?.integerValue ?? 0)
+        + Int(Int32(clamping: page["metadata"]?["remainingItemCount"]?.integerValue ?? 0))
     }
   }
 }

@@ -86,6 +86,8 @@ extension Layer2Reconciler: NodeStatusSource {
   /// Disables balanced ownership. Owners cannot be recorded without status objects, so all speakers must follow
   /// upstream's election order.
   func didLoseAccess() { gossip.updateMetadata { $0.capabilities.remove(.balancedOwnership) } }
+
+  func didGainAccess() { gossip.updateMetadata { $0.capabilities.formUnion(.balancedOwnership) } }
 }
 
 extension Layer2Move {

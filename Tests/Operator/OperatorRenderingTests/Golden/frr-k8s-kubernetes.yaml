@@ -34,6 +34,133 @@ spec:
     - protocol: TCP
       port: 53
 ---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: metallb-write-restrictions
+  labels:
+    metallb.io/inventory: metallb-system
+  ownerReferences:
+  - apiVersion: v1
+    kind: Namespace
+    name: metallb-system
+    uid: namespace-uid
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups:
+      - metallb.io
+      apiVersions:
+      - '*'
+      operations:
+      - CREATE
+      - UPDATE
+      - DELETE
+      resources:
+      - configurationstates
+      - configurationstates/status
+      scope: '*'
+    - apiGroups:
+      - metallb.io
+      apiVersions:
+      - '*'
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - servicel2statuses
+      - servicel2statuses/status
+      scope: '*'
+    - apiGroups:
+      - metallb.io
+      apiVersions:
+      - '*'
+      operations:
+      - CREATE
+      - UPDATE
+      - DELETE
+      resources:
+      - servicebgpstatuses
+      - servicebgpstatuses/status
+      scope: '*'
+    - apiGroups:
+      - frrk8s.metallb.io
+      apiVersions:
+      - '*'
+      operations:
+      - CREATE
+      - UPDATE
+      - DELETE
+      resources:
+      - bgpsessionstates
+      - bgpsessionstates/status
+      scope: '*'
+    - apiGroups:
+      - frrk8s.metallb.io
+      apiVersions:
+      - '*'
+      operations:
+      - CREATE
+      - UPDATE
+      - DELETE
+      resources:
+      - frrconfigurations
+      - frrconfigurations/status
+      scope: '*'
+    - apiGroups:
+      - ""
+      apiVersions:
+      - '*'
+      operations:
+      - CREATE
+      resources:
+      - secrets
+      - secrets/status
+      scope: '*'
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+  matchConditions:
+  - name: accounts
+    expression: 'request.resource.resource == ''secrets'' ? request.userInfo.username in [''system:serviceaccount:metallb-system:controller'', ''system:serviceaccount:metallb-system:webhook-server''] : request.userInfo.username == ''system:serviceaccount:metallb-system:speaker'' && has(request.userInfo.extra) && ''authentication.kubernetes.io/node-name'' in request.userInfo.extra'
+  variables:
+  - name: node
+    expression: request.userInfo.extra['authentication.kubernetes.io/node-name'][0]
+  - name: frrK8sNamespace
+    expression: '"metallb-system"'
+  - name: objects
+    expression: '[dyn(object), dyn(oldObject)].filter(o, o != null)'
+  validations:
+  - expression: request.resource.resource != 'configurationstates' || variables.objects.all(o, o.metadata.name == 'speaker-' + variables.node)
+    message: a MetalLB speaker can write only the objects of its own node
+  - expression: request.resource.resource != 'servicel2statuses' || variables.objects.all(o, (o.metadata.?labels[?'metallb.io/node'].orValue('') == variables.node || size(variables.node) > 63 && o.metadata.?labels[?'metallb.io/node'].orValue('').startsWith(variables.node.substring(0, 46) + '-')) && o.?status.?node.orValue(variables.node) == variables.node)
+    message: a MetalLB speaker can write only the objects of its own node
+  - expression: request.resource.resource != 'servicebgpstatuses' || variables.objects.all(o, (o.metadata.?labels[?'metallb.io/node'].orValue('') == variables.node || size(variables.node) > 63 && o.metadata.?labels[?'metallb.io/node'].orValue('').startsWith(variables.node.substring(0, 46) + '-')) && o.?status.?node.orValue(variables.node) == variables.node)
+    message: a MetalLB speaker can write only the objects of its own node
+  - expression: request.resource.resource != 'bgpsessionstates' || variables.objects.all(o, (o.metadata.?labels[?'frrk8s.metallb.io/node'].orValue('') == variables.node || size(variables.node) > 63 && o.metadata.?labels[?'frrk8s.metallb.io/node'].orValue('').startsWith(variables.node.substring(0, 46) + '-')) && o.?status.?node.orValue(variables.node) == variables.node)
+    message: a MetalLB speaker can write only the objects of its own node
+  - expression: request.resource.resource != 'frrconfigurations' || variables.objects.all(o, o.metadata.name == 'metallb-' + variables.node && (request.operation != 'CREATE' || request.namespace == variables.frrK8sNamespace))
+    message: a MetalLB speaker can write only the FRRConfiguration of its own node, and can create it only in the namespace of an frr-k8s backend
+  - expression: request.resource.resource != 'secrets' || variables.objects.all(o, o.?type.orValue('') != 'kubernetes.io/service-account-token')
+    message: MetalLB cannot create service account tokens
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: metallb-write-restrictions
+  labels:
+    metallb.io/inventory: metallb-system
+  ownerReferences:
+  - apiVersion: v1
+    kind: Namespace
+    name: metallb-system
+    uid: namespace-uid
+spec:
+  policyName: metallb-write-restrictions
+  validationActions:
+  - Deny
+---
 apiVersion: v1
 kind: Secret
 metadata:

@@ -1,0 +1,104 @@
+import ClusterConfiguration
+import IPAllocation
+import KubernetesAPI
+import MetalLBAPI
+import NetworkAddresses
+
+/// The rules that postpone a change of address while its cause may be temporary.
+extension ServiceConvergence {
+  /// How long a restore must have been quiet before a Service gives up on its previous addresses.
+  private static let restoreQuietPeriod = Duration.seconds(10)
+  /// The longest wait for a restore. It keeps a tenant from delaying other Services indefinitely.
+  private static let maximumRestoreWait = Duration.seconds(300)
+
+  /// Returns the reason why a Service has to wait before it gets addresses other than its previous ones, if any.
+  ///
+  /// Backup tools restore pools and Services one at a time. The Service's pool may still be missing. Or a newcomer has
+  /// taken its address, and the next free address is probably the previous address of a Service that is restored later.
+  /// A Service waits only if it is not being announced: either it has no status, or all pools were deleted.
+  mutating func waitForRestore(
+    _ families: FamilyRequirement, _ context: inout DecisionContext
+  ) -> ServiceDecision.Failure? {
+    let intent = context.intent
+    guard let now, let pool = intent.annotations.allocatedFromPool,
+      allocator.assignment(of: context.key) == nil, let record = records[context.key],
+      record.hasKeptAddressesWithoutPools || context.statusView.addresses == .none,
+      !intent.previousAddresses.isEmpty
+    else { return nil }
+    let isRestored = context.statusView.addresses == .none
+    if isRestored, record.waitingSince == nil { lastRestoreActivity = now }
+    guard intent.requestedAddresses == .success([]) else { return nil }
+    let failure: ServiceDecision.Failure
+    if configuration.pool(named: pool) == nil, intent.requestedPool == nil,
+      intent.previousAddresses.allSatisfy({ allocator.pool(of: $0) == nil })
+    {
+      failure = .waitingForPool(pool)
+    } else if isRestored, intent.externalAddresses.isEmpty,
+      !allocator.canAllocatePreferredAddresses(for: intent.allocatorRequest(families))
+    {
+      failure = .waitingForRestore
+    } else {
+      return nil
+    }
+    let since = record.waitingSince ?? now
+    records[context.key]?.waitingSince = since
+    let remaining = min(
+      Self.restoreQuietPeriod - now.duration(since: max(since, lastRestoreActivity ?? since)),
+      Self.maximumRestoreWait - now.duration(since: since))
+    guard remaining > .zero else { return nil }
+    context.retryAfter = remaining
+    return failure
+  }
+
+  /// Returns whether a Service keeps addresses that violate a rule, because the configuration has changed recently.
+  mutating func waitForGracePeriod(
+    of addresses: [IPAddress], _ violation: AllocationError, _ context: inout DecisionContext
+  ) -> Bool {
+    guard let now, let record = records[context.key], record.revokedAddresses != addresses,
+      context.statusView.addresses != .none,
+      isCausedByConfiguration(violation, addresses, record, context)
+    else { return false }
+    let since = record.waitingSince ?? now
+    records[context.key]?.waitingSince = since
+    let period = ValidatedConfiguration.gracePeriod
+    if let confirmed = configurationConfirmedAt, confirmed.duration(since: since) >= period {
+      return false
+    }
+    let remaining = period - now.duration(since: since)
+    if remaining > .zero {
+      context.retryAfter = remaining
+    } else {
+      context.needsConfigurationCheck = true
+    }
+    return true
+  }
+
+  /// Returns whether a violation can be due to the configuration, and the Service has not asked for other addresses.
+  private func isCausedByConfiguration(
+    _ violation: AllocationError, _ addresses: [IPAddress], _ record: Record,
+    _ context: DecisionContext
+  ) -> Bool {
+    let (intent, selection) = (context.intent, record.poolSelection)
+    if case .success(let requested) = intent.requestedAddresses, !requested.isEmpty,
+      Set(requested) != Set(addresses)
+    {
+      return false
+    }
+    if let pool = intent.annotations.pool, pool != intent.annotations.allocatedFromPool,
+      intent.requestedPool != intent.annotations.allocatedFromPool, pool != selection?.requestedPool
+    {
+      return false
+    }
+    switch violation {
+    case .notInAnyPool, .avoidedAddress, .differentPools, .notInRequestedPool, .namespaceNotAllowed:
+      return true
+    case .labelsNotSelected:
+      // After a restart, it is unknown whether the labels or the selectors have changed.
+      return selection.map { $0.labels == context.service.metadata.labels } ?? true
+    case .unknownPool, .quarantined, .onlyReservedLeft, .retained, .lingering, .usedExternally,
+      .familyMismatch, .poolMissingFamilies, .poolExhausted, .held, .noEligiblePool,
+      .noPoolWithFamilies, .noPoolWithBothFamilies, .exhausted, .nothingToExtend:
+      return false
+    }
+  }
+}

@@ -1,0 +1,11 @@
+import Testing
+
+@testable import ClusterInspection
+
+@Suite struct DurationTextTests {
+  @Test func `Any duration that a speaker reports can be shown`() {
+    #expect(Duration.microseconds(150).latencyText == "0.2 ms")
+    #expect(Duration.microseconds(Int64.max).latencyText == "9223372036854775.8 ms")
+    #expect(Duration.milliseconds(Int64.max).downtimeText == "9223372036854775.81 s")
+  }
+}

@@ -1,0 +1,52 @@
+import Foundation
+import KubernetesTesting
+import Subprocess
+import Testing
+
+private let programs = ProcessInfo.processInfo.environment["METALLB_TEST_RELEASE_PROGRAMS"] ?? ""
+
+/// Installs, reapplies, uninstalls and reinstalls MetalLB with the real installers. See `installers.py`.
+@Suite(
+  .enabled(
+    if: ["helm", "helm3"].allSatisfy {
+      FileManager.default.isExecutableFile(atPath: "\(programs)/\($0)")
+    },
+    "needs METALLB_TEST_RELEASE_PROGRAMS=$(hack/release-programs helm helm3)"),
+  .serialized, .timeLimit(.minutes(30)), .needsExclusiveCluster)
+struct InstallerTests {
+  private static let installers =
+    ["helm3", "helm4", "manifest-then-helm4"]
+    + (TestCluster.runsFullMatrix
+      ? [
+        "manifest", "openshift-manifest", "client-side-manifest", "kustomize",
+        "manifest-then-helm3",
+      ] : [])
+
+  @Test(
+    arguments: installers,
+    ["load-balancer"] + (TestCluster.runsFullMatrix ? ["metallb-system"] : []))
+  func `An installer can apply MetalLB again without a conflict or a change`(
+    installer: String, namespace: String
+  ) async throws {
+    let binary = try MetalLBBinary.path()
+    try await withTestCluster(isExclusive: true) { cluster in
+      let kubeconfig = FileManager.default.temporaryDirectory.appending(
+        path: cluster.uniqueName("installer"))
+      defer { try? FileManager.default.removeItem(at: kubeconfig) }
+      try Data(cluster.kubeconfig.utf8).write(to: kubeconfig)
+      let files = MetalLBBinary.checkout
+      let directories = [
+        programs, files.appending(path: ".build/kubernetes/bin").path,
+        ProcessInfo.processInfo.environment["PATH"] ?? "",
+      ]
+      let run = try await Subprocess.run(
+        .name("env"),
+        arguments: [
+          "PATH=\(directories.joined(separator: ":"))", "KUBECONFIG=\(kubeconfig.path)", "python3",
+          files.appending(path: "Tests/EndToEndTests/installers.py").path, binary,
+          files.appending(path: "bundle").path, installer, namespace,
+        ], output: .string(limit: 1 << 20), error: .string(limit: 1 << 20))
+      #expect(run.terminationStatus.isSuccess, "\(run.standardOutput)\(run.standardError)")
+    }
+  }
+}

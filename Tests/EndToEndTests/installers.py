@@ -1,0 +1,219 @@
+"""Installs MetalLB with one installer, runs it, applies it again, uninstalls it and reinstalls it.
+
+    installers.py BINARY BUNDLE INSTALLER NAMESPACE
+
+The API server in $KUBECONFIG has no nodes, so this script runs the Jobs, the operator and the webhook server. The API
+server can never reach the webhooks.
+"""
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+
+program, bundle, installer, namespace = sys.argv[1:]
+kubeconfig = os.environ["KUBECONFIG"]
+scratch = tempfile.TemporaryDirectory()
+os.environ["HOME"] = scratch.name
+
+
+def run(*command, input=None, check=True):
+    result = subprocess.run(command, input=input, text=True, capture_output=True)
+    assert not check or result.returncode == 0, f"{' '.join(command)}: {result.stdout}{result.stderr}"
+    return result
+
+
+def kubectl(*arguments, **options):
+    return run("kubectl", "-n", namespace, *arguments, **options)
+
+
+def get(*arguments):
+    return json.loads(kubectl("get", "-o", "json", *arguments).stdout)
+
+
+def wait_until(description, condition):
+    deadline = time.monotonic() + 120
+    while not condition():
+        assert time.monotonic() < deadline, f"timed out waiting until {description}"
+        time.sleep(0.2)
+
+
+pod_specs = []
+
+
+def run_jobs(watch):
+    """Runs each Job in place of its Pod, and updates the Job's status."""
+    done = set()
+    for line in watch.stdout:
+        uid, name, pod = line.split(" ", 2)
+        if uid in done:
+            continue
+        done.add(uid)
+        pod_specs.append(json.loads(pod))
+        run(program, *pod_specs[-1]["containers"][0]["command"][1:], "--namespace", namespace, "--kubeconfig", kubeconfig)
+        now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
+        conditions = [{"type": kind, "status": "True"} for kind in ("SuccessCriteriaMet", "Complete")]
+        status = {"succeeded": 1, "startTime": now, "completionTime": now, "conditions": conditions}
+        kubectl("patch", "job", name, "--subresource=status", "--type=merge", "-p", json.dumps({"status": status}))
+
+
+class Manifest:
+    def __init__(self, text, *flags):
+        self.text, self.flags = text, flags
+
+    def install(self):
+        run("kubectl", "apply", *self.flags, "-f", "-", input=self.text)
+
+    reapply = install
+
+    def uninstall(self):
+        run("kubectl", "delete", "-f", "-", input=self.text)
+        if "kind: Namespace" in self.text:
+            kubectl("create", "namespace", namespace)
+
+
+class Helm:
+    def __init__(self, binary, major):
+        assert run(binary, "version", "--short").stdout.startswith(f"v{major}."), f"{binary} is not Helm {major}"
+        self.command = [binary, "-n", namespace]
+
+    def install(self, *flags):
+        run(*self.command, "install", "metallb", f"{bundle}/chart", "--timeout=2m", *flags)
+
+    def reapply(self):
+        run(*self.command, "upgrade", "metallb", f"{bundle}/chart", "--timeout=2m")
+
+    def uninstall(self):
+        run(*self.command, "uninstall", "metallb")
+
+
+def render(*flags):
+    return run(program, "render", "install", "-n", namespace, "--no-create-namespace", *flags).stdout
+
+
+def kustomize():
+    directory = pathlib.Path(scratch.name, "overlay")
+    shutil.copytree(bundle, directory / "base")
+    (directory / "kustomization.yaml").write_text(f"resources: [base]\nnamespace: {namespace}\n")
+    return run("kubectl", "kustomize", str(directory)).stdout
+
+
+INSTALLERS = {
+    "manifest": lambda: Manifest(render(), "--server-side"),
+    "openshift-manifest": lambda: Manifest(render("--platform", "openshift"), "--server-side"),
+    "client-side-manifest": lambda: Manifest(render()),
+    "kustomize": lambda: Manifest(kustomize(), "--server-side"),
+    "helm3": lambda: Helm("helm3", 3),
+    "helm4": lambda: Helm("helm", 4),
+}
+
+
+def is_injected(configuration):
+    return all("caBundle" in hook["clientConfig"] for hook in get("validatingwebhookconfiguration", configuration)["webhooks"])
+
+
+def conversion():
+    return get("crd", "bgppeers.metallb.io")["spec"]["conversion"]["webhook"]["clientConfig"]
+
+
+def run_components():
+    """Runs each process until it has written to the installed objects. Both listen on the same port."""
+    variables = {"OPERATOR_NAMESPACE": namespace, "CONTROLLER_IMAGE": "metallb:1", "SPEAKER_IMAGE": "metallb:1"}
+    for arguments, is_done in [
+        (["operator", "--port=0"], lambda: is_injected("metallb-operator-webhook-configuration")),
+        (["controller", "--webhook-mode=onlywebhook", "--namespace", namespace],
+         lambda: is_injected("metallb-webhook-configuration") and "caBundle" in conversion()),
+    ]:
+        process = subprocess.Popen([program, *arguments, "--kubeconfig", kubeconfig], env=os.environ | variables)
+        try:
+            wait_until(f"the {arguments[0]} has injected its CA certificate", is_done)
+        finally:
+            process.kill()
+            process.wait()
+    assert conversion()["service"]["namespace"] == namespace, conversion()
+
+
+def snapshot():
+    """Returns the contents of the installed objects, without metadata and status."""
+    kinds = "crds,validatingwebhookconfigurations,clusterroles,clusterrolebindings,roles,rolebindings"
+    items = get(f"{kinds},deployments,services,secrets,networkpolicies")["items"]
+    return {
+        (item["kind"], item["metadata"]["name"]): {key: value for key, value in item.items() if key not in ("metadata", "status")}
+        for item in items if "metallb" in item["metadata"]["name"] and item.get("type") != "helm.sh/release.v1"
+    }
+
+
+def apply_configuration(check=True):
+    objects = [
+        ("metallb.io/v1beta1", "IPAddressPool", {"addresses": ["192.0.2.0/28"]}),
+        ("metallb.io/v1beta1", "AddressPool", {"protocol": "layer2", "addresses": ["198.51.100.0/28"]}),
+        ("metallb.io/v1beta1", "L2Advertisement", None),
+        ("metallb.io/v1beta1", "BGPAdvertisement", {}),
+        ("metallb.io/v1beta2", "BGPPeer", {"myASN": 64512, "peerASN": 64513, "peerAddress": "192.0.2.254"}),
+        ("metallb.io/v1beta1", "MetalLB", None),
+        ("v1", "Service", {"type": "LoadBalancer", "ports": [{"port": 80}]}),
+    ]
+    items = [
+        {"apiVersion": version, "kind": kind, "metadata": {"name": "metallb" if kind == "MetalLB" else kind.lower()}}
+        | ({} if spec is None else {"spec": spec})
+        for version, kind, spec in objects
+    ]
+    text = json.dumps({"apiVersion": "v1", "kind": "List", "items": items})
+    return kubectl("apply", "--server-side", "--field-manager=user", "-f", "-", input=text, check=check)
+
+
+def is_edit_rejected():
+    patch = json.dumps({"spec": {"addresses": ["192.0.2.0/27"]}})
+    result = kubectl("patch", "ipaddresspool", "ipaddresspool", "--dry-run=server", "--type=merge", "-p", patch, check=False)
+    return "failed calling webhook" in result.stderr
+
+
+def is_webhook_active():
+    profile = json.dumps({"apiVersion": "metallb.io/v1beta1", "kind": "BFDProfile", "metadata": {"name": "probe"}})
+    return "failed calling webhook" in kubectl("create", "--dry-run=server", "-f", "-", input=profile, check=False).stderr
+
+
+def main():
+    *previous, name = installer.split("-then-")
+    tool = INSTALLERS[name]()
+    (INSTALLERS[previous[0]]() if previous else tool).install()
+
+    # The first configuration needs no Pod, but an edit needs the webhook.
+    kubectl("wait", "--for=condition=Established", "crd", "--all")
+    wait_until("the API server calls the webhooks", is_webhook_active)
+    apply_configuration()
+    assert is_edit_rejected()
+
+    run_components()
+    wait_until("an unchanged configuration skips the webhooks", lambda: apply_configuration(check=False).returncode == 0)
+    assert is_edit_rejected()
+
+    before = snapshot()
+    if previous:
+        tool.install("--take-ownership")
+    tool.reapply()
+    after = snapshot()
+    changed = [key for key in before if before[key] != after.get(key)]
+    assert not changed, [(before[key], after.get(key)) for key in changed]
+
+    pod_specs.extend(item["spec"]["template"]["spec"] for item in get("deployments")["items"])
+    for pod in pod_specs:
+        assert pod["nodeSelector"]["kubernetes.io/os"] == "linux", pod
+
+    tool.uninstall()
+    tool.install()
+    assert conversion()["service"]["namespace"] == namespace, conversion()
+
+
+kubectl("create", "namespace", namespace)
+template = '{.metadata.uid} {.metadata.name} {.spec.template.spec}{"\\n"}'
+with subprocess.Popen(["kubectl", "get", "jobs", "-A", "--watch", "-o", f"jsonpath={template}"], stdout=subprocess.PIPE, text=True) as jobs:
+    threading.Thread(target=run_jobs, args=[jobs], daemon=True).start()
+    try:
+        main()
+    finally:
+        jobs.kill()

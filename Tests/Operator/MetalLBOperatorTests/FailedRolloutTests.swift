@@ -1,0 +1,174 @@
+import KubernetesAPI
+import KubernetesClient
+import KubernetesTesting
+import MetalLBAPI
+import OperatorRendering
+import Testing
+
+/// Tests the status of rollouts that do not finish, with Kubernetes' own workload controllers.
+@Suite(.serialized, .timeLimit(.minutes(9)), .needsExclusiveCluster) struct FailedRolloutTests {
+  private static let quota = ResourceKind(
+    version: "v1", kind: "ResourceQuota", plural: "resourcequotas")
+
+  private enum Fault: CaseIterable {
+    case unschedulable, unready, rejected
+
+    /// Returns whether a status message explains this fault for a workload.
+    func isExplained(by message: String, for workload: RenderedObject) -> Bool {
+      let name = workload.name.name
+      return message.split(separator: "; ").contains { part in
+        switch self {
+        case .unschedulable:
+          part.hasPrefix("Pod \(name)-")
+            && part.hasSuffix(SimulatedNodes.Outcome.unschedulable.rawValue)
+        case .unready:
+          part.hasPrefix("Pod \(name)-") && part.hasSuffix(SimulatedNodes.Outcome.unready.rawValue)
+        case .rejected:
+          part.hasPrefix("\(workload.resource.kind) \(name) lacks")
+            && part.contains("exceeded quota")
+        }
+      }
+    }
+  }
+
+  private func withInstallation(
+    _ variant: RenderingVariant,
+    _ body: (OperatorFixture, APIClient, SimulatedNodes) async throws -> Void
+  ) async throws {
+    try await withOperatorFixture(isExclusive: true) { fixture in
+      var fixture = fixture
+      fixture.podDiagnosisInterval = .milliseconds(200)
+      try await variant.prepare(fixture)
+      let account = try await fixture.operatorClient()
+      try await SimulatedNodes.run(fixture) { [fixture] nodes in
+        try await fixture.createMetalLB { $0 = variant.spec }
+        try await fixture.withOperator(as: account) { try await waitUntilAvailable(fixture) }
+        try await body(fixture, account, nodes)
+      }
+    }
+  }
+
+  private func waitFor(
+    _ description: String, _ fixture: OperatorFixture,
+    _ condition: @escaping @Sendable (MetalLB) -> Bool
+  ) async throws {
+    try await fixture.cluster.eventually(MetalLB.self, "metallb", description, within: .seconds(90))
+    {
+      $0.map { $0.status?.observedGeneration == $0.metadata.generation && condition($0) } ?? false
+    }
+  }
+
+  private func waitUntilAvailable(_ fixture: OperatorFixture) async throws {
+    try await waitFor("it is available", fixture) { $0.condition(.available)?.status == .true }
+  }
+
+  private func setLogLevel(_ level: String, _ fixture: OperatorFixture) async throws {
+    _ = try await fixture.client.patch(
+      MetalLB.self, "metallb", namespace: fixture.namespace,
+      .merge(["spec": ["logLevel": .string(level)]]))
+  }
+
+  private func inject(_ fault: Fault, _ fixture: OperatorFixture, _ nodes: SimulatedNodes)
+    async throws
+  {
+    guard fault == .rejected else {
+      return try await nodes.setOutcome(fault == .unready ? .unready : .unschedulable)
+    }
+    let none: JSONValue = ["pods": "0"]
+    _ = try await fixture.client.create(
+      [
+        "apiVersion": "v1", "kind": "ResourceQuota",
+        "metadata": ["name": "full", "namespace": .string(fixture.namespace)],
+        "spec": ["hard": none],
+      ], Self.quota)
+    _ = try await fixture.client.patch(
+      Self.quota, "full", namespace: fixture.namespace,
+      .merge(["status": ["hard": none, "used": none]]),
+      subresource: "status")
+    var pod = PodSpec()
+    pod.containers = [Container(name: "main", image: OperatorFixture.image)]
+    // Poll, because there is no event when the API server starts to enforce a quota.
+    while try await fixture.admissionError(pod, as: fixture.client) == nil {
+      try await Task.sleep(for: .milliseconds(20))
+    }
+  }
+
+  @Test(arguments: RenderingVariant.selected)
+  func `A replacement Pod that fails is reported with its cause, and then stalls the rollout`(
+    variant: RenderingVariant
+  ) async throws {
+    try await withInstallation(variant) { fixture, account, nodes in
+      let all = try variant.render(variant.spec, fixture).filter {
+        $0.value[path: ["spec", "template"]] != nil
+      }
+      var impatient = fixture
+      impatient.progressDeadline = .zero
+      for (fault, level) in zip(Fault.allCases, ["debug", "warn", "error"]) {
+        try await inject(fault, fixture, nodes)
+        // A new image first starts the image pull Pods. A new log level replaces the Pods of all other workloads.
+        for isImagePull in [true, false] {
+          let workloads = all.filter { ($0.name.name == ComponentName.speakerImage) == isImagePull }
+          let variables = isImagePull ? ["SPEAKER_IMAGE": "example.org/metallb:\(level)"] : [:]
+          if !isImagePull { try await setLogLevel(level, fixture) }
+          // The API server's rejection of a required Pod is final, so it stalls the rollout without a delay.
+          let first: MetalLB.ConditionType =
+            fault == .rejected && !isImagePull ? .progressing : .reconciling
+          for (runner, type) in [(fixture, first), (impatient, .stalled)] {
+            try await runner.withOperator(variables, as: account) {
+              try await waitFor("\(type) explains \(fault) for \(workloads)", fixture) { metalLB in
+                guard let condition = metalLB.condition(type), condition.status == .true else {
+                  return false
+                }
+                let message = condition.message.replacing("making progress: ", with: "; ")
+                return workloads.allSatisfy { fault.isExplained(by: message, for: $0) }
+              }
+            }
+          }
+          let speaker = try await fixture.eventuallyExists(DaemonSet.self, ComponentName.speaker)
+          #expect(speaker.spec?.template.spec.containers?.first?.image == OperatorFixture.image)
+        }
+        guard fault != .rejected else { continue }
+        try await nodes.setOutcome(.ready)
+        try await fixture.withOperator(as: account) { try await waitUntilAvailable(fixture) }
+      }
+    }
+  }
+
+  @Test(arguments: RenderingVariant.selected, [true, false])
+  func `A dead node is reported, and does not fail a rollout`(
+    variant: RenderingVariant, isTainted: Bool
+  ) async throws {
+    try await withInstallation(variant) { fixture, account, nodes in
+      let dead = SimulatedNodes.names[1]
+      try await fixture.withOperator(as: account) {
+        try await nodes.kill(dead, isTainted: isTainted)
+        for level in ["info", "debug"] {
+          try await setLogLevel(level, fixture)
+          try await waitFor("only the node is reported at level \(level)", fixture) { metalLB in
+            let degraded = metalLB.condition(.degraded)
+            return RolloutStatusTests.RolloutHealth(metalLB) == .current
+              && metalLB.condition(.available)?.status == .true
+              && degraded?.metalLBReason == .nodesNotReady
+              && degraded?.message.contains(dead) == true
+          }
+        }
+        let pods = try await fixture.client.list(Pod.self, namespace: fixture.namespace).items
+        for pod in pods where pod.spec?.nodeName != dead && pod.metadata.deletionTimestamp == nil {
+          #expect(
+            pod.spec?.containers?.first?.args?.contains("--log-level=debug") == true,
+            "\(pod.metadata.name)")
+        }
+
+        // The dead node must not hide a failure on the other node.
+        try await nodes.setOutcome(.unready)
+        _ = try await fixture.client.patch(
+          MetalLB.self, "metallb", namespace: fixture.namespace,
+          .merge(["spec": ["speakerConfig": ["annotations": ["changed": "true"]]]]))
+        try await waitFor("the failure is reported", fixture) {
+          $0.condition(.reconciling)?.message.contains(SimulatedNodes.Outcome.unready.rawValue)
+            == true
+        }
+      }
+    }
+  }
+}
