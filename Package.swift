@@ -50,7 +50,9 @@ let unixSignals = Target.Dependency.product(
 func pure(
   _ name: String, _ dependencies: [Target.Dependency] = [], exclude: [String] = []
 ) -> Target {
-  .target(name: name, dependencies: dependencies, exclude: exclude, swiftSettings: settings)
+  .target(
+    name: name, dependencies: dependencies, exclude: exclude,
+    swiftSettings: settings + [.define("METALLB_PURE")])
 }
 
 /// A target that drives pure targets. It may wait, open sockets and read clocks.
@@ -342,8 +344,7 @@ let groups: [[Target]] = [
         "MembershipTransport",
         [
           "NetworkAddresses", "LinuxNetwork", "Membership", "NamespaceTesting", "PrometheusMetrics",
-          logging,
-          nioCore, nioPosix,
+          "TestEnvironment", logging, nioCore, nioPosix,
         ]),
       tests(
         "FRR",
@@ -405,7 +406,7 @@ let groups: [[Target]] = [
           "ControllerRuntime",
           "ClusterConfiguration", "OperatorRendering", "LegacyConfiguration",
           "KubernetesTesting", "LabCluster", "PrometheusMetrics", "WebhookServer", "WebhookTesting",
-          "GoldenFiles", logging, serviceLifecycle, subprocess,
+          "GoldenFiles", "TestEnvironment", logging, serviceLifecycle, subprocess,
         ], exclude: ["Golden", "Scenarios.md"]),
     ]),
   group(
@@ -482,8 +483,8 @@ let groups: [[Target]] = [
           serviceLifecycle, unixSignals,
         ],
         swiftSettings: settings),
-      tests("NetworkLab", ["NetworkAddresses"]),
-      tests("LabCluster", ["NetworkAddresses", "NetworkLab"]),
+      tests("NetworkLab", ["NetworkAddresses", "TestEnvironment"]),
+      tests("LabCluster", ["NetworkAddresses", "NetworkLab", "TestEnvironment"]),
       tests(
         "LabScenarios",
         [
@@ -525,13 +526,15 @@ let groups: [[Target]] = [
     .target(name: "CDispatchNamespace", path: "Tests/Support/CDispatchNamespace"),
     .target(name: "ManualTime", path: "Tests/Support/ManualTime", swiftSettings: settings),
     .target(
-      name: "SeededRandomness", path: "Tests/Support/SeededRandomness", swiftSettings: settings),
+      name: "TestEnvironment", path: "Tests/Support/TestEnvironment", swiftSettings: settings),
+    .target(
+      name: "SeededRandomness", dependencies: ["TestEnvironment"],
+      path: "Tests/Support/SeededRandomness", swiftSettings: settings),
     .target(
       name: "KubernetesTesting",
       dependencies: [
         "Timekeeping", "KubernetesAPI", "KubernetesYAML", "KubernetesClient",
-        "LabCluster",
-        nioCore, nioHTTP1, nioPosix, subprocess,
+        "LabCluster", "TestEnvironment", nioCore, nioHTTP1, nioPosix, subprocess,
       ],
       path: "Tests/Support/KubernetesTesting", swiftSettings: settings),
     .target(
@@ -543,7 +546,7 @@ let groups: [[Target]] = [
       ],
       path: "Tests/Support/WebhookTesting", swiftSettings: settings),
     .target(
-      name: "NamespaceTesting", dependencies: ["LinuxNetwork", subprocess],
+      name: "NamespaceTesting", dependencies: ["LinuxNetwork", "TestEnvironment", subprocess],
       path: "Tests/Support/NamespaceTesting", swiftSettings: settings),
     .target(
       name: "FRRTesting",
@@ -566,7 +569,7 @@ let groups: [[Target]] = [
       dependencies: [
         "KubernetesAPI", "KubernetesYAML", "KubernetesClient", "KubernetesTesting", "MetalLBAPI",
         "OperatorRendering", "NetworkLab", "LabCluster", "LabScenarios", "metallb", "metallb-lab",
-        subprocess,
+        "TestEnvironment", subprocess,
       ],
       exclude: [
         "Kernels", "Releases", "chart.py", "connections.py", "disruptions.py", "handover.py",
@@ -580,12 +583,23 @@ let groups: [[Target]] = [
 
 let targets = part(of: groups.flatMap { $0 })
 
-// SwiftPM's test discovery reads the index of the test targets. `hack/build-debug` saves time by indexing nothing else.
+// These settings apply only to the build of `hack/build-debug`.
 if let store = Context.environment["METALLB_TEST_INDEX"] {
-  let flags = [
+  // SwiftPM's test discovery reads the index of the test targets. Nothing else needs an index.
+  let index = [
     "-index-store-path", store, "-index-ignore-system-modules", "-index-ignore-clang-modules",
   ]
-  for target in targets where target.isTest { target.swiftSettings?.append(.unsafeFlags(flags)) }
+  // Without specialized generics, the simulations spend most of their time in the Swift runtime. Assertions stay on.
+  let simulated: Set = [
+    "Membership", "MembershipTests", "SpeakerSimulation", "Announcement", "IPAllocation",
+    "IPAllocationTests", "ServiceAssignment", "NetworkAddresses", "SeededRandomness",
+  ]
+  for target in targets {
+    if target.isTest { target.swiftSettings?.append(.unsafeFlags(index)) }
+    if simulated.contains(target.name) {
+      target.swiftSettings?.append(.unsafeFlags(["-O", "-assert-config", "Debug"]))
+    }
+  }
 }
 
 let package = Package(
@@ -598,20 +612,23 @@ let package = Package(
     default: nil
     }
   },
+  // Every version is exact. Package.resolved cannot pin them, because its commit ids differ between mirrors.
   dependencies: [
-    .package(url: "https://github.com/apple/swift-algorithms", from: "1.2.1"),
-    .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
-    .package(url: "https://github.com/apple/swift-nio-extras", from: "1.35.2"),
-    .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
-    .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
-    .package(url: "https://github.com/apple/swift-http-types", from: "1.8.0", traits: []),
-    .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: []),
-    .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
-    .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
-    .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
-    .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
-    .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
-    .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2"),
+    .package(url: "https://github.com/apple/swift-algorithms", exact: "1.2.1"),
+    .package(url: "https://github.com/apple/swift-nio", exact: "2.101.2"),
+    .package(url: "https://github.com/apple/swift-nio-extras", exact: "1.35.2"),
+    .package(url: "https://github.com/apple/swift-nio-ssl", exact: "2.37.6"),
+    .package(url: "https://github.com/swift-server/async-http-client", exact: "1.37.0"),
+    .package(url: "https://github.com/apple/swift-http-types", exact: "1.8.0", traits: []),
+    .package(
+      url: "https://github.com/hummingbird-project/hummingbird", exact: "2.28.1", traits: []),
+    .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
+    .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
+    .package(url: "https://github.com/apple/swift-metrics", exact: "2.13.0"),
+    .package(url: "https://github.com/swift-server/swift-service-lifecycle", exact: "2.13.0"),
+    .package(url: "https://github.com/apple/swift-collections", exact: "1.6.0"),
+    .package(url: "https://github.com/swiftlang/swift-subprocess", exact: "1.0.2"),
+    .package(path: "hack/pins"),
   ],
   targets: targets
 )

@@ -100,6 +100,7 @@ nav:
 - Development:
   - development/code-tour.md
   - development/testing.md
+  - development/workstations.md
   - development/lab.md
   - development/design.md
   - development/benchmarks.md

@@ -251,7 +251,7 @@ class Component:
             "clusters": [{"name": "c", "cluster": {"server": f"http://{SERVER}:{port}"}}],
             "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}]}))
         self.command = [binary, role, "--kubeconfig", f"{name}.kubeconfig", "--port", "0"]
-        self.environment = {"METALLB_NAMESPACE": NAMESPACE, "METALLB_POD_NAME": name, "METALLB_NODE_FAILURE": "fast"}
+        self.environment = {"METALLB_NAMESPACE": NAMESPACE, "METALLB_POD_NAME": name, "METALLB_NODE_FAILURE": "Fast"}
         if role == "controller":
             self.command += ["--webhook-mode", "disabled", "--health-probe-port", f"1747{number}"]
         else:
@@ -460,7 +460,8 @@ def convergence_problems():
     problems += [f"{len(responders[address])} nodes announce {address}, which is {'assigned' if address in assigned else 'free'}"
                  for address in sorted(assigned | set(responders)) if len(responders[address]) != (address in assigned)]
     statuses = [item.get("status", {}).get("serviceName") for item in api("GET", f"{METALLB}/servicel2statuses")["items"]]
-    problems += [f"{name} has no ServiceL2Status" for name in CANARIES if name not in statuses]
+    expected = sorted({*CANARIES, *(service.name for service in services if service.addresses)})
+    problems += [f"{name} has no ServiceL2Status" for name in expected if name not in statuses]
     for pool in pools:
         count = sum(history.Pool(pool).contains(history.parse(address)) for address in assigned)
         if pool.get("status", {}).get("assignedIPv4") != count:

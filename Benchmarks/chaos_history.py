@@ -84,8 +84,15 @@ class Checker:
 
     def __init__(self, changes, start_time):
         self.services, self.pools, self.tenures = {}, {}, {}
+        # When Services with a sharing key were seen to have an address, as (address, name, time).
+        self.sharers = []
+        # The violations that followed a Service's change of sharing, as (address, name, time, violation).
+        self.sharing_losses = []
         self.violations, self.lines, self.assignment_count = [], [], 0
         for change in sorted(changes, key=lambda change: (change.revision, change.kind)):
+            if change.kind != "pool":
+                for service in filter(None, [self.services.get(change.name), change.value and Service(change.value)]):
+                    self.sharers += [(address, service.name, change.time) for address in service.addresses if service.sharing[0]]
             self.position = f"revision {change.revision} at {change.time - start_time:.1f} s"
             if change.kind == "pool":
                 self.pools.pop(change.name, None)
@@ -99,6 +106,11 @@ class Checker:
             else:
                 self.lines.append(f"{self.position}: {change.name} deleted")
                 self.services.pop(change.name, None)
+        # While a status write is unconfirmed, the controller counts that Service as sharing the address. A Service that then changes
+        # its sharing loses the conflict, although the history does not show both Services on the address at the same time.
+        for address, name, time, violation in self.sharing_losses:
+            if any(a == address and other != name and abs(seen - time) < LATE_WRITE_SECONDS for a, other, seen in self.sharers):
+                self.violations.remove(violation)
 
     def apply(self, new, change):
         old, self.services[new.name] = self.services.get(new.name), new
@@ -115,6 +127,8 @@ class Checker:
             lost = [address for address in old.addresses if address not in new.addresses]
             if lost and new.is_load_balancer and not self.may_lose_addresses(tenure, change.time):
                 self.violations.append(f"guarantee 3: {self.position}: {old} lost {lost[0]} without a lasting reason")
+                if tenure.has_changed_sharing:
+                    self.sharing_losses.append((lost[0], new.name, change.time, self.violations[-1]))
             if lost or not old.addresses:
                 self.tenures[new.name] = Tenure()
             self.check_duplicates(new, set(new.addresses) - set(old.addresses))

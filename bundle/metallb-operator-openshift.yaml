@@ -887,7 +887,7 @@ spec:
                 description: >-
                   Whether to use BGP graceful restart (RFC 4724), which lets the router keep a node's routes while its
                   speaker restarts. Defaults to true with the native backend and to false with the FRR backends. The
-                  restart time is 45 seconds. The value cannot be changed after it is set.
+                  restart time is extensions.gracefulRestartSeconds. The value cannot be changed after it is set.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: enableGracefulRestart cannot be changed after it is set; delete and re-create the BGPPeer
@@ -926,6 +926,15 @@ spec:
                     format: int32
                     minimum: 1
                     maximum: 254
+                  gracefulRestartSeconds:
+                    type: integer
+                    description: >-
+                      How long the router keeps a node's routes while its speaker restarts, from 1 to 4095 seconds.
+                      Defaults to 15. The frr backend uses the longest time of all peers in a VRF. The frr-k8s backends
+                      ignore this field.
+                    format: int32
+                    minimum: 1
+                    maximum: 4095
                   acceptConnections:
                     type: boolean
                     description: >-
@@ -1805,7 +1814,7 @@ spec:
                       node that has the fewest addresses, and stays there until the node fails or is drained, or until
                       you run "metallb rebalance". "Balanced" takes effect only when all speakers support it. The
                       lowercase forms of these values are deprecated but still accepted.
-                    enum: [Upstream, Balanced, upstream, balanced]
+                    enum: [Upstream, Balanced]
                   onRestart:
                     type: string
                     description: >-
@@ -3419,23 +3428,7 @@ spec:
                       "Fast", it takes less than 1 second, but half a second of packet loss can then move addresses and
                       reset their connections, and gossip traffic is about four times as high. The lowercase forms of
                       these values are deprecated but still accepted.
-                    enum: [Upstream, Fast, upstream, fast]
-                  bmpCollector:
-                    type: object
-                    description: >-
-                      BGP Monitoring Protocol (BMP, RFC 7854) collector to which the speakers report their sessions and
-                      advertised routes. Supported by the native backend only.
-                    nullable: true
-                    required: [address, port]
-                    properties:
-                      address:
-                        type: string
-                        description: IPv4 or IPv6 address of the collector. Host names are not supported.
-                      port:
-                        type: integer
-                        description: TCP port of the collector, from 1 to 65535.
-                        minimum: 1
-                        maximum: 65535
+                    enum: [Upstream, Fast]
                   sidecarResources:
                     type: object
                     description: >-
@@ -3492,7 +3485,7 @@ spec:
                       busy nodes with short BFD intervals. "Realtime" also adds the SYS_NICE capability to the speakers.
                       Supported by the native backend only. The lowercase forms of these values are deprecated but still
                       accepted.
-                    enum: [Normal, Realtime, normal, realtime]
+                    enum: [Normal, Realtime]
                   nodeFailure:
                     type: string
                     description: >-
@@ -3503,7 +3496,7 @@ spec:
                       failed node in less than 1 second, so half a second of packet loss can move layer 2 addresses and
                       reset their connections. Requires Kubernetes 1.30 or later and at least three nodes. The lowercase
                       value "fast" is deprecated but still accepted.
-                    enum: [Fast, fast]
+                    enum: [Fast]
                   hostRules:
                     type: string
                     description: >-
@@ -3969,6 +3962,7 @@ rules:
   resources:
   - clusterrolebindings
   resourceNames:
+  - kube-rbac-proxy
   - metallb-system:controller
   - metallb-system:speaker
   verbs:

@@ -208,7 +208,7 @@ spec:
                 description: >-
                   Whether to use BGP graceful restart (RFC 4724), which lets the router keep a node's routes while its
                   speaker restarts. Defaults to true with the native backend and to false with the FRR backends. The
-                  restart time is 45 seconds. The value cannot be changed after it is set.
+                  restart time is extensions.gracefulRestartSeconds. The value cannot be changed after it is set.
                 x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: enableGracefulRestart cannot be changed after it is set; delete and re-create the BGPPeer
@@ -247,6 +247,15 @@ spec:
                     format: int32
                     minimum: 1
                     maximum: 254
+                  gracefulRestartSeconds:
+                    type: integer
+                    description: >-
+                      How long the router keeps a node's routes while its speaker restarts, from 1 to 4095 seconds.
+                      Defaults to 15. The frr backend uses the longest time of all peers in a VRF. The frr-k8s backends
+                      ignore this field.
+                    format: int32
+                    minimum: 1
+                    maximum: 4095
                   acceptConnections:
                     type: boolean
                     description: >-

@@ -5,6 +5,7 @@
 # Guess: the object is empty then, as a ConfigMap whose `data` goes the same way is.
 # Seen: kube-apiserver 1.34.3 takes the member away, makes null of what is empty then, and refuses the object for it. Every further attempt fails,
 # too. A schema that says `default: {}` or `nullable: true` there takes it.
+# shellcheck source=findings/kubernetes.bash
 source "$(dirname "$0")/kubernetes.bash"
 start kubernetes-server=1.34.3 etcd=3.4.16 kubernetes-client=1.34.3
 

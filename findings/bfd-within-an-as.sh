@@ -5,6 +5,7 @@
 # Seen: FRR uses single-hop BFD (RFC 5881, port 3784), BIRD multihop BFD (RFC 5883, port 4784), as it takes every neighbour of its own AS
 # for one that may be far away. BFD stays down for ever, and BGP is Established without it: a dead router is noticed by
 # the hold timer alone. `direct;` in BIRD's protocol makes both meet.
+# shellcheck source=findings/routers.bash
 source "$(dirname "$0")/routers.bash"
 unpack frr=8.4.4-1.1~deb12u2 bird2=2.0.12-7
 

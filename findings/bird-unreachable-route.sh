@@ -4,6 +4,7 @@
 # Guess: the route leads to the neighbour.
 # Seen: BIRD takes the route, shows it as the best one, and puts it into the kernel as "unreachable": it looks the next hop up in its own
 # table, where the networks of its interfaces are only with a `protocol direct`. The session is Established all the while.
+# shellcheck source=findings/routers.bash
 source "$(dirname "$0")/routers.bash"
 unpack frr=8.4.4-1.1~deb12u2 bird2=2.0.12-7
 

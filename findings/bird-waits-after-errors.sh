@@ -5,6 +5,7 @@
 # Seen: BIRD counts a session that BFD ended as an error, and neither dials nor answers for about 50 seconds; after the next
 # one it waits twice as long, up to five minutes. A node that crashed is back long before its routes are.
 # `error wait time 1, 5;` in BIRD's protocol ends the wait.
+# shellcheck source=findings/routers.bash
 source "$(dirname "$0")/routers.bash"
 unpack frr=8.4.4-1.1~deb12u2 bird2=2.0.12-7
 

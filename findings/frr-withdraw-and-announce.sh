@@ -4,6 +4,7 @@
 # Guess: the prefix stays. RFC 4271 section 4.3: every speaker must be able to process such a message, and should treat it as if the
 # prefix were not among the withdrawn ones.
 # Seen: FRR 8.4.4 drops the route. BIRD 2.0.12 keeps it. A packer must never put a prefix into both parts of one message.
+# shellcheck source=findings/routers.bash
 source "$(dirname "$0")/routers.bash"
 unpack frr=8.4.4-1.1~deb12u2 bird2=2.0.12-7
 

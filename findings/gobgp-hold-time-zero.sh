@@ -4,6 +4,7 @@
 # Guess: the session lasts for ever, as nothing can time out.
 # Seen: GoBGP 3.10.0 becomes Established, fails with "i/o timeout" at the first UPDATE that it writes, and ends the session, each time. With a hold time
 # of 90 s the same route arrives.
+# shellcheck source=findings/routers.bash
 source "$(dirname "$0")/routers.bash"
 unpack gobgpd=3.10.0-1+b4
 

@@ -5,6 +5,7 @@
 # Seen: kube-proxy 1.34.3 keeps one tracker for each family, and both set the same metric. The tracker of IPv6 has nothing to do, comes last and sets
 # 0, so the metric never says that an IPv4 Service waits. What does: the time of the last change is later than that of the last rules.
 # Needs root, ip and nft.
+# shellcheck source=findings/kubernetes.bash
 source "$(dirname "$0")/kubernetes.bash"
 namespace=finding-$$
 ip netns add $namespace
@@ -15,7 +16,7 @@ ip -n $namespace link set eth1 up
 ip -n $namespace link set eth0 up
 ip -n $namespace address add 192.0.2.1/24 dev eth0
 ip -n $namespace route add default via 192.0.2.2
-inside=(ip netns exec $namespace)
+inside=(ip netns exec "$namespace")
 start kubernetes-server=1.34.3 etcd=3.4.16 kubernetes-client=1.34.3 kubernetes-node=1.34.3
 
 k create -f - > /dev/null <<X
@@ -33,14 +34,14 @@ X
 "${inside[@]}" "$root/programs/bin/kube-proxy" --config "$root/proxy" > "$root/kube-proxy.log" 2>&1 &
 pids+=($!)
 metrics() { "${inside[@]}" curl --silent --noproxy '*' localhost:10249/metrics; }
-for attempt in $(seq 100); do metrics | grep -q '^kubeproxy_sync_proxy_rules_last_timestamp.*IPv4' && break; sleep 0.2; done
+for _ in $(seq 100); do metrics | grep -q '^kubeproxy_sync_proxy_rules_last_timestamp.*IPv4' && break; sleep 0.2; done
 
 # The first one has its rules at once, the second one has to wait.
 sleep 2
 k create service clusterip first --tcp 80 > /dev/null
 k create service clusterip second --tcp 80 > /dev/null
 waited=
-for attempt in $(seq 40); do
+for _ in $(seq 40); do
   metrics > "$root/metrics"
   value() { awk -v name="$1" 'index($0, "kubeproxy_sync_proxy_rules_" name) == 1 { printf "%.3f", $2 }' "$root/metrics"; }
   pending=$(value service_changes_pending)

@@ -38,8 +38,7 @@ start() {
   k config set-credentials admin --token=finding > /dev/null
   k config set-context finding --cluster=finding --user=admin > /dev/null
   k config use-context finding > /dev/null
-  local attempt
-  for attempt in $(seq 100); do k get --raw /readyz > /dev/null 2>&1 && break; sleep 0.5; done
+  for _ in $(seq 100); do k get --raw /readyz > /dev/null 2>&1 && break; sleep 0.5; done
   k get --raw /readyz > /dev/null
   echo "$("$root/programs/bin/kube-apiserver" --version), $("$root/programs/bin/etcd" --version | head -1)"
 }

@@ -79,6 +79,7 @@ frr() {
   for daemon in zebra bfdd bgpd; do
     config=empty
     [ $daemon = bgpd ] && config=$1
+    # shellcheck disable=SC2046 # The last option is two words or none.
     on "$1" "/usr/lib/frr/$daemon" -d -A 127.0.0.1 -f "/etc/frr/$config.conf" -i "/run/$1/$daemon.pid" \
       --vty_socket "/run/$1" -z "/run/$1/zserv.api" \
       $([ $daemon = bfdd ] && echo "--bfdctl /run/$1/bfdd.sock") 2> >(grep -v 'MPLS support' >&2)

@@ -4,6 +4,7 @@
 # Guess: the spec in a status write does not matter, as the server keeps the stored one.
 # Seen: kube-apiserver 1.34.3 refuses the write with `status.loadBalancer.ingress[0].ipMode: Required value`. It fills in that field only if the
 # body says `spec.type: LoadBalancer`. The same status is accepted with that one field of the spec, or as a merge patch.
+# shellcheck source=findings/kubernetes.bash
 source "$(dirname "$0")/kubernetes.bash"
 start kubernetes-server=1.34.3 etcd=3.4.16 kubernetes-client=1.34.3
 

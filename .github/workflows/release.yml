@@ -17,11 +17,11 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        check: [e2e, kernels, thresholds]
+        check: [e2e, kernels, thresholds, oldest-kubernetes]
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     container:
-      image: swift:6.3-bookworm
+      image: swift:6.3.1-bookworm
       options: --privileged
     env:
       METALLB_TEST_ALL: '1' # run whole test matrices instead of samples
@@ -29,10 +29,14 @@ jobs:
     - uses: actions/checkout@v5
       with:
         fetch-depth: 0 # to find the previous release
-    - if: matrix.check != 'thresholds'
+    - if: matrix.check == 'e2e' || matrix.check == 'kernels'
       run: hack/test ${{ matrix.check }}
     - if: matrix.check == 'thresholds'
       run: hack/bench thresholds
+    - if: matrix.check == 'oldest-kubernetes'
+      run: hack/test --filter QuickStartTests
+      env:
+        METALLB_KUBERNETES_VERSION: oldest
   parts:
     strategy:
       matrix:
@@ -40,7 +44,7 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 180
     container:
-      image: swift:6.3-bookworm
+      image: swift:6.3.1-bookworm
       options: --privileged
     steps:
     - uses: actions/checkout@v5

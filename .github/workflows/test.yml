@@ -18,9 +18,27 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 120
     container:
-      image: swift:6.3-bookworm
+      image: swift:6.3.1-bookworm
       options: --privileged # tests make network namespaces, and run a Kubernetes in them
     steps:
     - uses: actions/checkout@v5
     - run: hack/test
     - run: hack/test e2e
+  # What a Swift developer or an editor runs, without root and without the scripts' options
+  swift:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    container:
+      image: swift:6.3.1-bookworm
+    steps:
+    - uses: actions/checkout@v5
+    - run: hack/install-packages --build
+    - run: swift build
+    - run: swift test
+  containerfile:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+    - uses: actions/checkout@v5
+    - run: docker build --tag metallb .
+    - run: docker run --rm metallb --version

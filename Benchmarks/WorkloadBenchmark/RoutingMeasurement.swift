@@ -57,6 +57,8 @@ struct RoutingMeasurement: Sendable {
           guard let end else {
             return (Duration?.none, measurements, [ChangeTiming](), [ChangeTiming]())
           }
+          // FRR 8.4 loses withdrawals in the first moments of a session. See findings/frr-withdrawal-while-coalescing.sh.
+          if backend == .frr { try await Task.sleep(for: .seconds(3)) }
           return try await (
             end - start, measurements,
             Self.measureChanges(services, after: .milliseconds(20), cluster, sinks),

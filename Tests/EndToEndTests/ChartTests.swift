@@ -10,7 +10,7 @@ private let python = ProcessInfo.processInfo.environment["METALLB_TEST_PYTHON"].
 /// Lints, installs, upgrades, rolls back and uninstalls the Helm chart with Helm's own library, which is available from
 /// PyPI.
 @Suite(
-  .enabled(if: python != nil, "needs METALLB_TEST_PYTHON=$(hack/python-packages)"),
+  .enabled(if: python != nil, "needs METALLB_TEST_PYTHON, which hack/test sets"),
   .timeLimit(.minutes(15)))
 struct ChartTests {
   @Test(.needsExclusiveCluster)

@@ -114,7 +114,7 @@ import Testing
 
   @Test func `The image has a link for each executable name`() throws {
     let script = try String(
-      contentsOf: MetalLBBinary.checkout.appending(path: "hack/image"), encoding: .utf8)
+      contentsOf: MetalLBBinary.checkout.appending(path: "hack/image-root"), encoding: .utf8)
     let line = try #require(script.split(separator: "\n").first { $0.hasPrefix("commands=(") })
     let names = line.dropFirst("commands=(".count).dropLast().split(separator: " ")
     #expect(

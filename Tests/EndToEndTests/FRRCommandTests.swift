@@ -6,7 +6,7 @@ import Testing
   private static let isVtyshInstalled = FileManager.default.isExecutableFile(
     atPath: "/usr/bin/vtysh")
 
-  @Test(.enabled(if: isVtyshInstalled, "needs the Debian package frr"))
+  @Test(.enabled(if: isVtyshInstalled, "needs frr, which hack/test installs"))
   func `The reloader writes its PID file and removes it on exit`() async throws {
     let directory = FileManager.default.temporaryDirectory.appending(
       path: "metallb-reload-\(UUID().uuidString)")

@@ -22,12 +22,12 @@ enum InstallationScenario {
 
     /// Returns the section's `sh` blocks, followed by the check script.
     ///
-    /// The test builds its own release, so this omits the `hack/image` block, which would compile a release build, and
+    /// The test builds its own release, so this omits the `podman build` block, which would compile a release build, and
     /// the example values of `REGISTRY` and `RELEASE`.
     func scripts() throws -> [String] {
       let blocks = try DocumentedCommands(page: section.page).sections
         .filter { $0.heading == section.heading }.flatMap(\.commands)
-      return blocks.filter { $0 != "hack/image" }
+      return blocks.filter { !$0.hasPrefix("podman build") }
         .map { $0.replacing(/(?m)^export (REGISTRY|RELEASE)=.*\n/, with: "") }
         + (check.map { [$0] } ?? [])
     }
@@ -108,7 +108,7 @@ enum InstallationScenario {
     (readmePage, "Try it", "LabDemoTests runs the demo, and hack/test runs this test"),
     (manifestPage, "Build the image", "needs a release build; hack/release runs hack/image here"),
     (manifestPage, "Load the image onto the nodes", "needs kind or a shell on each node"),
-    (manifestPage, "Push the image to a registry", "needs skopeo"),
+    (manifestPage, "Push the image to a registry", "needs podman"),
     (manifestPage, "Customize the manifest", "RenderCommandTests covers render install"),
     (
       manifestPage, "Publish a release",
@@ -131,7 +131,6 @@ enum InstallationScenario {
     (gitOpsPage, "Argo CD", "needs Argo CD"),
     (gitOpsPage, "Check changes before you merge", "needs a file of changed pools"),
     (upgradePage, "Manifest", "UpgradeTests upgrades from the previous release"),
-    (upgradePage, "Remove the objects of version 1.0.0", "needs an installation of that version"),
     (upgradePage, "Helm", "ChartTests upgrades and rolls back the chart"),
     (uninstallPage, "Helm", "ChartTests uninstalls the chart"),
     (uninstallPage, "OLM", "needs OLM"),

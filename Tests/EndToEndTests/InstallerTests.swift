@@ -1,6 +1,7 @@
 import Foundation
 import KubernetesTesting
 import Subprocess
+import TestEnvironment
 import Testing
 
 private let programs = ProcessInfo.processInfo.environment["METALLB_TEST_RELEASE_PROGRAMS"] ?? ""
@@ -11,12 +12,12 @@ private let programs = ProcessInfo.processInfo.environment["METALLB_TEST_RELEASE
     if: ["helm", "helm3"].allSatisfy {
       FileManager.default.isExecutableFile(atPath: "\(programs)/\($0)")
     },
-    "needs METALLB_TEST_RELEASE_PROGRAMS=$(hack/release-programs helm helm3)"),
+    "needs METALLB_TEST_RELEASE_PROGRAMS=$(hack/programs helm helm3)"),
   .serialized, .timeLimit(.minutes(30)), .needsExclusiveCluster)
 struct InstallerTests {
   private static let installers =
     ["helm3", "helm4", "manifest-then-helm4"]
-    + (TestCluster.runsFullMatrix
+    + (TestEnvironment.runsAllCases
       ? [
         "manifest", "openshift-manifest", "client-side-manifest", "kustomize",
         "manifest-then-helm3",
@@ -24,7 +25,7 @@ struct InstallerTests {
 
   @Test(
     arguments: installers,
-    ["load-balancer"] + (TestCluster.runsFullMatrix ? ["metallb-system"] : []))
+    ["load-balancer"] + (TestEnvironment.runsAllCases ? ["metallb-system"] : []))
   func `An installer can apply MetalLB again without a conflict or a change`(
     installer: String, namespace: String
   ) async throws {

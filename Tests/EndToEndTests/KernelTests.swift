@@ -1,5 +1,6 @@
 import Foundation
 import Subprocess
+import TestEnvironment
 import Testing
 
 private let isAMD64: Bool = {
@@ -12,7 +13,7 @@ private let isAMD64: Bool = {
 
 /// Runs the binary on the kernels of Debian releases, under QEMU. The scenarios are in `Kernels/scenarios.py`.
 @Suite(
-  .enabled(if: geteuid() == 0, "needs root to make network namespaces"),
+  .enabled(if: geteuid() == 0 && TestEnvironment.allowsServers, "\(TestEnvironment.skipReason)"),
   .enabled(if: isAMD64, "needs an amd64 machine"), .timeLimit(.minutes(30)))
 struct KernelTests {
   @Test func `Services work on the kernel of Debian 11`() async throws { try await run("bullseye") }

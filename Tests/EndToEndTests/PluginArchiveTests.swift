@@ -46,7 +46,7 @@ import Testing
       #expect(platform["bin"] == "kubectl-metallb")
       guard name != foreign.lastPathComponent else { continue }
       let files = try await run(["tar", "-tf", directory.appending(path: name).path])
-      #expect(files == "LICENSE\nkubectl-metallb\nkubectl_complete-metallb\n")
+      #expect(files == "LICENSE\nTHIRD_PARTY_LICENSES\nkubectl-metallb\nkubectl_complete-metallb\n")
     }
   }
 }

@@ -34,11 +34,64 @@ extension Trait where Self == ConditionTrait {
     try await run("Tests/EndToEndTests/release-faults.sh $1 \(ProductVersion.current)")
   }
 
-  @Test func `The GitHub workflows are valid and only call scripts`() async throws {
+  @Test func `The GitHub workflows are valid and only run commands that also work locally`()
+    async throws
+  {
     try await run(
       """
       actionlint .github/workflows/*.yml
-      ! grep -hE '^ *(- )?run:' .github/workflows/*.yml | grep -vE 'run: hack/[a-z]+( |$)'
+      ! grep -hE '^ *(- )?run:' .github/workflows/*.yml | grep -vE 'run: (hack/[a-z-]+|swift|docker)( |$)'
+      """)
+  }
+
+  @Test func `Every Swift package is pinned to an exact version`() async throws {
+    try await run(
+      #"""
+      pins=$(sed -n 's/.*"\(identity\|version\)" : "\(.*\)".*/\2/p' Package.resolved | paste - -)
+      while read -r name version; do
+        grep -F "/$name\", exact: \"$version\"" Package.swift hack/pins/Package.swift || { echo "pin $name $version" && exit 1; }
+      done <<<"$pins"
+      """#)
+  }
+
+  @Test func `The toolchain has the same version everywhere`() async throws {
+    try await run(
+      """
+      . hack/versions
+      [ "$(grep -ohE 'swift:[0-9.]+' Containerfile .github/workflows/*.yml | sort -u)" = "swift:$SWIFT_VERSION" ]
+      """)
+  }
+
+  @Test func `The image has the license of every linked package, and a missing one is an error`()
+    async throws
+  {
+    try await run(
+      """
+      hack/image-root \(try MetalLBBinary.path()) $1/root
+      for name in swift-nio boringssl llhttp swift-runtime icu openssl libyaml glibc; do
+        grep -x "===== $name =====" $1/root/licenses/THIRD_PARTY_LICENSES
+      done
+      mkdir -p $1/copy/.build/scripts
+      cp -r LICENSE hack $1/copy/
+      cp -rs $PWD/.build/scripts/{checkouts,workspace-state.json} $1/copy/.build/scripts/
+      rm $1/copy/.build/scripts/checkouts/swift-log/LICENSE*
+      (! $1/copy/hack/contents --licenses 2>&1) | grep -F 'no license text for swift-log'
+      """)
+  }
+
+  @Test(arguments: ["hack/test", "hack/test unit", "hack/lab demo", "hack/build", "hack/image"])
+  func `Without apt or a recent Swift, a script stops and names the container command`(
+    command: String
+  ) async throws {
+    try await run(
+      """
+      mkdir $1/bin
+      for name in bash dirname id ps sed sort uname; do ln -s "$(type -P $name)" $1/bin/; done
+      for version in 5.10 6.3; do
+        printf '#!/bin/sh\\necho Swift version %s\\n' $version | install /dev/stdin $1/bin/swift
+        message=$(! PATH=$1/bin \(command) 2>&1)
+        [[ $message == error:*"run: hack/in-container \(command)" && $message != *$'\\n'* ]] || { echo "$message" && exit 1; }
+      done
       """)
   }
 

@@ -2,6 +2,7 @@ import Foundation
 import LabCluster
 import LabScenarios
 import NetworkLab
+import TestEnvironment
 import Testing
 
 /// Tests that share one cluster on this machine, because a cluster takes half a minute to start.
@@ -25,6 +26,7 @@ extension Trait where Self == ConditionTrait {
 extension MetalLBBinary {
   /// The reason why a lab cluster cannot run on this machine, or nil if it can.
   fileprivate static let labUnavailableReason: String? = {
+    guard TestEnvironment.allowsServers else { return TestEnvironment.skipReason }
     if let unmet = LabSession.unmetRequirement(router: .frr) { return "\(unmet)" }
     do throws(KubernetesBinaries.MissingBinariesError) {
       _ = try KubernetesBinaries(directory: nil)

@@ -4,6 +4,7 @@ import KubernetesClient
 import KubernetesTesting
 import MetalLBAPI
 import Synchronization
+import TestEnvironment
 import Testing
 
 /// Tests the speaker process, including the flags and environment variables that upstream's manifests use.
@@ -141,9 +142,9 @@ import Testing
     }
   }
 
-  private static let isRoot = geteuid() == 0
+  private static let canOpenPacketSockets = geteuid() == 0 && TestEnvironment.allowsServers
 
-  @Test(.enabled(if: isRoot, "needs root to open packet sockets"))
+  @Test(.enabled(if: canOpenPacketSockets, "\(TestEnvironment.skipReason)"))
   func `The log is JSON and reports each ignored setting once`() async throws {
     let lines = Mutex<[JSONValue]>([])
     let port = try ReservedPort.next()
@@ -169,7 +170,7 @@ import Testing
     #expect(profiling.first?["address"] == ":6060")
   }
 
-  @Test(.enabled(if: isRoot, "needs root to open packet sockets"))
+  @Test(.enabled(if: canOpenPacketSockets, "\(TestEnvironment.skipReason)"))
   func `The health probe server listens only on loopback`() async throws {
     let port = try ReservedPort.next()
     let end = try await withSpeaker(["--health-probe-port=\(port)"]) { process in

@@ -437,7 +437,7 @@ struct ToolsCommandTests {
         #expect(line?.hasPrefix("\(option)\t") == true, "\(line ?? "")")
       }
       #expect(try await complete(["plan", "--filen"]).first?.hasPrefix("--filename\t") == true)
-      #expect(try await complete(["explain", "--save", ""]) == [":0"])
+      #expect(try await complete(["explain", "--kubeconfig", ""]) == [":0"])
       #expect(
         try await complete(["explain", "--kubeconfig", "/nonexistent", "w"]) == [":4"])
     }

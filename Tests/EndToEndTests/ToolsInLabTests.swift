@@ -55,9 +55,8 @@ extension SharedLabTests {
         try await shell.expect(
           "metallb explain web --wait 30s -o json", status: 0, output: ["\"works\""])
         try await shell.expect(
-          "metallb explain web --history --save $HOME/move.pcapng", status: 0,
+          "metallb explain web --history", status: 0,
           output: ["HISTORY", owner, "handover"])
-        try await shell("tcpdump -r $HOME/move.pcapng -n | grep -F \"${ADDRESSES%%-*}\"")
 
         try await expectServiceFixes(shell)
         try await expectConflictingHostDiagnosis(shell)

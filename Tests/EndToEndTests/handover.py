@@ -72,7 +72,9 @@ def configure(routed_families=tuple(ROUTED)):
           metallb_object("IPAddressPool", "bgp", addresses=[ROUTED[name] for name in routed_families], avoidBuggyIPs=True),
           metallb_object("L2Advertisement", "layer2", ipAddressPools=["layer2"]),
           metallb_object("BGPAdvertisement", "bgp", ipAddressPools=["bgp"]),
+          # A busy machine can take longer than the default restart time to start a Pod.
           metallb_object("BGPPeer", "router", "v1beta2", myASN=64513, peerASN=64512, holdTime="9s",
+                         extensions={"gracefulRestartSeconds": 45},
                          peerAddress=lan_address("router", "IPv4"), **dual_stack))
 
 

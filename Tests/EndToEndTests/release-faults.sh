@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Tests how releases fail. Uses empty images for two architectures, and registries on this machine.
 #
-#   release-faults.sh DIRECTORY VERSION     DIRECTORY is an empty working directory; cosign and oras must be on the PATH
+#   release-faults.sh DIRECTORY VERSION     DIRECTORY is an empty working directory
 set -euo pipefail
 export HOME=$1
 version=$2 pids=()
@@ -15,6 +15,8 @@ commit() {
 # Use the current files of this checkout.
 git clone --quiet --shared . "$clone"
 git ls-files -co --exclude-standard | tar -cf - --ignore-failed-read -T - 2>/dev/null | tar -C "$clone" -xf -
+mkdir "$clone/.build"
+ln -s "$PWD/.build/programs" "$clone/.build/"
 commit
 
 parts() { # Creates the parts of a release for the current commit in the given directory.

@@ -274,7 +274,7 @@ spec:
                       node that has the fewest addresses, and stays there until the node fails or is drained, or until
                       you run "metallb rebalance". "Balanced" takes effect only when all speakers support it. The
                       lowercase forms of these values are deprecated but still accepted.
-                    enum: [Upstream, Balanced, upstream, balanced]
+                    enum: [Upstream, Balanced]
                   onRestart:
                     type: string
                     description: >-

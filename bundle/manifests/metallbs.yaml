@@ -1533,23 +1533,7 @@ spec:
                       "Fast", it takes less than 1 second, but half a second of packet loss can then move addresses and
                       reset their connections, and gossip traffic is about four times as high. The lowercase forms of
                       these values are deprecated but still accepted.
-                    enum: [Upstream, Fast, upstream, fast]
-                  bmpCollector:
-                    type: object
-                    description: >-
-                      BGP Monitoring Protocol (BMP, RFC 7854) collector to which the speakers report their sessions and
-                      advertised routes. Supported by the native backend only.
-                    nullable: true
-                    required: [address, port]
-                    properties:
-                      address:
-                        type: string
-                        description: IPv4 or IPv6 address of the collector. Host names are not supported.
-                      port:
-                        type: integer
-                        description: TCP port of the collector, from 1 to 65535.
-                        minimum: 1
-                        maximum: 65535
+                    enum: [Upstream, Fast]
                   sidecarResources:
                     type: object
                     description: >-
@@ -1606,7 +1590,7 @@ spec:
                       busy nodes with short BFD intervals. "Realtime" also adds the SYS_NICE capability to the speakers.
                       Supported by the native backend only. The lowercase forms of these values are deprecated but still
                       accepted.
-                    enum: [Normal, Realtime, normal, realtime]
+                    enum: [Normal, Realtime]
                   nodeFailure:
                     type: string
                     description: >-
@@ -1617,7 +1601,7 @@ spec:
                       failed node in less than 1 second, so half a second of packet loss can move layer 2 addresses and
                       reset their connections. Requires Kubernetes 1.30 or later and at least three nodes. The lowercase
                       value "fast" is deprecated but still accepted.
-                    enum: [Fast, fast]
+                    enum: [Fast]
                   hostRules:
                     type: string
                     description: >-

@@ -1,7 +1,5 @@
 package import ArgumentParser
 import ClusterInspection
-import ErrorText
-import FoundationEssentials
 import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
@@ -47,18 +45,9 @@ package struct ExplainCommand: AsyncParsableCommand {
   @Flag(help: "Show when and why the addresses of the Service moved between nodes.")
   var history = false
 
-  @Option(
-    help: ArgumentHelp(
-      "Save the ARP and NDP packets captured around the last move to a pcapng file.",
-      valueName: "file"))
-  var save: String?
-
   package init() {}
 
   package func validate() throws {
-    guard save == nil || !options.noProbe && !options.watch else {
-      throw ValidationError("--save cannot be used with --no-probe or --watch.")
-    }
     guard !history || !options.noProbe else {
       throw ValidationError("--history cannot be used with --no-probe.")
     }
@@ -69,13 +58,13 @@ package struct ExplainCommand: AsyncParsableCommand {
     let subject = ExplainTarget(
       target, namespace: scope.namespace ?? inspector.namespace)
     let (isWide, style) = (options.isWide, TerminalStyle.standardOutput())
-    let (history, save, namespace) = (history, save, scope.namespace)
-    if history || save != nil {
+    let (history, namespace) = (history, scope.namespace)
+    if history {
       switch subject {
       case .service, .address, .gateway: break
       case .pool, .node:
         writeToStandardError(
-          "error: --history and --save require a Service, a Gateway or an IP address")
+          "error: --history requires a Service, a Gateway or an IP address")
         throw ExitCode(InspectionResult.unclear.exitStatus)
       }
     }
@@ -108,12 +97,12 @@ package struct ExplainCommand: AsyncParsableCommand {
           try await inspector.status(queriesSpeakers: true).explanation(
             ofNode: name, style: style, commands: inspector.commands))
       }
-      return try await InspectionOutput(
-        explanations, isWide: isWide, style: style, commands: inspector.commands
-      )
-      .addingMoveDetails(
-        includesHistory: history, capturePath: save, services: explanations.map(\.service.service),
-        style: style, inspector: inspector)
+      let output = InspectionOutput(
+        explanations, isWide: isWide, style: style, commands: inspector.commands)
+      // The preview queries no speakers.
+      guard history, inspector.sendsProbes else { return output }
+      return try await output.addingHistory(
+        of: explanations.map(\.service.service), style: style, inspector: inspector)
     }
     try await options.present(
       "Checking \(target)", watcher: changes,
@@ -123,49 +112,20 @@ package struct ExplainCommand: AsyncParsableCommand {
 }
 
 extension InspectionOutput {
-  /// Adds each Service's move history to the output. If `path` is set, also saves a packet capture from the first
-  /// Service that has one. The capture covers that Service's last move between nodes.
-  fileprivate func addingMoveDetails(
-    includesHistory: Bool, capturePath path: String?, services: [NamespacedName],
-    style: TerminalStyle, inspector: Inspector
+  /// Adds each Service's move history to the output.
+  fileprivate func addingHistory(
+    of services: [NamespacedName], style: TerminalStyle, inspector: Inspector
   ) async throws -> InspectionOutput {
-    // With `--no-probe`, no speaker is queried.
-    guard includesHistory || path != nil, inspector.sendsProbes else { return self }
     var inspection = self
-    var capture: PacketCapture?
-    var queryFailure: ProbeReport.QueryFailure?
     // The JSON output is an object for a single Service, or an array with one object per Service.
     var objects = inspection.json.arrayValue ?? [inspection.json]
     for (index, service) in services.enumerated() {
       let (history, now) = try await inspector.history(of: service)
-      capture = capture ?? history.capture
-      queryFailure = queryFailure ?? history.queryFailure
-      guard includesHistory else { continue }
       inspection.text += history.text(style, now: now)
       objects[index]["history"] = history.json
     }
     inspection.json = objects.count == 1 ? objects[0] : .array(objects)
-    if let path { try Self.save(capture, queryFailure: queryFailure, to: path) }
     return inspection
-  }
-
-  private static func save(
-    _ capture: PacketCapture?, queryFailure: ProbeReport.QueryFailure?, to path: String
-  ) throws {
-    guard let capture, !capture.frames.isEmpty else {
-      let reason =
-        queryFailure?.historyText
-        ?? "no speaker has a packet capture of the address moving between nodes"
-      throw InspectionError("cannot save \(path): \(reason)")
-    }
-    do {
-      try Data(capture.pcapngData).write(to: URL(filePath: path), options: .atomic)
-    } catch {
-      throw InspectionError("cannot write \(path): \(error.plainText)")
-    }
-    writeToStandardError(
-      "Saved \(capture.frames.count.counted("packet")) captured on \(capture.node) to \(path)"
-    )
   }
 
   /// Combines the explanations of Services that share an address. They are printed in sequence, and the worst result

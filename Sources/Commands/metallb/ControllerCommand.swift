@@ -117,7 +117,7 @@ struct ControllerCommand: AsyncParsableCommand {
     options.webhookMode = webhookMode
     options.bgpType = environment("METALLB_BGP_TYPE")
     options.marksDeadNodePods =
-      MetalLBAPI.MetalLB.NodeFailureDetectionMode(anySpelling: environment("METALLB_NODE_FAILURE"))
+      MetalLBAPI.MetalLB.NodeFailureDetectionMode(rawValue: environment("METALLB_NODE_FAILURE"))
       == .fast
     return options
   }

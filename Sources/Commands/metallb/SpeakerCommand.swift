@@ -100,12 +100,11 @@ struct SpeakerCommand: AsyncParsableCommand {
     options.version = ProductVersion.current
     options.bgpType = try backend.bgpType
     options.frr = try backend.frrOptions(logLevel: process.logLevel)
-    options.bmpCollector = environment("METALLB_BMP_COLLECTOR")
     options.runsBFDInRealTime =
-      MetalLBAPI.MetalLB.BFDScheduling(anySpelling: environment("METALLB_BFD_SCHEDULING"))
+      MetalLBAPI.MetalLB.BFDScheduling(rawValue: environment("METALLB_BFD_SCHEDULING"))
       == .realtime
     options.reportsDeadNodes =
-      MetalLBAPI.MetalLB.NodeFailureDetectionMode(anySpelling: environment("METALLB_NODE_FAILURE"))
+      MetalLBAPI.MetalLB.NodeFailureDetectionMode(rawValue: environment("METALLB_NODE_FAILURE"))
       == .fast
     options.hasHostRules =
       environment(SpeakerOptions.hostRulesVariable) == FeatureState.enabled.rawValue

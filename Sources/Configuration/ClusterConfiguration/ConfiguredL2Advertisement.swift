@@ -20,8 +20,6 @@ package struct ConfiguredL2Advertisement: Sendable, Hashable {
   package var drainTriggers: Set<DrainTrigger> = []
   /// Whether address ownership is evenly balanced and sticky, instead of following upstream's election order.
   package var isBalanced = false
-  /// Whether `ownership` is spelled `Balanced` rather than `balanced`. Older speakers treat `Balanced` as `Upstream`.
-  package var needsCamelCaseSupport = false
   /// Whether a node keeps its addresses while its speaker restarts.
   package var isStickyAcrossRestarts = true
   /// Whether nodes answer ARP and NDP for the addresses.
@@ -75,7 +73,6 @@ package struct ConfiguredL2Advertisement: Sendable, Hashable {
       && detectsDuplicateAddresses == other.detectsDuplicateAddresses
       && refreshInterval == other.refreshInterval
       && drainTriggers == other.drainTriggers && isBalanced == other.isBalanced
-      && needsCamelCaseSupport == other.needsCamelCaseSupport
       && isStickyAcrossRestarts == other.isStickyAcrossRestarts
       && respondsToAddressResolution == other.respondsToAddressResolution
       && floatingIPHook == other.floatingIPHook

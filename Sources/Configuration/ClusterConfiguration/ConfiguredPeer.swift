@@ -43,6 +43,8 @@ package struct ConfiguredPeer: Sendable, Hashable {
   /// The value of `enableGracefulRestart` (RFC 4724), or nil for the backend's default. The native backend uses
   /// ``restartTime``.
   package var gracefulRestart: Bool?
+  /// How long routers retain a node's routes while its BGP process restarts (RFC 4724 §3).
+  package var gracefulRestartTime = defaultGracefulRestartTime
   package var ebgpMultiHop: Bool
   /// Whether the session carries both address families.
   package var dualStackAddressFamily: Bool
@@ -53,15 +55,12 @@ package struct ConfiguredPeer: Sendable, Hashable {
   /// The node selectors of higher-precedence peers for the same router. This peer is not used on matching nodes.
   var excludedNodeSelectors: [[LabelSelector]] = []
 
-  /// How long routers retain a node's routes while its BGP process restarts (RFC 4724 §3).
-  ///
-  /// After a container's second and third crash, the kubelet backs off for 10 s and 20 s. It may take another 15 s
-  /// to notice that the back-off has expired. The restart time is just long enough to cover that delay: if a node
-  /// never comes back, routers keep sending traffic to it until the time expires.
-  package static let gracefulRestartTime = Duration.seconds(45)
+  /// The default of ``gracefulRestartTime``. It covers the kubelet's backoff after a container's second crash. A longer
+  /// time would prolong the outage when a node never comes back.
+  package static let defaultGracefulRestartTime = Duration.seconds(15)
 
   /// The restart time that the native backend advertises, or nil if graceful restart is disabled.
-  package var restartTime: Duration? { gracefulRestart == false ? nil : Self.gracefulRestartTime }
+  package var restartTime: Duration? { gracefulRestart == false ? nil : gracefulRestartTime }
 
   /// The session timers, in whole seconds. A nil timer uses the backend's default.
   package struct Timers: Sendable, Hashable {

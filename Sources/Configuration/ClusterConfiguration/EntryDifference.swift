@@ -136,6 +136,8 @@ extension ConfiguredPeer {
       "dualStackAddressFamily", dualStackAddressFamily, entry.dualStackAddressFamily)
     comparison.compare("extensions.ttlSecurityHops", ttlSecurityHops, entry.ttlSecurityHops)
     comparison.compare("extensions.acceptConnections", acceptsConnections, entry.acceptsConnections)
+    comparison.compare(
+      "extensions.gracefulRestartSeconds", gracefulRestartTime == entry.gracefulRestartTime, .unset)
     return comparison.difference
   }
 

@@ -1,7 +1,7 @@
 package import KubernetesAPI
 
 /// The reason why the addresses of a Service moved to another node.
-package enum MoveCause: String, CamelCaseValue {
+package enum MoveCause: String, CaseIterable, Sendable {
   /// The previous node died.
   case death = "Death"
   /// The speaker on the previous node shut down gracefully.
@@ -14,6 +14,9 @@ package enum MoveCause: String, CamelCaseValue {
   case rebalance = "Rebalance"
   /// The speaker on the new node started, and that node won the election for the address.
   case start = "Start"
+
+  /// The value of the `cause` label of the takeover metric.
+  package var metricLabel: String { rawValue.lowercased() }
 }
 
 extension SpeakerResponse {
@@ -37,7 +40,7 @@ extension SpeakerResponse {
     package var addresses: [String]
     /// The node that previously announced the Service, if any.
     package var from: String?
-    /// A ``MoveCause`` in lowercase, as in the `cause` label of the takeover metric.
+    /// The ``MoveCause/metricLabel`` of the cause.
     package var cause: String
     package var at: MicroTime
     /// An upper bound on how long the addresses had no owner. See ``ServiceL2Status/PreviousOwner``.
@@ -50,40 +53,9 @@ extension SpeakerResponse {
       self.service = "\(service)"
       self.addresses = addresses
       self.from = from
-      self.cause = cause.lowercaseValue
+      self.cause = cause.metricLabel
       self.at = MicroTime(at)
       self.gapMilliseconds = gapMilliseconds
-    }
-  }
-
-  /// A captured Ethernet frame.
-  package struct Frame: Codable, Sendable, Hashable {
-    package var at: MicroTime
-    package var interface: String
-    /// The contents of the frame, with two hexadecimal digits per byte.
-    package var bytes: String
-
-    package init(at: Timestamp, interface: String, bytes: [UInt8]) {
-      self.at = MicroTime(at)
-      self.interface = interface
-      self.bytes = bytes.map { byte in
-        let digits = String(byte, radix: 16)
-        return digits.count == 1 ? "0" + digits : digits
-      }.joined()
-    }
-
-    /// The decoded bytes, or nil if ``bytes`` is not valid hexadecimal.
-    package var data: [UInt8]? {
-      let digits = Array(bytes.utf8)
-      guard digits.count.isMultiple(of: 2) else { return nil }
-      var data: [UInt8] = []
-      for index in stride(from: 0, to: digits.count, by: 2) {
-        guard
-          let byte = UInt8(String(decoding: digits[index..<index + 2], as: UTF8.self), radix: 16)
-        else { return nil }
-        data.append(byte)
-      }
-      return data
     }
   }
 }

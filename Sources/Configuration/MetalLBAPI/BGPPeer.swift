@@ -56,6 +56,8 @@ package struct BGPPeer: KubernetesResource {
     /// Whether the peer may also initiate the connection. Speakers listen on TCP port 179 while any peer enables this.
     /// Only the native backend supports it.
     package var acceptConnections: Bool?
+    /// The restart time of graceful restart, from 1 to 4095 seconds (RFC 4724 §3). Defaults to 15.
+    package var gracefulRestartSeconds: Int32?
   }
 
   package init(metadata: ObjectMeta, spec: Spec) {

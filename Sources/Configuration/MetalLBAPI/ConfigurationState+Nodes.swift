@@ -18,7 +18,6 @@ extension ConfigurationState {
   /// Whether the component responds to queries. The controller and upstream's speakers do not.
   package var acceptsQueries: Bool {
     conditionMessage(ofType: Self.acceptsQueriesCondition) != nil
-      || metadata.annotations[SpeakerResponse.legacySupportAnnotation] != nil
   }
 
   /// FRR's error message if it rejected the configuration on the speaker's node, or nil otherwise.

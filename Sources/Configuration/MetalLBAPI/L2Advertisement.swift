@@ -36,7 +36,7 @@ package struct L2Advertisement: KubernetesResource {
     package var drainOn: [String]?
     /// `Upstream` (the default) or `Balanced`. With `Balanced`, addresses are spread evenly across the nodes and move
     /// only when necessary. Takes effect once all speakers support it.
-    package var ownership: AnySpelling<Ownership>?
+    package var ownership: Ownership?
     /// `Keep` (the default) or `Move`. With `Keep`, an address stays on its node while that node's speaker restarts,
     /// and another node answers ARP and NDP on its behalf. Takes effect once all speakers support it.
     package var onRestart: RestartPolicy?

@@ -45,15 +45,13 @@ package struct MetalLB: KubernetesResource {
     package var sidecarResources: JSONValue?
     /// A ``MetalLB/GossipProfile``: how quickly speakers detect a failed node. If omitted, detection takes 3 to 4
     /// seconds when all speakers support kernel probes, and about 6 seconds otherwise.
-    package var gossipProfile: AnySpelling<GossipProfile>?
-    /// The BMP collector that monitors the BGP sessions of all speakers (RFC 7854). Requires the `native` backend.
-    package var bmpCollector: BMPCollector?
+    package var gossipProfile: GossipProfile?
     /// `Normal` (the default) or `Realtime`, which gives BFD priority over all ordinary processes on a node. Requires
     /// the `native` backend.
-    package var bfdScheduling: AnySpelling<BFDScheduling>?
+    package var bfdScheduling: BFDScheduling?
     /// With `Fast`, Services stop sending traffic to a node's Pods as soon as the node is declared dead. If omitted,
     /// traffic continues until Kubernetes detects the failure, up to 50 seconds later.
-    package var nodeFailure: AnySpelling<NodeFailureDetectionMode>?
+    package var nodeFailure: NodeFailureDetectionMode?
     /// `Disabled` (the default) or `Enabled`, which makes announced addresses reply to ping and reject connections to
     /// closed ports.
     package var hostRules: FeatureState?
@@ -67,13 +65,12 @@ package struct MetalLB: KubernetesResource {
     package var excludedInterfaces: [String]?
 
     package init(
-      gossipProfile: AnySpelling<GossipProfile>? = nil, bmpCollector: BMPCollector? = nil,
-      bfdScheduling: AnySpelling<BFDScheduling>? = nil,
-      nodeFailure: AnySpelling<NodeFailureDetectionMode>? = nil, hostRules: FeatureState? = nil,
+      gossipProfile: GossipProfile? = nil,
+      bfdScheduling: BFDScheduling? = nil,
+      nodeFailure: NodeFailureDetectionMode? = nil, hostRules: FeatureState? = nil,
       connectionHandover: FeatureState? = nil
     ) {
       self.gossipProfile = gossipProfile
-      self.bmpCollector = bmpCollector
       self.bfdScheduling = bfdScheduling
       self.nodeFailure = nodeFailure
       self.hostRules = hostRules
@@ -88,13 +85,6 @@ package struct MetalLB: KubernetesResource {
   package enum ExclusionLabelPolicy: String, Codable, Sendable, Hashable, CaseIterable {
     case honor = "Honor"
     case ignore = "Ignore"
-  }
-
-  /// A BGP Monitoring Protocol (BMP) monitoring station.
-  package struct BMPCollector: Codable, Sendable, Hashable {
-    /// The collector's IP address.
-    package var address: String
-    package var port: UInt16
   }
 
   /// The Pod settings of one component.

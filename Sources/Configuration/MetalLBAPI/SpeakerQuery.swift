@@ -19,8 +19,6 @@ package struct SpeakerQuery: Codable, Sendable, Hashable {
     case peers
     /// The history of address moves to this node. Covers all Services unless the query names one.
     case moves
-    /// The ARP and NDP frames captured around the most recent move.
-    case frames
     /// The node's nftables rules. Not specific to a Service.
     case rules
     /// Whether connection handover covers the Service. If the query does not name a Service, the speaker reports the

@@ -3,8 +3,6 @@ package import KubernetesAPI
 /// A speaker's response to a ``SpeakerQuery``. Fields may be added but must never be renamed.
 package struct SpeakerResponse: Codable, Sendable, Hashable {
   package static let annotation = "metallb.io/answer"
-  /// The annotation that 1.0.0 speakers set on their `ConfigurationState` instead of the `acceptsQueries` condition.
-  package static let legacySupportAnnotation = "metallb.io/answers"
   /// The maximum size of the response annotation in bytes.
   package static let maximumSize = 32 << 10
 
@@ -24,7 +22,6 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
   package var connection: [Connection]?
   package var peers: [Session]?
   package var moves: RecordedMoves?
-  package var frames: [Frame]?
   /// The Service's UDP flows that bypass DNAT on this node. Returned along with ``state``.
   package var untranslated: [Flow]?
   /// Filters that may drop packets to the Service on this node. Returned along with ``state`` if `hostRules` is
@@ -253,7 +250,7 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
   }
 
   /// The text of the annotation. If it would exceed ``maximumSize``, data is dropped in this order: the last routes of
-  /// each session, the oldest moves, the last rules, and the latest frames.
+  /// each session, the oldest moves, and the last rules.
   package var annotationValue: String {
     var response = self
     while true {
@@ -262,7 +259,7 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
     }
   }
 
-  /// Shrinks the response by dropping about half of its routes, moves, rules or frames.
+  /// Shrinks the response by dropping about half of its routes, moves or rules.
   ///
   /// - Returns: Whether anything was removed.
   private mutating func truncate() -> Bool {
@@ -282,8 +279,6 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
       rules?.replaceSubrange((count / 2 - 1)..., with: ["…"])
       return true
     }
-    guard let count = frames?.count, count > 0 else { return false }
-    frames?.removeLast((count + 1) / 2)
-    return true
+    return false
   }
 }

@@ -44,11 +44,11 @@ package struct KubernetesBinaries: Sendable, Hashable {
     self.directory = (try? LabFiles.resolve(directory)) ?? directory
   }
 
-  /// `.build/kubernetes/bin`, located relative to this executable, which is in `.build/PLATFORM/CONFIGURATION`.
+  /// `.build/kubernetes/bin`, where `.build` is the innermost directory of that name that contains this executable.
   private static var defaultDirectory: String {
     let binary = LabFiles.target(ofLink: "/proc/self/exe") ?? ""
-    let build = binary.split(separator: "/").dropLast(3).map { "/\($0)" }.joined()
-    return "\(build)/kubernetes/bin"
+    let checkout = binary.ranges(of: "/.build/").last.map { binary[..<$0.lowerBound] } ?? "."
+    return "\(checkout)/.build/kubernetes/bin"
   }
 
   package func path(_ name: String) -> String { "\(directory)/\(name)" }

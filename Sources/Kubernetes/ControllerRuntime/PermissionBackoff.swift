@@ -6,7 +6,7 @@ package import Timekeeping
 /// Pauses an optional kind of request while RBAC denies it, and retries it slowly.
 ///
 /// A denial can last, as with upstream's RBAC rules, so it is logged only once. It can also be temporary, for example
-/// while an API server starts, so the requests never stop for good. The pause doubles from 1 s to 30 s.
+/// while an API server starts, so the requests are always retried. The pause doubles from 1 s to 30 s.
 ///
 /// A 403 response from a quota or an admission policy concerns a single object. It is thrown like any other error.
 package final class PermissionBackoff: Sendable {

@@ -24,7 +24,8 @@ internal import Timekeeping
 /// | 401 | Renew the credentials and retry, immediately the first time |
 /// | 409, 429 | Retry after `Retry-After` or the backoff |
 /// | 429 while the server's watch cache initializes | Retry within milliseconds, without warnings, for about a second |
-/// | 5xx, timeout, broken connection, malformed data | Resume from the last version after the backoff |
+/// | Timeout, malformed data | Resume from the last version after the backoff |
+/// | 5xx, broken connection | After the backoff, check the server's version, then resume or relist |
 /// | The server cannot be reached to resume the watch | Relist after the backoff |
 /// | The server closed the watch | Resume from the last version immediately |
 /// | The watch is silent, or ends without any event | Check the server's version, then resume on a new connection or relist |
@@ -32,8 +33,9 @@ internal import Timekeeping
 /// The rules for outages and silence cover a restore of etcd, which sets resource versions back. The server accepts a watch from a
 /// version that it has not reached and then sends nothing, not even bookmarks. Once the server has passed that version,
 /// the restore can no longer be detected, so an outage of the server always leads to a relist. That costs little,
-/// because a restarted server would answer 410 anyway. Silence alone does not justify a relist, because a server
-/// without a watch cache sends no bookmarks.
+/// because a restarted server would answer 410 anyway. A process that was paused or is behind a proxy may see only a
+/// broken connection or a 5xx, so it checks the version first. Silence alone does not justify a relist, because a
+/// server without a watch cache sends no bookmarks.
 ///
 /// A complete list replaces the copy atomically, so the copy is never temporarily empty. The state machine maps events
 /// to actions and never blocks or reads a clock.
@@ -85,6 +87,7 @@ struct WatchStateMachine<R: KubernetesResource> {
     case watching(WatchState)
     case checking(version: String)
     case waitingToList
+    case waitingToCheck(version: String)
     case waitingToWatch(version: String)
   }
 
@@ -111,6 +114,9 @@ struct WatchStateMachine<R: KubernetesResource> {
   }
   /// The number of attempts that use `watchCacheBackoff`. Later attempts honor `Retry-After`.
   private static var maximumWatchCacheAttempts: Int { 6 }
+
+  /// The number of consecutive failures after which a list replaces the version check.
+  private static var maximumCheckFailures: Int { 3 }
 
   private let backoff: Backoff
   /// The range of the timeouts that watches request, in seconds.
@@ -139,7 +145,7 @@ struct WatchStateMachine<R: KubernetesResource> {
   var resourceVersion: String? {
     switch state {
     case .watching(let watching): watching.version
-    case .waitingToWatch(let version), .checking(let version): version
+    case .waitingToCheck(let version), .waitingToWatch(let version), .checking(let version): version
     case .idle, .listing, .streaming, .waitingToList: nil
     }
   }
@@ -153,6 +159,9 @@ struct WatchStateMachine<R: KubernetesResource> {
     switch (state, event) {
     case (.idle, .start): return [startListing(&generator)]
     case (.waitingToList, .waitFinished): return [startListing(&generator)]
+    case (.waitingToCheck(let version), .waitFinished):
+      state = .checking(version: version)
+      return [.checkVersion]
     case (.waitingToWatch(let version), .waitFinished):
       return [startWatching(from: version, &generator)]
 
@@ -192,10 +201,15 @@ struct WatchStateMachine<R: KubernetesResource> {
       else { return [startWatching(from: version, &generator)] }
       return [startListing(&generator)]
     case (.checking(let version), .failed(let error)):
-      return handleFailure(error, version: error.failure == .connection ? nil : version, &generator)
+      // A watch never resumes without a successful check. Checks have a short timeout, so they are not repeated forever.
+      let isBusy = [.timeout, .tooManyRequests, .serverError].contains(error.failure)
+      let repeatsCheck = isBusy && failureCount < Self.maximumCheckFailures
+      let actions = handleFailure(error, version: repeatsCheck ? version : nil, &generator)
+      if case .waitingToWatch = state { state = .waitingToCheck(version: version) }
+      return actions
 
     case (.idle, _), (.listing, _), (.streaming, _), (.watching, _), (.checking, _),
-      (.waitingToList, _),
+      (.waitingToList, _), (.waitingToCheck, _),
       (.waitingToWatch, _):
       assertionFailure("the watch event is not valid in the current state")
       return []
@@ -355,7 +369,10 @@ struct WatchStateMachine<R: KubernetesResource> {
     if let retryAfter = error.retryAfter {
       delay = max(delay, min(retryAfter, Self.maximumRetryAfter))
     }
-    state = resume.map { .waitingToWatch(version: $0) } ?? .waitingToList
+    let mayHaveRestarted = [.connection, .serverError].contains(error.failure)
+    state =
+      resume.map { mayHaveRestarted ? .waitingToCheck(version: $0) : .waitingToWatch(version: $0) }
+      ?? .waitingToList
     return [.report(error, retry: delay)] + actions + [.wait(delay)]
   }
 

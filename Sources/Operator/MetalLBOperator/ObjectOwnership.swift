@@ -58,6 +58,10 @@ extension ObjectKey {
       || resource == Secret.resource && name.name == ObjectName.metricsTokenSecret
       || belongsToOperator
   }
+
+  /// Whether the object is silently skipped if the API server rejects it. For example, upstream's RBAC rules do not allow
+  /// the operator to create the policy that restricts writes.
+  var isBestEffort: Bool { name.name == WriteRestrictions.name }
 }
 
 extension MetalLBConditions.Problem {

@@ -110,10 +110,7 @@ final class OwnedObjects: Sendable {
       return try !LiveObject(live).isReplaceable(by: object)
     } catch let error as KubernetesError where error.isNotFound {
       return false
-    } catch let error as KubernetesError
-      where error.isForbidden && key.name.name == WriteRestrictions.name
-    {
-      // MetalLB works without permissions for this policy.
+    } catch let error as KubernetesError where error.isForbidden && key.isBestEffort {
       return false
     }
   }
@@ -169,12 +166,12 @@ final class OwnedObjects: Sendable {
       live == nil ? "applied object" : "updated object", metadata: ["object": "\(key)"])
   }
 
-  /// Logs, once for each object, that an optional object could not be applied.
-  func logSkipped(_ object: RenderedObject, because error: KubernetesError) {
-    guard skippedObjects.withLock({ $0.insert(ObjectKey(object)).inserted }) else { return }
+  /// Logs, once for each object, that an optional object could not be applied or deleted.
+  func logSkipped(_ key: ObjectKey, because error: KubernetesError) {
+    guard skippedObjects.withLock({ $0.insert(key).inserted }) else { return }
     logger.warning(
-      "cannot apply an optional object; continuing without it",
-      metadata: ["object": "\(object)", "error": "\(error)"])
+      "cannot write an optional object; skipping it",
+      metadata: ["object": "\(key)", "error": "\(error)"])
   }
 
   /// Postpones the write and records a conflict if the same content has been reapplied too often. Returns whether the
@@ -208,7 +205,14 @@ final class OwnedObjects: Sendable {
         guard !isKept(key), let object = self.object(key),
           object.metadata.deletionTimestamp == nil
         else { continue }
-        try await delete(object, key)
+        do {
+          try await delete(object, key)
+        } catch let error as KubernetesError
+          where error.isRBACDenied && key.resource.group == NodeFailure.policy.group
+        {
+          // The permissions name each policy, so after a rollback they do not cover a later version's policies.
+          logSkipped(key, because: error)
+        }
       }
     }
   }

@@ -74,7 +74,7 @@ final class StatusWriter: Sendable {
     } catch let error as KubernetesError
       where observedGeneration != nil && error.message.contains("field not declared in schema")
     {
-      // Retry without `status.observedGeneration`, which upstream's CRDs and our 1.0.0 CRDs do not declare.
+      // Retry without `status.observedGeneration`, which upstream's CRDs do not declare.
       return try await apply(object, kind, observedGeneration: nil)
     }
   }

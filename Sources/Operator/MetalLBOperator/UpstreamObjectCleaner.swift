@@ -54,7 +54,11 @@ final class UpstreamObjectCleaner: Sendable {
             && [ComponentName.controller, ComponentName.speaker].contains($0.name)
         }
         guard isForComponents else { return false }
-        if !key.resource.isNamespaced || binding.isMarkedAsMetalLB
+        guard key.resource.isNamespaced else {
+          let role = binding.value[path: ["roleRef", "name"]]?.stringValue
+          return role?.hasPrefix("metallb-system:") == true
+        }
+        if binding.isMarkedAsMetalLB
           || subjects.contains(where: { $0.name == ComponentName.speaker })
         {
           return true

@@ -106,10 +106,9 @@ struct WorkloadInstaller: Sendable {
       {
         unknownKinds.insert(object.resource.kind)
       } catch let error as KubernetesError
-        where object.name.name == WriteRestrictions.name && !error.isTransient
+        where ObjectKey(object).isBestEffort && !error.isTransient
       {
-        // MetalLB works without this policy. For example, upstream's RBAC rules do not allow the operator to create it.
-        objects.logSkipped(object, because: error)
+        objects.logSkipped(ObjectKey(object), because: error)
       } catch {
         if object.name.name == ComponentName.speakerImage,
           error.asKubernetesError?.isTransient != true

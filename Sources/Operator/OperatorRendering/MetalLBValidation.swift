@@ -26,7 +26,7 @@ package enum MetalLBValidation {
         spec.speakerConfig?.affinity, field: "spec.speakerConfig.affinity")
       + gratuitousARPIntervalProblems(spec) + backendProblems(spec, environment)
       + alwaysBlockProblems(spec)
-      + bmpCollectorProblems(spec) + excludedInterfaceProblems(spec)
+      + excludedInterfaceProblems(spec)
   }
 
   /// Checks tolerations. In `core/v1`, only `NoExecute` evicts Pods, so `tolerationSeconds` is meaningless for other
@@ -79,24 +79,6 @@ package enum MetalLBValidation {
           frr-k8s runs
           """)
     ]
-  }
-
-  private static func bmpCollectorProblems(_ spec: MetalLB.Spec) -> [MetalLBProblem] {
-    guard let collector = spec.extensions?.bmpCollector else { return [] }
-    var problems: [MetalLBProblem] = []
-    if IPAddress(collector.address) == nil {
-      problems.append(
-        MetalLBProblem(
-          field: "spec.extensions.bmpCollector.address",
-          message: "\"\(collector.address)\" is not an IP address; hostnames are not supported"))
-    }
-    if collector.port == 0 {
-      problems.append(
-        MetalLBProblem(
-          field: "spec.extensions.bmpCollector.port",
-          message: "must be a number from 1 to 65535, got 0"))
-    }
-    return problems
   }
 
   /// Checks the regular expressions, because a speaker does not start with an invalid expression.

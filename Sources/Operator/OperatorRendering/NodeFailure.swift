@@ -20,7 +20,7 @@ package enum NodeFailure {
   static let name = "metallb-node-failure"
   /// The environment variable that enables the option in the controller and the speakers.
   static let environmentVariable = EnvVar(
-    name: "METALLB_NODE_FAILURE", value: MetalLB.NodeFailureDetectionMode.fast.lowercaseValue)
+    name: "METALLB_NODE_FAILURE", value: MetalLB.NodeFailureDetectionMode.fast.rawValue)
 
   /// Renders the admission policy, its binding and the ClusterRoleBinding. The policy comes first, so that the
   /// controller never has unrestricted permission to update Pod status.
@@ -142,7 +142,7 @@ extension NodeFailure {
 
 extension RenderingInput {
   fileprivate var requestsFastNodeFailure: Bool {
-    spec.extensions?.nodeFailure?.value == .fast
+    spec.extensions?.nodeFailure == .fast
   }
 
   /// Whether Pods on failed nodes are removed from Service endpoints immediately. Upstream's controller does not

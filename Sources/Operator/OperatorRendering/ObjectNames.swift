@@ -31,11 +31,13 @@ package enum ObjectName {
   package static let tlsConfigMap = "metallb-tls-config"
 }
 
-/// The bindings through which upstream's manifests and version 1.0.0 grant permissions to the controller and the
-/// speakers. The operator deletes them after it has replaced those workloads.
+/// The bindings through which upstream's manifests grant permissions to the controller and the speakers. The operator
+/// deletes them after it has replaced those workloads.
 package enum SupersededBindings {
   package static let roleBindings = ["config-watcher", "controller", "pod-lister", "speaker"]
-  package static let clusterRoleBindings = ["metallb-system:controller", "metallb-system:speaker"]
+  package static let clusterRoleBindings = [
+    "kube-rbac-proxy", "metallb-system:controller", "metallb-system:speaker",
+  ]
 }
 
 /// The service accounts that are not named after a component.

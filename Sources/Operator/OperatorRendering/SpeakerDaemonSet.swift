@@ -107,9 +107,8 @@ enum SpeakerDaemonSet {
   /// Returns the variable for the gossip profile. It is omitted by default, because this DaemonSet may run upstream's
   /// speaker, which has no such variable.
   private static func gossipProfileVariables(_ input: RenderingInput) -> [EnvVar] {
-    guard let profile = input.spec.extensions?.gossipProfile?.value
-    else { return [] }
-    return [EnvVar(name: "METALLB_ML_PROFILE", value: profile.lowercaseValue)]
+    guard let profile = input.spec.extensions?.gossipProfile else { return [] }
+    return [EnvVar(name: "METALLB_ML_PROFILE", value: profile.rawValue.lowercased())]
   }
 
   /// Returns the speaker's capabilities: NET_RAW for packet sockets, NET_BIND_SERVICE for port 179 of the native BGP
@@ -132,7 +131,7 @@ enum SpeakerDaemonSet {
   }
 
   private static func usesRealTimeBFD(_ input: RenderingInput) -> Bool {
-    input.spec.extensions?.bfdScheduling?.value == .realtime
+    input.spec.extensions?.bfdScheduling == .realtime
   }
 
   /// Returns the environment variables for the native BGP backend's non-default settings.
@@ -141,15 +140,8 @@ enum SpeakerDaemonSet {
     var variables: [EnvVar] = []
     if usesRealTimeBFD(input) {
       variables.append(
-        EnvVar(name: "METALLB_BFD_SCHEDULING", value: MetalLB.BFDScheduling.realtime.lowercaseValue)
+        EnvVar(name: "METALLB_BFD_SCHEDULING", value: MetalLB.BFDScheduling.realtime.rawValue)
       )
-    }
-    if let collector = input.spec.extensions?.bmpCollector,
-      let address = IPAddress(collector.address)
-    {
-      let host = address.family == .ipv6 ? "[\(address)]" : "\(address)"
-      variables.append(
-        EnvVar(name: "METALLB_BMP_COLLECTOR", value: "\(host):\(collector.port)"))
     }
     return variables
   }

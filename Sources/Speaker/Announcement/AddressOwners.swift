@@ -114,13 +114,9 @@ package struct AddressOwners: Sendable {
   // MARK: Inputs
 
   /// Adds, updates or removes the entry for a Service.
-  ///
-  /// - Parameter extensions: The capabilities that all speakers have.
-  package mutating func update(
-    _ snapshot: ServiceSnapshot, extensions: SpeakerMetadata.Capabilities
-  ) {
+  package mutating func update(_ snapshot: ServiceSnapshot) {
     let service = try? snapshot.eligibility.get()
-    let new = service.flatMap { $0.recordsOwners(with: extensions) ? $0 : nil }.map { service in
+    let new = service.flatMap { $0.recordsOwners ? $0 : nil }.map { service in
       ServiceEntry(
         addressGroups: service.addressGroups,
         constraints: PlacementConstraints(service, snapshot.endpoints))
@@ -378,17 +374,11 @@ package struct AddressOwners: Sendable {
 }
 
 extension EligibleService {
-  /// Returns whether the Service is configured for recorded ownership, which takes effect once all speakers support it.
-  ///
-  /// Older speakers treat `Balanced` as `Upstream`. While such a speaker is a member, all speakers must do the same, or
-  /// two nodes would announce the same address.
-  func recordsOwners(with extensions: SpeakerMetadata.Capabilities) -> Bool {
+  /// Whether the Service is configured for recorded ownership, which takes effect once all speakers support it.
+  var recordsOwners: Bool {
     let advertisements = l2Advertisements
-    guard !advertisements.isEmpty else { return false }
-    return info.hasMultipleAddresses
-      || advertisements.allSatisfy {
-        $0.isBalanced && (!$0.needsCamelCaseSupport || extensions.contains(.camelCaseValues))
-      }
+    return !advertisements.isEmpty
+      && (info.hasMultipleAddresses || advertisements.allSatisfy(\.isBalanced))
   }
 
   /// The Service's address groups. All addresses in a group have the same owner, which is determined by the group's

@@ -7,7 +7,7 @@ package import NetworkAddresses
 /// Every node that an advertisement selects announces the Service, and routers spread the traffic across them. Two
 /// extensions reduce this set. `maxNextHops` keeps the first nodes in the layer 2 election order, which is the same on
 /// all speakers. `drainOn` removes nodes that are being drained, unless that would remove all nodes. Nodes on which
-/// kube-proxy has failed are also removed, unless no other node remains.
+/// kube-proxy has failed are also removed, unless no other node remains. A node without a peer replaces no other node.
 package struct BGPAnnouncementPolicy: Sendable, Hashable {
   /// The name of the node that the decisions apply to.
   package var node: String
@@ -106,7 +106,12 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
 
   /// Whether another node announces the Service, too.
   package func isAnnouncedElsewhere(_ snapshot: ServiceSnapshot, cluster: ClusterView) -> Bool {
-    isAnnounced(byAnyOf: cluster.members.subtracting([node]), snapshot, cluster)
+    guard let service = try? snapshot.eligibility.get() else { return false }
+    let advertisements = service.bgpAdvertisements
+    let others = cluster.members.subtracting([node]).filter { name in
+      !advertisements.allSatisfy { service.lacksPeer(for: $0, on: cluster.nodes[name]) }
+    }
+    return isAnnounced(byAnyOf: others, snapshot, cluster)
   }
 
   /// Returns whether this node's name sorts first among the nodes that announce the Service. The first announcer
@@ -136,7 +141,8 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
   ) -> BGPWithholdReason? {
     guard
       advertisement.maxNextHops != nil || !advertisement.drainTriggers.isEmpty
-        || cluster.kubeProxyFailedMembers.contains(node)
+        || cluster.kubeProxyFailedMembers.contains(node),
+      !service.lacksPeer(for: advertisement, on: cluster.nodes[node])
     else { return nil }
     let holders = cluster.nodeSetsHoldingAddresses(of: service)
     let eligible = cluster.members.union([node]).filter { name in
@@ -145,6 +151,7 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
         !service.info.hasLocalTrafficPolicy || endpoints.count(on: name) > 0
       else { return false }
       return advertisement.selectsNode(labels: info.labels)
+        && !service.lacksPeer(for: advertisement, on: info)
     }
     let serving = eligible.subtracting(cluster.kubeProxyFailedMembers)
     guard serving.isEmpty || serving.contains(node) else { return .node(.kubeProxyFailed) }

@@ -16,6 +16,8 @@ package struct EligibleService: Sendable, Hashable {
   package var primaryAddress: IPAddress
   /// The Service's ingress entries that belong to no pool.
   package var ignoredEntries: [String] = []
+  /// All BGP peers of the configuration.
+  var peers: [ConfiguredPeer]
 
   /// Checks that a Service is eligible, and throws the reason if it is not.
   ///
@@ -64,6 +66,7 @@ package struct EligibleService: Sendable, Hashable {
     }
     info = service
     pool = found
+    peers = configuration.peers
     self.addresses = addresses
     self.primaryAddress = first
     ignoredEntries += service.nonIPIngressEntries
@@ -72,6 +75,15 @@ package struct EligibleService: Sendable, Hashable {
   /// The pool's BGPAdvertisements that select the Service, regardless of which nodes they select.
   var bgpAdvertisements: [ConfiguredBGPAdvertisement] {
     pool.bgpAdvertisements.filter { $0.selectsService(labels: info.labels) }
+  }
+
+  /// Returns whether the routes of an advertisement lack a peer on a node although peers are configured.
+  func lacksPeer(for advertisement: ConfiguredBGPAdvertisement, on node: NodeInfo?) -> Bool {
+    !peers.isEmpty
+      && !peers.contains { peer in
+        (advertisement.peers.isEmpty || advertisement.peers.contains(peer.name))
+          && peer.selectsNode(labels: node?.labels ?? [:])
+      }
   }
 }
 

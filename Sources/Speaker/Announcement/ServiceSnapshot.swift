@@ -55,6 +55,6 @@ package struct ServiceSnapshot: Sendable {
 
   /// Whether the Service is configured for recorded ownership, which takes effect once all speakers support it.
   package var recordsOwners: Bool {
-    (try? eligibility.get())?.recordsOwners(with: .supported) ?? false
+    (try? eligibility.get())?.recordsOwners ?? false
   }
 }

@@ -75,8 +75,6 @@ package struct SpeakerMetadata: Sendable, Hashable {
     package static let kernelProbes = Capabilities(rawValue: 128)
     /// The speaker answers on behalf of other speakers that are restarting.
     package static let gracefulRestart = Capabilities(rawValue: 256)
-    /// The speaker accepts `Balanced` as a value of `ownership`, in addition to the lowercase spelling.
-    package static let camelCaseValues = Capabilities(rawValue: 512)
     /// The speaker publishes a ``ServingStatus``, and moves addresses away from nodes that do not serve traffic.
     package static let servingChecks = Capabilities(rawValue: 4096)
     /// Marks the presence of ``SpeakerMetadata/handover``. In metadata, this bit is set only in the encoded form.
@@ -87,7 +85,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
     package static let supported: Capabilities = [
       NodeRejection.nodeMarkerCapabilities,
       .interfaceAvailability, .draining, .familyAvailability, .macAddresses,
-      .drainConditions, .balancedOwnership, .kernelProbes, .gracefulRestart, .camelCaseValues,
+      .drainConditions, .balancedOwnership, .kernelProbes, .gracefulRestart,
       .servingChecks,
     ]
   }

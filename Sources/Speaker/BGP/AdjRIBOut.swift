@@ -182,18 +182,6 @@ struct AdjRIBOut: Sendable {
     return batch
   }
 
-  /// Returns all routes advertised to the peer. Used for BMP export.
-  func announcedGroups(in table: RouteTable) -> [Batch.Group] {
-    var batch = Batch()
-    for slot in prefixStates.indices.lazy.map(Slot.init) {
-      guard let attributes = attributes(of: slot), let prefix = table.prefix(of: slot) else {
-        continue
-      }
-      batch.announce(prefix, slot, attributes)
-    }
-    return batch.announcedGroups
-  }
-
   /// Records that the routes of a group are not advertised, because they could not be encoded.
   mutating func markNotAdvertised(_ group: Batch.Group) {
     for slot in group.slots where prefixStates[Int(slot)].advertisedID != 0 {

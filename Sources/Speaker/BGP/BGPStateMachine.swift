@@ -66,16 +66,6 @@ package struct BGPStateMachine: Sendable {
     return Set(peerIndices.map { peers[$0].settings.name })
   }
 
-  /// Returns the details of a peer's session to report to a BMP station, or nil if the session is not Established.
-  package func bmpSession(of peer: String) -> BMPSession? {
-    peers.first { $0.settings.name == peer }?.bmpSession
-  }
-
-  /// Returns encoded UPDATEs for all routes advertised to a peer, followed by End-of-RIB if it has been sent.
-  package func announcedUpdates(to peer: String) -> [UInt8] {
-    peers.first { $0.settings.name == peer }?.announcedUpdates(routes) ?? []
-  }
-
   /// The advertised routes, keyed by peer name.
   package var announcedRoutes: [String: [AnnouncedRoute]] {
     let sources = routes.sourcesBySlot

@@ -34,9 +34,6 @@ struct Connection: Sendable {
   var establishedAt: ContinuousClock.Instant?
   var addresses: ConnectionAddresses?
   var stream = MessageStream()
-  /// The sent and received OPEN messages, kept for BMP stations.
-  var sentOpen: [UInt8] = []
-  var receivedOpen: [UInt8] = []
   var lastReceiveTime: ContinuousClock.Instant
   /// The number of bytes that the kernel has not accepted yet.
   var unsentByteCount = 0

@@ -74,7 +74,6 @@ extension Peer {
     let isOverIPv6 = connections[index].addresses?.isOverIPv6 == true
     var bytes: [UInt8] = []
     settings.openMessage(isRestarting: isRestarting, isOverIPv6: isOverIPv6).encode(into: &bytes)
-    connections[index].sentOpen = bytes
     status.counters.sent.opens += 1
     send(bytes, on: index, &context)
     connections[index].state = .openSent

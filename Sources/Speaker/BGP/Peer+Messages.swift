@@ -23,7 +23,6 @@ extension Peer {
       do throws(NotificationMessage) {
         let format = connections[index].format
         guard let raw = try connections[index].stream.next(format) else { return }
-        if raw.type == .open { connections[index].receivedOpen = raw.encoded }
         receive(try BGPMessage(decoding: raw, format: format), on: index, table, &context)
       } catch {
         closeConnection(at: index, reason: .invalidMessage(error), &context)

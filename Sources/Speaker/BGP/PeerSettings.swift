@@ -42,7 +42,7 @@ package struct PeerSettings: Sendable, Hashable {
   package var connectRetryTime: Duration?
   /// How long the peer should retain the routes while this speaker restarts (RFC 4724). Nil disables graceful
   /// restart.
-  package var restartTime: Duration? = .seconds(45)
+  package var restartTime: Duration? = .seconds(15)
   /// Whether the peer may also initiate the connection. If false, only this speaker does.
   package var acceptsConnections = false
   package var connection = ConnectionSettings()

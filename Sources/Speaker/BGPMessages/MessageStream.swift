@@ -34,13 +34,6 @@ package enum MessageType: UInt8, Sendable, Hashable, CaseIterable {
 package struct RawMessage: Sendable, Hashable {
   package var type: MessageType
   package var body: ArraySlice<UInt8>
-
-  /// The wire format of the message, including its header.
-  package var encoded: [UInt8] {
-    var bytes: [UInt8] = []
-    MessageHeader.encode(type, bodyLength: body.count, into: &bytes)
-    return bytes + body
-  }
 }
 
 /// Splits a connection's byte stream into messages. It buffers at most one incomplete message.

@@ -26,8 +26,6 @@ package final class BGPDaemon: ServiceLifecycle.Service {
     package var namespace: NetworkNamespace?
     /// The name of a lock that keeps two daemons from running at once, since they would reset each other's sessions.
     package var lockName: String? = "metallb-bgp"
-    /// The station that receives a copy of all advertised routes (BMP, RFC 7854), if any.
-    package var bmpStation: BMPStation?
 
     package init() {}
   }

@@ -46,7 +46,6 @@ extension BGPEventLoop {
     isActive = true
     lockRetryTask = nil
     updateListeners()
-    if bmpConnection == nil, let station = configuration.bmpStation { startBMPExport(to: station) }
     dispatch { $0.start(now: $1) }
   }
 

@@ -48,7 +48,6 @@ actor BGPEventLoop {
   /// The router discovery state of each unnumbered link, keyed by interface name.
   var unnumberedLinks: [String: RouterDiscoveryDaemon.LinkState] = [:]
   private(set) var isClosed = false
-  var bmpConnection: BMPConnection?
 
   /// The maximum age of published counters. Session events are published immediately.
   private static let publishingInterval = TimeAmount.milliseconds(250)
@@ -90,7 +89,6 @@ actor BGPEventLoop {
     timers = [:]
     lockRetryTask?.cancel()
     publishTask?.cancel()
-    stopBMPExport()
     for device in listeners.keys { listeners[device]?.close() }
     for channel in connections.removeAll() { channel.close(promise: nil) }
     lock = nil
@@ -151,9 +149,7 @@ actor BGPEventLoop {
   private func perform(_ action: BGPStateMachine.Action) {
     switch action {
     case .connect(let id, let settings): connect(id, settings)
-    case .send(let bytes, let id):
-      send(bytes, on: id)
-      mirrorToStation(bytes, on: id)
+    case .send(let bytes, let id): send(bytes, on: id)
     case .close(let id): closeGracefully(id)
     case .setTimer(let timer, let delay):
       timers[timer]?.cancel()
@@ -168,7 +164,6 @@ actor BGPEventLoop {
     case .report(let report):
       log.record(report)
       pendingReports.append(report)
-      reportToStation(report)
     }
   }
 

@@ -53,12 +53,15 @@ extension BGPInstance {
   fileprivate var lines: [String] {
     var lines = ["router bgp \(asn)\(vrf.isEmpty ? "" : " vrf \(vrf)")"]
     if let routerID { lines.append(" bgp router-id \(routerID)") }
+    // FRR has one restart time for all neighbors.
+    let restartTime =
+      neighbors.map(\.peer.gracefulRestartTime).max() ?? ConfiguredPeer.defaultGracefulRestartTime
     lines += [
       " no bgp ebgp-requires-policy", " no bgp default ipv4-unicast",
       " no bgp network import-check",
       // The restart time limits how long routers retain the routes of a node that does not come back. Some routers
       // reject a new session from the node until the restart time expires. FRR's default is 120 s.
-      " bgp graceful-restart restart-time \(ConfiguredPeer.gracefulRestartTime.components.seconds)",
+      " bgp graceful-restart restart-time \(restartTime.components.seconds)",
       " bgp graceful-restart preserve-fw-state",
     ]
     lines += neighbors.flatMap(\.lines)

@@ -155,6 +155,7 @@ package struct Layer2Responder: Sendable {
     new.options = options
     switch old.stage {
     case .announced:
+      if options.probesFirst { pendingEvents.append(.announcedAfterProbing(address)) }
       guard old.interfaceSelection != selection || old.options != options else { return }
     case .probing, .confirmingConflict, .inUse:
       guard !options.probesFirst else {
@@ -164,6 +165,8 @@ package struct Layer2Responder: Sendable {
       new.stage = .announced
       pendingEvents.append(.announcedAfterProbing(address))
     case .handingOver, .watched, .respondingForOwner:
+      // The cluster already uses the address, so it is not probed. The caller still waits for the end of probing.
+      if options.probesFirst { pendingEvents.append(.announcedAfterProbing(address)) }
       new = Entry(interfaceSelection: selection, options: options, stage: .announced)
     }
     replaceEntry(for: address, with: new, now: now)

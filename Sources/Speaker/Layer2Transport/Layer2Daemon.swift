@@ -31,7 +31,6 @@ package final class Layer2Daemon: Sendable {
   struct State {
     var responder: Layer2Responder
     var kernelAddresses = KernelAddresses()
-    var flightRecorder = FlightRecorder()
   }
 
   /// The state shared with the event loop thread, which holds this lock while it sends frames.
@@ -89,15 +88,7 @@ package final class Layer2Daemon: Sendable {
   package func announce(
     _ address: IPAddress, interfaces: NameSelection, options: AddressOptions = .init()
   ) {
-    state.withLock { state in
-      let now = ContinuousClock.now
-      let wasOwned = state.responder.owns(address)
-      state.responder.announce(address, on: interfaces, options: options, now: now)
-      if !wasOwned, state.responder.owns(address) {
-        state.flightRecorder.startRecording(address, now: now)
-      }
-    }
-    signal.wake()
+    updateResponder { $0.announce(address, on: interfaces, options: options, now: .now) }
   }
 
   /// Stops replying for an address. No further frame for it is sent after this method returns.
@@ -159,18 +150,6 @@ package final class Layer2Daemon: Sendable {
   /// Returns the number of frames sent for the addresses since startup.
   package func sentFrameCount(for addresses: [IPAddress]) -> SentFrameCount {
     frameCounters.total(for: addresses)
-  }
-
-  /// Returns the frames recorded when the addresses last moved to this node, at most 64 per address.
-  package func recordedFrames(for addresses: [IPAddress]) -> [LinkFrame] {
-    let frames = state.withLock { state in
-      addresses.flatMap { state.flightRecorder.frames(for: $0) }
-    }
-    let interfaces = interfaces
-    return frames.sorted { $0.time < $1.time }.map { frame in
-      let name = interfaces.first { $0.index == frame.interface }?.name
-      return LinkFrame(time: frame.time, interface: name ?? "", bytes: frame.bytes)
-    }
   }
 
   private func updateResponder(_ body: (inout Layer2Responder) -> Void) {

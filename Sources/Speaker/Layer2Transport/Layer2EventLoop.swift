@@ -333,15 +333,8 @@ final class Layer2EventLoop {
     let now = ContinuousClock.now
     let sent = daemon.state.withLock { state in
       for index in 0..<received.count {
-        let start = outgoing.bytes.count
         let outcome = state.responder.handleFrame(
           received.frame(at: index), receivedOn: interface, now: now, into: &outgoing.bytes)
-        if state.flightRecorder.shouldRecord(outcome, now: now) {
-          state.flightRecorder.record(Array(received.frame(at: index)), on: interface, now: now)
-          if outgoing.bytes.count > start {
-            state.flightRecorder.record(Array(outgoing.bytes[start...]), on: interface, now: now)
-          }
-        }
         outgoing.endFrame()
         outcomes.append(outcome)
       }
@@ -394,9 +387,6 @@ final class Layer2EventLoop {
         for frame in state.responder.gratuitousFrames(for: target) {
           buffers.outgoing.bytes += frame
           buffers.outgoing.endFrame()
-          if state.flightRecorder.isRecording(now: now) {
-            state.flightRecorder.record(frame, on: target.interface, now: now)
-          }
         }
         metrics.countGratuitousFrames(send(buffers.outgoing, on: box), for: target.address)
       }

@@ -28,10 +28,7 @@ extension SpeakerBackends {
   init(options: SpeakerOptions, metrics factory: any MetricsFactory, logger: Logger) throws {
     self.init(layer2: try Layer2Daemon(options: options, metrics: factory, logger: logger))
     guard options.bgpType == .native else { return }
-    var bgpConfiguration = BGPDaemon.Configuration()
-    bgpConfiguration.bmpStation = BMPStation(
-      options.bmpCollector, systemName: options.nodeName, version: options.version)
-    bgp = BGPDaemon(bgpConfiguration, metrics: factory, logger: logger)
+    bgp = BGPDaemon(BGPDaemon.Configuration(), metrics: factory, logger: logger)
     var bfdConfiguration = BFDDaemon.Configuration()
     bfdConfiguration.usesRealTimeScheduling = options.runsBFDInRealTime
     bfd = try BFDDaemon(configuration: bfdConfiguration, logger: logger, metricsFactory: factory)

@@ -33,9 +33,9 @@ package struct SpeakerOptions: Sendable, Hashable {
   /// The version of this binary, which is published to the other speakers.
   package var version = ""
   package var bgpType = BGPType.native
-  /// `METALLB_BFD_SCHEDULING=realtime`: run the BFD thread with real-time priority. Requires SYS_NICE.
+  /// `METALLB_BFD_SCHEDULING=Realtime`: run the BFD thread with real-time priority. Requires SYS_NICE.
   package var runsBFDInRealTime = false
-  /// `METALLB_NODE_FAILURE=fast`: report dead nodes to the controller.
+  /// `METALLB_NODE_FAILURE=Fast`: report dead nodes to the controller.
   package var reportsDeadNodes = false
   package static let hostRulesVariable = "METALLB_HOST_RULES"
   /// `METALLB_HOST_RULES=Enabled`: announced addresses respond to ping and reject connections to closed ports. Requires
@@ -47,8 +47,6 @@ package struct SpeakerOptions: Sendable, Hashable {
   package var hasConnectionHandover = false
   /// The settings for the `frr` and `frr-k8s` backends.
   package var frr = FRROptions()
-  /// `METALLB_BMP_COLLECTOR`: the `ADDRESS:PORT` of a BGP Monitoring Protocol (BMP) station. If empty, BMP is disabled.
-  package var bmpCollector = ""
   /// The path of a file with regular expressions for interfaces to ignore. If the file is missing, no interface is
   /// excluded.
   package var excludedInterfacesPath = "/etc/metallb/excludel2.yaml"

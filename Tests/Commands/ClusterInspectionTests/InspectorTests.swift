@@ -223,12 +223,13 @@ import Timekeeping
       node: nodes[0], serviceName: "web", serviceNamespace: namespace)
     _ = try await client.updateStatus(status)
     for node in nodes {
-      _ = try await client.create(
+      var state = try await client.create(
         ConfigurationState(
           metadata: ObjectMeta(
             name: "speaker-\(node)", namespace: namespace,
-            labels: [StatusLabel.componentType: "speaker", StatusLabel.nodeName: node],
-            annotations: [SpeakerResponse.legacySupportAnnotation: "1"])))
+            labels: [StatusLabel.componentType: "speaker", StatusLabel.nodeName: node])))
+      state.status = .init(conditions: [ShopCluster.acceptsQueries])
+      _ = try await client.updateStatus(state)
     }
   }
 
@@ -313,7 +314,7 @@ import Timekeeping
       for node in fixture.nodeNames {
         let state = try await fixture.cluster.client.get(
           ConfigurationState.self, "speaker-\(node)", namespace: fixture.cluster.namespace)
-        #expect(state.metadata.annotations == [SpeakerResponse.legacySupportAnnotation: "1"])
+        #expect(state.metadata.annotations.isEmpty)
       }
     }
   }
@@ -487,6 +488,26 @@ import Timekeeping
       }
       #expect(files.contains { $0.path == "status.txt" })
       #expect(!files.contains { $0.path.hasPrefix("rules/") || $0.text.hasPrefix("rules/") })
+    }
+  }
+
+  @Test func `The support archive waits for the rules of a slow speaker`() async throws {
+    try await withFixture { fixture in
+      let cluster = fixture.cluster
+      _ = try await cluster.client.create(
+        [
+          "apiVersion": "metallb.io/v1beta1", "kind": "MetalLB",
+          "metadata": ["name": "metallb", "namespace": .string(cluster.namespace)],
+          "spec": ["extensions": ["hostRules": "Enabled"]],
+        ], MetalLB.resource)
+      let change = { @Sendable (response: inout SpeakerResponse) async throws in
+        try await Task.sleep(for: .milliseconds(3100))
+        response.rules = ["a rule"]
+      }
+      let files = try await withFakeSpeakers(fixture, change: change) {
+        try await fixture.inspector().gatherSupportBundle(sizeLimit: 1_000_000).files
+      }
+      #expect(files.count { $0.path.hasPrefix("rules/") } == fixture.nodeNames.count)
     }
   }
 

@@ -10,8 +10,7 @@ import Testing
   private static let serviceName = NamespacedName(namespace: "shop", name: "web")
 
   private func response(
-    historyDays days: Int, _ moves: [(seconds: Int, from: String, MoveCause, gap: Int64?)],
-    frames: [SpeakerResponse.Frame]? = nil
+    historyDays days: Int, _ moves: [(seconds: Int, from: String, MoveCause, gap: Int64?)]
   ) -> SpeakerResponse {
     var response = SpeakerResponse(id: "1")
     response.moves = .init(
@@ -21,7 +20,6 @@ import Testing
           service: Self.serviceName, addresses: ["192.0.2.8"], from: from, cause: cause,
           at: Self.start.advanced(by: .seconds(seconds)), gapMilliseconds: gap)
       })
-    response.frames = frames
     return response
   }
 
@@ -63,31 +61,5 @@ import Testing
   @Test func `If no speaker was queried, the history is empty and shows the reason`() {
     let text = MoveHistory([:], queryFailure: .upstream).text(now: Self.start)
     #expect(text.contains(ProbeReport.QueryFailure.upstream.historyText))
-  }
-
-  @Test func `The last owner's frames are saved as a file for Wireshark`() throws {
-    let frame = SpeakerResponse.Frame(
-      at: Timestamp(microseconds: 0x1_0000_0002), interface: "eth0", bytes: [1, 2, 3, 4, 5])
-    #expect(frame.bytes == "0102030405")
-    let other = SpeakerResponse.Frame(at: Self.start, interface: "eth1", bytes: [9])
-    let history = MoveHistory([
-      "w1": response(historyDays: 1, [(10, "w2", .death, nil)], frames: [frame]),
-      "w2": response(historyDays: 1, [(5, "w1", .death, nil)], frames: [other]),
-    ])
-    let capture = try #require(history.capture)
-    #expect(capture.node == "w1")
-    let section: [UInt8] = [
-      0x0a, 0x0d, 0x0d, 0x0a, 28, 0, 0, 0, 0x4d, 0x3c, 0x2b, 0x1a, 1, 0, 0, 0, 255, 255, 255, 255,
-      255, 255, 255, 255, 28, 0, 0, 0,
-    ]
-    let interface: [UInt8] = [
-      1, 0, 0, 0, 40, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 2, 0, 4, 0, 101, 116, 104, 48, 3, 0, 2, 0,
-      119, 49, 0, 0, 0, 0, 0, 0, 40, 0, 0, 0,
-    ]
-    let packet: [UInt8] = [
-      6, 0, 0, 0, 40, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 2, 0, 0, 0, 5, 0, 0, 0, 5, 0, 0, 0, 1, 2, 3,
-      4, 5, 0, 0, 0, 40, 0, 0, 0,
-    ]
-    #expect(capture.pcapngData == section + interface + packet)
   }
 }

@@ -161,7 +161,7 @@ import Testing
     let node = String(repeating: "n", count: 70)
     var state = ShopCluster.invalidConfigurationState(on: node, error: "invalid")
     state.metadata.labels[StatusLabel.nodeName] = StatusLabel.value(ofNode: node)
-    state.metadata.annotations[SpeakerResponse.legacySupportAnnotation] = "1"
+    state.status?.conditions = [ShopCluster.acceptsQueries]
     var cluster = clusterWithPeer()
     cluster.configurationStates = .found([state])
     #expect(Array(cluster.queryableSpeakers.keys) == [node])

@@ -139,6 +139,12 @@ struct ShopCluster {
       status: .init(result: "Invalid", errorSummary: error))
   }
 
+  /// The condition of a speaker that responds to queries.
+  static let acceptsQueries = Condition(
+    type: ConfigurationState.acceptsQueriesCondition, status: .true,
+    lastTransitionTime: Timestamp(seconds: 1_800_000_000), reason: "Supported", message: "supported"
+  )
+
   /// Gives the nodes the addresses `PREFIX.1`, `PREFIX.2` and so on.
   mutating func assignNodeAddresses(_ prefix: String) {
     for index in nodes.indices {

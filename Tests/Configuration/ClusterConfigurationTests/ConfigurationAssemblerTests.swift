@@ -387,22 +387,6 @@ struct ValidatedConfigurationTests {
     #expect(parsed.configured.isStickyAcrossRestarts == stays)
   }
 
-  @Test(arguments: [
-    ("Balanced", true, true), ("balanced", true, false), ("Upstream", false, false),
-    ("upstream", false, false),
-  ])
-  func `Both spellings of ownership are accepted`(
-    value: String, isBalanced: Bool, needsSupport: Bool
-  ) throws {
-    let parsed = try ParsedL2Advertisement(
-      advertisement("a") {
-        $0.extensions = .init()
-        $0.extensions?.ownership = AnySpelling(rawValue: value)
-      })
-    #expect(parsed.configured.isBalanced == isBalanced)
-    #expect(parsed.configured.needsCamelCaseSupport == needsSupport)
-  }
-
   @Test func `Advertisements with different ownership settings are reported`() {
     let balanced = advertisement("b") {
       $0.extensions = .init()

@@ -240,7 +240,7 @@ struct PeerValidationTests {
   }
 
   @Test(
-    arguments: [(nil, .seconds(45)), (true, .seconds(45)), (false, nil)] as [(Bool?, Duration?)])
+    arguments: [(nil, .seconds(15)), (true, .seconds(15)), (false, nil)] as [(Bool?, Duration?)])
   func `Graceful restart has three states, and the native backend enables it by default`(
     isEnabled: Bool?, restartTime: Duration?
   ) throws {
@@ -250,6 +250,18 @@ struct PeerValidationTests {
     let peer = try #require(assess(sources).configuration.peers.first)
     #expect(peer.gracefulRestart == isEnabled)
     #expect(peer.restartTime == restartTime)
+  }
+
+  @Test(arguments: [0, 1, 4095, 4096] as [Int32])
+  func `The restart time is a peer setting of 1 to 4095 seconds`(seconds: Int32) {
+    let sources = ConfigurationSources(bgpPeers: [
+      peer("a") {
+        $0.extensions = .init()
+        $0.extensions?.gracefulRestartSeconds = seconds
+      }
+    ])
+    let restartTime = assess(sources).configuration.peers.first?.restartTime
+    #expect(restartTime == (1...4095 ~= seconds ? .seconds(seconds) : nil))
   }
 
   /// The arguments are Base64 passwords with the whitespace that `kubectl create secret --from-file`, an editor or

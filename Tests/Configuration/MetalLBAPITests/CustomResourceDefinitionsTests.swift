@@ -119,37 +119,12 @@ import Testing
     }
   }
 
-  @Test func `Extension fields have CamelCase values and accept the earlier lowercase spellings`()
-    throws
-  {
-    func values<Value: CamelCaseValue>(_: Value.Type) -> [String] {
-      Value.allCases.map(\.rawValue) + Value.allCases.map(\.lowercaseValue)
+  @Test(arguments: rows) func `Extension fields have CamelCase values`(row: Row) throws {
+    for (path, schema) in try Self.fields(of: row.resource.plural)
+    where path.contains(".extensions.") {
+      let allowed = (schema["items"] ?? schema)["enum"]?.arrayValue?.compactMap(\.stringValue) ?? []
+      #expect(!allowed.contains { $0.first?.isLowercase == true }, "\(path)")
     }
-    var withLowercase: [String: [String]] = [:]
-    for row in Self.rows {
-      for (path, schema) in try Self.fields(of: row.resource.plural)
-      where path.contains(".extensions.") {
-        let allowed =
-          (schema["items"] ?? schema)["enum"]?.arrayValue?.compactMap(\.stringValue) ?? []
-        if allowed.contains(where: { $0.first?.isLowercase == true }) {
-          withLowercase[path] = allowed
-        }
-      }
-    }
-    #expect(
-      withLowercase == [
-        "v1beta1.spec.extensions.gossipProfile": values(MetalLB.GossipProfile.self),
-        "v1beta1.spec.extensions.bfdScheduling": values(MetalLB.BFDScheduling.self),
-        "v1beta1.spec.extensions.nodeFailure": values(MetalLB.NodeFailureDetectionMode.self),
-        "v1beta1.spec.extensions.ownership": values(L2Advertisement.Ownership.self),
-      ])
-  }
-
-  @Test(arguments: MoveCause.allCases)
-  func `A move cause is read in both spellings`(cause: MoveCause) {
-    #expect(MoveCause(anySpelling: cause.rawValue) == cause)
-    #expect(MoveCause(anySpelling: "\(cause)") == cause)
-    #expect(MoveCause(anySpelling: cause.rawValue.uppercased()) == nil)
   }
 
   /// `kubectl apply` without `--server-side` copies the object into an annotation, which is limited to 256 KiB.

@@ -1,13 +1,14 @@
 import LabCluster
 import NetworkAddresses
 import NetworkLab
+import TestEnvironment
 import Testing
 
 /// Waits for a server on a real lab network. A plain TCP listener on the node stands in for the API server.
 @Suite(
   .enabled(
-    if: LabRequirements.unmetRequirement() == nil,
-    "needs root and the tools of hack/install-packages"),
+    if: TestEnvironment.allowsServers && LabRequirements.unmetRequirement() == nil,
+    "\(TestEnvironment.skipReason)"),
   .timeLimit(.minutes(3)))
 struct ReadinessNamespaceTests {
   private struct NotReady: Error {}

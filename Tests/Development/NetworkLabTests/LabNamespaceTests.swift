@@ -1,6 +1,7 @@
 import Glibc
 import NetworkAddresses
 import Synchronization
+import TestEnvironment
 import Testing
 
 @testable import NetworkLab
@@ -14,8 +15,8 @@ extension Tag {
 @Suite(
   .tags(.namespaces),
   .enabled(
-    if: LabRequirements.unmetRequirement() == nil,
-    "needs root and the tools of hack/install-packages"),
+    if: TestEnvironment.allowsServers && LabRequirements.unmetRequirement() == nil,
+    "\(TestEnvironment.skipReason)"),
   .timeLimit(.minutes(3)))
 struct LabNamespaceTests {
   static let leftAddress = LabAddress("192.0.2.1/24")

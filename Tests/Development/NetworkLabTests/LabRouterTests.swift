@@ -1,4 +1,5 @@
 import NetworkAddresses
+import TestEnvironment
 import Testing
 
 @testable import NetworkLab
@@ -95,9 +96,10 @@ struct RouterConfigurationTests {
 @Suite(
   .tags(.namespaces),
   .enabled(
-    if: LabRequirements.unmetRequirement(additionalTools: RouterSoftware.allCases.flatMap(\.tools))
-      == nil,
-    "needs root, frr and bird2"),
+    if: TestEnvironment.allowsServers
+      && LabRequirements.unmetRequirement(additionalTools: RouterSoftware.allCases.flatMap(\.tools))
+        == nil,
+    "\(TestEnvironment.skipReason)"),
   .timeLimit(.minutes(2)))
 struct LabRouterTests {
   @Test(arguments: RouterSoftware.allCases)

@@ -54,10 +54,6 @@ import Testing
       "Contains the speaker's response to that request."
     ),
     (
-      "metallb.io/answers", "on ConfigurationState",
-      "Indicates that a 1.0.0 speaker responds to such requests. Later versions set the `acceptsQueries` condition instead."
-    ),
-    (
       "metallb.io/successors", "on ServiceL2Status",
       "Names the nodes that addresses move to next. `metallb rebalance` sets this annotation."
     ),

@@ -270,15 +270,18 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         try await response.write(event("ADDED", "b", "6") + #"{"type":"ADD"#)
         try await response.disconnect()
       case 3:
+        // The version check
+        try await response.send(200, ["metadata": ["resourceVersion": "8"], "items": []])
+      case 4:
         try await response.sendHead(200)
         try await response.write(event("ADDED", "c", "7") + event("DELETED", "a", "8"))
         try await response.end()
-      case 4:
+      case 5:
         try await response.sendHead(200)
         let gone = #"{"kind":"Status","code":410,"reason":"Expired"}"#
         try await response.write(#"{"type":"ERROR","object":\#(gone)}"# + "\n")
         try await response.hang()
-      case 5:
+      case 6:
         // The relist after 410: b was deleted and d was added in the meantime.
         try await response.send(
           200,
@@ -310,7 +313,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         for _ in 0..<4 { seen.append(await changes.next()?.shortDescription ?? "") }
         #expect(seen == ["+a", "+b", "+c", "-a", "-b", "+d"])
       }
-      #expect(versions.withLock { $0 }.prefix(6) == [nil, nil, "5", "6", "8", nil])
+      #expect(versions.withLock { $0 }.prefix(7) == [nil, nil, "5", nil, "6", "8", nil])
     }
   }
 

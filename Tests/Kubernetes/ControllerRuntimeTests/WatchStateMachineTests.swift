@@ -25,6 +25,13 @@ private struct WatchDriver {
     return machine.step(event, now: now, using: &generator)
   }
 
+  /// Ends the wait after a failure, and reopens the watch on a server that has not gone back.
+  mutating func resume() {
+    _ = step(.waitFinished)
+    _ = step(.versionChecked(serverVersion: "100"))
+    _ = step(.watchOpened)
+  }
+
   /// Returns a driver whose state machine has an open watch that started at resource version `version`.
   static func watching(from version: String = "10") -> WatchDriver {
     var driver = WatchDriver(streamsLists: false)
@@ -236,7 +243,7 @@ private struct WatchDriver {
   }
 
   @Test(arguments: [
-    KubernetesError.Failure.serverError, .timeout, .malformedResponse, .credentials,
+    KubernetesError.Failure.timeout, .malformedResponse, .credentials,
     .forbidden, .notFound, .conflict, .tooManyRequests,
   ])
   func `other failures back off and resume from the last version`(
@@ -283,15 +290,25 @@ private struct WatchDriver {
     var driver = WatchDriver.watching()
     for seconds in [1, 2, 4] {
       #expect(driver.step(.received(.error(APIStatus(code: 500)))).last == .wait(.seconds(seconds)))
-      _ = driver.step(.waitFinished)
-      _ = driver.step(.watchOpened)
+      driver.resume()
     }
   }
 
-  @Test func `a broken watch is resumed, but an unreachable server leads to a list`() {
+  @Test(arguments: [KubernetesError.Failure.connection, .serverError], ["9", "10", "11"])
+  func `a broken watch is resumed unless the server is behind it`(
+    failure: KubernetesError.Failure, server: String
+  ) {
+    var driver = WatchDriver.watching()
+    _ = driver.step(.failed(KubernetesError(failure)))
+    #expect(driver.step(.waitFinished) == [.checkVersion])
+    let actions = driver.step(.versionChecked(serverVersion: server))
+    #expect(server == "9" ? actions == [.list] : watchStartVersion(in: actions) == "10")
+  }
+
+  @Test func `an unreachable server leads to a list`() {
     var driver = WatchDriver.watching()
     _ = driver.step(.failed(KubernetesError(.connection)))
-    #expect(watchStartVersion(in: driver.step(.waitFinished)) == "10")
+    _ = driver.step(.waitFinished)
     _ = driver.step(.failed(KubernetesError(.connection)))
     #expect(driver.step(.waitFinished) == [.list])
   }
@@ -308,11 +325,9 @@ private struct WatchDriver {
   @Test func `watches that the server closes immediately are retried with backoff`() {
     var driver = WatchDriver.watching()
     #expect(driver.step(.watchEnded, after: .milliseconds(10)).last == .wait(.seconds(1)))
-    _ = driver.step(.waitFinished)
-    _ = driver.step(.watchOpened)
+    driver.resume()
     #expect(driver.step(.watchEnded, after: .milliseconds(10)).last == .wait(.seconds(2)))
-    _ = driver.step(.waitFinished)
-    _ = driver.step(.watchOpened)
+    driver.resume()
     _ = driver.step(.received(.upsert(configMap("a", version: "11"), version: "11")))
     #expect(watchStartVersion(in: driver.step(.watchEnded)) == "11")
   }
@@ -322,6 +337,23 @@ private struct WatchDriver {
     _ = driver.step(.received(.upsert(configMap("a", version: "11"), version: "11")))
     #expect(driver.step(.watchTimedOut, after: .seconds(400)) == [.checkVersion])
     #expect(driver.step(.failed(KubernetesError(.timeout))).last == .wait(.seconds(1)))
-    #expect(watchStartVersion(in: driver.step(.waitFinished)) == "11")
+    #expect(driver.step(.waitFinished) == [.checkVersion])
+    #expect(watchStartVersion(in: driver.step(.versionChecked(serverVersion: "11"))) == "11")
+  }
+
+  @Test(arguments: [
+    KubernetesError.Failure.timeout, .tooManyRequests, .serverError, .connection, .forbidden,
+    .unauthorized, .notFound, .malformedResponse, .credentials,
+  ])
+  func `checks that keep failing lead to a list and never to an unchecked watch`(
+    failure: KubernetesError.Failure
+  ) {
+    var driver = WatchDriver.watching()
+    var next = driver.step(.watchTimedOut).last
+    for _ in 0..<4 where next == .checkVersion {
+      next = driver.step(.failed(KubernetesError(failure))).last
+      if case .wait = next { next = driver.step(.waitFinished).last }
+    }
+    #expect(next == .list)
   }
 }

@@ -3,6 +3,7 @@ import KubernetesClient
 import KubernetesTesting
 import MetalLBAPI
 import OperatorRendering
+import TestEnvironment
 import Testing
 
 @testable import MetalLBOperator
@@ -35,7 +36,7 @@ import Testing
 
   @Test(
     arguments: RenderingVariant.selected,
-    TestCluster.runsFullMatrix
+    TestEnvironment.runsAllCases
       ? ["DEPLOY_PODMONITORS", "DEPLOY_SERVICEMONITORS"] : ["DEPLOY_PODMONITORS"])
   func `Foreign objects survive installation and removal, and a condition names them`(
     variant: RenderingVariant, monitors: String

@@ -3,6 +3,7 @@ import KubernetesClient
 import KubernetesTesting
 import MetalLBAPI
 import OperatorRendering
+import TestEnvironment
 import Testing
 
 /// A combination of platform and backend. Tests derive their objects from its rendering, so they cover new objects
@@ -15,7 +16,9 @@ struct RenderingVariant: Sendable, CustomTestStringConvertible {
 
   /// All combinations if `METALLB_TEST_ALL=1`, and otherwise the one with the most objects.
   static var selected: [Self] {
-    guard TestCluster.runsFullMatrix else { return [Self(platform: .openshift, backend: .frrK8s)] }
+    guard TestEnvironment.runsAllCases else {
+      return [Self(platform: .openshift, backend: .frrK8s)]
+    }
     return Platform.allCases.flatMap { platform in
       BGPBackend.allCases.map { Self(platform: platform, backend: $0) }
     }

@@ -63,7 +63,7 @@ import Testing
     }
   }
 
-  @Test(.enabled(if: hasLua, "needs the Debian package lua5.1"))
+  @Test(.enabled(if: hasLua, "needs lua5.1, which hack/test installs"))
   func `The Argo CD health check agrees with kstatus`() async throws {
     for (rollout, reason, expected) in Self.rows {
       let health = try await argoCDHealth(Self.metalLB(rollout, reason))

@@ -123,11 +123,15 @@ import Testing
         try await fixture.reportWorkloadsReady()
         try await fixture.eventuallyCondition("Available", "True")
         // Upstream's frr-k8s Pods run until the user deletes them together with their roles.
-        let remaining = try await allowed(permissions, fixture).subtracting(own)
-        #expect(
-          remaining.filter {
-            $0["user"]?.stringValue?.hasSuffix(ServiceAccountName.frrK8s) == false
-          } == [])
+        var remaining = permissions.subtracting(own).filter {
+          $0["user"]?.stringValue?.hasSuffix(ServiceAccountName.frrK8s) == false
+        }
+        // Poll, because there is no event when the authorizer notices that a binding was deleted.
+        for _ in 0..<30 where !remaining.isEmpty {
+          try await Task.sleep(for: .milliseconds(200))
+          remaining = try await allowed(remaining, fixture)
+        }
+        #expect(remaining == [])
       }
     }
   }

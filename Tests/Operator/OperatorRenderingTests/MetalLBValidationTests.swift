@@ -33,7 +33,6 @@ import Testing
     spec.bgpBackend = "bird"
     spec.frrk8sConfig = .init()
     spec.frrk8sConfig?.alwaysBlock = ["192.0.2.1", "x"]
-    spec.extensions = .init(bmpCollector: .init(address: "bmp.example.org", port: 0))
     var external = MetalLB.Spec()
     external.bgpBackend = "frr-k8s-external"
     let environment = try WorkloadsTests.environment()
@@ -125,19 +124,6 @@ import Testing
     var spec = MetalLB.Spec()
     spec.bgpBackend = "frr-k8s-external"
     #expect(MetalLBValidation.problems(in: spec, environment: environment).isEmpty)
-  }
-
-  @Test func `A BMP collector requires an IP address and a port`() throws {
-    func reportedFields(_ address: String, _ port: UInt16) throws -> [String] {
-      try invalidFields {
-        $0.extensions = .init(bmpCollector: .init(address: address, port: port))
-      }
-    }
-    #expect(try reportedFields("2001:db8::1", 11_019).isEmpty)
-    #expect(
-      try reportedFields("bmp.example.org", 0) == [
-        "spec.extensions.bmpCollector.address", "spec.extensions.bmpCollector.port",
-      ])
   }
 
   @Test func `alwaysBlock entries must be CIDRs`() throws {

@@ -57,7 +57,7 @@ import Testing
     try await body(directory)
   }
 
-  @Test(.enabled(if: hasPromtool, "needs promtool, of the Debian package prometheus"))
+  @Test(.enabled(if: hasPromtool, "needs promtool, which hack/test installs"))
   func `Alerts fire when they should and not otherwise`() async throws {
     try await withTemporaryDirectory { directory in
       // promtool compares all annotations. The golden file covers their wording, so this test keeps only the summaries,
@@ -79,7 +79,7 @@ import Testing
     }
   }
 
-  @Test(.enabled(if: hasPromtool, "needs promtool, of the Debian package prometheus"))
+  @Test(.enabled(if: hasPromtool, "needs promtool, which hack/test installs"))
   func `Every expression of the dashboard parses`() async throws {
     let rules = try Self.dashboardExpressions().enumerated().map { index, expression -> JSONValue in
       ["record": .string("panel:\(index)"), "expr": .string(expression)]
@@ -129,7 +129,7 @@ import Testing
     }
   }
 
-  @Test(.enabled(if: pythonPath != nil, "needs METALLB_TEST_PYTHON=$(hack/python-packages)"))
+  @Test(.enabled(if: pythonPath != nil, "needs METALLB_TEST_PYTHON, which hack/test sets"))
   func `The dashboard matches Grafana's schema, and a misspelled field does not`() async throws {
     let python = try #require(Self.pythonPath)
     let misspelled = Dashboard.jsonText.replacing(

@@ -98,7 +98,7 @@ import Testing
     #expect(specs.map { $0.strategy?[path: ["rollingUpdate", "maxUnavailable"]] } == [1])
   }
 
-  /// Selectors are immutable, so these must equal the selectors of version 1.0.0 and of upstream's operator.
+  /// Selectors are immutable, so these must equal the selectors of upstream's operator.
   @Test func `The manifest's Deployments can be applied over those of other versions`() throws {
     let selectors = try Self.installation().objects().filter { $0.resource == Deployment.resource }
       .map {

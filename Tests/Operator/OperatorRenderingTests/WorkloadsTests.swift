@@ -74,7 +74,7 @@ import Testing
       configuration.resources = ["limits": ["cpu": "300m"]]
       spec.speakerConfig = configuration
       spec.extensions = MetalLB.Extensions(
-        gossipProfile: "Fast", bmpCollector: .init(address: "2001:db8::1", port: 11_019),
+        gossipProfile: "Fast",
         bfdScheduling: "Realtime", nodeFailure: "Fast", hostRules: "Enabled")
     }
     try expectGolden(try renderedYAML(input), "every-field.yaml")
@@ -90,25 +90,6 @@ import Testing
     // Both the SCC and the container list the capability.
     #expect(text.ranges(of: "NET_ADMIN").count == (state == .enabled ? 2 : 0))
     #expect(!text.contains("METALLB_HOST_RULES"))
-  }
-
-  @Test(arguments: ["Fast", "Upstream"])
-  func `The spelling of enum values does not change the workloads`(profile: String) throws {
-    let camelCase = try Self.input {
-      $0.extensions = .init(
-        gossipProfile: .init(rawValue: profile), bfdScheduling: "Realtime", nodeFailure: "Fast")
-    }
-    let lowercase = try Self.input {
-      $0.extensions = .init(
-        gossipProfile: .init(rawValue: profile.lowercased()), bfdScheduling: "realtime",
-        nodeFailure: "fast")
-    }
-    let rendered = try renderedYAML(camelCase)
-    #expect(try rendered == renderedYAML(lowercase))
-    // Older speakers understand only the lowercase spelling.
-    for value in [profile.lowercased(), "realtime", "fast"] {
-      #expect(rendered.contains("value: \(value)\n"))
-    }
   }
 
   @Test func `nodeFailure stays disabled if Pod updates cannot be restricted`() throws {

@@ -114,21 +114,6 @@ import Testing
     #expect(change.outcome == .withheld(.ownedByOtherNode("node3")))
   }
 
-  @Test(arguments: [true, false])
-  func `The CamelCase spelling takes effect only when all speakers understand it`(isCamelCase: Bool)
-    throws
-  {
-    var cluster = Cluster()
-    cluster.advertisement.needsCamelCaseSupport = isCamelCase
-    let (one, records) = ([addresses[0]], [ownershipRecord(node: "node1", terms: [3])])
-    cluster.view.extensions.remove(.camelCaseValues)
-    let mixed = try cluster.reconcile(service: serviceKey, one, records: records, now: now)
-    #expect((mixed.outcome == .withheld(.ownedByOtherNode("node3"))) == isCamelCase)
-    cluster.view.extensions.insert(.camelCaseValues)
-    let upgraded = try cluster.reconcile(service: serviceKey, one, records: records, now: now)
-    #expect(upgraded.outcome.announcement?.addresses == one)
-  }
-
   @Test func `An address stays with its owner while no endpoint is ready`() throws {
     var cluster = Cluster()
     let records = [ownershipRecord(node: "node1", terms: [3])]

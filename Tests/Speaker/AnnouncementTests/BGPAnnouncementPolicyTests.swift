@@ -1,6 +1,7 @@
 import BGP
 import ClusterConfiguration
 import KubernetesAPI
+import MetalLBAPI
 import NetworkAddresses
 import Testing
 
@@ -22,6 +23,7 @@ struct BGPScenario: CustomTestStringConvertible {
   var service: ServiceInfo? = .web
   var endpoints = UsableEndpoints(hasAny: true, nodes: ["node1", "node2"])
   var advertisements = [ConfiguredBGPAdvertisement(source: .testObject)]
+  var peers: [ConfiguredPeer] = []
   var cluster = ClusterView(
     nodes: [
       "node1": NodeInfo(labels: ["zone": "a"]), "node2": NodeInfo(labels: ["zone": "a"]),
@@ -44,7 +46,7 @@ struct BGPScenario: CustomTestStringConvertible {
       bgpAdvertisements: advertisements)
     return ServiceSnapshot(
       ServiceInfo.web.key, service, endpoints: endpoints,
-      configuration: ValidatedConfiguration(pools: [pool]))
+      configuration: ValidatedConfiguration(pools: [pool], peers: peers))
   }
 
   var decision: BGPDecision { policy.decide(snapshot, cluster: cluster) }
@@ -293,6 +295,31 @@ extension ConfiguredBGPAdvertisement {
         scenario.outcome
           == (announcing.contains(node) ? .announce(Self.hostRoutes) : .drain(.maxNextHopsReached)))
     }
+  }
+
+  @Test(arguments: ["node1", "node2", "node3"], ["maxNextHops", "drainOn", "kube-proxy"])
+  func `The only node with a peer is not replaced by nodes without one`(node: String, cause: String)
+  {
+    var peer = BGPPeer.Spec(myASN: 64_500, peerASN: 64_501, peerAddress: "192.0.2.1")
+    peer.nodeSelectors = [LabelSelector(matchLabels: ["uplink": "yes"])]
+    let sources = ConfigurationSources(bgpPeers: [
+      BGPPeer(metadata: ObjectMeta(name: "router", namespace: "metallb-system"), spec: peer)
+    ])
+    var assembler = ConfigurationAssembler()
+    let scenario = BGPScenario("", .announce([])) { scenario in
+      scenario.policy.node = node
+      scenario.peers = assembler.assemble(sources).configuration.peers
+      scenario.cluster.nodes[node]?.labels["uplink"] = "yes"
+      switch cause {
+      case "maxNextHops": scenario.advertisements = [.with { $0.maxNextHops = 1 }]
+      case "drainOn":
+        scenario.advertisements = [.with { $0.drainTriggers = [.cordoned] }]
+        scenario.cluster.nodes[node]?.drainTriggers = [.cordoned]
+      default: scenario.cluster.kubeProxyFailedMembers = [node]
+      }
+    }
+    #expect(scenario.outcome == .announce(Self.hostRoutes))
+    #expect(!scenario.isAnnouncedElsewhere)
   }
 
   @Test func `The next node replaces a drained node`() {

@@ -13,7 +13,7 @@ struct SpeakerMetadataTests {
       interfaces: ["eth1": [.ipv4], "br0": .both],
       macAddresses: [Self.secondMAC, Self.firstMAC])
     #expect(
-      metadata.encoded == Array("MLB".utf8) + [1, 0, 0, 0x13, 0xef, 3] + Array("1.0".utf8) + [2, 3]
+      metadata.encoded == Array("MLB".utf8) + [1, 0, 0, 0x11, 0xef, 3] + Array("1.0".utf8) + [2, 3]
         + Array("br0".utf8) + [4] + Array("eth1".utf8) + [3, 1] + [2] + Self.firstMAC.bytes
         + Self.secondMAC.bytes + [0, 0, 0, 0])
   }
@@ -81,7 +81,7 @@ struct SpeakerMetadataTests {
       read.capabilities
         == [
           .draining, .macAddresses, .drainConditions, .balancedOwnership, .kernelProbes,
-          .gracefulRestart, .camelCaseValues, .servingChecks,
+          .gracefulRestart, .servingChecks,
         ])
     #expect(read.interfaces == [:])
     #expect(read.version.count == 64)

@@ -26,7 +26,7 @@ struct OpenExchangeTests {
         .extendedMessage,
         .gracefulRestart(
           .init(
-            isRestarting: true, supportsNotification: false, restartTime: 45,
+            isRestarting: true, supportsNotification: false, restartTime: 15,
             families: [
               .init(RouteFamily(.ipv4), preservesForwarding: true),
               .init(RouteFamily(.ipv6), preservesForwarding: true),

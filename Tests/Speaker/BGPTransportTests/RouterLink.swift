@@ -57,13 +57,12 @@ struct RouterLink: Sendable {
 
   /// Runs a speaker on the node until `body` returns. Any sessions that are still open are then closed in restart mode.
   func runSpeaker<Result: Sendable>(
-    _ peers: [PeerSettings], routes: [RouteAnnouncement] = [], station: BMPStation? = nil,
+    _ peers: [PeerSettings], routes: [RouteAnnouncement] = [],
     hasAllRoutes: Bool = true, log: any LogHandler = SwiftLogNoOpLogHandler(),
     _ body: @Sendable @escaping (BGPDaemon) async throws -> Result
   ) async throws -> Result {
     var configuration = BGPDaemon.Configuration()
     configuration.namespace = node.networkNamespace
-    configuration.bmpStation = station
     let logger = Logger(label: "bgp") { _ in log }
     let speaker = BGPDaemon(
       configuration, metrics: NOOPMetricsHandler.instance, logger: logger)

@@ -14,7 +14,8 @@ import Testing
 @Suite(
   .serialized, .timeLimit(.minutes(3)),
   .enabled(if: TestNamespace.missingPrivilege == nil, "\(TestNamespace.missingPrivilege ?? "")"),
-  .enabled(if: FRRTestInstance.isInstalled, "needs the Debian packages frr and frr-pythontools"))
+  .enabled(
+    if: FRRTestInstance.isInstalled, "needs frr and frr-pythontools, which hack/test installs"))
 struct LiveFRRTests {
   private static let communityAttributes = AnnouncementAttributes(
     communities: [.standard(64_512, 7), .large(64_512, 1, 2)])

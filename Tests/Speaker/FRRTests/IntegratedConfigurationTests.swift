@@ -22,7 +22,9 @@ import Testing
     FileManager.default.isExecutableFile(atPath: $0)
   }
 
-  @Test(.enabled(if: isVTYShellInstalled, "needs the Debian package frr"), arguments: Feature.all)
+  @Test(
+    .enabled(if: isVTYShellInstalled, "needs frr, which hack/test installs"), arguments: Feature.all
+  )
   func `vtysh accepts the configuration`(feature: Feature) async throws {
     let file = FileManager.default.temporaryDirectory.appending(path: "\(UUID().uuidString).conf")
     try Data(feature.configuration().text.utf8).write(to: file)

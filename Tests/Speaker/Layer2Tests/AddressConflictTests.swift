@@ -584,6 +584,22 @@ import Testing
     #expect(reports == [.handedOver(try address(text), to: Self.knownPeerMAC)])
   }
 
+  @Test(arguments: ["announced", "handing over", "watched"])
+  func `A request to probe an address that the cluster already uses ends at once`(stage: String)
+    throws
+  {
+    var responder = try responder()
+    let address = try address("10.98.0.150")
+    responder.announce(address, on: .all, now: start)
+    if stage == "handing over" {
+      responder.handOver(address, until: start + .seconds(3), now: start)
+    }
+    if stage == "watched" { responder.watch(address, on: .all, now: start) }
+    responder.announce(address, on: .all, options: AddressOptions(probesFirst: true), now: start)
+    #expect(responder.takeEvents() == [.announcedAfterProbing(address)])
+    #expect(try respondsTo("10.98.0.150", responder))
+  }
+
   @Test func `A handover without a next owner times out`() throws {
     var responder = try responder()
     responder.announce(try address("fd98::1000"), on: .all, now: start)

@@ -13,7 +13,8 @@ import Testing
 ///  host, client ── leaf 1 ══ VXLAN ══ leaf 2 ── node
 /// ```
 @Suite(
-  .tags(.namespaces), .needsNamespaces, .enabled(if: FRRTestInstance.isInstalled, "needs FRR"),
+  .tags(.namespaces), .needsNamespaces,
+  .enabled(if: FRRTestInstance.isInstalled, "needs FRR, which hack/test installs"),
   .timeLimit(.minutes(3)))
 struct EVPNNamespaceTests {
   private static let hostMAC = "02:00:00:00:00:11"

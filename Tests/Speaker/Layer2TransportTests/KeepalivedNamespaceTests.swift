@@ -8,7 +8,8 @@ import Testing
 /// Tests coexistence with keepalived, both on another host and on the node itself.
 @Suite(
   .tags(.namespaces), .needsNamespaces,
-  .enabled(if: TestProcess.isInstalled("keepalived"), "needs keepalived"), .timeLimit(.minutes(3)))
+  .enabled(if: TestProcess.isInstalled("keepalived"), "needs keepalived, which hack/test installs"),
+  .timeLimit(.minutes(3)))
 struct KeepalivedNamespaceTests {
   private static let virtualMAC = "00:00:5e:00:01:33"
 

@@ -11,7 +11,7 @@ import Testing
 @Suite(
   .enabled(
     if: TestProcess.isInstalled("prometheus-alertmanager"),
-    "needs the Debian package prometheus-alertmanager"), .timeLimit(.minutes(3)))
+    "needs prometheus-alertmanager, which hack/test installs"), .timeLimit(.minutes(3)))
 struct AlertmanagerTests {
   private let addressBlock = LoopbackBlock()
   /// A temporary directory that is removed when the test ends.

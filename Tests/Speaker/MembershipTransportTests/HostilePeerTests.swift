@@ -3,6 +3,7 @@ import NamespaceTesting
 import NIOCore
 import NIOPosix
 import NetworkAddresses
+import TestEnvironment
 import Testing
 
 @testable import MembershipTransport
@@ -110,7 +111,9 @@ struct HostilePeerTests {
     }
   }
 
-  @Test func `Idle and slow connections time out and do not block other members`() async throws {
+  // This test depends on real timeouts, which expire when all tests run at the same time.
+  @Test(.enabled(if: TestEnvironment.allowsServers, "\(TestEnvironment.skipReason)"))
+  func `Idle and slow connections time out and do not block other members`() async throws {
     // The first connection must still be open when the last is accepted, which TCP_DEFER_ACCEPT delays by a second.
     let configuration = try configuration { $0.parameters.streamTimeout = .seconds(6) }
     try await ObservedMember.run(configuration) { member in

@@ -9,7 +9,7 @@ import Testing
 /// Tests interoperability with Debian's HashiCorp Serf, which uses memberlist with encryption, metadata and user
 /// messages.
 @Suite(
-  .enabled(if: TestProcess.isInstalled("serf"), "needs the Debian package serf"),
+  .enabled(if: TestProcess.isInstalled("serf"), "needs serf, which hack/test installs"),
   .timeLimit(.minutes(3)))
 struct SerfTests {
   private let addressBlock = LoopbackBlock()

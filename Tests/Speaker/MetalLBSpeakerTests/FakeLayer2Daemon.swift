@@ -162,11 +162,6 @@ final class FakeLayer2Daemon: Layer2Backend {
     SentFrameCount(replies: 7, gratuitousFrames: 10)
   }
 
-  /// The frames that `recordedFrames(for:)` returns.
-  let frames = Mutex<[LinkFrame]>([])
-
-  func recordedFrames(for addresses: [IPAddress]) -> [LinkFrame] { frames.withLock { $0 } }
-
   func run() async throws {
     for await _ in shutdownSignal.stream {}
     interfaceContinuation.finish()

@@ -3,6 +3,7 @@ import BGPMessages
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
+import LabCluster
 import MetalLBAPI
 import NetworkAddresses
 import PrometheusMetrics
@@ -47,7 +48,7 @@ import Timekeeping
       #expect(peer.name == "router")
       #expect(peer.localAS == 64_500)
       #expect(peer.remoteAS == .number(64_501))
-      #expect(peer.restartTime == .seconds(45))
+      #expect(peer.restartTime == .seconds(15))
 
       let status = try await fixture.waitForObject(ServiceBGPStatus.self) { $0.status != nil }
       #expect(status.metadata.name.hasPrefix("bgp-"))
@@ -398,6 +399,16 @@ import Timekeeping
         Pod.self, "speaker-\(speaker.node)", namespace: fixture.namespace)
     }
     #expect(routers.current.shutdownMode == (isDeleted ? .restart : .drain))
+  }
+
+  @Test(.faultInjection)
+  func `A speaker drains its routes if it is stopped while the API server is down`() async throws {
+    let routers = FakeBGPBackend()
+    try await withRouters(nodes: 2, routers: routers) { fixture, _, _ in
+      try await routers.eventually { $0.hasAllRoutes && !$0.routes.isEmpty }
+      try fixture.cluster.inject(.status(503), ["pods"], verbs: ["get"])
+    }
+    #expect(routers.current.shutdownMode == .drain)
   }
 
   // MARK: Skipped aggregation

@@ -15,7 +15,8 @@ import Testing
 @Suite(
   .serialized, .timeLimit(.minutes(3)),
   .enabled(if: TestNamespace.missingPrivilege == nil, "\(TestNamespace.missingPrivilege ?? "")"),
-  .enabled(if: FRRTestInstance.isInstalled, "needs the Debian packages frr and frr-pythontools"))
+  .enabled(
+    if: FRRTestInstance.isInstalled, "needs frr and frr-pythontools, which hack/test installs"))
 struct SpeakerFRRTests {
   private static let routerConfiguration = """
      neighbor 192.0.2.1 remote-as 64512

@@ -66,16 +66,12 @@ import Testing
         let previous = statuses.compactMap { $0.status?.extensions?.previous }.first
         #expect(previous?.node == fixture.nodes[0])
         #expect(previous?.cause == "Death")
-        speaker.announcer.frames.withLock {
-          $0 = [LinkFrame(time: .now, interface: "eth0", bytes: [1, 2])]
-        }
         let response = try await fixture.query(
-          speaker.node, about: fixture.service, [.state, .moves, .frames])
+          speaker.node, about: fixture.service, [.state, .moves])
         #expect(response.state?.unseen == [fixture.nodes[0]])
         let move = try #require(response.moves?.moves.first)
         #expect(move.from == fixture.nodes[0])
         #expect(move.addresses == ["\(fixture.address)"])
-        #expect(response.frames?.map(\.bytes) == ["0102"])
         #expect(
           speaker.registry.render().contains(
             "metallb_layer2_takeovers_total{cause=\"death\",ip=\"\(fixture.address)\"} 1\n"))

@@ -54,7 +54,7 @@ struct ClusterObjects {
           {"kind": "BGPPeer", "metadata": {"name": "router"},
            "spec": {"myASN": 64513, "peerASN": 64514, "peerAddress": "192.0.2.254", "peerPort": 179, "holdTime": "90s",
                     "keepaliveTime": "30s", "connectTime": "10s", "routerID": "192.0.2.1", "bfdProfile": "fast",
-                    "extensions": {"ttlSecurityHops": 1}}},
+                    "extensions": {"gracefulRestartSeconds": 15, "ttlSecurityHops": 1}}},
           {"kind": "Node", "metadata": {"name": "node1"}, "spec": {"podCIDRs": ["10.0.1.0/24"]},
            "status": {"addresses": [{"type": "InternalIP", "address": "192.0.2.1"}]}},
           {"kind": "Node", "metadata": {"name": "node2"}},

@@ -71,7 +71,7 @@ extension SpeakerMetadata {
 }
 
 private struct MemberlistHarness {
-  /// What this member has sent, as steps for another member.
+  /// The messages that this member has sent, encoded as fuzzer input for another member.
   private(set) var output: [Step] = []
   private(set) var hasSeenMember = false
   private var machine: MembershipStateMachine

@@ -121,7 +121,9 @@ struct ControlPlane: Sendable {
       return
         "while :; do \(start); wait $!; sleep 1; done </dev/null & echo $! >'\(directory)/keeper.pid'"
     }
+    // With the default GOGC, garbage collection takes much of the API server's CPU time.
     return """
+      export GOGC=400 GOMEMLIMIT=1GiB
       \(starts.joined(separator: "\n"))
       cat >/dev/null
       kill -KILL $(cat '\(directory)'/*.pid)

@@ -3,9 +3,6 @@ internal import KubernetesClient
 internal import Subprocess
 
 extension TestCluster {
-  /// Whether tests run every combination of a large matrix instead of a sample.
-  package static var runsFullMatrix: Bool { processEnvironment()["METALLB_TEST_ALL"] == "1" }
-
   /// Runs Kubernetes' Deployment, ReplicaSet and DaemonSet controllers until the task is canceled. They act on the whole
   /// cluster, so use an exclusive cluster.
   package func runWorkloadControllers() async throws {

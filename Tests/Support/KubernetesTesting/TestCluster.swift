@@ -2,6 +2,11 @@ internal import FoundationEssentials
 internal import KubernetesAPI
 package import KubernetesClient
 internal import LabCluster
+internal import TestEnvironment
+
+#if canImport(Testing)
+  internal import Testing
+#endif
 
 /// A Kubernetes API to test against, with a dedicated namespace for the test.
 package struct TestCluster: Sendable {
@@ -60,6 +65,11 @@ package func withTestCluster<Result: Sendable>(
     let kubeconfig = try String(contentsOf: URL(filePath: path), encoding: .utf8)
     return try await TestCluster.with(nil, kubeconfig, body)
   }
+  #if canImport(Testing)
+    if Test.current != nil, !TestEnvironment.allowsServers {
+      try Test.cancel("\(TestEnvironment.skipReason)")
+    }
+  #endif
   guard isExclusive else {
     let plane = try await ControlPlanePool.shared.sharedPlane()
     return try await TestCluster.with(plane, plane.kubeconfig, body)

@@ -2,6 +2,7 @@ import Glibc
 package import LinuxNetwork
 import Subprocess
 import Synchronization
+import TestEnvironment
 
 /// A network namespace with `lo` up that is created for one test and removed afterwards.
 package struct TestNamespace: Sendable {
@@ -9,12 +10,13 @@ package struct TestNamespace: Sendable {
 
   /// The reason why this process cannot create network namespaces, or nil if it can.
   package static let missingPrivilege: String? = {
-    geteuid() == 0 ? nil : "needs root to make network namespaces"
+    geteuid() == 0 && TestEnvironment.allowsServers ? nil : TestEnvironment.skipReason
   }()
 
   /// Returns whether the kernel supports VRFs. Minimal kernels, such as those of virtual machines, may not.
   package static func kernelSupportsVRFs() async -> Bool {
-    (try? await with { try await $0[0].addVRF("red") }) != nil
+    guard missingPrivilege == nil else { return false }
+    return (try? await with { try await $0[0].addVRF("red") }) != nil
   }
 
   /// Creates a VRF without interfaces.

@@ -245,8 +245,6 @@ spec:
                     enum:
                     - Upstream
                     - Balanced
-                    - upstream
-                    - balanced
                   onRestart:
                     type: string
                     description: What happens to a node's addresses while its speaker restarts. With "Keep", the default, the addresses stay on the node and another node responds to ARP and NDP requests on its behalf, so connections stay open. With "Move", the addresses fail over to another node. Use "Move" if your switches use dynamic ARP inspection.

@@ -1357,24 +1357,6 @@ spec:
                     enum:
                     - Upstream
                     - Fast
-                    - upstream
-                    - fast
-                  bmpCollector:
-                    type: object
-                    description: BGP Monitoring Protocol (BMP, RFC 7854) collector to which the speakers report their sessions and advertised routes. Supported by the native backend only.
-                    nullable: true
-                    required:
-                    - address
-                    - port
-                    properties:
-                      address:
-                        type: string
-                        description: IPv4 or IPv6 address of the collector. Host names are not supported.
-                      port:
-                        type: integer
-                        description: TCP port of the collector, from 1 to 65535.
-                        minimum: 1
-                        maximum: 65535
                   sidecarResources:
                     type: object
                     description: CPU and memory requests and limits for each additional container of the frr and frr-k8s backends, in the same format as in a Pod. Applies to FRR, its sidecars, the init containers, and the status cleaner. Set this field if a ResourceQuota requires limits. If omitted, these containers have no limits.
@@ -1424,14 +1406,11 @@ spec:
                     enum:
                     - Normal
                     - Realtime
-                    - normal
-                    - realtime
                   nodeFailure:
                     type: string
                     description: If set to "Fast", the Pods of a failed node are removed from Service endpoints within about 2 seconds, instead of the 40 to 50 seconds that Kubernetes takes. When a majority of the speakers report the node as failed, the controller sets the Ready condition of these Pods to False. Database operators that watch Pod readiness can then also fail over sooner. Speakers then detect a failed node in less than 1 second, so half a second of packet loss can move layer 2 addresses and reset their connections. Requires Kubernetes 1.30 or later and at least three nodes. The lowercase value "fast" is deprecated but still accepted.
                     enum:
                     - Fast
-                    - fast
                   hostRules:
                     type: string
                     description: 'Whether announced addresses behave like host addresses: "Enabled" or "Disabled" (the default). If enabled, an address responds to ping while one of its Services is working, and rejects connections to ports that no Service uses. Each speaker then maintains the nftables table "inet metallb" and has the NET_ADMIN capability. Requires kube-proxy in nftables or iptables mode.'

@@ -167,6 +167,7 @@ rules:
   resources:
   - clusterrolebindings
   resourceNames:
+  - kube-rbac-proxy
   - metallb-system:controller
   - metallb-system:speaker
   verbs:

@@ -631,7 +631,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: enableGracefulRestart
         displayName: Enable Graceful Restart
-        description: Whether to use BGP graceful restart (RFC 4724), which lets the router keep a node's routes while its speaker restarts. Defaults to true with the native backend and to false with the FRR backends. The restart time is 45 seconds. The value cannot be changed after it is set.
+        description: Whether to use BGP graceful restart (RFC 4724), which lets the router keep a node's routes while its speaker restarts. Defaults to true with the native backend and to false with the FRR backends. The restart time is extensions.gracefulRestartSeconds. The value cannot be changed after it is set.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
       - path: ebgpMultiHop
@@ -660,6 +660,11 @@ spec:
       - path: extensions.ttlSecurityHops
         displayName: TTL Security Hops
         description: Enables TTL security (GTSM, RFC 5082) and sets the maximum number of hops to the router, from 1 to 254. Packets from farther away are dropped. The router must also have TTL security enabled. Must be at least 2 if ebgpMultiHop is true. Not supported by the frr-k8s backends.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:number
+      - path: extensions.gracefulRestartSeconds
+        displayName: Graceful Restart Seconds
+        description: How long the router keeps a node's routes while its speaker restarts, from 1 to 4095 seconds. Defaults to 15. The frr backend uses the longest time of all peers in a VRF. The frr-k8s backends ignore this field.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: extensions.acceptConnections
@@ -1348,23 +1353,6 @@ spec:
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
         - urn:alm:descriptor:com.tectonic.ui:advanced
-      - path: extensions.bmpCollector
-        displayName: BMP Collector
-        description: BGP Monitoring Protocol (BMP, RFC 7854) collector to which the speakers report their sessions and advertised routes. Supported by the native backend only.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:advanced
-      - path: extensions.bmpCollector.address
-        displayName: Address
-        description: IPv4 or IPv6 address of the collector. Host names are not supported.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-        - urn:alm:descriptor:com.tectonic.ui:advanced
-      - path: extensions.bmpCollector.port
-        displayName: Port
-        description: TCP port of the collector, from 1 to 65535.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:number
-        - urn:alm:descriptor:com.tectonic.ui:advanced
       - path: extensions.sidecarResources
         displayName: Sidecar Resources
         description: CPU and memory requests and limits for each additional container of the frr and frr-k8s backends, in the same format as in a Pod. Applies to FRR, its sidecars, the init containers, and the status cleaner. Set this field if a ResourceQuota requires limits. If omitted, these containers have no limits.
@@ -1830,6 +1818,7 @@ spec:
           resources:
           - clusterrolebindings
           resourceNames:
+          - kube-rbac-proxy
           - metallb-system:controller
           - metallb-system:speaker
           verbs:

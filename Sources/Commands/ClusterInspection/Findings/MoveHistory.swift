@@ -27,8 +27,6 @@ package struct MoveHistory: Sendable {
   package private(set) var nodeFailures: [NodeFailure] = []
   /// The node whose speaker has the shortest history, and the start time of that history. Earlier moves may be missing.
   package private(set) var shortestHistory: (node: String, since: Timestamp)?
-  /// The frames captured around the last move.
-  package private(set) var capture: PacketCapture?
   /// The reason why no speaker could be queried, or nil if the queries were sent.
   package let queryFailure: ProbeReport.QueryFailure?
   /// The failed speaker queries, keyed by node name. The history omits addresses that moved to these nodes.
@@ -50,16 +48,6 @@ package struct MoveHistory: Sendable {
       }
     }
     entries.sort { ($0.move.at.time, $0.node) < ($1.move.at.time, $1.node) }
-    let recordings = responses.compactMap { node, response in
-      response.frames.flatMap { frames in
-        frames.last.map { (node: node, frames: frames, end: $0.at.time) }
-      }
-    }
-    let last = entries.last?.node
-    let best =
-      recordings.first { $0.node == last }
-      ?? recordings.max { ($0.end, $0.node) < ($1.end, $1.node) }
-    capture = best.map { PacketCapture(node: $0.node, frames: $0.frames) }
   }
 
   /// Records the node failures reported in the Service's events. Duplicates are skipped, because each controller
@@ -90,63 +78,5 @@ extension MoveHistory.Entry: ReportRow {
 
   private var downtimeText: String? {
     move.gapMilliseconds.map { $0 == 0 ? "-" : "up to \(Duration.milliseconds($0).downtimeText)" }
-  }
-}
-
-/// Captured frames that can be exported for Wireshark.
-package struct PacketCapture: Sendable, Hashable {
-  package var node: String
-  package var frames: [SpeakerResponse.Frame]
-
-  /// The contents of a `.pcapng` file (draft-ietf-opsawg-pcapng): a single section with one block per interface and per
-  /// frame. Timestamps are in microseconds.
-  package var pcapngData: [UInt8] {
-    var interfaces: [String] = []
-    for frame in frames where !interfaces.contains(frame.interface) {
-      interfaces.append(frame.interface)
-    }
-    // The length of the section is left unspecified.
-    var bytes = Self.encodeBlock(
-      type: 0x0a0d_0d0a,
-      body: [0x1a2b_3c4d as UInt32, 1, .max, .max].flatMap { Self.littleEndianBytes($0) })
-    for name in interfaces {
-      let ethernet: UInt32 = 1
-      bytes += Self.encodeBlock(
-        type: 1,
-        body: Self.littleEndianBytes(ethernet) + Self.littleEndianBytes(0)
-          + Self.encodeOption(code: 2, text: name) + Self.encodeOption(code: 3, text: node)
-          + Self.littleEndianBytes(0))
-    }
-    for frame in frames {
-      guard let data = frame.data, let index = interfaces.firstIndex(of: frame.interface) else {
-        continue
-      }
-      let time = UInt64(max(0, frame.at.time.microseconds))
-      let numbers = [
-        UInt32(index), UInt32(truncatingIfNeeded: time >> 32), UInt32(truncatingIfNeeded: time),
-        UInt32(data.count), UInt32(data.count),
-      ]
-      bytes += Self.encodeBlock(
-        type: 6, body: numbers.flatMap { Self.littleEndianBytes($0) } + Self.padded(data))
-    }
-    return bytes
-  }
-
-  private static func littleEndianBytes(_ number: UInt32) -> [UInt8] {
-    (0..<4).map { UInt8(truncatingIfNeeded: number >> (8 * UInt32($0))) }
-  }
-
-  private static func padded(_ data: [UInt8]) -> [UInt8] {
-    data + Array(repeating: 0, count: (4 - data.count % 4) % 4)
-  }
-
-  private static func encodeOption(code: UInt32, text: String) -> [UInt8] {
-    let data = Array(text.utf8.prefix(255))
-    return littleEndianBytes(code | UInt32(data.count) << 16) + padded(data)
-  }
-
-  private static func encodeBlock(type: UInt32, body: [UInt8]) -> [UInt8] {
-    let length = littleEndianBytes(UInt32(body.count + 12))
-    return littleEndianBytes(type) + length + body + length
   }
 }

@@ -45,7 +45,7 @@ package struct ProbeReport: Sendable, Hashable {
       case .upstream: "upstream MetalLB speakers do not support queries"
       case .noSpeaker: "there is no other speaker to query"
       case .busy: "the speaker is busy; try again in a minute"
-      case .timedOut: "no response within \(SpeakerQueryClient.timeout.components.seconds) s"
+      case .timedOut: "no response within \(SpeakerQueryClient.defaultTimeout.components.seconds) s"
       case .undelivered(let reason): "the API server did not deliver the query: \(reason)"
       case .notServed: "the speaker does not handle this Service"
       }

@@ -48,9 +48,11 @@ extension Inspector {
     }
     // The speakers have the Linux capability to read nftables only if `hostRules` is enabled.
     if cluster.metalLB?.spec?.extensions?.hostRules == .enabled {
-      let responses = try await query(.rules, in: cluster, reader).responses
+      // Listing all rules takes a while on a busy node, and bundles are often gathered from such nodes.
+      let responses = try await queryClient(for: cluster, timeout: .seconds(30))
+        .send(cluster.queryableSpeakers.values.map { (speaker: $0, topics: [.rules]) })?.responses
       for node in cluster.queryableSpeakers.keys.sorted() {
-        if let rules = responses[node]?.rules {
+        if let rules = responses?[node]?.rules {
           bundle.add(rules.map { "\($0)\n" }.joined(), path: "rules/\(node).txt")
         } else {
           omissions.append("rules/\(node).txt: the speaker did not report its nftables rules")

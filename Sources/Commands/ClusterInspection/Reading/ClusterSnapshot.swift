@@ -235,7 +235,6 @@ package struct ClusterSnapshot: Sendable {
       extensions: components?.distribution == .ours && upstreamSpeakerNodes.isEmpty
         ? [
           NodeRejection.nodeMarkerCapabilities, .draining, .drainConditions, .balancedOwnership,
-          .camelCaseValues,
         ] : [])
     if components?.distribution == .ours { view.nodeAddresses = NodeAddresses(nodes ?? []) }
     let failures = ConfigurationState.kubeProxyFailures(in: configurationStates.items)

@@ -56,8 +56,11 @@ package struct Inspector: Sendable {
     return try await ClusterSnapshot(reader, location: location, now: time.wallClock)
   }
 
-  func queryClient(for cluster: ClusterSnapshot) -> SpeakerQueryClient {
-    SpeakerQueryClient(client: client, namespace: cluster.location.namespace, time: time)
+  func queryClient(
+    for cluster: ClusterSnapshot, timeout: Duration = SpeakerQueryClient.defaultTimeout
+  ) -> SpeakerQueryClient {
+    SpeakerQueryClient(
+      client: client, namespace: cluster.location.namespace, time: time, timeout: timeout)
   }
 
   // MARK: Services
@@ -273,7 +276,7 @@ package struct Inspector: Sendable {
     return topicsByNode
   }
 
-  /// Returns the history of a Service's address moves between nodes, with the frames captured around the last move.
+  /// Returns the history of a Service's address moves between nodes.
   package func history(of service: NamespacedName) async throws -> (
     history: MoveHistory, now: Timestamp
   ) {
@@ -294,7 +297,7 @@ package struct Inspector: Sendable {
       return MoveHistory([:], queryFailure: Self.queryFailure(of: cluster))
     }
     let results = try await queryClient(for: cluster)
-      .send(speakers.map { (speaker: $0, topics: [.moves, .frames]) }, about: service)
+      .send(speakers.map { (speaker: $0, topics: [.moves]) }, about: service)
     guard let results else { return MoveHistory([:], queryFailure: .forbidden) }
     return MoveHistory(results.responses, queryFailuresByNode: results.queryFailures)
   }
@@ -388,7 +391,7 @@ package struct Inspector: Sendable {
   /// Sends the same query to several speakers, and records which speakers do not respond.
   ///
   /// - Parameter nodes: The nodes of the speakers, or nil for all speakers.
-  func query(
+  private func query(
     _ topic: SpeakerQuery.Topic, of nodes: Set<String>? = nil, in cluster: ClusterSnapshot,
     _ reader: ClusterReader
   ) async throws -> SpeakerQueryResults {

@@ -131,8 +131,8 @@ extension ObjectMeta {
     return name != "controller" || names.contains { $0?.contains("metallb") == true }
   }
 
-  /// Whether this is the operator's Deployment or one of its Pods. Upstream's operator and version 1.0.0 of this
-  /// operator have only the label `control-plane`, which many other operators also use.
+  /// Whether this is the operator's Deployment or one of its Pods. Upstream's operator has only the label
+  /// `control-plane`, which many other operators also use.
   var isOperator: Bool {
     labels["app"] == "metallb" && labels["component"] == "operator"
       || labels["control-plane"] == "controller-manager" && name.contains("metallb")

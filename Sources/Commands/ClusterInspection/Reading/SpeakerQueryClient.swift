@@ -22,14 +22,16 @@ struct SpeakerQueryResults: Sendable {
 ///
 /// Only speakers that advertise support for queries are queried.
 struct SpeakerQueryClient: Sendable {
-  /// The timeout for one speaker's response.
-  static let timeout = Duration.seconds(3)
+  /// The timeout for interactive commands.
+  static let defaultTimeout = Duration.seconds(3)
   private static let pollInterval = Duration.milliseconds(50)
 
   let client: APIClient
   /// MetalLB's namespace.
   let namespace: String
   let time: TimeSource
+  /// The timeout for one speaker's response.
+  let timeout: Duration
 
   /// Queries several speakers concurrently.
   ///
@@ -78,7 +80,7 @@ struct SpeakerQueryClient: Sendable {
     let start = time.now
     let response: SpeakerResponse??
     do {
-      response = try await time.withTimeout(Self.timeout) {
+      response = try await time.withTimeout(timeout) {
         try await send(query, to: speaker) { delivery.withLock { $0 = time.now } }
       }
     } catch let error as KubernetesError
@@ -91,11 +93,11 @@ struct SpeakerQueryClient: Sendable {
     if let response = response ?? nil { return .responded(response) }
     guard let delivered = delivery.withLock(\.self) else {
       return .failed(
-        .undelivered("the request timed out after \(Self.timeout.components.seconds) s"))
+        .undelivered("the request timed out after \(timeout.components.seconds) s"))
     }
     // The speaker must make several similar API requests to respond, so a slow API server explains the timeout.
     let delay = delivered - start
-    guard delay * 4 >= Self.timeout else { return .failed(.timedOut) }
+    guard delay * 4 >= timeout else { return .failed(.timedOut) }
     return .failed(
       .undelivered(
         "the request took \(delay.latencyText), which left too little time for a response"))

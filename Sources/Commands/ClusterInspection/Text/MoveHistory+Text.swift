@@ -55,7 +55,7 @@ extension ServiceL2Status.PreviousOwner {
   /// `3d ago from worker-1 because that node failed (up to 0.74 s of downtime)`.
   func text(now: Timestamp) -> String {
     let reason =
-      switch MoveCause(anySpelling: cause) {
+      switch MoveCause(rawValue: cause) {
       case .death: "because that node failed"
       case .handover: "because its speaker shut down"
       case .drain: "because that node was drained"

@@ -23,8 +23,7 @@ struct ParsedL2Advertisement: Sendable, Hashable {
       .seconds(max(10, Int64($0)))
     }
     configured.drainTriggers = DrainTrigger.parse(extensions?.drainOn)
-    configured.isBalanced = extensions?.ownership?.value == .balanced
-    configured.needsCamelCaseSupport = extensions?.ownership == AnySpelling(.balanced)
+    configured.isBalanced = extensions?.ownership == .balanced
     configured.isStickyAcrossRestarts = extensions?.onRestart != .move
     configured.respondsToAddressResolution = extensions?.addressResolution != .disabled
     configured.floatingIPHook = extensions?.floatingIPHook

@@ -65,6 +65,14 @@ extension ConfiguredPeer {
       bfdProfile = profile
     }
     gracefulRestart = spec.enableGracefulRestart
+    if let seconds = spec.extensions?.gracefulRestartSeconds {
+      guard 1...4095 ~= seconds else {
+        throw FieldError(
+          .invalidTimer, field: "spec.extensions.gracefulRestartSeconds",
+          "the restart time must be from 1 to 4095 seconds, got \(seconds)")
+      }
+      gracefulRestartTime = .seconds(seconds)
+    }
     ebgpMultiHop = spec.ebgpMultiHop ?? false
     dualStackAddressFamily = spec.dualStackAddressFamily ?? false
     ttlSecurityHops = try Self.ttlSecurityHops(of: spec)

@@ -63,12 +63,7 @@ struct SchemaField: Sendable, Hashable {
     case "object" where path.lowercased().hasSuffix("resources"): return ["resourceRequirements"]
     case "boolean": return ["booleanSwitch"]
     case "integer": return ["number"]
-    case "string":
-      // Omit the lowercase spellings of CamelCase values, which are accepted only for compatibility.
-      let choices = enumValues.filter { value in
-        !enumValues.contains { $0 != value && $0.lowercased() == value }
-      }
-      return choices.isEmpty ? ["text"] : choices.map { "select:\($0)" }
+    case "string": return enumValues.isEmpty ? ["text"] : enumValues.map { "select:\($0)" }
     default: return []
     }
   }
@@ -91,7 +86,7 @@ struct SchemaField: Sendable, Hashable {
   }
 
   private static let acronymSpellings = [
-    "as": "AS", "asn": "ASN", "bfd": "BFD", "bgp": "BGP", "bmp": "BMP", "ebgp": "EBGP",
+    "as": "AS", "asn": "ASN", "bfd": "BFD", "bgp": "BGP", "ebgp": "EBGP",
     "frr": "FRR", "frrk8s": "FRR-K8s", "id": "ID", "ip": "IP", "ips": "IPs", "ipv4": "IPv4",
     "ipv6": "IPv6", "l2": "L2", "med": "MED", "mp": "MP",
     "ttl": "TTL", "v4": "V4", "v6": "V6", "vrf": "VRF", "vrfs": "VRFs",

@@ -148,9 +148,11 @@ package struct WorkloadTakeover: Sendable {
         \.extensions.orEmpty.exclusionLabelPolicy, "extensions.exclusionLabelPolicy", value: .ignore
       )
     case "--ml-profile":
-      guard let profile = MetalLB.GossipProfile(anySpelling: value) else { return .unsupported }
+      let profiles: [MetalLB.GossipProfile] = [.upstream, .fast]
+      guard let profile = profiles.first(where: { $0.rawValue.lowercased() == value.lowercased() })
+      else { return .unsupported }
       return suggest(
-        \.extensions.orEmpty.gossipProfile, "extensions.gossipProfile", value: AnySpelling(profile))
+        \.extensions.orEmpty.gossipProfile, "extensions.gossipProfile", value: profile)
     case "METALLB_CONNECTION_HANDOVER" where value == FeatureState.enabled.rawValue:
       return suggest(
         \.extensions.orEmpty.connectionHandover, "extensions.connectionHandover", value: .enabled)

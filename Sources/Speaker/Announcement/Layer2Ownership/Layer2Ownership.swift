@@ -96,7 +96,7 @@ package struct Layer2Ownership: Sendable {
     guard !isShuttingDown else { return nil }
     let key = snapshot.key
     splitBrainResolver.updateMembers(cluster.members)
-    owners.update(snapshot, extensions: cluster.extensions)
+    owners.update(snapshot)
 
     let previous = outcomes[key]
     var outcome = elect(snapshot, cluster, interfaces, now: now)

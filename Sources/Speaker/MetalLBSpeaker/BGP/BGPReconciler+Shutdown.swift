@@ -26,7 +26,7 @@ extension BGPReconciler {
       switch cause {
       case .uninstalled: .withdraw
       case .departure(.nodeShutdown): .drain
-      case .departure(.restart): await mayBeRebooting() ? await drainSharedRoutes() : .restart
+      case .departure(.restart): await isExpectedBack() ? .restart : await drainSharedRoutes()
       case .departure(.nodeDrain): await drainSharedRoutes()
       }
     await backend.shutDown(shutdown, within: Self.closeTimeout)
@@ -39,19 +39,20 @@ extension BGPReconciler {
     }
   }
 
-  /// Returns whether the node may be rebooting: the speaker is being stopped, but its Pod is not being deleted.
+  /// Returns whether the speaker knows that its Pod is being replaced.
   ///
-  /// This is the only sign that an uncordoned node is rebooting. If graceful restart were used, routers would keep
-  /// sending traffic to the node for the whole restart time. A failed liveness probe is indistinguishable from a
-  /// reboot, so it also withdraws the routes until the speaker is back. Upstream's native backend does the same.
+  /// Otherwise, the node may be rebooting, and routers would keep sending traffic to it for the whole restart time. An
+  /// unreachable API server and a failed liveness probe are indistinguishable from a reboot, so they also withdraw the
+  /// routes until the speaker is back. Upstream's native backend does the same.
   ///
   /// This check applies only to the native backend, because FRR outlives the speaker process.
-  private func mayBeRebooting() async -> Bool {
-    guard options.bgpType == .native else { return false }
-    let result = try? await time.withTimeout(.seconds(1)) { [pod] in
+  private func isExpectedBack() async -> Bool {
+    let cached = informers.speakerPods?.all?.first { $0.metadata.name == options.podName }
+    if options.bgpType != .native || cached?.metadata.deletionTimestamp != nil { return true }
+    let isRunning = try? await time.withTimeout(.seconds(1)) { [pod] in
       try await pod.existsAndIsNotTerminating()
     }
-    return result == true
+    return isRunning == false
   }
 
   /// Withdraws the routes that other nodes also announce, and returns a shutdown mode that preserves the remaining

@@ -36,8 +36,6 @@ protocol Layer2Backend: Sendable {
   func probeLinks(_ request: LinkProbeRequest) async -> LinkProbeResult
   /// Returns the number of frames sent for the addresses since startup.
   func sentFrameCount(for addresses: [IPAddress]) -> SentFrameCount
-  /// Returns the frames captured around the time when the addresses last moved to this node.
-  func recordedFrames(for addresses: [IPAddress]) -> [LinkFrame]
   /// Announces addresses until the task is canceled or ``stop()`` is called.
   func run() async throws
   /// Makes ``run()`` return.

@@ -115,7 +115,7 @@ struct Layer2EventRecorder: Sendable {
     for address in move.addresses {
       incrementCounter(
         "metallb_layer2_takeovers_total",
-        dimensions: [("ip", "\(address)"), ("cause", move.cause.lowercaseValue)])
+        dimensions: [("ip", "\(address)"), ("cause", move.cause.metricLabel)])
     }
     if let outage = move.outage { failoverTimer.record(duration: outage) }
   }

@@ -17,14 +17,6 @@ extension Layer2Reconciler {
     if query.includes(.moves) {
       response.moves = moves(of: target?.service.info.key)
     }
-    if query.includes(.frames), let target {
-      let (now, wallTime) = (time.now, time.wallClock)
-      response.frames = backend.recordedFrames(for: target.service.addresses).map { frame in
-        SpeakerResponse.Frame(
-          at: wallTime.advanced(by: frame.time - now), interface: frame.interface,
-          bytes: frame.bytes)
-      }
-    }
     let (resolves, connects) = (query.includes(.answer), query.includes(.connection))
     guard let target, resolves || connects else { return }
     let result = await backend.probeLinks(

@@ -358,13 +358,11 @@ spec:
         - name: METALLB_ML_PROFILE
           value: fast
         - name: METALLB_BFD_SCHEDULING
-          value: realtime
-        - name: METALLB_BMP_COLLECTOR
-          value: '[2001:db8::1]:11019'
+          value: Realtime
         - name: METALLB_HOST_RULES
           value: Enabled
         - name: METALLB_NODE_FAILURE
-          value: fast
+          value: Fast
         - name: METALLB_POD_NAME
           valueFrom:
             fieldRef:
@@ -524,7 +522,7 @@ spec:
         - name: METALLB_DEPLOYMENT
           value: controller
         - name: METALLB_NODE_FAILURE
-          value: fast
+          value: Fast
         ports:
         - name: metricshttps
           containerPort: 9120

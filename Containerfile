@@ -1,0 +1,31 @@
+# Builds the MetalLB image with Podman, Buildah or Docker:
+#
+#   podman build -t localhost/metallb:v1.1.0 .
+#
+# The stage `development` is the image of hack/in-container and .devcontainer.
+
+# Any Debian or Ubuntu image with Swift 6.3
+ARG BASE=swift:6.3.1-bookworm
+
+FROM $BASE AS toolchain
+COPY hack/install-packages hack/versions /opt/metallb/
+RUN /opt/metallb/install-packages --build ca-certificates libicu-dev libzstd-dev python3
+
+FROM toolchain AS development
+RUN /opt/metallb/install-packages --tests git
+# The checkout is mounted from the host, and belongs to another user.
+RUN git config --system --add safe.directory '*'
+WORKDIR /src/metallb
+
+FROM toolchain AS build
+WORKDIR /src/metallb
+COPY . .
+RUN --mount=type=cache,target=/src/metallb/.build binary=$(hack/build) && hack/image-root "$binary" /image
+
+FROM scratch
+COPY --from=build /image/ /
+LABEL org.opencontainers.image.title=metallb org.opencontainers.image.licenses=Apache-2.0
+ENV PATH=/
+USER 0
+WORKDIR /
+ENTRYPOINT ["/metallb"]

@@ -1,0 +1,1 @@
+// This executable is never built. See Package.swift.
