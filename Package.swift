@@ -32,6 +32,7 @@ let metricsTestKit = Target.Dependency.product(name: "MetricsTestKit", package: 
 let nioCore = Target.Dependency.product(name: "NIOCore", package: "swift-nio")
 let nioEmbedded = Target.Dependency.product(name: "NIOEmbedded", package: "swift-nio")
 let nioHTTP1 = Target.Dependency.product(name: "NIOHTTP1", package: "swift-nio")
+let nioHTTP2 = Target.Dependency.product(name: "NIOHTTP2", package: "swift-nio-http2")
 let nioHTTPCompression = Target.Dependency.product(
   name: "NIOHTTPCompression", package: "swift-nio-extras")
 let nioPosix = Target.Dependency.product(name: "NIOPosix", package: "swift-nio")
@@ -129,7 +130,7 @@ let groups: [[Target]] = [
         "KubernetesClient",
         [
           "Timekeeping", "ErrorText", "KubernetesAPI", "KubernetesYAML", asyncHTTPClient, nioCore,
-          nioHTTP1, nioHTTPCompression, nioPosix, nioSSL, subprocess,
+          nioHTTP1, nioHTTP2, nioHTTPCompression, nioPosix, nioSSL, subprocess,
         ]),
       shell(
         "ControllerRuntime",
@@ -159,8 +160,8 @@ let groups: [[Target]] = [
         "KubernetesClient",
         [
           "ErrorText", "Timekeeping", "KubernetesAPI", "Cryptography", "KubernetesTesting",
-          "LabCluster", "ManualTime", asyncHTTPClient, nioCore, nioEmbedded, nioHTTP1, nioPosix,
-          nioSSL, logging,
+          "LabCluster", "ManualTime", asyncHTTPClient, nioCore, nioEmbedded, nioHTTP1, nioHTTP2,
+          nioPosix, nioSSL, logging,
         ]),
       tests(
         "ControllerRuntime",
@@ -261,8 +262,8 @@ let groups: [[Target]] = [
       pure(
         "Announcement",
         [
-          "NetworkAddresses", "Layer2", "BGP", "KubernetesAPI", "MetalLBAPI",
-          "ClusterConfiguration", "Cryptography",
+          "NetworkAddresses", "Layer2", "BGP", "Membership", "KubernetesAPI", "MetalLBAPI",
+          "ClusterConfiguration", "Cryptography", algorithms,
         ]),
       pure("BGPMessages", ["NetworkAddresses"]),
       pure("BGP", ["NetworkAddresses", "BGPMessages", orderedCollections]),
@@ -498,7 +499,7 @@ let groups: [[Target]] = [
       name: "SpeakerSimulation",
       dependencies: [
         "NetworkAddresses", "Layer2", "Membership", "KubernetesAPI", "ClusterConfiguration",
-        "MetalLBAPI", "Announcement", "SeededRandomness",
+        "MetalLBAPI", "Announcement", "BGP", "SeededRandomness",
       ],
       path: "Tests/Support/SpeakerSimulation", swiftSettings: settings),
     .target(
@@ -617,6 +618,7 @@ let package = Package(
     .package(url: "https://github.com/apple/swift-algorithms", exact: "1.2.1"),
     .package(url: "https://github.com/apple/swift-nio", exact: "2.101.2"),
     .package(url: "https://github.com/apple/swift-nio-extras", exact: "1.35.2"),
+    .package(url: "https://github.com/apple/swift-nio-http2", exact: "1.46.0"),
     .package(url: "https://github.com/apple/swift-nio-ssl", exact: "2.37.6"),
     .package(url: "https://github.com/swift-server/async-http-client", exact: "1.37.0"),
     .package(url: "https://github.com/apple/swift-http-types", exact: "1.8.0", traits: []),

@@ -12,76 +12,22 @@ import copy
 import http.client
 import json
 import os
-import pathlib
-import re
 import socket
-import ssl
 import statistics
-import subprocess
 import sys
 import time
 import uuid
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
-BINARIES = ROOT / ".build/kubernetes/bin"
-NAMESPACE, SERVER, NODE_ADDRESS = "metallb-system", "198.51.100.1", "198.51.100.2"
+sys.dont_write_bytecode = True
+from comparison import (
+    API, SERVER, Comparison, component_command, component_environment, cpu_seconds, create_pod, enter_work_directory, install_metallb,
+    private_megabytes, shell, spawn, start_control_plane)
+
+NODE_ADDRESS = "198.51.100.2"
 SERVICES, LOAD_BALANCERS, NODES, SPEAKERS = 10_000, 100, 2_000, 50
 ROUNDS = int(os.environ.get("METALLB_TEST_ROUNDS", 3))
 TIME = "2026-01-01T00:00:00Z"
 ETHERTYPE_ARP, ARP_SENDER_ADDRESS = 0x0806, slice(28, 32)
-
-
-def shell(command):
-    return subprocess.run(["sh", "-ec", command], check=True, stdout=subprocess.PIPE, text=True).stdout
-
-
-def spawn(arguments, log, environment=None):
-    with open(log, "w") as file:
-        return subprocess.Popen(arguments, stdout=file, stderr=subprocess.STDOUT, env={"PATH": os.environ["PATH"]} | (environment or {}))
-
-
-class API:
-    """A client that reuses its connection."""
-
-    def __init__(self):
-        self.connection = http.client.HTTPSConnection(SERVER, 6443, context=ssl._create_unverified_context(), timeout=120)
-
-    def __call__(self, method, path, body=None, content_type="application/json"):
-        text = body if body is None or isinstance(body, str) else json.dumps(body)
-        self.connection.request(method, path, text, {"Authorization": "Bearer token", "Content-Type": content_type})
-        response = self.connection.getresponse()
-        data = response.read()
-        if response.status >= 300:
-            raise OSError(f"{method} {path}: {response.status} {data[:300]}")
-        return json.loads(data) if data.startswith(b"{") else data
-
-
-def start_control_plane():
-    shell(f"""ip netns add node
-        ip link add name lan up type veth peer name eth0 netns node
-        ip address add {SERVER}/24 dev lan
-        ip -n node address add {NODE_ADDRESS}/24 dev eth0
-        ip -n node link set lo up
-        ip -n node link set eth0 up
-        echo token,admin,admin,system:masters >tokens
-        openssl genrsa -out key 2048 2>/dev/null""")
-    pathlib.Path("secretkey").write_text("k" * 32)
-    pathlib.Path("kubeconfig").write_text(json.dumps({
-        "apiVersion": "v1", "kind": "Config", "current-context": "c",
-        "clusters": [{"name": "c", "cluster": {"server": f"https://{SERVER}:6443", "insecure-skip-tls-verify": True}}],
-        "users": [{"name": "u", "user": {"token": "token"}}],
-        "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}]}))
-    spawn([BINARIES / "etcd", "--data-dir=etcd", "--unsafe-no-fsync"], "etcd.log")
-    server = spawn([
-        BINARIES / "kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", "--cert-dir=certs", "--token-auth-file=tokens",
-        f"--advertise-address={SERVER}", "--disable-admission-plugins=ServiceAccount", "--service-cluster-ip-range=10.96.0.0/16",
-        "--service-account-issuer=x", "--service-account-key-file=key", "--service-account-signing-key-file=key"], "apiserver.log")
-    for _ in range(240):
-        with contextlib.suppress(OSError):
-            API()("GET", "/readyz")
-            return server
-        time.sleep(0.5)
-    sys.exit("error: the API server did not start")
 
 
 def store(objects):
@@ -148,31 +94,13 @@ def create_services(api, numbers):
     store(objects)
 
 
-def install_metallb(api):
-    api("POST", "/api/v1/namespaces", {"metadata": {"name": NAMESPACE}})
-    for file in (ROOT / "crds").glob("*.yaml"):
-        without_conversion = re.sub(r"(?ms)^  conversion:.*?(?=^  \w|\Z)", "", file.read_text())
-        api("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", without_conversion, "application/yaml")
-    time.sleep(3)  # The API server establishes the CRDs.
-    for kind, spec in ("IPAddressPool", {"addresses": ["198.51.100.100-198.51.100.250"]}), ("L2Advertisement", {}):
-        api("POST", f"/apis/metallb.io/v1beta1/namespaces/{NAMESPACE}/{kind.lower()}s",
-            {"apiVersion": "metallb.io/v1beta1", "kind": kind, "metadata": {"name": "pool"}, "spec": spec})
-    base = f"/api/v1/namespaces/{NAMESPACE}"
-    for name in "speaker", "controller":
-        api("POST", f"{base}/pods", {"metadata": {"name": name, "labels": {"app": "metallb", "component": name}},
-                                     "spec": {"nodeName": "n1", "containers": [{"name": name, "image": "x"}]}})
-        status = {"phase": "Running", "podIP": NODE_ADDRESS, "podIPs": [{"ip": NODE_ADDRESS}], "conditions": [{"type": "Ready", "status": "True"}]}
-        api("PATCH", f"{base}/pods/{name}/status", {"status": status}, "application/merge-patch+json")
-    api("POST", f"{base}/secrets", {"metadata": {"name": "memberlist"}, "stringData": {"secretkey": "k" * 32}})
-
-
-def cpu_seconds(*processes):
-    ticks = sum(sum(map(int, pathlib.Path(f"/proc/{process.pid}/stat").read_text().rsplit(")", 1)[1].split()[11:13])) for process in processes)
-    return ticks / os.sysconf("SC_CLK_TCK")
-
-
-def private_megabytes(process):
-    return int(re.search(r"RssAnon:\s+(\d+)", pathlib.Path(f"/proc/{process.pid}/status").read_text())[1]) / 1024
+def create_node_namespace():
+    shell(f"""ip netns add node
+        ip link add name lan up type veth peer name eth0 netns node
+        ip address add {SERVER}/24 dev lan
+        ip -n node address add {NODE_ADDRESS}/24 dev eth0
+        ip -n node link set lo up
+        ip -n node link set eth0 up""")
 
 
 def received_megabytes():
@@ -192,14 +120,10 @@ def wait_until_idle(*processes):
 @contextlib.contextmanager
 def running(path, component, count=1):
     """Runs processes in the node's namespace, and waits until they are idle. A single speaker also runs gossip."""
-    command = [f"{path}/{component}"] if os.path.isdir(path) else [path, component]
+    command = component_command(path, component)
     if component == "controller":
         command += ["--webhook-mode", "disabled"]
-    environment = {
-        "METALLB_NAMESPACE": NAMESPACE, "METALLB_BGP_TYPE": "native", "METALLB_HOST": NODE_ADDRESS, "METALLB_POD_NAME": component,
-        "METALLB_DEPLOYMENT": "controller", "METALLB_ML_SECRET_NAME": "memberlist", "METALLB_ML_LABELS": "app=metallb,component=speaker"}
-    if count == 1:
-        environment |= {"METALLB_ML_BIND_ADDR": NODE_ADDRESS, "METALLB_ML_BIND_PORT": "7946", "METALLB_ML_SECRET_KEY_PATH": os.getcwd()}
+    environment = component_environment(component, NODE_ADDRESS, has_gossip=count == 1)
     processes = [
         spawn(["ip", "netns", "exec", "node", *command, "--kubeconfig", "kubeconfig", "--port", str(7472 + i),
                *([] if count == 1 else ["--health-probe-port", str(17472 + i)])],
@@ -289,32 +213,22 @@ def measure_many(path, server):
 def main():
     if len(sys.argv) < 2 or not all("=" in argument for argument in sys.argv[1:]):
         sys.exit(__doc__)
-    if b"hack/isolate" not in pathlib.Path("/proc/1/cmdline").read_bytes():
-        sys.exit("error: run this script as root, with hack/isolate")
-    paths = {name: os.path.abspath(path) for name, path in (argument.split("=", 1) for argument in sys.argv[1:])}
-    os.chdir(os.environ["TMPDIR"])
+    comparison = Comparison(sys.argv[1:])
+    enter_work_directory()
+    create_node_namespace()
     server = start_control_plane()
-    install_metallb(API())
+    install_metallb(API(), "198.51.100.100-198.51.100.250")
+    for component in "speaker", "controller":
+        create_pod(API(), component, component, "n1", NODE_ADDRESS)
     create_nodes(API())
-    rows = {}
-
-    def alternate(measure, rounds, names=paths):
-        for name in list(names) * rounds:
-            for row, value in measure(paths[name]).items():
-                print(f"{name}: {row}: {value:.2f}", file=sys.stderr, flush=True)
-                rows.setdefault(row, {}).setdefault(name, []).append(value)
-
     tenth = LOAD_BALANCERS + (SERVICES - LOAD_BALANCERS) // 10
     create_services(API(), range(tenth))
-    alternate(measure_small, 1)
+    comparison.alternate(measure_small, 1)
     create_services(API(), range(tenth, SERVICES))
-    alternate(measure_large, ROUNDS)
+    comparison.alternate(measure_large, ROUNDS)
     # Fifty of upstream's speakers would need about 15 GB of memory.
-    alternate(lambda path: measure_many(path, server), 1, [name for name, path in paths.items() if not os.path.isdir(path)])
-    print(f"| {SERVICES:,} Services, {LOAD_BALANCERS} load balancers, {NODES:,} Nodes | {' | '.join(paths)} |")
-    print("| --- " * (len(paths) + 1) + "|")
-    for row, values in rows.items():
-        print(f"| {row} |", " | ".join(f"{statistics.median(values[name]):.2f}" if name in values else "not run" for name in paths), "|")
+    comparison.alternate(lambda path: measure_many(path, server), 1, [name for name, path in comparison.paths.items() if not os.path.isdir(path)])
+    comparison.print_table(f"{SERVICES:,} Services, {LOAD_BALANCERS} load balancers, {NODES:,} Nodes")
 
 
 main()

@@ -1276,26 +1276,15 @@ spec:
                         manager:
                           type: string
                           description: Field manager of the other controller. Omitted if it is unknown.
-                  kubeProxyFailures:
+                  failingNodes:
                     type: array
                     description: >-
-                      Nodes on which kube-proxy has failed. Reported by speakers only. A node without kube-proxy's rules
-                      usually cannot reach the API server, so one healthy speaker lists the failures of all nodes.
+                      Nodes through which Services do not respond to this speaker's probes, for example because
+                      kube-proxy's rules are missing. Other nodes take over their addresses where possible. Reported by
+                      speakers only.
                     items:
-                      type: object
-                      description: A node on which kube-proxy has failed.
-                      required: [node, reason]
-                      properties:
-                        node:
-                          type: string
-                          description: Name of the node.
-                        reason:
-                          type: string
-                          description: >-
-                            Kind of failure. "NotResponding" means that kube-proxy is down but its rules still work.
-                            "RulesOutdated" means that kube-proxy is down and a Service that has changed since then fails
-                            on the node. "RulesMissing" means that the node does not translate Service addresses. In the
-                            last two cases, other nodes take over the node's addresses.
+                      type: string
+                      description: Name of the node.
                   nodeAddresses:
                     type: array
                     description: >-
@@ -3785,7 +3774,7 @@ spec:
                       cause:
                         type: string
                         description: >-
-                          Reason for the move: Death (the previous node failed), Handover (its speaker shut down), Drain
+                          Reason for the move: Death (the previous node failed), Shutdown (its speaker shut down), Drain
                           (it was drained), Configuration (the configuration, labels, interfaces, or endpoints changed),
                           Rebalance (a user rebalanced the addresses), or Start (this node's speaker started and took
                           the address back). Older speakers write these values in lowercase.

@@ -27,10 +27,13 @@ struct Speaker {
     cluster = ClusterView(
       nodes: Dictionary(
         uniqueKeysWithValues: names.map {
-          ($0, NodeInfo(labels: ["kubernetes.io/hostname": $0, "zone": "a"]))
+          ($0, NodeState(labels: ["kubernetes.io/hostname": $0, "zone": "a"]))
         }), members: Set(names), extensions: .supported)
-    cluster.interfaces = Dictionary(
-      uniqueKeysWithValues: names.map { ($0, ["eth0": [.ipv4, .ipv6]]) })
+    for name in names {
+      cluster.nodes[name]?.metadata = SpeakerMetadata(interfaces: [
+        .init(name: "eth0", families: [.ipv4, .ipv6])
+      ])
+    }
     let source = ConfigurationObject(
       reference: ObjectReference(apiVersion: "v1", kind: "Benchmark", name: "pool"))
     var advertisement = ConfiguredL2Advertisement(source: source)
@@ -59,7 +62,8 @@ struct Speaker {
 
   /// Evaluates all Services, as the speaker does when its view of the cluster changes.
   mutating func reconcileAll() {
-    _ = ownership.assignOwners(cluster)
+    ownership.resetElections(cluster)
+    cache.invalidate()
     for snapshot in snapshots {
       _ = ownership.reconcile(
         snapshot, cluster: cluster, interfaces: interfaces, now: .now)
@@ -70,7 +74,6 @@ struct Speaker {
   mutating func performDeferredChecks() {
     for snapshot in snapshots {
       _ = UnannouncedReason(snapshot, cluster: cluster, cache: &cache)
-      _ = ownership.ownerToMonitor(of: snapshot, cluster: cluster, now: .now)
     }
   }
 }
@@ -88,7 +91,6 @@ for nodes in arguments.first.map({ [$0] }) ?? [2_000, 5_000] {
     var reviews: [Duration] = []
     for victim in 1...9 {
       speaker.cluster.members.remove("worker-\(victim)")
-      speaker.cluster.interfaces["worker-\(victim)"] = nil
       failovers.append(clock.measure { speaker.reconcileAll() })
       reviews.append(clock.measure { speaker.performDeferredChecks() })
     }

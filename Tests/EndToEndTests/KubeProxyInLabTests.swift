@@ -20,7 +20,7 @@ extension SharedLabTests {
             "http://${ADDRESSES%%-*}/"; do sleep 0.1; done
           """
         let failures =
-          "kubectl -n metallb-system get configurationstates -o jsonpath='{range ..kubeProxyFailures[*]}{.node} {.reason},{end}'"
+          "kubectl -n metallb-system get configurationstates -o jsonpath='{range ..failingNodes[*]}{@},{end}'"
         // The lab's own table is not restored automatically, and kube-proxy restores its rules only when it restarts.
         let repair = """
           set -e
@@ -33,14 +33,14 @@ extension SharedLabTests {
         do {
           try await shell("\(onNode) nft flush ruleset")
           try await shell(
-            "until \(failures) | grep -F '\(node) \(KubeProxyFailure.rulesMissing.rawValue),'; do sleep 0.2; done"
+            "until \(failures) | grep -F '\(node),'; do sleep 0.2; done"
           )
           try await shell(
             """
             until \(owners) | tr ' ' '\\n' | grep -vx \(node); do sleep 0.2; done
             \(fetch)
             until kubectl get events -A -o name --field-selector \
-              reason=\(EventReason.kubeProxyFailed.rawValue),involvedObject.name=\(node) | grep .; do sleep 0.2; done
+              reason=\(EventReason.nodeNotServing.rawValue),involvedObject.name=\(node) | grep .; do sleep 0.2; done
             """)
         } catch {
           try? await shell(repair)

@@ -863,19 +863,9 @@ spec:
         description: Field manager of the other controller. Omitted if it is unknown.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
-      - path: extensions.kubeProxyFailures
-        displayName: Kube Proxy Failures
-        description: Nodes on which kube-proxy has failed. Reported by speakers only. A node without kube-proxy's rules usually cannot reach the API server, so one healthy speaker lists the failures of all nodes.
-      - path: extensions.kubeProxyFailures[0].node
-        displayName: Node
-        description: Name of the node.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
-      - path: extensions.kubeProxyFailures[0].reason
-        displayName: Reason
-        description: Kind of failure. "NotResponding" means that kube-proxy is down but its rules still work. "RulesOutdated" means that kube-proxy is down and a Service that has changed since then fails on the node. "RulesMissing" means that the node does not translate Service addresses. In the last two cases, other nodes take over the node's addresses.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:text
+      - path: extensions.failingNodes
+        displayName: Failing Nodes
+        description: Nodes through which Services do not respond to this speaker's probes, for example because kube-proxy's rules are missing. Other nodes take over their addresses where possible. Reported by speakers only.
       - path: extensions.nodeAddresses
         displayName: Node Addresses
         description: IP addresses that are configured on the network interfaces of this speaker's node, including virtual IPs of keepalived or kube-vip. The controller assigns these addresses only to Services that request them. Reported by speakers only.
@@ -1535,7 +1525,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.previous.cause
         displayName: Cause
-        description: 'Reason for the move: Death (the previous node failed), Handover (its speaker shut down), Drain (it was drained), Configuration (the configuration, labels, interfaces, or endpoints changed), Rebalance (a user rebalanced the addresses), or Start (this node''s speaker started and took the address back). Older speakers write these values in lowercase.'
+        description: 'Reason for the move: Death (the previous node failed), Shutdown (its speaker shut down), Drain (it was drained), Configuration (the configuration, labels, interfaces, or endpoints changed), Rebalance (a user rebalanced the addresses), or Start (this node''s speaker started and took the address back). Older speakers write these values in lowercase.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: extensions.previous.gapMilliseconds

@@ -119,7 +119,7 @@ spec:
                       cause:
                         type: string
                         description: >-
-                          Reason for the move: Death (the previous node failed), Handover (its speaker shut down), Drain
+                          Reason for the move: Death (the previous node failed), Shutdown (its speaker shut down), Drain
                           (it was drained), Configuration (the configuration, labels, interfaces, or endpoints changed),
                           Rebalance (a user rebalanced the addresses), or Start (this node's speaker started and took
                           the address back). Older speakers write these values in lowercase.

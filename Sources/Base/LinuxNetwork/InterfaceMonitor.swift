@@ -33,6 +33,9 @@ package struct InterfaceMonitor: ~Copyable {
   /// The interfaces and their addresses, sorted by index.
   package var interfaces: [NetworkInterface] { table.interfaces }
 
+  /// Returns the interfaces with the given names, in no particular order.
+  func interfaces(named names: Set<String>) -> [NetworkInterface] { table.interfaces(named: names) }
+
   /// Reads all pending notifications. A link that went down and came back up yields two changes.
   package mutating func processNotifications() throws(LinuxError) -> [InterfaceTable.Change] {
     var changes: [InterfaceTable.Change] = []

@@ -10,6 +10,14 @@ package struct InterfaceTable: Sendable {
     /// The interface appeared or changed.
     case updated(NetworkInterface)
     case removed(index: Int32)
+
+    /// The index of the interface that changed.
+    package var index: Int32 {
+      switch self {
+      case .updated(let interface): interface.index
+      case .removed(let index): index
+      }
+    }
   }
 
   /// The links, keyed by interface index. Their addresses are stored separately and merged in by ``interface(index:)``.
@@ -34,6 +42,11 @@ package struct InterfaceTable: Sendable {
   /// All interfaces, sorted by index.
   package var interfaces: [NetworkInterface] {
     links.keys.sorted().compactMap { interface(index: $0) }
+  }
+
+  /// Returns the interfaces with the given names, in no particular order.
+  func interfaces(named names: Set<String>) -> [NetworkInterface] {
+    links.values.filter { names.contains($0.name) }.compactMap { interface(index: $0.index) }
   }
 
   package func interface(index: Int32) -> NetworkInterface? {

@@ -1,6 +1,7 @@
 import Synchronization
 
-/// Publishes the complete list of a network namespace's interfaces and their addresses after each change.
+/// Publishes the complete list of a network namespace's interfaces and their addresses after each change to its
+/// ``HostInterfaces``.
 ///
 /// A dedicated thread reads the kernel's notifications and starts over after an error.
 package final class InterfaceWatcher: Sendable {
@@ -41,12 +42,13 @@ package final class InterfaceWatcher: Sendable {
     var monitor = try InterfaceMonitor()
     try poller.add(stopSignal.descriptor, token: 0)
     try poller.add(monitor.descriptor, token: 1)
-    _ = try monitor.resynchronize()
+    var hostInterfaces = HostInterfaces()
+    _ = hostInterfaces.apply(try monitor.resynchronize())
     continuation.yield(monitor.interfaces)
     var tokens: [UInt64] = []
     while !stopSignal.isStopped {
       try poller.wait(timeout: nil, into: &tokens)
-      let changes = try monitor.processNotifications()
+      let changes = hostInterfaces.apply(try monitor.processNotifications())
       if !changes.isEmpty { continuation.yield(monitor.interfaces) }
     }
   }

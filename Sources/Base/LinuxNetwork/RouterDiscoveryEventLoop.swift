@@ -62,9 +62,8 @@ final class RouterDiscoveryEventLoop {
   /// Starts router discovery on the requested links that are up, and stops it on all other links.
   private func reconcileInterfaces() {
     let requested = daemon.state.withLock { $0.requestedInterfaces }
-    let usable = monitor.interfaces.filter { interface in
-      requested.contains(interface.name) && interface.flags.isSuperset(of: [.up, .running])
-        && interface.linkLocalAddress != nil
+    let usable = monitor.interfaces(named: requested).filter { interface in
+      interface.flags.isSuperset(of: [.up, .running]) && interface.linkLocalAddress != nil
     }
     for (name, discovery) in discoveriesByInterface
     where !usable.contains(where: { $0.name == name && $0.index == discovery.interface.index }) {
@@ -126,8 +125,8 @@ final class RouterDiscoveryEventLoop {
   }
 
   private func publishLinkStates() {
-    let interfaces = Set(monitor.interfaces.map(\.name))
     let links = daemon.state.withLock { state -> [String: RouterDiscoveryDaemon.LinkState]? in
+      let interfaces = monitor.interfaces(named: state.requestedInterfaces).map(\.name)
       var links: [String: RouterDiscoveryDaemon.LinkState] = [:]
       for name in state.requestedInterfaces {
         links[name] =

@@ -14,7 +14,10 @@ package struct PlanCommand: AsyncParsableCommand {
 
       Exits with 0 if the change is safe, 2 if it is disruptive, and 1 if the result cannot be determined. A change is \
       disruptive if a Service would lose or change its address or stop being announced, or if an object would be \
-      rejected. A drain is disruptive if an address has no other eligible node.
+      rejected. A drain is disruptive if no other eligible node has the interface and the subnet that an address needs.
+
+      --drain asks a speaker for the state of the nodes. If none responds, the plan is labeled as unverified, and the \
+      command exits with 1 if an affected advertisement names interfaces.
 
       If connection handover is enabled, --drain also shows how many open connections the node holds. With --wait, the \
       command exits with 0 as soon as the node announces no address and holds no connection. When the timeout expires, \
@@ -109,6 +112,7 @@ package struct PlanCommand: AsyncParsableCommand {
     print(try output.render(text: plan.text(.standardOutput()), json: plan.json), terminator: "")
     if wait != nil, plan.progress != .drained { throw ExitCode(plan.progress.exitStatus) }
     if plan.isDisruptive { throw ExitCode(2) }
+    if plan.isInconclusive { throw ExitCode(1) }
   }
 
   private func readChanges() throws -> [ConfigurationChange] {

@@ -5,7 +5,7 @@ package enum MoveCause: String, CaseIterable, Sendable {
   /// The previous node died.
   case death = "Death"
   /// The speaker on the previous node shut down gracefully.
-  case handover = "Handover"
+  case shutdown = "Shutdown"
   /// The previous node was being drained.
   case drain = "Drain"
   /// Labels, advertisements, endpoints or interfaces changed.

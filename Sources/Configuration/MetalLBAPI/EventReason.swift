@@ -27,7 +27,6 @@ package enum EventReason: String, Sendable, Hashable, CaseIterable {
   // Events recorded on a Node.
   case kernelAnswersARP
   case hostRulesRemoved
-  case kubeProxyFailed
   case nodeNotServing
 
   // Events recorded on the MetalLB resource.

@@ -24,6 +24,8 @@ package struct SpeakerQuery: Codable, Sendable, Hashable {
     /// Whether connection handover covers the Service. If the query does not name a Service, the speaker reports the
     /// node's connection count instead.
     case handover
+    /// The speaker's view of all nodes. Not specific to a Service.
+    case nodes
   }
 
   /// The query ID, which is echoed in the response.

@@ -31,6 +31,26 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
   package var rules: [String]?
   /// The state of connection handover. Absent if the feature is disabled.
   package var handover: Handover?
+  /// The state of each member. Absent if the cluster is too large for a response.
+  package var nodes: [Node]?
+
+  /// A member as the speaker sees it.
+  package struct Node: Codable, Sendable, Hashable {
+    package var name: String
+    /// The state of the node's speaker, such as `running` or `restarting`.
+    package var speaker: String
+    /// What probes have shown: `unknown`, `serving` or `failing`.
+    package var traffic: String
+    /// The node's gossip metadata in hexadecimal. Empty for an upstream speaker.
+    package var metadata: String
+
+    package init(name: String, speaker: String, traffic: String, metadata: String) {
+      self.name = name
+      self.speaker = speaker
+      self.traffic = traffic
+      self.metadata = metadata
+    }
+  }
 
   /// The speaker's decision about the Service.
   package struct State: Codable, Sendable, Hashable {
@@ -249,7 +269,7 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
     self = response
   }
 
-  /// The text of the annotation. If it would exceed ``maximumSize``, data is dropped in this order: the last routes of
+  /// The text of the annotation. If it would exceed ``maximumSize``, data is dropped in this order: the nodes, the last routes of
   /// each session, the oldest moves, and the last rules.
   package var annotationValue: String {
     var response = self
@@ -263,6 +283,7 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
   ///
   /// - Returns: Whether anything was removed.
   private mutating func truncate() -> Bool {
+    if nodes.take() != nil { return true }
     if let sessions = peers, sessions.contains(where: { $0.routes?.isEmpty == false }) {
       peers = sessions.map { session in
         var session = session

@@ -189,8 +189,8 @@ package struct ConfigurationState: KubernetesResource {
     /// The names of the nodes that the speaker considers dead. Set only on a speaker's object, with `nodeFailure:
     /// Fast`.
     package var deadNodes: [String]?
-    /// The nodes on which kube-proxy has failed. Set only on a speaker's object.
-    package var kubeProxyFailures: [FailedKubeProxy]?
+    /// The names of the nodes that fail the speaker's probes. Set only on a speaker's object.
+    package var failingNodes: [String]?
     /// The IP addresses that are configured on the speaker's node. Absent until the speaker has reported them.
     package var nodeAddresses: [String]?
 

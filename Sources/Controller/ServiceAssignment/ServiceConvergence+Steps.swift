@@ -108,7 +108,7 @@ extension ServiceConvergence {
       if let node = occupiedAddresses.nodes[address] {
         return reportOnce(
           .addressOfNode,
-          "\(address) belongs to node \"\(node)\": no other node will announce it, and traffic to the node on the Service's ports goes to the Service instead; \(advice)",
+          "\(address) belongs to node \"\(node)\": another node announces it if that node cannot, and traffic to the node on the Service's ports goes to the Service instead; \(advice)",
           &context)
       } else if let nodes = nodesByConfiguredAddress[address] {
         return reportOnce(

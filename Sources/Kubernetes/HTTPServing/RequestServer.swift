@@ -10,6 +10,9 @@ package struct RequestServer: ServiceLifecycle.Service {
   /// Returns the response to a request from the given remote address.
   package typealias Responder = @Sendable (Request, SocketAddress?) async -> Response
 
+  /// The one thread that all servers of the process share. It only moves bytes, because responders run as tasks.
+  private static let eventLoopGroup = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+
   private let address: ListenAddress
   private let serverBuilder: HTTPServerBuilder
   private let limits: ConnectionLimits
@@ -42,7 +45,7 @@ package struct RequestServer: ServiceLifecycle.Service {
     let server = try serverBuilder.buildServer(
       configuration: ServerConfiguration(
         address: .hostname(address.usableHost, port: address.port)),
-      eventLoopGroup: .singletonMultiThreadedEventLoopGroup, logger: logger
+      eventLoopGroup: Self.eventLoopGroup, logger: logger
     ) { request, writer, channel in
       var response = await respond(request, channel.remoteAddress)
       response.headers[.date] = .httpDate()

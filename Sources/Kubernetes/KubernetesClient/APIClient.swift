@@ -17,8 +17,18 @@ package import Timekeeping
 /// After a 401, it renews the credentials and retries once. It also retries a read if the server closes the
 /// connection, because load balancers can close idle connections at any time (RFC 9112 §9.3.1).
 ///
-/// HTTP/2, Protobuf request bodies, proxies, and exec and port-forward streams are not supported.
+/// Protobuf request bodies, proxies, and exec and port-forward streams are not supported.
 package struct APIClient: Sendable {
+  /// How requests are assigned to connections. In both modes, a watch notices a dead connection within 30 seconds.
+  package enum ConnectionMode: Sendable {
+    /// Each request in progress has its own HTTP/1.1 connection. This takes the least CPU time for thousands of
+    /// requests, and a large response is not buffered ahead of its reader.
+    case dedicated
+    /// All requests share one HTTP/2 connection, unless the server supports only HTTP/1.1. This puts the least load on
+    /// the API server if many processes mostly wait for watch events.
+    case shared
+  }
+
   /// The maximum number of attempts for one request.
   static let maximumAttempts = 4
 
@@ -27,6 +37,7 @@ package struct APIClient: Sendable {
   package let namespace: String
   /// The timeout for a request, including all retries. For a watch, it covers only the response head.
   package private(set) var requestTimeout: Duration = .seconds(30)
+  private(set) var connectionMode = ConnectionMode.dedicated
   private var writeCheck: (@Sendable () throws -> Void)?
 
   /// Creates a client.
@@ -53,6 +64,13 @@ package struct APIClient: Sendable {
   package func withTimeout(_ timeout: Duration) -> APIClient {
     var copy = self
     copy.requestTimeout = timeout
+    return copy
+  }
+
+  /// Returns a copy of the client with a different connection mode. The default is ``ConnectionMode/dedicated``.
+  package func withConnections(_ mode: ConnectionMode) -> APIClient {
+    var copy = self
+    copy.connectionMode = mode
     return copy
   }
 
@@ -129,7 +147,7 @@ package struct APIClient: Sendable {
       try checkWriteAllowed(request)
       let response: APIResponse
       do {
-        response = try await transport.send(request, until: alarm)
+        response = try await transport.send(request, mode: connectionMode, until: alarm)
       } catch let error as KubernetesError
         where error.isConnectionClosed && request.method == .get && attempts < Self.maximumAttempts
       {

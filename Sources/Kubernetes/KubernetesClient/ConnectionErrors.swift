@@ -1,5 +1,6 @@
 internal import AsyncHTTPClient
 internal import ErrorText
+internal import NIOHTTP2
 internal import NIOSSL
 
 // `plainText` descriptions for HTTP and TLS errors. They are declared here because every binary that uses
@@ -7,6 +8,12 @@ internal import NIOSSL
 
 extension HTTPClientError: PlainTextError {
   var plainDescription: String { shortDescription.lowercasedFirst }
+}
+
+extension NIOHTTP2Errors.StreamClosed: PlainTextError {
+  var plainDescription: String {
+    "the HTTP/2 stream was closed with error code \(errorCode.networkCode)"
+  }
 }
 
 extension NIOSSLError: PlainTextError {

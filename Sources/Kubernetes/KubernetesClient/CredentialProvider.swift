@@ -122,7 +122,6 @@ actor CredentialProvider {
     guard configuration.server.hasPrefix("https:") else { return nil }
     var tls = TLSConfiguration.makeClientConfiguration()
     tls.minimumTLSVersion = .tlsv12
-    tls.applicationProtocols = ["http/1.1"]
     // Do not wait long for the server's TLS close_notify.
     tls.shutdownTimeout = .milliseconds(500)
     if let authority = configuration.tls.certificateAuthority {

@@ -3,6 +3,7 @@ internal import ErrorText
 internal import KubernetesAPI
 internal import NIOCore
 internal import NIOHTTP1
+internal import NIOHTTP2
 internal import NIOHTTPCompression
 internal import NIOSSL
 internal import Synchronization
@@ -39,8 +40,7 @@ final class ConnectionPool: Sendable {
   deinit { _ = httpClient.shutdown() }
 }
 
-/// Sends requests over HTTPS. The transport deliberately uses HTTP/1.1, where each connection carries one request
-/// at a time. A broken connection therefore stalls only one request, and a watch cannot block other requests.
+/// Sends requests over HTTPS, with one connection pool for each ``APIClient/ConnectionMode``.
 final class Transport: Sendable {
   /// The maximum response size in bytes. It is large enough for a list page of 500 very large objects.
   static let maximumBodySize = 512 * 1024 * 1024
@@ -54,8 +54,9 @@ final class Transport: Sendable {
   private let userAgent: String
   private let hostHeader: String?
   private let httpClientConfiguration: HTTPClient.Configuration
-  /// The connection pool for the most recent credentials.
-  private let currentPool = Mutex<(tlsGeneration: Int, pool: ConnectionPool)?>(nil)
+  /// The connection pools for the most recent credentials.
+  private let currentPools =
+    Mutex<[APIClient.ConnectionMode: (tlsGeneration: Int, pool: ConnectionPool)]>([:])
 
   init(configuration: ClientConfiguration, userAgent: String, time: TimeSource) {
     self.userAgent = userAgent
@@ -68,12 +69,14 @@ final class Transport: Sendable {
     options.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 64
     // Leave connection retries to the caller, which enforces the request timeout.
     options.connectionPool.retryConnectionEstablishment = false
-    options.httpVersion = .http1Only
     options.decompression = .enabled(limit: .size(Self.maximumDecompressedSize))
     // Disable tracing. Spans are never collected, and creating a span costs as much as writing a request.
     options.tracing.tracer = nil
     options.http1_1ConnectionDebugInitializer = { channel in
       Self.enableKeepalive(channel).flatMapThrowing { try RequestHeadCoalescer.add(to: channel) }
+    }
+    options.http2ConnectionDebugInitializer = { channel in
+      channel.eventLoop.makeCompletedFuture { try ConnectionHealthCheck.add(to: channel) }
     }
     if let name = configuration.tls.serverName,
       let address = ServerAddress(parsing: configuration.server)
@@ -114,8 +117,10 @@ final class Transport: Sendable {
 
   /// Sends a request and collects the response, regardless of its status code. Throws `KubernetesError` (`credentials`,
   /// `connection` or `malformedResponse`) or `CancellationError`.
-  func send(_ request: APIRequest, until alarm: Alarm) async throws -> APIResponse {
-    let (headers, pool) = try await headersAndPool(for: request, until: alarm)
+  func send(
+    _ request: APIRequest, mode: APIClient.ConnectionMode, until alarm: Alarm
+  ) async throws -> APIResponse {
+    let (headers, pool) = try await headersAndPool(for: request, mode: mode, until: alarm)
     defer { withExtendedLifetime(pool) {} }
     do {
       // The future-based API avoids an extra task, timer and stream per request.
@@ -147,9 +152,9 @@ final class Transport: Sendable {
 
   /// Sends a GET request and returns a streaming response. The caller must retain the pool while it reads the body.
   func startStreaming(
-    _ request: APIRequest, until alarm: Alarm
+    _ request: APIRequest, mode: APIClient.ConnectionMode, until alarm: Alarm
   ) async throws -> (HTTPClientResponse, ConnectionPool) {
-    let (headers, pool) = try await headersAndPool(for: request, until: alarm)
+    let (headers, pool) = try await headersAndPool(for: request, mode: mode, until: alarm)
     var message = HTTPClientRequest(url: serverURL + request.target)
     message.headers = headers
     do {
@@ -165,7 +170,7 @@ final class Transport: Sendable {
   }
 
   private func headersAndPool(
-    for request: APIRequest, until alarm: Alarm
+    for request: APIRequest, mode: APIClient.ConnectionMode, until alarm: Alarm
   ) async throws -> (HTTPHeaders, ConnectionPool) {
     let current: RequestCredentials
     do {
@@ -186,16 +191,20 @@ final class Transport: Sendable {
     if let token = current.token {
       headers.add(name: "Authorization", value: "Bearer \(token.text)")
     }
-    return (headers, pool(for: current))
+    return (headers, pool(for: current, mode: mode))
   }
 
-  private func pool(for credentials: RequestCredentials) -> ConnectionPool {
-    currentPool.withLock { latest in
-      if let latest, latest.tlsGeneration == credentials.tlsGeneration {
+  private func pool(
+    for credentials: RequestCredentials, mode: APIClient.ConnectionMode
+  ) -> ConnectionPool {
+    currentPools.withLock { pools in
+      if let latest = pools[mode], latest.tlsGeneration == credentials.tlsGeneration {
         return latest.pool
       }
-      let pool = ConnectionPool(httpClientConfiguration, tls: credentials.tls)
-      latest = (credentials.tlsGeneration, pool)
+      var options = httpClientConfiguration
+      options.httpVersion = mode == .shared ? .automatic : .http1Only
+      let pool = ConnectionPool(options, tls: credentials.tls)
+      pools[mode] = (credentials.tlsGeneration, pool)
       return pool
     }
   }
@@ -203,7 +212,7 @@ final class Transport: Sendable {
   /// Makes later requests use new connections. After a timeout, the pool's idle connections may be dead too, because a
   /// proxy can keep connections open after its backend has gone. Requests in flight are not affected.
   private func stopUsing(_ pool: ConnectionPool) {
-    currentPool.withLock { if $0?.pool === pool { $0 = nil } }
+    currentPools.withLock { pools in pools = pools.filter { $0.value.pool !== pool } }
   }
 
   /// Wraps a transport-level error. Throws `CancellationError` instead if the calling task was canceled.
@@ -227,6 +236,8 @@ extension KubernetesError {
     return switch cause {
     case let error as HTTPClientError: error == .remoteConnectionClosed
     case let error as IOError: [ECONNRESET, EPIPE].contains(error.errnoCode)
+    case let error as NIOHTTP2Errors.StreamClosed:
+      [.cancel, .refusedStream].contains(error.errorCode)
     case NIOSSLError.uncleanShutdown?, ChannelError.ioOnClosedChannel?: true
     default: false
     }

@@ -111,7 +111,8 @@ extension APIClient {
   ) async throws -> WatchStream {
     let request = APIRequest.watch(kind, namespace: namespace, options: options)
     return try await withRequestTimeout(request) { alarm in
-      let (response, pool) = try await transport.startStreaming(request, until: alarm)
+      let (response, pool) = try await transport.startStreaming(
+        request, mode: connectionMode, until: alarm)
       let code = Int(response.status.code)
       if 200..<300 ~= code { return WatchStream(request: request, response: response, pool: pool) }
       // Read at most 1 MiB of the error response, because a `Status` is never larger than that.

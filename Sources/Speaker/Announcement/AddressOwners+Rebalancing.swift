@@ -15,9 +15,6 @@ extension AddressOwners {
   /// Returns the moves needed to balance the addresses. Afterward, the address counts of equally eligible nodes
   /// differ by at most one. Only `metallb rebalance` performs these moves.
   package func rebalancingMoves(_ cluster: ClusterView, policy: Layer2Policy) -> [Move] {
-    var cluster = cluster
-    // The user explicitly requested the rebalance, so recently joined nodes receive addresses like any other node.
-    cluster.tenures = [:]
     var planner = RebalancePlanner(self, cluster, policy)
     while planner.applyNextMove() {}
     return planner.newOwners.sorted { $0.key < $1.key }.compactMap { address, to in

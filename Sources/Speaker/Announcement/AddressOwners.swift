@@ -20,7 +20,7 @@ package import NetworkAddresses
 ///
 /// The owner changes only in these cases:
 /// - The node is no longer a candidate: it is being drained, or it lost its speaker, interface or last endpoint.
-/// - The node has two addresses of one Service while another node has none. Recently joined nodes do not count.
+/// - The node has two addresses of one Service while another node has none.
 /// - A user ran `metallb rebalance`, which annotates the owner's `ServiceL2Status`.
 package struct AddressOwners: Sendable {
   /// One node's ownership record for a Service.
@@ -50,33 +50,6 @@ package struct AddressOwners: Sendable {
     var successor: String?
   }
 
-  /// The properties of a Service that determine which nodes may announce it.
-  ///
-  /// Services with equal constraints share one set of candidate nodes.
-  /// ``Layer2Policy/candidates(_:cluster:observedOwners:rejections:)`` therefore receives no other Service properties.
-  struct PlacementConstraints: Hashable {
-    let pool: String
-    let families: Set<AddressFamily>
-    /// The nodes that host an endpoint, or nil unless `externalTrafficPolicy` is `Local`.
-    let endpointNodes: Set<String>?
-    /// The pool's advertisements that select the Service, regardless of which nodes they select.
-    let advertisements: [ConfiguredL2Advertisement]
-
-    init(_ service: EligibleService, _ endpoints: UsableEndpoints) {
-      pool = service.pool.name
-      families = Set(service.addresses.map(\.family))
-      endpointNodes = service.info.hasLocalTrafficPolicy ? endpoints.nodes : nil
-      advertisements = service.l2Advertisements
-    }
-
-    /// Hashes the constraints except for the advertisements, which are expensive to hash.
-    func hash(into hasher: inout Hasher) {
-      hasher.combine(pool)
-      hasher.combine(families.count)
-      hasher.combine(endpointNodes)
-    }
-  }
-
   struct ServiceEntry: Hashable {
     /// The Service's address groups. All addresses in a group have the same owner.
     var addressGroups: [[IPAddress]]
@@ -100,8 +73,6 @@ package struct AddressOwners: Sendable {
   private var pendingOwners: [IPAddress: String] = [:]
   /// The addresses that are moving even though their current owner is still eligible.
   private var movingAddresses: Set<IPAddress> = []
-  /// The nodes that have been members at any time since this process started.
-  private var seenMembers: Set<String> = []
   /// Whether every Service has been read. Until then, the address counts of the nodes are incomplete.
   package var hasSynced = false
   /// Whether a Service or a record has changed since the last call to ``assignOwners(_:policy:)``.
@@ -111,15 +82,18 @@ package struct AddressOwners: Sendable {
 
   package init(localNode: String) { self.localNode = localNode }
 
+  /// Whether any Service is configured for recorded ownership.
+  var isInUse: Bool { !entries.isEmpty }
+
   // MARK: Inputs
 
   /// Adds, updates or removes the entry for a Service.
-  package mutating func update(_ snapshot: ServiceSnapshot) {
+  package mutating func update(_ snapshot: ServiceSnapshot, cluster: ClusterView) {
     let service = try? snapshot.eligibility.get()
     let new = service.flatMap { $0.recordsOwners ? $0 : nil }.map { service in
       ServiceEntry(
         addressGroups: service.addressGroups,
-        constraints: PlacementConstraints(service, snapshot.endpoints))
+        constraints: PlacementConstraints(service, snapshot.endpoints, cluster))
     }
     let old = entries[snapshot.key]
     guard old != new else { return }
@@ -139,19 +113,15 @@ package struct AddressOwners: Sendable {
     needsAssignment = true
   }
 
-  /// Replaces the ownership records of all nodes for a Service. Returns whether they changed.
+  /// Replaces the ownership records of all nodes for a Service. Returns whether that can change an owner.
   @discardableResult
   package mutating func setRecords(_ new: [Record], for service: NamespacedName) -> Bool {
     let sorted = new.sorted { $0.node < $1.node }
     guard recordsByService[service] ?? [] != sorted else { return false }
     recordsByService[service] = sorted.isEmpty ? nil : sorted
+    guard entries[service] != nil else { return false }
     needsAssignment = true
     return true
-  }
-
-  /// Returns whether the Service is configured for recorded ownership, which takes effect once all speakers support it.
-  package func isOwnerRecordingConfigured(for service: NamespacedName) -> Bool {
-    entries[service] != nil
   }
 
   /// Returns whether recorded ownership is currently in effect for the Service.
@@ -221,6 +191,12 @@ package struct AddressOwners: Sendable {
     }
   }
 
+  /// Drops all claims that are not in a status object yet. Call this when the candidates change.
+  ///
+  /// While the API server is down, other speakers cannot see the claims. Without them, all speakers decide on the basis
+  /// of the same records.
+  mutating func dropUnrecordedClaims() { acquiredTerms = [:] }
+
   /// Drops this node's claims to addresses that other nodes now own.
   mutating func release(_ addresses: some Sequence<IPAddress>) {
     for address in addresses { acquiredTerms[address] = nil }
@@ -270,7 +246,6 @@ package struct AddressOwners: Sendable {
     (pendingOwners, movingAddresses) = ([:], [])
     isRecordingActive = cluster.extensions.contains(.balancedOwnership)
     if !isRecordingActive { acquiredTerms = [:] }
-    seenMembers.formUnion(cluster.members)
     if isRecordingActive, hasSynced { distributeUnownedAddresses(cluster, policy) }
     guard pendingOwners != previousPendingOwners || movingAddresses != previousMovingAddresses
     else { return [] }
@@ -296,7 +271,7 @@ package struct AddressOwners: Sendable {
       if let holder = recordedOwner(of: address, among: eligible.all) {
         loads[holder, default: 0] += 1
         if entry.addressGroups.count > 1 { siblingOwners[name, default: []].insert(holder) }
-      } else if !isWaitingForOwner(address, cluster) {
+      } else {
         unowned[entry.constraints, default: []].append(address)
       }
     }
@@ -348,34 +323,26 @@ package struct AddressOwners: Sendable {
     return extra.suffix(max(0, min(free, extra.count))).map { ($0.address, $0.node) }
   }
 
-  /// Returns whether to wait for an address's previous owner to join. This applies only while all speakers are
-  /// starting, and not if the owner has already joined and left.
-  private func isWaitingForOwner(_ address: IPAddress, _ cluster: ClusterView) -> Bool {
-    guard cluster.isStarting, let last = latestRecord(of: address)?.node else { return false }
-    return cluster.nodes[last] != nil && !seenMembers.contains(last)
-  }
-
   /// The nodes that are eligible to own the addresses of Services with the same `PlacementConstraints`.
   struct EligibleNodes {
     /// The nodes that may keep an address.
     var all: Set<String>
-    /// The nodes with the highest preference, which receive the unowned addresses. Recently started nodes are excluded
-    /// unless that would leave the set empty.
+    /// The nodes with the highest preference, which receive the unowned addresses. Nodes whose speaker is starting or
+    /// restarting are excluded unless that would leave the set empty.
     var preferredNodes: Set<String>
 
     init(_ constraints: PlacementConstraints, _ cluster: ClusterView, _ policy: Layer2Policy) {
       let candidates = policy.candidates(constraints, cluster: cluster)
       all = Set(candidates.map(\.node))
-      let preferred = Set(Layer2Election.highestScoringNodes(among: candidates))
-      let settled = preferred.filter { cluster.tenures[$0, default: .settled] == .settled }
-      preferredNodes = settled.isEmpty ? preferred : settled
+      preferredNodes = Set(Layer2Election.highestScoringNodes(among: candidates))
+      preferredNodes.keepPreferred { cluster.nodes[$0]?.speaker.isInTransition == false }
     }
   }
 }
 
 extension EligibleService {
   /// Whether the Service is configured for recorded ownership, which takes effect once all speakers support it.
-  var recordsOwners: Bool {
+  package var recordsOwners: Bool {
     let advertisements = l2Advertisements
     return !advertisements.isEmpty
       && (info.hasMultipleAddresses || advertisements.allSatisfy(\.isBalanced))

@@ -4,10 +4,10 @@ package import NetworkAddresses
 
 /// Decides what one node announces over BGP.
 ///
-/// Every node that an advertisement selects announces the Service, and routers spread the traffic across them. Two
-/// extensions reduce this set. `maxNextHops` keeps the first nodes in the layer 2 election order, which is the same on
-/// all speakers. `drainOn` removes nodes that are being drained, unless that would remove all nodes. Nodes on which
-/// kube-proxy has failed are also removed, unless no other node remains. A node without a peer replaces no other node.
+/// Every eligible node announces the Service, and routers spread the traffic across them. A node defers to the others
+/// if they are known to be better: it is being drained, it does not serve traffic, or its speaker has just started.
+/// `maxNextHops` then keeps the first nodes in the layer 2 election order, which is the same on all speakers. A node
+/// without a BGP session replaces no other node.
 package struct BGPAnnouncementPolicy: Sendable, Hashable {
   /// The name of the node that the decisions apply to.
   package var node: String
@@ -27,10 +27,8 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
       var service = try snapshot.eligibility.mapError(BGPWithholdReason.ineligible).get()
       let advertisements = try advertisements(for: service, cluster)
       guard let own = cluster.nodes[node] else { throw .notOwner }
-      let rejections = cluster.rejections(of: own, ignoresExclusionLabel: ignoresExclusionLabel)
-      if let rejection = rejections.first { throw .node(rejection) }
-      guard cluster.nodeSetsHoldingAddresses(of: service).allContain(node) else {
-        throw .node(.addressOfOtherNode)
+      if let rejection = own.rejections(ignoresExclusionLabel: ignoresExclusionLabel).first {
+        throw .node(rejection)
       }
       let endpoints = snapshot.endpoints(for: node)
       guard !service.info.hasLocalTrafficPolicy || endpoints.count(on: node) > 0 else {
@@ -108,27 +106,36 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
   package func isAnnouncedElsewhere(_ snapshot: ServiceSnapshot, cluster: ClusterView) -> Bool {
     guard let service = try? snapshot.eligibility.get() else { return false }
     let advertisements = service.bgpAdvertisements
-    let others = cluster.members.subtracting([node]).filter { name in
-      !advertisements.allSatisfy { service.lacksPeer(for: $0, on: cluster.nodes[name]) }
+    return isAnnounced(snapshot, cluster) { name in
+      name != node && advertisements.contains { canReplace(name, $0, service, cluster) }
     }
-    return isAnnounced(byAnyOf: others, snapshot, cluster)
   }
 
   /// Returns whether this node's name sorts first among the nodes that announce the Service. The first announcer
   /// reports conditions that apply to all announcers.
   package func isFirstAnnouncer(of snapshot: ServiceSnapshot, cluster: ClusterView) -> Bool {
-    !isAnnounced(byAnyOf: cluster.members.filter { $0 < node }, snapshot, cluster)
+    !isAnnounced(snapshot, cluster) { $0 < node }
   }
 
   private func isAnnounced(
-    byAnyOf nodes: Set<String>, _ snapshot: ServiceSnapshot, _ cluster: ClusterView
+    _ snapshot: ServiceSnapshot, _ cluster: ClusterView, byNodeWhere condition: (String) -> Bool
   ) -> Bool {
-    nodes.contains { name in
+    cluster.nodes.contains { name, state in
+      guard state.isMember, condition(name) else { return false }
       var other = self
       other.node = name
       if case .announce = other.decide(snapshot, cluster: cluster) { return true }
       return false
     }
+  }
+
+  /// Returns whether routers would receive an advertisement's routes from a node.
+  private func canReplace(
+    _ name: String, _ advertisement: ConfiguredBGPAdvertisement, _ service: EligibleService,
+    _ cluster: ClusterView
+  ) -> Bool {
+    !service.lacksPeer(for: advertisement, on: cluster.nodes[name])
+      && cluster.nodes[name]?.metadata?.flags.contains(.bgpSessionsDown) != true
   }
 
   // MARK: Deferring to other nodes
@@ -139,25 +146,36 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
     _ advertisement: ConfiguredBGPAdvertisement, _ service: EligibleService,
     _ endpoints: UsableEndpoints, _ cluster: ClusterView
   ) -> BGPWithholdReason? {
+    let (own, holder) = (cluster.nodes[node], cluster.holder(of: service))
     guard
-      advertisement.maxNextHops != nil || !advertisement.drainTriggers.isEmpty
-        || cluster.kubeProxyFailedMembers.contains(node),
-      !service.lacksPeer(for: advertisement, on: cluster.nodes[node])
+      advertisement.maxNextHops != nil || holder != nil || own?.traffic == .failing
+        || own?.speaker == .starting || cluster.isDraining(node, on: advertisement.drainTriggers),
+      !service.lacksPeer(for: advertisement, on: own)
     else { return nil }
-    let holders = cluster.nodeSetsHoldingAddresses(of: service)
-    let eligible = cluster.members.union([node]).filter { name in
-      guard let info = cluster.nodes[name], holders.allContain(name),
-        cluster.rejections(of: info, ignoresExclusionLabel: ignoresExclusionLabel).isEmpty,
-        !service.info.hasLocalTrafficPolicy || endpoints.count(on: name) > 0
-      else { return false }
-      return advertisement.selectsNode(labels: info.labels)
-        && !service.lacksPeer(for: advertisement, on: info)
+    var candidates = Set(
+      cluster.nodes.lazy.filter { name, state in
+        name == node
+          || state.isMember
+            && state.rejections(ignoresExclusionLabel: ignoresExclusionLabel).isEmpty
+            && (!service.info.hasLocalTrafficPolicy || endpoints.count(on: name) > 0)
+            && advertisement.selectsNode(labels: state.labels)
+            && canReplace(name, advertisement, service, cluster)
+      }.map(\.key))
+    let preferences: [(NodeRejection, (String) -> Bool)] = [
+      (.addressOfOtherNode, { $0 == holder }),
+      (.notServing, { cluster.nodes[$0]?.traffic != .failing }),
+      (.draining, { !cluster.isDraining($0, on: advertisement.drainTriggers) }),
+    ]
+    for (rejection, condition) in preferences
+    where candidates.keepPreferred(condition).contains(node) {
+      return .node(rejection)
     }
-    let serving = eligible.subtracting(cluster.kubeProxyFailedMembers)
-    guard serving.isEmpty || serving.contains(node) else { return .node(.kubeProxyFailed) }
-    let candidates = cluster.excludingDrained(
-      from: serving.isEmpty ? eligible : serving, triggers: advertisement.drainTriggers)
-    guard candidates.contains(node) else { return .node(.draining) }
+    // Routers still have the routes of a node that restarted gracefully, so a starting node keeps its position.
+    if own?.speaker == .starting,
+      candidates.contains(where: { cluster.nodes[$0]?.speaker == .running })
+    {
+      return .node(.starting)
+    }
     guard let count = advertisement.maxNextHops, count < candidates.count else { return nil }
     let order = Layer2Election.order(
       of: service.primaryAddress, among: candidates.map { Layer2Election.Candidate(node: $0) })

@@ -49,9 +49,8 @@ package struct ElectionCache: Sendable {
   /// The maximum number of cached leaders. The cache is cleared when it reaches this limit.
   private static let maximumCachedLeaders = 100_000
 
-  private var lastClusterView = ClusterView()
   private var viewGeneration = 0
-  private var groups: [AddressOwners.PlacementConstraints: CandidateGroup] = [:]
+  private var groups: [PlacementConstraints: CandidateGroup] = [:]
   private var leaders: [IPAddress: CachedLeader] = [:]
   private var lastGroupID = 0
   /// The number of candidates ranked so far, which tests use to measure the cost of elections.
@@ -77,50 +76,26 @@ package struct ElectionCache: Sendable {
         ? leader(of: service.primaryAddress, in: group, approximatingFor: policy.node) : nil)
   }
 
-  /// Returns the actual leader for a Service, regardless of the cost.
-  mutating func leader(
-    for service: EligibleService, _ endpoints: UsableEndpoints, _ cluster: ClusterView,
-    _ policy: Layer2Policy
-  ) -> String? {
-    leader(
-      of: service.primaryAddress, in: group(for: service, endpoints, cluster, policy),
-      approximatingFor: nil)
-  }
-
   /// Returns whether at least one node may announce the Service.
   package mutating func hasCandidate(
     for service: EligibleService, _ endpoints: UsableEndpoints, _ cluster: ClusterView,
     _ policy: Layer2Policy
   ) -> Bool { !group(for: service, endpoints, cluster, policy).candidates.isEmpty }
 
-  /// Returns whether this node is next in line to take over from the current owner.
-  mutating func isNextInLine(
-    after owner: String, for service: EligibleService, _ endpoints: UsableEndpoints,
-    _ cluster: ClusterView, _ policy: Layer2Policy
-  ) -> Bool {
-    let group = group(for: service, endpoints, cluster, policy)
-    guard group.nodes.contains(policy.node),
-      let own = group.candidates.first(where: { $0.node == policy.node })
-    else { return false }
-    return Layer2Election.anyNode(
-      outranking: own, for: service.primaryAddress,
-      among: group.candidates.lazy.filter { $0.node != owner }
-    ) == nil
+  /// Marks the candidates as outdated. Call this whenever the view changes in a way that can affect them.
+  package mutating func invalidate() {
+    viewGeneration += 1
+    // Evict unused groups. With externalTrafficPolicy: Local, new groups accumulate as Pods move between nodes.
+    if groups.count > Self.maximumCachedLeaders / 10 {
+      groups = groups.filter { $0.value.viewGeneration >= viewGeneration - 2 }
+    }
   }
 
   private mutating func group(
     for service: EligibleService, _ endpoints: UsableEndpoints, _ cluster: ClusterView,
     _ policy: Layer2Policy
   ) -> CandidateGroup {
-    if cluster != self.lastClusterView {
-      self.lastClusterView = cluster
-      viewGeneration += 1
-      // Evict unused groups. With externalTrafficPolicy: Local, new groups accumulate as Pods move between nodes.
-      if groups.count > Self.maximumCachedLeaders / 10 {
-        groups = groups.filter { $0.value.viewGeneration >= viewGeneration - 2 }
-      }
-    }
-    let constraints = AddressOwners.PlacementConstraints(service, endpoints)
+    let constraints = PlacementConstraints(service, endpoints, cluster)
     let old = groups[constraints]
     if let old, old.viewGeneration == viewGeneration { return old }
     let candidates = policy.candidates(constraints, cluster: cluster)
@@ -142,13 +117,12 @@ package struct ElectionCache: Sendable {
 
   /// Returns the leader for an address, using the cache if possible.
   ///
-  /// - Parameter node: The name of the local node. If set, the result may be any node that ranks ahead of the
-  ///   local node. Pass nil to get the actual leader.
+  /// - Parameter node: The name of the local node. The result may be any node that ranks ahead of it.
   private mutating func leader(
-    of address: IPAddress, in group: CandidateGroup, approximatingFor node: String?
+    of address: IPAddress, in group: CandidateGroup, approximatingFor node: String
   ) -> String? {
     let cached = leaders[address].flatMap { $0.groupID == group.id ? $0 : nil }
-    if let cached, cached.revision == group.revision, cached.isExact || node != nil {
+    if let cached, cached.revision == group.revision {
       return cached.name
     }
     var contenders = group.preferredNodes
@@ -161,7 +135,7 @@ package struct ElectionCache: Sendable {
       }
     }
     var leader = CachedLeader(groupID: group.id, revision: group.revision)
-    if let node, contenders.count > Self.approximationThreshold {
+    if contenders.count > Self.approximationThreshold {
       let other =
         contenders.contains(node)
         ? Layer2Election.anyNode(

@@ -78,7 +78,7 @@ package struct EligibleService: Sendable, Hashable {
   }
 
   /// Returns whether the routes of an advertisement lack a peer on a node although peers are configured.
-  func lacksPeer(for advertisement: ConfiguredBGPAdvertisement, on node: NodeInfo?) -> Bool {
+  func lacksPeer(for advertisement: ConfiguredBGPAdvertisement, on node: NodeState?) -> Bool {
     !peers.isEmpty
       && !peers.contains { peer in
         (advertisement.peers.isEmpty || advertisement.peers.contains(peer.name))

@@ -14,6 +14,8 @@ package import NetworkAddresses
 /// assumed to have arrived after 0.5 seconds.
 package struct KubeProxySyncGate: Sendable {
   package static let timeout = Duration.seconds(2)
+  /// The interval at which kube-proxy is polled while addresses are waiting.
+  static let pollInterval = Duration.milliseconds(50)
   /// The allowed skew between two processes that receive the same watch event.
   private static let watchSkew = Duration.milliseconds(50)
   private static let assumedDeliveryDelay = Duration.milliseconds(500)
@@ -23,8 +25,6 @@ package struct KubeProxySyncGate: Sendable {
   private struct PendingSync {
     var addresses: Set<IPAddress>
     var start: ContinuousClock.Instant
-    /// The wall-clock time of `start`, relative to the Unix epoch.
-    var wallClockStart: Duration
   }
 
   private let node: String
@@ -43,12 +43,9 @@ package struct KubeProxySyncGate: Sendable {
 
   /// Returns the addresses of a Service for which kube-proxy has no rules yet.
   ///
-  /// - Parameters:
-  ///   - isPreexisting: Whether the Service existed before this process started. Such a Service is not delayed.
-  ///   - wallTime: The wall-clock time, relative to the Unix epoch.
+  /// - Parameter isPreexisting: Whether the Service existed before this process started. Such a Service is not delayed.
   package mutating func pendingAddresses(
-    of snapshot: ServiceSnapshot, isPreexisting: Bool, now: ContinuousClock.Instant,
-    wallTime: Duration
+    of snapshot: ServiceSnapshot, isPreexisting: Bool, now: ContinuousClock.Instant
   ) -> Set<IPAddress> {
     let key = snapshot.key
     guard let service = try? snapshot.eligibility.get() else {
@@ -62,8 +59,7 @@ package struct KubeProxySyncGate: Sendable {
       let new = addresses.filter { !before.contains($0) }
       if !new.isEmpty {
         pendingSyncs[key] = PendingSync(
-          addresses: (pendingSyncs[key]?.addresses ?? []).union(new), start: now,
-          wallClockStart: wallTime)
+          addresses: (pendingSyncs[key]?.addresses ?? []).union(new), start: now)
       }
     }
     guard var wait = pendingSyncs[key] else { return [] }
@@ -86,7 +82,7 @@ package struct KubeProxySyncGate: Sendable {
       guard let status else { return lastStatus == nil }
       return Set(wait.addresses.map(\.family)).allSatisfy { family in
         guard let rules = status.statusByFamily[family] else { return true }
-        return isSynced(wait, rules, in: family, wallTime: wallTime)
+        return isSynced(rules, in: family, since: wallTime - (now - wait.start), wallTime: wallTime)
       }
     }
     lastStatus = status ?? lastStatus
@@ -111,20 +107,21 @@ package struct KubeProxySyncGate: Sendable {
     lastSyncStart[family] = synced - syncDuration
   }
 
+  /// - Parameter start: The wall-clock time at which the wait began.
   private func isSynced(
-    _ wait: PendingSync, _ rules: KubeProxySyncStatus.FamilyStatus, in family: AddressFamily,
+    _ rules: KubeProxySyncStatus.FamilyStatus, in family: AddressFamily, since start: Duration,
     wallTime: Duration
   ) -> Bool {
     // Wait for at least `watchSkew`, because kube-proxy may receive the change slightly later than this speaker.
-    guard let began = lastSyncStart[family], wallTime >= wait.wallClockStart + Self.watchSkew else {
+    guard let began = lastSyncStart[family], wallTime >= start + Self.watchSkew else {
       return false
     }
     // If the time of the last change is unknown, only a sync that started after the change proves that the rules exist.
-    guard let queued = rules.lastQueuedTime else { return began >= wait.wallClockStart }
-    if began >= wait.wallClockStart + Self.watchSkew { return true }
+    guard let queued = rules.lastQueuedTime else { return began >= start }
+    if began >= start + Self.watchSkew { return true }
     let isReceived =
-      queued >= wait.wallClockStart - Self.watchSkew
-      || wallTime >= wait.wallClockStart + Self.assumedDeliveryDelay
+      queued >= start - Self.watchSkew
+      || wallTime >= start + Self.assumedDeliveryDelay
     return isReceived && began + Self.syncStartTolerance >= queued
   }
 }

@@ -18,8 +18,6 @@ package struct Layer2Announcement: Sendable, Hashable {
   package var ignoredEntries: [String] = []
   /// The Service's addresses that other nodes own, with their owners.
   package var otherOwners: [IPAddress: String] = [:]
-  /// The addresses in ``otherOwners`` whose owner is partitioned from gossip.
-  package var watchedAddresses: [IPAddress] = []
 }
 
 /// The reason why this node does not announce a Service on layer 2. The cases are listed in evaluation order.
@@ -35,14 +33,13 @@ package enum Layer2WithholdReason: Error, Hashable {
   case noMatchingAdvertisement(leader: String?)
   /// No node is eligible to announce the Service.
   case noCandidate
-  /// One of the addresses belongs to the given node, which does not announce the Service. No other node may announce
-  /// that address.
-  case addressOfNode(String)
   case ownedByOtherNode(String)
   /// The addresses have no owners yet, because not all Services have been read.
   case ownerUndecided
   /// This node is the leader, but the local kube-proxy has not programmed rules for the Service yet.
   case kubeProxyPending
+  /// This node is the leader, but its speaker has just started and other speakers are probing the node.
+  case starting
 }
 
 extension Layer2WithholdReason: CustomStringConvertible {
@@ -65,11 +62,6 @@ extension Layer2WithholdReason: CustomStringConvertible {
         "noCandidate",
         "none of the nodes selected by an L2Advertisement is available (if externalTrafficPolicy is Local, a node also needs a ready endpoint)"
       )
-    case .addressOfNode(let node):
-      ReasonDescriptor(
-        "addressOfNode",
-        "the address belongs to node \"\(node)\", which is not announcing it, and no other node can take it over"
-      )
     case .ownedByOtherNode(let leader):
       ReasonDescriptor("notOwner", "node \"\(leader)\" announces the address")
     case .ownerUndecided:
@@ -77,6 +69,7 @@ extension Layer2WithholdReason: CustomStringConvertible {
     case .kubeProxyPending:
       ReasonDescriptor(
         "kubeProxyPending", "kube-proxy on the node has not programmed rules for the Service yet")
+    case .starting: NodeRejection.starting.descriptor
     }
   }
 

@@ -77,13 +77,15 @@ package struct Layer2MoveHistory: Sendable {
     }
     guard change.previousOutcome?.announcement == nil, !change.addresses.isEmpty else { return nil }
     guard let previous = change.lastOwner else {
-      if change.previousOutcome == nil { initialAnnouncementTimes[service] = now.time }
+      if change.previousOutcome == nil || change.previousOutcome == .withheld(.starting) {
+        initialAnnouncementTimes[service] = now.time
+      }
       return nil
     }
     let cause: MoveCause
     var outage: Duration? = .zero
     if let departure = departure(previous) {
-      cause = departure.isGraceful ? .handover : .death
+      cause = departure.isGraceful ? .shutdown : .death
       outage = departure.lastSeen.map { max(.zero, now.instant - $0) }
     } else {
       cause = isDrained(previous) ? .drain : .configuration

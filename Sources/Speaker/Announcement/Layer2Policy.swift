@@ -31,36 +31,24 @@ package struct Layer2Policy: Sendable, Hashable {
   /// Decides whether this node announces a Service.
   ///
   /// - Parameters:
-  ///   - observedOwners: The nodes that are partitioned from gossip, proven alive, and seen answering for the Service's
-  ///     addresses on the link. Including them gives both sides of a split brain the same candidates, so that only one
-  ///     owner remains.
   ///   - owners: The recorded owners, if any.
   ///   - cachedElection: The cached result of the election, if any.
   func decide(
-    _ snapshot: ServiceSnapshot, cluster: ClusterView, observedOwners: Set<String> = [],
-    owners: AddressOwners? = nil, cachedElection: ElectionCache.Result? = nil
+    _ snapshot: ServiceSnapshot, cluster: ClusterView, owners: AddressOwners? = nil,
+    cachedElection: ElectionCache.Result? = nil
   ) -> Layer2Decision {
     do throws(Layer2WithholdReason) {
       let service = try snapshot.eligibility.mapError(Layer2WithholdReason.ineligible).get()
-      let endpoints = snapshot.endpoints
-      guard endpoints.hasAny else { throw .noUsableEndpoint }
+      guard snapshot.endpoints.hasAny else { throw .noUsableEndpoint }
       let advertisements = service.l2Advertisements
-      var candidates =
+      let candidates =
         cachedElection?.candidates
         ?? self.candidates(
-          AddressOwners.PlacementConstraints(service, endpoints), cluster: cluster,
-          observedOwners: observedOwners)
-      var (cachedElection, owners) = (
-        cachedElection, owners.flatMap { $0.recordsOwners(for: snapshot.key) ? $0 : nil }
-      )
-      let holders = cluster.nodeSetsHoldingAddresses(of: service)
-      if !holders.isEmpty {
-        // Only the node that has an address as its Node address may announce it.
-        candidates.removeAll { !holders.allContain($0.node) }
-        (cachedElection, owners) = (nil, nil)
-      }
+          PlacementConstraints(service, snapshot.endpoints, cluster), cluster: cluster)
       let placement = Placement(
-        of: service, on: candidates, node: node, owners: owners, cachedElection: cachedElection)
+        of: service, on: candidates, node: node,
+        owners: owners.flatMap { $0.recordsOwners(for: snapshot.key) ? $0 : nil },
+        cachedElection: cachedElection)
       let leader = placement.leader
       if service.info.hasSharingAnnotation,
         advertisements.contains(where: { !$0.serviceSelectors.isEmpty })
@@ -70,10 +58,7 @@ package struct Layer2Policy: Sendable, Hashable {
       guard let own = cluster.nodes[node],
         advertisements.contains(where: { $0.selectsNode(labels: own.labels) })
       else { throw .noMatchingAdvertisement(leader: leader) }
-      guard let leader else {
-        if let holder = holders.joined().min() { throw .addressOfNode(holder) }
-        throw candidates.isEmpty ? .noCandidate : .ownerUndecided
-      }
+      guard let leader else { throw candidates.isEmpty ? .noCandidate : .ownerUndecided }
       guard leader == node else { throw .ownedByOtherNode(leader) }
       return .announce(
         Layer2Announcement(
@@ -97,123 +82,101 @@ package struct Layer2Policy: Sendable, Hashable {
   }
 
   /// Returns the nodes that may announce the Service, without recording rejection reasons.
-  func candidates(
-    _ constraints: AddressOwners.PlacementConstraints, cluster: ClusterView,
-    observedOwners: Set<String> = []
-  ) -> [Layer2Election.Candidate] {
+  func candidates(_ constraints: PlacementConstraints, cluster: ClusterView)
+    -> [Layer2Election.Candidate]
+  {
     var rejections: [String: NodeRejection]?
-    return candidates(
-      constraints, cluster: cluster, observedOwners: observedOwners, rejections: &rejections)
+    return candidates(constraints, cluster: cluster, rejections: &rejections)
   }
 
   /// Returns the nodes that may announce the Service, with their scores.
   ///
-  /// - Parameter rejections: If not nil, receives the reason for each member that is not a candidate.
+  /// - Parameter rejections: If not nil, receives the reason for each node that is not a candidate.
   func candidates(
-    _ constraints: AddressOwners.PlacementConstraints, cluster: ClusterView,
-    observedOwners: Set<String>,
+    _ constraints: PlacementConstraints, cluster: ClusterView,
     rejections: inout [String: NodeRejection]?
   ) -> [Layer2Election.Candidate] {
     let advertisements = constraints.advertisements
     var names: Set<String> = []
-    for name in cluster.members.union(observedOwners) {
-      guard let node = cluster.nodes[name] else { continue }
-      if cluster.restartingMembers[name] != nil, !advertisements.usesGracefulRestart {
-        rejections?[name] = .noSpeaker
-      } else if let rejection = rejection(of: name, node, constraints, cluster) {
-        rejections?[name] = rejection
-      } else {
-        names.insert(name)
-      }
+    for (name, node) in cluster.nodes {
+      let rejection = rejection(of: name, node, constraints, cluster)
+      if rejection == nil { names.insert(name) } else { rejections?[name] = rejection }
     }
-    let checksInterfaces =
-      cluster.extensions.contains(.interfaceAvailability)
-      && advertisements.respondsToAddressResolution
-    if !cluster.kubeProxyFailedMembers.isEmpty {
-      // A node without a usable interface cannot take over.
-      let replacements = names.subtracting(cluster.kubeProxyFailedMembers).filter { name in
-        !checksInterfaces
-          || !constraints.families.isDisjoint(
-            with: announceableFamilies(of: name, advertisements, cluster))
-      }
-      if !replacements.isEmpty {
-        names.keepPreferred(rejectingOthersAs: .kubeProxyFailed, &rejections) {
-          !cluster.kubeProxyFailedMembers.contains($0)
-        }
-      }
+    func prefer(over rejection: NodeRejection, _ condition: (String) -> Bool) {
+      let others = names.keepPreferred(condition)
+      for name in others { rejections?[name] = rejection }
     }
-    if checksInterfaces {
-      let supportedFamilies = names.reduce(into: [String: Set<AddressFamily>]()) {
-        supportedFamilies, name in
-        // If a node answers on the link but has no known metadata, assume that it supports both address families.
-        supportedFamilies[name] =
-          observedOwners.contains(name) && cluster.interfaces[name] == nil
-          ? Set(AddressFamily.allCases) : announceableFamilies(of: name, advertisements, cluster)
-      }
-      let requiredFamilies = constraints.families
-      names.keepPreferred(rejectingOthersAs: .noInterface, &rejections) {
-        !requiredFamilies.isDisjoint(with: supportedFamilies[$0, default: []])
-      }
-      // Apply this preference only if the metadata of all nodes is known. Otherwise, the two sides of a split brain
-      // would decide differently, and either both or neither would yield.
-      if observedOwners.allSatisfy({ cluster.interfaces[$0] != nil }) {
-        names.keepPreferred(rejectingOthersAs: .someFamiliesOnly, &rejections) {
-          requiredFamilies.isSubset(of: supportedFamilies[$0, default: []])
-        }
-      }
+    if cluster.extensions.contains(.ranking) {
+      if let holder = constraints.holder { prefer(over: .addressOfOtherNode) { $0 == holder } }
+      let reach = Dictionary(
+        uniqueKeysWithValues: names.map { ($0, self.reach(of: $0, constraints, cluster)) })
+      prefer(over: .noInterface) { reach[$0]?.families.isEmpty == false }
+      prefer(over: .otherNetwork) { reach[$0]?.isOnSubnet == true }
+      prefer(over: .notServing) { cluster.nodes[$0]?.traffic != .failing }
+      prefer(over: .someFamiliesOnly) { reach[$0]?.families == constraints.families }
+      let triggers = Set(advertisements.flatMap(\.drainTriggers))
+      prefer(over: .draining) { !cluster.isDraining($0, on: triggers) }
     }
-    if cluster.extensions.contains(.draining) {
-      var triggers = Set(advertisements.flatMap(\.drainTriggers))
-      if !cluster.extensions.contains(.drainConditions) {
-        triggers.subtract(DrainTrigger.conditions)
-      }
-      let staying = cluster.excludingDrained(from: names, triggers: triggers)
-      names.keepPreferred(rejectingOthersAs: .draining, &rejections) { staying.contains($0) }
-    }
-    return names.map { name in
-      let labels = cluster.nodes[name]?.labels ?? [:]
-      let score = advertisements.reduce(0) { $0 + $1.preferenceWeight(nodeLabels: labels) }
-      return Layer2Election.Candidate(node: name, score: score)
-    }
+    return names.map { .init(node: $0, score: score(of: $0, advertisements, cluster)) }
   }
 
-  /// Returns whether every candidate could take over the Service from `nodes`. A candidate needs an interface for
-  /// each address family that the Service uses and that `nodes` can announce.
+  /// Returns the total weight of the advertisements' preferences for a node.
+  func score(of node: String, _ advertisements: [ConfiguredL2Advertisement], _ cluster: ClusterView)
+    -> Int
+  {
+    let labels = cluster.nodes[node]?.labels ?? [:]
+    return advertisements.reduce(0) { $0 + $1.preferenceWeight(nodeLabels: labels) }
+  }
+
+  /// Returns whether every candidate could take over the Service from `nodes`. A candidate needs the address families
+  /// and the subnet that those nodes have.
   func allCandidatesCanReplace(
-    _ nodes: Set<String>, _ constraints: AddressOwners.PlacementConstraints, cluster: ClusterView
+    _ nodes: Set<String>, _ constraints: PlacementConstraints, cluster: ClusterView
   ) -> Bool {
-    let advertisements = constraints.advertisements
-    guard advertisements.respondsToAddressResolution else { return true }
-    let needed = constraints.families.intersection(
-      nodes.flatMap { announceableFamilies(of: $0, advertisements, cluster) })
-    return candidates(constraints, cluster: cluster).allSatisfy {
-      needed.isSubset(of: announceableFamilies(of: $0.node, advertisements, cluster))
+    let needed = nodes.map { reach(of: $0, constraints, cluster) }
+    return candidates(constraints, cluster: cluster).allSatisfy { candidate in
+      let offered = reach(of: candidate.node, constraints, cluster)
+      return needed.allSatisfy {
+        $0.families.isSubset(of: offered.families) && (offered.isOnSubnet || !$0.isOnSubnet)
+      }
     }
   }
 
-  /// Returns why a node may not announce the Service, considering only reasons that do not depend on other nodes.
+  /// Returns why a node is not eligible to announce the Service. These rules are upstream's, except that a node may
+  /// stay eligible while its speaker restarts or its network is briefly reported as unavailable.
   private func rejection(
-    of name: String, _ node: NodeInfo, _ constraints: AddressOwners.PlacementConstraints,
-    _ cluster: ClusterView
+    of name: String, _ node: NodeState, _ constraints: PlacementConstraints, _ cluster: ClusterView
   ) -> NodeRejection? {
-    guard constraints.advertisements.contains(where: { $0.selectsNode(labels: node.labels) }) else {
+    let advertisements = constraints.advertisements
+    guard node.isMember, node.speaker != .restarting || advertisements.usesGracefulRestart else {
+      return .noSpeaker
+    }
+    guard advertisements.contains(where: { $0.selectsNode(labels: node.labels) }) else {
       return .notSelected
     }
-    return cluster.rejections(of: node, ignoresExclusionLabel: ignoresExclusionLabel).first
+    if node.isNetworkUnavailable, !cluster.extensions.contains(.ranking) {
+      return .networkUnavailable
+    }
+    return node.rejections(ignoresExclusionLabel: ignoresExclusionLabel).first
       ?? (constraints.endpointNodes?.contains(name) ?? true ? nil : .noLocalEndpoint)
   }
 
-  /// Returns the address families for which a node has an interface. Unless all members publish their families, every
-  /// interface is assumed to support both IPv4 and IPv6.
-  private func announceableFamilies(
-    of node: String, _ advertisements: [ConfiguredL2Advertisement], _ cluster: ClusterView
-  ) -> Set<AddressFamily> {
-    let selection = interfaces(of: advertisements, node: node, cluster)
-    let present = cluster.interfaces[node, default: [:]].filter { selection.contains($0.key) }
-    guard cluster.extensions.contains(.familyAvailability) else {
-      return present.isEmpty ? [] : Set(AddressFamily.allCases)
-    }
-    return present.values.reduce([]) { $0.union($1) }
+  /// Returns which of the Service's address families a node can announce, and whether it is attached to the Service's
+  /// subnet. A node whose interfaces are unknown is assumed to be suitable.
+  private func reach(
+    of node: String, _ constraints: PlacementConstraints, _ cluster: ClusterView
+  ) -> (families: Set<AddressFamily>, isOnSubnet: Bool) {
+    guard let metadata = cluster.nodes[node]?.metadata,
+      !metadata.flags.contains(.unknownInterfaces),
+      constraints.advertisements.respondsToAddressResolution
+    else { return (constraints.families, true) }
+    let selection = interfaces(of: constraints.advertisements, node: node, cluster)
+    let usable = metadata.interfaces.filter { selection.contains($0.name) && !$0.families.isEmpty }
+    return (
+      constraints.families.intersection(usable.flatMap(\.families)),
+      constraints.subnets.isEmpty
+        || usable.contains { $0.links.contains { constraints.subnets.contains($0.subnet) } }
+    )
   }
 
   /// Returns the union of the interfaces of all advertisements that select a node.
@@ -265,17 +228,13 @@ private struct Placement {
 }
 
 extension Set<String> {
-  /// Keeps only the nodes that satisfy the condition. If no node does, keeps all of them, because any owner is better
-  /// than none.
-  fileprivate mutating func keepPreferred(
-    rejectingOthersAs rejection: NodeRejection, _ rejections: inout [String: NodeRejection]?,
-    _ condition: (String) -> Bool
-  ) {
-    let preferred = filter(condition)
-    guard !preferred.isEmpty, preferred.count < count else { return }
-    if rejections != nil {
-      for name in subtracting(preferred) { rejections?[name] = rejection }
-    }
-    self = preferred
+  /// Keeps only the nodes that satisfy the condition, and returns the others. If no node does, keeps all of them,
+  /// because any announcer is better than none.
+  @discardableResult
+  mutating func keepPreferred(_ condition: (String) -> Bool) -> Set<String> {
+    let others = filter { !condition($0) }
+    guard others.count < count else { return [] }
+    subtract(others)
+    return others
   }
 }

@@ -14,6 +14,12 @@ package struct LocalInterfaces: Sendable, Hashable {
   package var supportByName: [String: FamilySupport]
   /// The interfaces that are used only if an advertisement names them (`ResponderInterface.requiresExplicitSelection`).
   package var explicitOnlyNames: Set<String> = []
+  /// The usable interfaces, as other speakers see them.
+  package var published: [SpeakerMetadata.Interface] = []
+  /// The directly connected subnets of all interfaces, including excluded ones.
+  package var subnets: [CIDRBlock] = []
+  /// Whether the kernel answers ARP requests for the addresses of all Services, as with IPVS without `strictARP`.
+  package var kernelAnswersARP = false
 
   package init(_ supportByName: [String: FamilySupport]) {
     self.supportByName = supportByName

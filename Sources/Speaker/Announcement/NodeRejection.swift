@@ -1,13 +1,7 @@
-import ClusterConfiguration
-import NetworkAddresses
-
-/// The reason why a node may not announce a Service. ``Layer2Policy`` checks the cases in the order listed. Some
-/// reasons also apply to BGP.
+/// The reason why a node does not announce a Service. Some reasons also apply to BGP.
 ///
-/// To add a reason, add a case and its ``descriptor``. If the reason is a Node condition or label, give the
-/// descriptor a ``ReasonDescriptor/NodeMarker`` with its own capability bit. Both protocols and the `explain` and
-/// `status` commands then honor the marker. A reason that depends on the Service or on other nodes also needs a
-/// check in the policies.
+/// The cases up to ``noLocalEndpoint`` make a node ineligible. The others apply only if they do not apply to some other
+/// eligible node.
 package enum NodeRejection: Sendable, Hashable, CaseIterable {
   /// The node has no live speaker.
   case noSpeaker
@@ -18,15 +12,19 @@ package enum NodeRejection: Sendable, Hashable, CaseIterable {
   case excluded
   /// The Service has `externalTrafficPolicy: Local`, and the node has no ready endpoint.
   case noLocalEndpoint
-  /// kube-proxy does not forward traffic on the node, but it does on other nodes.
-  case kubeProxyFailed
   /// The node has none of the advertisements' interfaces, but other nodes do.
   case noInterface
+  /// The node is not attached to the subnet of the Service's address, but other nodes are.
+  case otherNetwork
+  /// Probes show that the node does not serve traffic.
+  case notServing
+  /// The node's speaker has just started, and other speakers are probing the node.
+  case starting
   /// The node can answer for only some of the addresses, but other nodes can answer for all of them.
   case someFamiliesOnly
   /// The node is being drained, and other nodes can announce the Service.
   case draining
-  /// One of the addresses belongs to another node. Announcing that address would make the other node unreachable.
+  /// One of the addresses belongs to another node. That node can announce the Service.
   case addressOfOtherNode
 
   package var descriptor: ReasonDescriptor {
@@ -39,21 +37,24 @@ package enum NodeRejection: Sendable, Hashable, CaseIterable {
     case .networkUnavailable:
       ReasonDescriptor(
         "networkUnavailable", bgp: "nodeNetworkUnavailable", "the node's network is unavailable",
-        .repairNode, severity: .warning, nodeMarker: .init(name: "NetworkUnavailable"))
+        .repairNode, severity: .warning)
     case .excluded:
       ReasonDescriptor(
         "excluded", bgp: "nodeLabeledExcludeBalancers",
-        "the node has the label \(NodeInfo.exclusionLabel)",
-        .removeExclusionLabel, nodeMarker: .init(isLabel: true, name: NodeInfo.exclusionLabel))
+        "the node has the label \(NodeState.exclusionLabel)",
+        .removeExclusionLabel)
     case .noLocalEndpoint:
       ReasonDescriptor(
         "noLocalEndpoint", bgp: "noLocalEndpoints",
         "the node has no ready endpoint and externalTrafficPolicy is Local", .useAllNodes)
     case .noInterface:
       ReasonDescriptor("noInterface", "the node has no interface to announce on", .repairNode)
-    case .kubeProxyFailed:
+    case .otherNetwork:
       ReasonDescriptor(
-        "kubeProxyFailed", "kube-proxy does not forward traffic on the node", .repairNode)
+        "otherNetwork", "the node has no interface in the subnet of the address", .repairNode)
+    case .notServing:
+      ReasonDescriptor("notServing", "Services do not respond through the node", .repairNode)
+    case .starting: ReasonDescriptor("starting", "the node's speaker has just started")
     case .someFamiliesOnly:
       ReasonDescriptor(
         "someFamiliesOnly", "the node cannot announce all of the Service's IP families", .repairNode
@@ -65,25 +66,20 @@ package enum NodeRejection: Sendable, Hashable, CaseIterable {
     }
   }
 
-  /// The reasons that are triggered by a Node condition or label.
-  static let nodeMarkers = allCases.compactMap { rejection in
-    rejection.descriptor.nodeMarker.map { (rejection, $0) }
+  /// The name of the Node condition or label that causes the rejection, if any.
+  package var nodeMarker: String? {
+    [
+      Self.networkUnavailable: NodeState.networkUnavailableCondition,
+      .excluded: NodeState.exclusionLabel,
+    ][self]
   }
-  package static let nodeMarkerCapabilities = SpeakerMetadata.Capabilities(
-    nodeMarkers.map(\.1.requiredCapabilities))
 }
 
-extension ClusterView {
-  /// Returns the rejections that follow from a Node's conditions and labels. They apply to every protocol.
-  package func rejections(of node: NodeInfo, ignoresExclusionLabel: Bool) -> [NodeRejection] {
-    NodeRejection.nodeMarkers.compactMap { rejection, marker in
-      guard
-        marker.isLabel ? node.labels[marker.name] != nil : node.conditions.contains(marker.name),
-        rejection != .excluded || !ignoresExclusionLabel,
-        extensions.isSuperset(of: marker.requiredCapabilities)
-      else { return nil }
-      return rejection
-    }
+extension NodeState {
+  /// Returns the rejections that follow from the Node's conditions and labels. They apply to every protocol.
+  package func rejections(ignoresExclusionLabel: Bool) -> [NodeRejection] {
+    (hasLostNetwork ? [.networkUnavailable] : [])
+      + (labels[Self.exclusionLabel] != nil && !ignoresExclusionLabel ? [.excluded] : [])
   }
 }
 
@@ -97,7 +93,7 @@ package struct Layer2Eligibility: Sendable, Hashable {
 
 extension Layer2Policy {
   /// Returns the eligibility of every node, using the same rules as
-  /// ``decide(_:cluster:observedOwners:owners:cachedElection:)``.
+  /// ``decide(_:cluster:owners:cachedElection:)``.
   ///
   /// - Throws: The reason why the Service itself is ineligible. A Service without ready endpoints is not an error.
   package func eligibility(
@@ -105,20 +101,22 @@ extension Layer2Policy {
   ) throws(Ineligibility) -> Layer2Eligibility {
     let service = try snapshot.eligibility.get()
     var rejections: [String: NodeRejection]? = [:]
-    for name in cluster.nodes.keys where !cluster.members.contains(name) {
-      rejections?[name] = .noSpeaker
-    }
-    var candidates = candidates(
-      AddressOwners.PlacementConstraints(service, snapshot.endpoints), cluster: cluster,
-      observedOwners: [],
+    let candidates = candidates(
+      PlacementConstraints(service, snapshot.endpoints, cluster), cluster: cluster,
       rejections: &rejections)
-    let holders = cluster.nodeSetsHoldingAddresses(of: service)
-    for other in candidates where !holders.allContain(other.node) {
-      rejections?[other.node] = .addressOfOtherNode
-    }
-    candidates.removeAll { !holders.allContain($0.node) }
     return Layer2Eligibility(
       order: Layer2Election.order(of: service.primaryAddress, among: candidates),
       rejections: rejections ?? [:])
+  }
+
+  /// Returns whether the remaining candidates have the interfaces and the subnet that are needed to replace a node.
+  ///
+  /// - Parameter cluster: A view in which the node is not a member.
+  package func canReplace(_ node: String, for snapshot: ServiceSnapshot, cluster: ClusterView)
+    -> Bool
+  {
+    guard let service = try? snapshot.eligibility.get() else { return false }
+    return allCandidatesCanReplace(
+      [node], PlacementConstraints(service, snapshot.endpoints, cluster), cluster: cluster)
   }
 }

@@ -26,19 +26,6 @@ package struct ReasonDescriptor: Sendable, Hashable {
     case warning
   }
 
-  /// A condition or label that prevents a Node from announcing. A condition applies when it is `True`. A label
-  /// applies regardless of its value.
-  package struct NodeMarker: Sendable, Hashable {
-    var isLabel = false
-    package var name: String
-    /// The capabilities that all speakers must publish through gossip before the marker takes effect. This ensures
-    /// that all speakers elect the same node.
-    ///
-    /// Leave this empty for a marker that upstream supports. A new marker uses the next free bit, starting at bit
-    /// 16: `.init(rawValue: 1 << 16)`.
-    package var requiredCapabilities: SpeakerMetadata.Capabilities = []
-  }
-
   /// The machine-readable reason code for logs and JSON. It matches upstream's code if there is one, and must never be
   /// renamed.
   package var code: String
@@ -48,18 +35,16 @@ package struct ReasonDescriptor: Sendable, Hashable {
   package var message: String
   package var remedy: Remedy?
   package var severity: ReasonSeverity
-  package var nodeMarker: NodeMarker?
 
   init(
     _ code: String, bgp bgpCode: String? = nil, _ message: String, _ remedy: Remedy? = nil,
-    severity: ReasonSeverity = .normal, nodeMarker: NodeMarker? = nil
+    severity: ReasonSeverity = .normal
   ) {
     self.code = code
     self.bgpCode = bgpCode
     self.message = message
     self.remedy = remedy
     self.severity = severity
-    self.nodeMarker = nodeMarker
   }
 
   var forBGP: ReasonDescriptor {

@@ -20,6 +20,8 @@ package struct ServiceInfo: Sendable, Hashable {
   /// Whether the Service requests several addresses per family, which are placed on different nodes.
   package var hasMultipleAddresses = false
   package var ports = Ports()
+  /// Whether `sessionAffinity` is `ClientIP`.
+  package var hasSessionAffinity = false
   package var hasOnlyTCPPorts = true
 
   /// The ports that speakers use to probe the Service.
@@ -60,6 +62,7 @@ package struct ServiceInfo: Sendable, Hashable {
     isLoadBalancer = service.spec?.type == .loadBalancer
     loadBalancerClass = service.spec?.loadBalancerClass
     hasLocalTrafficPolicy = service.spec?.externalTrafficPolicy == .local
+    hasSessionAffinity = service.spec?.sessionAffinity == "ClientIP"
     let annotations = ServiceAnnotations(service.metadata)
     hasSharingAnnotation = annotations.hasSharingKey
     hasMultipleAddresses = !hasSharingAnnotation && annotations.addressCount ?? 1 > 1

@@ -52,9 +52,4 @@ package struct ServiceSnapshot: Sendable {
     let endpoints = endpoints(for: node)
     return info?.hasLocalTrafficPolicy == true ? endpoints.count(on: node) > 0 : endpoints.hasAny
   }
-
-  /// Whether the Service is configured for recorded ownership, which takes effect once all speakers support it.
-  package var recordsOwners: Bool {
-    (try? eligibility.get())?.recordsOwners ?? false
-  }
 }

@@ -22,7 +22,7 @@ package enum SpeakerShutdownReason: Sendable, Hashable {
   /// - Parameters:
   ///   - node: The speaker's Node, or nil if it does not exist.
   ///   - isReplaced: Whether the speaker is being stopped by an update.
-  package init(node: NodeInfo?, isReplaced: Bool) {
+  package init(node: NodeState?, isReplaced: Bool) {
     if node?.isShuttingDown == true {
       self = .nodeShutdown
     } else {

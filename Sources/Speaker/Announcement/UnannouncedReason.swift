@@ -39,16 +39,14 @@ package struct UnannouncedReason: Sendable, Hashable, CustomStringConvertible {
     var reasons: [String: String] = [:]
     if !layer2.isEmpty {
       let policy = Layer2Policy(node: "", ignoresExclusionLabel: ignoresExclusionLabel)
-      // The cache does not apply to Services that use a node's own address.
-      let isCacheable = cluster.nodeSetsHoldingAddresses(of: service).isEmpty
-      guard !isCacheable || !cache.hasCandidate(for: service, snapshot.endpoints, cluster, policy),
+      guard !cache.hasCandidate(for: service, snapshot.endpoints, cluster, policy),
         let eligibility = try? policy.eligibility(of: snapshot, cluster: cluster),
         eligibility.order.isEmpty
       else { return nil }
       reasons = eligibility.rejections.mapValues(\.descriptor.message)
     }
     if !bgp.isEmpty {
-      for node in cluster.members {
+      for (node, state) in cluster.nodes where state.isMember {
         let policy = BGPAnnouncementPolicy(node: node, ignoresExclusionLabel: ignoresExclusionLabel)
         guard case .withhold(let reason) = policy.decide(snapshot, cluster: cluster) else {
           return nil

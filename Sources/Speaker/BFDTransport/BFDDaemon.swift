@@ -9,7 +9,7 @@ import Synchronization
 ///
 /// `BFDStateMachine` implements the protocol. A dedicated thread, ``BFDEventLoop``, owns the state machine and all
 /// sockets, so that no other work in the process delays a packet. Callers store their requests under a lock and wake
-/// the thread.
+/// the thread. The thread runs only while there are sessions.
 package final class BFDDaemon: Service {
   package struct Configuration: Sendable {
     /// The network namespace of the sessions. Defaults to the namespace of the process.
@@ -50,6 +50,8 @@ package final class BFDDaemon: Service {
   let transitionContinuation: AsyncStream<SessionTransition>.Continuation
   let eventContinuation: AsyncStream<BFDEvent>.Continuation
   private let events: AsyncStream<BFDEvent>
+  /// Yields when the sessions have been set, and finishes at shutdown.
+  private let requests = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
   let socketErrorContinuation: AsyncStream<Void>.Continuation
 
   /// Yields when a local socket fails or recovers. ``statuses`` has the details.
@@ -86,6 +88,7 @@ package final class BFDDaemon: Service {
   /// sent AdminDown, after which most routers also close the BGP session.
   package func setSessions(_ sessions: [SessionSettings]) {
     state.withLock { $0.pendingSettings = sessions }
+    requests.continuation.yield()
     signal.wake()
   }
 
@@ -103,6 +106,7 @@ package final class BFDDaemon: Service {
         if state.isRunning { state.waiters.append(continuation) }
         return state.isRunning
       }
+      requests.continuation.finish()
       if isRunning { signal.wake() } else { continuation.resume() }
     }
   }
@@ -118,9 +122,11 @@ package final class BFDDaemon: Service {
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask { [self] in
           defer { eventContinuation.finish() }
-          try await NetworkThread.run(
-            name: "bfd", in: configuration.namespace, signal: signal
-          ) { try BFDEventLoop(self).run() }
+          for await _ in requests.stream where needsThread {
+            try await NetworkThread.run(
+              name: "bfd", in: configuration.namespace, signal: signal
+            ) { try BFDEventLoop(self).run() }
+          }
         }
         group.addTask { [self] in
           var recorder = BFDEventRecorder(logger: logger, metricsFactory: metricsFactory)
@@ -130,8 +136,13 @@ package final class BFDDaemon: Service {
       }
     } onGracefulShutdown: { [self] in
       state.withLock { $0.shutdownMode = $0.shutdownMode ?? .adminDown }
+      requests.continuation.finish()
       signal.wake()
     }
+  }
+
+  private var needsThread: Bool {
+    state.withLock { $0.shutdownMode == nil && $0.pendingSettings?.isEmpty == false }
   }
 
   private func finish() {

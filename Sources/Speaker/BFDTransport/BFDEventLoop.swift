@@ -19,6 +19,8 @@ final class BFDEventLoop {
   /// The settings of the state machine's sessions: ``requestedSettings``, adjusted for the host's forwarding state.
   private var settings: [SessionSettings] = []
   private var isShuttingDown = false
+  /// Whether the last session has been removed and has finished notifying its peer. The thread then exits.
+  private var isIdle = false
   private var nextMaintenance: ContinuousClock.Instant
   private var socketErrorMessages: [SessionKey: String] = [:]
 
@@ -36,7 +38,7 @@ final class BFDEventLoop {
     if daemon.configuration.usesRealTimeScheduling { requestRealTimeScheduling() }
     var buffers = ReceiveBuffers()
     var tokens: [UInt64] = []
-    while applyPendingRequests() {
+    while applyPendingRequests(), !isIdle {
       let deadline = min(stateMachine.deadline ?? nextMaintenance, nextMaintenance)
       try poller.wait(timeout: deadline - ContinuousClock.now, into: &tokens)
       // Read pending packets before running timers, so that a delay on a busy host is not mistaken for a failure of the
@@ -114,6 +116,7 @@ final class BFDEventLoop {
     }
     echoSockets.closeUnused(poller) { stateMachine.isSendingEchoes(session: $0) }
     publishStatuses()
+    isIdle = requestedSettings.isEmpty && stateMachine.isEmpty
   }
 
   // MARK: Packets

@@ -7,11 +7,13 @@ import NIOPosix
 import NetworkAddresses
 import ServiceLifecycle
 import Synchronization
+import Timekeeping
 
 /// Advertises routes to routers over BGP.
 ///
 /// All sessions run on one dedicated event loop, and setters return immediately. A slow peer never blocks other
-/// peers: instead of waiting, the daemon records which prefixes have changed for the slow peer.
+/// peers: instead of waiting, the daemon records which prefixes have changed for the slow peer. The event loop starts
+/// when the first peer is set.
 ///
 /// ```
 /// setPeers, setRoutes …            at any time, even before run()
@@ -42,6 +44,8 @@ package final class BGPDaemon: ServiceLifecycle.Service {
     var loop: BGPEventLoop?
     /// True until ``completeInitialRoutes()`` is called.
     var isStarting = true
+    /// Whether the daemon was shut down before its event loop started. It then ignores all peers.
+    var isCanceled = false
   }
 
   /// The delay for batching route changes during startup. Thousands of routes arrive one by one at startup, and
@@ -55,6 +59,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
   private let metrics: any MetricsFactory
   private let logger: Logger
   private let desiredState = Mutex(DesiredState())
+  private let hasPeers = Latch()
   private let statuses = Mutex<[PeerStatus]>([])
 
   package init(
@@ -75,7 +80,8 @@ package final class BGPDaemon: ServiceLifecycle.Service {
   /// Replaces the settings of all peers. Sessions of removed peers are closed. Other sessions are reset only if the
   /// change affects their connection or OPEN.
   package func setPeers(_ peers: [PeerSettings]) {
-    updateDesiredState { $0.peers = peers }
+    updateDesiredState { $0.peers = $0.isCanceled ? nil : peers }
+    if !peers.isEmpty { hasPeers.open() }
   }
 
   /// Sets the node's addresses and the pool ranges, which are used to select next hops.
@@ -86,7 +92,11 @@ package final class BGPDaemon: ServiceLifecycle.Service {
   /// Replaces all routes of a source; an empty list withdraws them.
   package func setRoutes(_ announcements: [RouteAnnouncement], of source: RouteSource) {
     updateDesiredState(startupDelay: Self.startupBatchDelay) {
-      $0.routes.set(announcements, of: source)
+      if $0.loop == nil, announcements.isEmpty {
+        $0.routes.remove(source)
+      } else {
+        $0.routes.set(announcements, of: source)
+      }
     }
   }
 
@@ -132,7 +142,9 @@ package final class BGPDaemon: ServiceLifecycle.Service {
   private func applyDesiredState(to loop: isolated BGPEventLoop) {
     let new = desiredState.withLock { desiredState in
       defer {
-        desiredState = DesiredState(loop: desiredState.loop, isStarting: desiredState.isStarting)
+        desiredState = DesiredState(
+          loop: desiredState.loop, isStarting: desiredState.isStarting,
+          isCanceled: desiredState.isCanceled)
       }
       return desiredState
     }
@@ -165,6 +177,7 @@ package final class BGPDaemon: ServiceLifecycle.Service {
   /// BFD must keep running until this method returns. Some routers drop the routes that they would otherwise retain if
   /// BFD stops before the connection is closed.
   package func shutDown(_ mode: BGPShutdownMode, within duration: Duration) async {
+    desiredState.withLock { if $0.loop == nil { ($0.isCanceled, $0.peers) = (true, nil) } }
     await applyPendingChanges()?.shutDown(mode, within: duration)
   }
 
@@ -174,23 +187,24 @@ package final class BGPDaemon: ServiceLifecycle.Service {
   ///
   /// Throws if the network namespace cannot be entered.
   package func run() async throws {
+    defer { reportContinuation.finish() }
+    do { try await cancelWhenGracefulShutdown { [hasPeers] in try await hasPeers.wait() } } catch {
+      return
+    }
     // A new thread inherits the namespace of the thread that starts it.
     let group = try await NetworkThread.run(name: "bgp", in: configuration.namespace) {
       MultiThreadedEventLoopGroup(numberOfThreads: 1)
     }
-    let discovery = try RouterDiscoveryDaemon(namespace: configuration.namespace)
-    let addresses = try InterfaceWatcher(namespace: configuration.namespace)
-    let loop = BGPEventLoop(
-      eventLoop: group.next(), routerDiscovery: discovery, metrics: metrics, logger: logger
-    ) { [self] peers, events in
+    let loop = BGPEventLoop(eventLoop: group.next(), metrics: metrics, logger: logger) {
+      [self] peers, events in
       statuses.withLock { $0 = peers }
       for report in events { reportContinuation.yield(report) }
     }
     await loop.start(with: configuration)
     updateDesiredState { $0.loop = loop }
     await withTaskGroup { tasks in
-      tasks.addTask { await loop.discoverRouters() }
-      tasks.addTask { await loop.watchAddresses(addresses) }
+      tasks.addTask { await loop.discoveryDemand.run { await loop.discoverRouters() } }
+      tasks.addTask { await loop.addressDemand.run { await loop.watchAddresses() } }
       // This throws if the task is canceled. Cancellation closes the sessions just as a graceful shutdown does.
       try? await gracefulShutdown()
       await loop.shutDown(.restart, within: Self.shutdownTimeout)
@@ -198,7 +212,6 @@ package final class BGPDaemon: ServiceLifecycle.Service {
       tasks.cancelAll()
     }
     desiredState.withLock { $0.loop = nil }
-    reportContinuation.finish()
     try await group.shutdownGracefully()
   }
 

@@ -14,19 +14,17 @@ extension BGPEventLoop {
   }
 
   /// Watches the interfaces until the calling task is canceled.
-  func watchAddresses(_ watcher: InterfaceWatcher) async {
-    await withTaskGroup { [log] tasks in
-      tasks.addTask {
-        do {
-          try await watcher.run()
-        } catch {
-          log.warn("cannot watch the node's addresses", error: error)
-        }
-      }
+  func watchAddresses() async {
+    do {
+      let watcher = try InterfaceWatcher(namespace: configuration?.namespace)
+      async let running: Void = watcher.run()
       for await interfaces in watcher.changes {
         updateListeners()
         updateNextHops(interfaces: interfaces)
       }
+      try await running
+    } catch {
+      log.warn("cannot watch the node's addresses", error: error)
     }
   }
 

@@ -181,21 +181,27 @@ extension BGPEventLoop {
     }
   }
 
+  /// The interfaces of the unnumbered peers.
+  var unnumberedInterfaces: Set<String> {
+    Set(peers.compactMap { if case .interface(let name) = $0.endpoint { name } else { nil } })
+  }
+
   /// Tracks the routers on unnumbered links until the calling task is canceled.
   func discoverRouters() async {
-    await withTaskGroup { [routerDiscovery, log] tasks in
-      tasks.addTask {
-        do {
-          try await routerDiscovery.run()
-        } catch {
-          log.warn("cannot discover routers on unnumbered links", error: error)
-        }
-      }
-      for await links in routerDiscovery.changes {
-        self.unnumberedLinks = links
-        updateMD5Keys()
+    defer { (routerDiscovery, unnumberedLinks) = (nil, [:]) }
+    do {
+      let discovery = try RouterDiscoveryDaemon(
+        interfaces: unnumberedInterfaces, namespace: configuration?.namespace)
+      routerDiscovery = discovery
+      async let running: Void = discovery.run()
+      for await links in discovery.changes {
+        unnumberedLinks = links
+        updateListeners()
         dispatch { $0.networkChanged(now: $1) }
       }
+      try await running
+    } catch {
+      log.warn("cannot discover routers on unnumbered links", error: error)
     }
   }
 }

@@ -44,7 +44,10 @@ actor BGPEventLoop {
   var acceptsFromAllVRFs = false
   private(set) var peers: [PeerSettings] = []
   var nodeAndPoolAddresses = NodeAndPoolAddresses()
-  let routerDiscovery: RouterDiscoveryDaemon
+  /// The node's addresses are watched while there are peers, and routers are discovered while there are unnumbered peers.
+  nonisolated let addressDemand = Demand()
+  nonisolated let discoveryDemand = Demand()
+  var routerDiscovery: RouterDiscoveryDaemon?
   /// The router discovery state of each unnumbered link, keyed by interface name.
   var unnumberedLinks: [String: RouterDiscoveryDaemon.LinkState] = [:]
   private(set) var isClosed = false
@@ -53,12 +56,10 @@ actor BGPEventLoop {
   private static let publishingInterval = TimeAmount.milliseconds(250)
 
   init(
-    eventLoop: any EventLoop, routerDiscovery: RouterDiscoveryDaemon, metrics: any MetricsFactory,
-    logger: Logger,
+    eventLoop: any EventLoop, metrics: any MetricsFactory, logger: Logger,
     observer: @escaping Observer
   ) {
     self.eventLoop = eventLoop
-    self.routerDiscovery = routerDiscovery
     self.observer = observer
     self.metrics = BGPMetrics(factory: metrics)
     log = BGPEventLogger(logger: logger)
@@ -109,11 +110,9 @@ actor BGPEventLoop {
   func setPeers(_ peers: [PeerSettings]) {
     self.peers = peers
     updateListeners()
-    routerDiscovery.setInterfaces(
-      Set(
-        peers.compactMap { peer in
-          if case .interface(let name) = peer.endpoint { name } else { nil }
-        }))
+    addressDemand.set(isNeeded: !peers.isEmpty)
+    discoveryDemand.set(isNeeded: !unnumberedInterfaces.isEmpty)
+    routerDiscovery?.setInterfaces(unnumberedInterfaces)
     dispatch { $0.setPeers(peers, now: $1) }
     if peers.isEmpty { pause() } else { activateIfPossible() }
   }

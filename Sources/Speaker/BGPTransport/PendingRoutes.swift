@@ -17,4 +17,13 @@ struct PendingRoutes {
       changes.append((source, announcements))
     }
   }
+
+  /// Discards the change of a source. The last change takes its place.
+  mutating func remove(_ source: RouteSource) {
+    guard let index = indicesBySource.removeValue(forKey: source) else { return }
+    let last = changes.removeLast()
+    guard index < changes.count else { return }
+    changes[index] = last
+    indicesBySource[last.source] = index
+  }
 }

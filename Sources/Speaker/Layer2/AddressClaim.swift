@@ -37,9 +37,9 @@ package enum AddressEvent: Hashable, Sendable {
   /// The address is now announced. Either probing found no conflicting host, or probing is disabled.
   case announcedAfterProbing(IPAddress)
   case claimed(AddressClaim)
-  /// The handover is complete, and this node no longer replies for the address. The `to` value is the new owner's
-  /// MAC address, or nil if the handover timed out.
-  case handedOver(IPAddress, to: MACAddress?)
+  /// The transfer is complete, and this node no longer replies for the address. The `to` value is the new owner's
+  /// MAC address, or nil if the transfer timed out.
+  case transferred(IPAddress, to: MACAddress?)
 }
 
 /// The per-address options that control conflict probing and periodic gratuitous frames.

@@ -42,15 +42,15 @@ extension Layer2Responder {
     peerTable.learn(macAddress, for: address)
   }
 
-  // MARK: Handover
+  // MARK: Transfer
 
-  /// Starts a handover. This node stops sending gratuitous frames, but keeps replying until another host announces
+  /// Starts a transfer. This node stops sending gratuitous frames, but keeps replying until another host announces
   /// the address or the deadline passes.
   ///
-  /// The handover completes immediately if a peer claimed the address within the last second. If this node's own
-  /// burst is still in progress, the handover waits for the peer's next claim instead. This method does nothing if
+  /// The transfer completes immediately if a peer claimed the address within the last second. If this node's own
+  /// burst is still in progress, the transfer waits for the peer's next claim instead. This method does nothing if
   /// the address is not announced.
-  package mutating func handOver(
+  package mutating func transfer(
     _ address: IPAddress, until deadline: ContinuousClock.Instant, now: ContinuousClock.Instant
   ) {
     guard var entry = entries[address], entry.stage == .announced else { return }
@@ -59,11 +59,11 @@ extension Layer2Responder {
     {
       // The next owner has already announced the address.
       withdraw(address)
-      pendingEvents.append(.handedOver(address, to: claim.by))
+      pendingEvents.append(.transferred(address, to: claim.by))
       return
     }
-    entry.stage = .handingOver
-    entry.handover = (deadline, nil)
+    entry.stage = .transferring
+    entry.transfer = (deadline, nil)
     replaceEntry(for: address, with: entry, now: now)
     setTimer(address, due: deadline)
   }
@@ -83,10 +83,14 @@ extension Layer2Responder {
   ///
   /// This happens at most every ten seconds, so that two hosts defending one address do not flood the link (RFC 5227
   /// §2.4 (c)).
-  package mutating func defend(_ address: IPAddress, now: ContinuousClock.Instant) {
+  ///
+  /// - Parameter isLimited: Pass false if the cause is not a frame, and the previous burst may have been lost.
+  package mutating func defend(
+    _ address: IPAddress, isLimited: Bool = true, now: ContinuousClock.Instant
+  ) {
     guard var entry = entries[address], entry.stage == .announced else { return }
-    if let last = entry.lastDefenseTime, now - last < Self.defendInterval { return }
-    entry.lastDefenseTime = now
+    if isLimited, let last = entry.lastDefenseTime, now - last < Self.defendInterval { return }
+    if isLimited { entry.lastDefenseTime = now }
     entries[address] = entry
     repeatBurst(address, entry, now: now)
   }
@@ -117,21 +121,21 @@ extension Layer2Responder {
     case .watched:
       reportClaim(
         by: sender, peer: peer, stage: .watching, address: address, on: interface, now: now)
-    case .handingOver:
+    case .transferring:
       guard peer == nil else {
         withdraw(address)
-        return pendingEvents.append(.handedOver(address, to: sender))
+        return pendingEvents.append(.transferred(address, to: sender))
       }
-      // An unknown host may be the next owner, so shorten the handover. Even if it is not, the actual next owner
+      // An unknown host may be the next owner, so shorten the transfer. Even if it is not, the actual next owner
       // will announce the address soon.
-      guard let handover = entry.handover, handover.claimant == nil else { return }
-      let end = min(handover.end, now + Self.claimReportInterval)
-      entries[address]?.handover = (end, sender)
+      guard let transfer = entry.transfer, transfer.claimant == nil else { return }
+      let end = min(transfer.end, now + Self.claimReportInterval)
+      entries[address]?.transfer = (end, sender)
       setTimer(address, due: end)
     case .respondingForOwner:
       // Frames can be forged, so keep replying on the owner's behalf until gossip reports that the owner is back.
       // After that, accept a claim from any sender, because the owner's MAC address may have changed.
-      guard entry.handover == nil else { return withdraw(address) }
+      guard entry.transfer == nil else { return withdraw(address) }
       entries[address]?.lastClaim = (now, sender)
     case .probing, .confirmingConflict, .inUse:
       // A peer's reply is not a conflict, because the peer is about to release the address.
@@ -170,7 +174,7 @@ extension Layer2Responder {
       case .probing:
         needsRecheck = true
         entry.stage = .confirmingConflict
-      case .confirmingConflict, .inUse, .handingOver, .watched, .respondingForOwner: break
+      case .confirmingConflict, .inUse, .transferring, .watched, .respondingForOwner: break
       }
     }
     entries[address] = entry
@@ -283,9 +287,9 @@ extension Layer2Responder {
         defend(address, now: now)
       }
       return targets(of: address, entry)
-    case .handingOver:
+    case .transferring:
       withdraw(address)
-      pendingEvents.append(.handedOver(address, to: entry.handover?.claimant))
+      pendingEvents.append(.transferred(address, to: entry.transfer?.claimant))
       return []
     case .respondingForOwner:
       withdraw(address)
@@ -352,7 +356,7 @@ extension Layer2Responder {
       switch entries[target.address]?.stage {
       case nil, .probing(sent: 2): sender = interface.ipv4Address
       case .probing: source = nil
-      case .announced, .confirmingConflict, .inUse, .handingOver, .watched, .respondingForOwner:
+      case .announced, .confirmingConflict, .inUse, .transferring, .watched, .respondingForOwner:
         break
       }
     }

@@ -150,7 +150,7 @@ extension Layer2Responder {
     guard let entry = entries[address] else { throw .notAnnounced }
     let owner: MACAddress?
     switch entry.stage {
-    case .announced, .handingOver: owner = interface.macAddress
+    case .announced, .transferring: owner = interface.macAddress
     case .respondingForOwner: owner = entry.ownerMACAddresses.address(onLinkOf: interface.name)
     case .probing, .confirmingConflict, .inUse: throw .probedAddress
     case .watched: throw .notAnnounced

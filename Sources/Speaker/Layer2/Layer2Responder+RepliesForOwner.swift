@@ -11,7 +11,7 @@ extension Layer2Responder {
   ) {
     if let old = entries[address], old.stage == .respondingForOwner,
       old.interfaceSelection == selection,
-      old.ownerMACAddresses == owner, old.handover == nil
+      old.ownerMACAddresses == owner, old.transfer == nil
     {
       return
     }
@@ -30,7 +30,7 @@ extension Layer2Responder {
   ) {
     guard let entry = entries[address], entry.stage == .respondingForOwner else { return }
     guard entry.lastClaim == nil else { return withdraw(address) }
-    entries[address]?.handover = (deadline, nil)
+    entries[address]?.transfer = (deadline, nil)
     setTimer(address, due: deadline)
   }
 

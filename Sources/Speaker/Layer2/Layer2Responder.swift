@@ -10,14 +10,14 @@ import Timekeeping
 ///
 /// ```
 ///             announce(probesFirst)             no host answers
-///  (nothing) ───────────────────────▶ probing ─────────────────▶ announced ──handOver──▶ handing over
+///  (nothing) ───────────────────────▶ probing ─────────────────▶ announced ──transfer──▶ transferring
 ///      │                               ▲    │ a host does           ▲  │                     │
 ///      │            after half a second└──◀ in use                  │  │watch                │ another host announces
 ///      ├────────────────────── announce ────────────────────────────┘  ▼                     ▼ it, or timeout
 ///      └──────────────────────── watch ───────────────────────────▶ watched               (nothing)
 /// ```
 ///
-/// `withdraw` removes an address in any state. This node replies for addresses that are announced or being handed over,
+/// `withdraw` removes an address in any state. This node replies for addresses that are announced or being transferred,
 /// and for those of nodes whose speaker is temporarily down (see ``respond(for:on:onBehalfOf:)``).
 ///
 /// A burst starts when an address becomes announced on an interface: when this node acquires the address, or when the
@@ -62,14 +62,14 @@ package struct Layer2Responder: Sendable {
     var wasInUse = false
     /// Whether a request is scheduled to recheck the claims to an announced address.
     var isRecheckScheduled = false
-    /// The deadline of a handover, and the first unknown host that claimed the address during it.
-    var handover: (end: ContinuousClock.Instant, claimant: MACAddress?)?
+    /// The deadline of a transfer, and the first unknown host that claimed the address during it.
+    var transfer: (end: ContinuousClock.Instant, claimant: MACAddress?)?
     /// The owner's MAC addresses, used when this node replies on the owner's behalf.
     var ownerMACAddresses = NodeMACAddresses()
 
     /// The number of consecutive probes that must go unanswered before the address is announced.
     var requiredProbeCount: Int { wasInUse ? releaseProbeCount : probeCount }
-    var isOwned: Bool { stage == .announced || stage == .handingOver }
+    var isOwned: Bool { stage == .announced || stage == .transferring }
     var sendsReplies: Bool { isOwned || stage == .respondingForOwner }
 
     func sendsReplies(on interface: ResponderInterface) -> Bool {
@@ -84,7 +84,7 @@ package struct Layer2Responder: Sendable {
     case confirmingConflict
     /// The same host claimed the address again, which confirms the conflict.
     case inUse
-    case handingOver
+    case transferring
     case watched
     /// This node replies on behalf of the owner.
     case respondingForOwner
@@ -100,7 +100,7 @@ package struct Layer2Responder: Sendable {
   var previousMACAddresses: [MACAddress] = []
   var pendingEvents: [AddressEvent] = []
   var replyLimiter: ReplyRateLimiter?
-  /// The timers for probing, watching and handovers.
+  /// The timers for probing, watching and transfers.
   var timers = DeadlineQueue<Timer>()
   /// The rate limit for peer queries on each interface.
   var peerQueryBackoffs: [Int32: BackoffLimiter] = [:]
@@ -113,7 +113,7 @@ package struct Layer2Responder: Sendable {
   private var solicitedNodeGroups = SolicitedNodeGroups()
 
   enum Timer {
-    /// Advances an address to the next step of its stage, such as sending the next probe or ending a handover.
+    /// Advances an address to the next step of its stage, such as sending the next probe or ending a transfer.
     case step(IPAddress, generation: UInt64)
     /// Sends a request for a peer's address, or a probe that tests whether a host is a proxy.
     case probe(Target)
@@ -164,7 +164,7 @@ package struct Layer2Responder: Sendable {
       }
       new.stage = .announced
       pendingEvents.append(.announcedAfterProbing(address))
-    case .handingOver, .watched, .respondingForOwner:
+    case .transferring, .watched, .respondingForOwner:
       // The cluster already uses the address, so it is not probed. The caller still waits for the end of probing.
       if options.probesFirst { pendingEvents.append(.announcedAfterProbing(address)) }
       new = Entry(interfaceSelection: selection, options: options, stage: .announced)

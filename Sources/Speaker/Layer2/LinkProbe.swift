@@ -86,8 +86,8 @@ package struct LinkProbe: Sendable {
   private let knownHosts: [IPAddress: MACAddress]
   /// Whether to stop sending requests for an address after the first reply.
   private let stopsAtFirstReply: Bool
-  /// Whether the SYNs are sent directly to a given node, without address resolution.
-  private let skipsAddressResolution: Bool
+  /// The destination of the SYNs, or nil if it is the address that was resolved.
+  private let destination: IPAddress?
   private let initialSequenceNumber: UInt32
   private let startTime: ContinuousClock.Instant
   private var requestsSent = 0
@@ -113,13 +113,13 @@ package struct LinkProbe: Sendable {
   ///   - links: The links on which to send requests. There must be at least one.
   ///   - knownHosts: The known host of each address. For such an address, only the last request goes to all hosts.
   ///   - stopsAtFirstReply: Whether to finish early, once each address has one reply.
-  ///   - node: The MAC addresses of a node. If set, address resolution is skipped, and the SYNs are sent to that node
-  ///     on every link. The link probe then finishes at the first response.
+  ///   - destination: The address for which to send the SYNs, if it differs from the resolved address. This tests
+  ///     whether a certain node serves the address.
   ///   - generator: Chooses the source port and the sequence number.
   package init(
     _ addresses: [IPAddress], ports: [UInt16], on links: [Link],
     knownHosts: [IPAddress: MACAddress] = [:], stopsAtFirstReply: Bool = false,
-    node: NodeMACAddresses? = nil,
+    destination: IPAddress? = nil,
     now: ContinuousClock.Instant,
     using generator: inout some RandomNumberGenerator
   ) {
@@ -133,17 +133,7 @@ package struct LinkProbe: Sendable {
     initialSequenceNumber = UInt32.random(in: .min ... .max, using: &generator)
     startTime = now
     lastRequestTime = now
-    skipsAddressResolution = node != nil
-    guard let node else { return }
-    requestsSent = Self.requestCount
-    for link in links {
-      guard let host = node.address(onLinkOf: link.interface.name) else { continue }
-      for address in addresses where link.sourceAddress(for: address.family) != nil {
-        portChecks += ports.map {
-          PortCheck(address: address, port: $0, link: link, hostMACAddress: host, lastSendTime: now)
-        }
-      }
-    }
+    self.destination = destination
   }
 
   // MARK: Time
@@ -183,7 +173,7 @@ package struct LinkProbe: Sendable {
       }
     }
     isResolutionFinished =
-      skipsAddressResolution || now >= startTime + Self.replyTimeout
+      now >= startTime + Self.replyTimeout
       || stopsAtFirstReply && addresses.allSatisfy { hasReply(for: $0) }
     for index in portChecks.indices where portChecks[index].outcome == nil {
       let isDue = now >= portChecks[index].lastSendTime + Self.retransmissionInterval
@@ -198,7 +188,6 @@ package struct LinkProbe: Sendable {
     }
     isFinished =
       isResolutionFinished && portChecks.allSatisfy { $0.outcome != nil }
-      || skipsAddressResolution && portChecks.contains { $0.outcome != nil }
     return frames
   }
 
@@ -207,11 +196,13 @@ package struct LinkProbe: Sendable {
   }
 
   private func makeRequest(for address: IPAddress, on interface: ResponderInterface) -> Frame {
-    let host = requestsSent < Self.requestCount ? knownHosts[address] : nil
+    let host = requestsSent < Self.requestCount || destination != nil ? knownHosts[address] : nil
+    // A node that is configuring its address would treat an ARP probe as a conflict (RFC 5227 §2.1.1).
     return Frame(
       interface: interface.index, family: address.family,
       bytes: AddressProbeFrame(
-        address, from: interface, solicitationSource: interface.linkLocalAddress, to: host
+        address, from: interface, solicitationSource: interface.linkLocalAddress,
+        sender: destination == nil ? nil : interface.ipv4Address, to: host
       ).frame)
   }
 
@@ -254,13 +245,14 @@ package struct LinkProbe: Sendable {
     let isKnown = replies.contains {
       $0.address == address && $0.macAddress == host && $0.interface == link.interface.index
     }
-    guard !isKnown, !skipsAddressResolution, !isResolutionFinished, replies.count < 64 else {
+    guard !isKnown, !isResolutionFinished, replies.count < 64 else {
       return
     }
     replies.append(
       Reply(
         address: address, interface: link.interface.index, macAddress: host,
         delay: now - lastRequestTime))
+    let address = destination ?? address
     let isChecked = portChecks.contains { $0.address == address }
     guard !isChecked, link.sourceAddress(for: address.family) != nil else { return }
     portChecks += ports.map {

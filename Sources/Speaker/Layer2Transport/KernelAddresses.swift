@@ -15,6 +15,8 @@ package struct KernelAddresses: Sendable, Hashable {
   private var arpIgnoreByLink: [String: Int] = [:]
   /// The directly connected subnets, keyed by interface name.
   package private(set) var networks: [String: [CIDRBlock]] = [:]
+  /// The prefix length of each address that attaches an interface to a subnet, keyed by interface name.
+  package var primaryAddresses: [String: [IPAddress: Int]] = [:]
   /// The node's own addresses, excluding loopback addresses, link-local addresses and those added by service proxies.
   package var configuredAddresses: Set<IPAddress> = []
 
@@ -53,6 +55,12 @@ package struct KernelAddresses: Sendable, Hashable {
       networks[interface.name] = interface.addresses.compactMap {
         CIDRBlock($0.address, prefixLength: $0.prefixLength)
       }
+      for entry in interface.addresses
+      where entry.isUsable && !entry.flags.contains(.secondary) && !entry.address.isLinkLocal
+        && entry.prefixLength < entry.address.bytes.count * 8
+      {
+        primaryAddresses[interface.name, default: [:]][entry.address] = entry.prefixLength
+      }
       for case .v4(let address) in interface.addresses.lazy.map(\.address) {
         interfaceNamesByAddress[address] = interface.name
       }
@@ -64,7 +72,7 @@ package struct KernelAddresses: Sendable, Hashable {
     }
   }
 
-  static func configuredAddresses(on interfaces: [NetworkInterface]) -> Set<IPAddress> {
+  private static func configuredAddresses(on interfaces: [NetworkInterface]) -> Set<IPAddress> {
     let addresses = interfaces.filter { !serviceProxyInterfaces.contains($0.name) }
       .flatMap(\.addresses).filter { !$0.flags.contains(.dadFailed) }.map(\.address)
     return Set(addresses.filter { !$0.isLoopback && !$0.isLinkLocal })

@@ -31,6 +31,7 @@ package final class Layer2Daemon: Sendable {
   struct State {
     var responder: Layer2Responder
     var kernelAddresses = KernelAddresses()
+    var namedInterfaces: Set<String> = []
   }
 
   /// The state shared with the event loop thread, which holds this lock while it sends frames.
@@ -53,7 +54,7 @@ package final class Layer2Daemon: Sendable {
   let frameCounters = SentFrameCounters()
   let eventContinuation: AsyncStream<AddressEvent>.Continuation
 
-  /// Events about addresses, such as claims by other hosts and completed handovers.
+  /// Events about addresses, such as claims by other hosts and completed transfers.
   ///
   /// The stream supports one consumer and finishes when ``run()`` returns. It drops the oldest events if the consumer
   /// falls 4,096 events behind.
@@ -98,10 +99,10 @@ package final class Layer2Daemon: Sendable {
 
   /// Keeps replying for an address until its next owner announces it or the duration elapses. An event reports the
   /// outcome.
-  package func handOver(_ address: IPAddress, within duration: Duration) {
+  package func transfer(_ address: IPAddress, within duration: Duration) {
     updateResponder {
       let now = ContinuousClock.now
-      $0.handOver(address, until: now + duration, now: now)
+      $0.transfer(address, until: now + duration, now: now)
     }
   }
 
@@ -124,9 +125,9 @@ package final class Layer2Daemon: Sendable {
     }
   }
 
-  /// Repeats the gratuitous frames of an announced address, after another host has claimed it.
-  package func defend(_ address: IPAddress) {
-    updateResponder { $0.defend(address, now: ContinuousClock.now) }
+  /// Repeats the gratuitous frames of an announced address, at most every ten seconds if `isLimited` is true.
+  package func defend(_ address: IPAddress, isLimited: Bool = true) {
+    updateResponder { $0.defend(address, isLimited: isLimited, now: ContinuousClock.now) }
   }
 
   /// Sets the hosts that may legitimately reply for the same addresses as this node.
@@ -134,9 +135,19 @@ package final class Layer2Daemon: Sendable {
     updateResponder { $0.setPeers(peers) }
   }
 
+  /// Sets the interfaces that advertisements list by name. These are used even if they look like part of the Pod
+  /// network, which is otherwise ignored.
+  package func setNamedInterfaces(_ names: Set<String>) {
+    let old = state.withLock { state in
+      defer { state.namedInterfaces = names }
+      return state.namedInterfaces
+    }
+    if old != names { signal.wake() }
+  }
+
   /// Finds the hosts that reply for addresses on this node's links, and checks whether their TCP ports are open.
   ///
-  /// Link probes run one at a time, take up to about a second each, and do not delay announcements.
+  /// Link probes run concurrently, take up to about a second each, and do not delay announcements.
   package func probeLinks(_ request: LinkProbeRequest) async -> LinkProbeResult {
     await withCheckedContinuation { continuation in
       guard linkProbeQueue.enqueue(request, continuation) else {
@@ -157,11 +168,12 @@ package final class Layer2Daemon: Sendable {
     signal.wake()
   }
 
-  /// The status of each non-excluded interface, sorted by name. Empty until ``run()`` has read the interfaces.
+  /// The status of each interface that is neither excluded nor part of the Pod network, sorted by name. Empty until
+  /// ``run()`` has read the interfaces.
   package var interfaces: [InterfaceStatus] { knownInterfaces.withLock { $0 } }
 
-  /// The addresses configured in the kernel. ``KernelAddresses/configuredAddresses`` is always current. The other
-  /// properties are updated whenever the interfaces are resynchronized.
+  /// The addresses configured in the kernel, except on interfaces of the Pod network. They are always current, but a new
+  /// `arp_ignore` setting is noticed only at the next resynchronization.
   package var kernelAddresses: KernelAddresses { state.withLock { $0.kernelAddresses } }
 
   /// Announces addresses until the task is canceled or ``stop()`` is called. Call it only once.

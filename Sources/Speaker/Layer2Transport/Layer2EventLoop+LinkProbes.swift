@@ -8,22 +8,22 @@ extension Layer2EventLoop {
   /// The lowest poller token for link probe sockets. It is higher than any interface socket's token.
   static let linkProbeTokenBase: UInt64 = 1 << 40
 
-  /// Starts, continues or finishes a link probe. Returns the deadline for the next call.
-  func advanceLinkProbe(_ buffers: inout FrameBuffers) -> ContinuousClock.Instant? {
+  /// Starts, continues and finishes link probes. Returns the deadline for the next call.
+  func advanceLinkProbes(_ buffers: inout FrameBuffers) -> ContinuousClock.Instant? {
     let now = ContinuousClock.now
-    while activeLinkProbe == nil, let (request, continuation) = daemon.linkProbeQueue.dequeue() {
+    while let (request, continuation) = daemon.linkProbeQueue.dequeue() {
       startLinkProbe(request, continuation, now: now)
     }
-    guard let running = activeLinkProbe else { return nil }
-    for frame in running.probe.takeFrames(now: now) {
-      send(frame.bytes, on: frame.interface, frame.family, &buffers.outgoing)
+    for running in activeLinkProbes {
+      for frame in running.probe.takeFrames(now: now) {
+        send(frame.bytes, on: frame.interface, frame.family, &buffers.outgoing)
+      }
+      guard running.probe.isFinished else { continue }
+      for socket in running.sockets.values { poller.remove(socket.socket.descriptor) }
+      running.finish(makeResult(of: running.probe))
     }
-    guard running.probe.isFinished else { return running.probe.nextDeadline }
-    for socket in running.sockets.values { poller.remove(socket.socket.descriptor) }
-    running.finish(makeResult(of: running.probe))
-    activeLinkProbe = nil
-    // Ask to be called again immediately, because another link probe may be queued.
-    return now
+    activeLinkProbes.removeAll(where: \.probe.isFinished)
+    return activeLinkProbes.compactMap(\.probe.nextDeadline).min()
   }
 
   /// Starts a link probe, or completes it immediately if there is nothing to probe.
@@ -43,17 +43,17 @@ extension Layer2EventLoop {
     let running = ActiveLinkProbe(
       LinkProbe(
         request.addresses, ports: request.ports, on: links, knownHosts: request.knownMACAddresses,
-        stopsAtFirstReply: request.stopsAtFirstReply, node: request.targetNode, now: now,
+        stopsAtFirstReply: request.stopsAtFirstReply, destination: request.destination, now: now,
         using: &generator), continuation)
     if !request.ports.isEmpty {
       for link in links {
-        for family in Set(request.addresses.map(\.family))
+        for family in Set((request.destination.map { [$0] } ?? request.addresses).map(\.family))
         where link.sourceAddress(for: family) != nil {
           running.listen(on: link.interface, family, poller)
         }
       }
     }
-    activeLinkProbe = running
+    activeLinkProbes.append(running)
   }
 
   private func makeProbeLink(for interface: ResponderInterface) -> LinkProbe.Link {
@@ -71,31 +71,34 @@ extension Layer2EventLoop {
     return link
   }
 
-  /// Passes received frames to the current link probe.
-  func forwardToLinkProbe(
+  /// Passes received frames to all link probes.
+  func forwardToLinkProbes(
     _ received: borrowing ReceivedFrames, on interface: Int32, _ buffers: inout OutgoingFrames
   ) {
-    guard let running = activeLinkProbe else { return }
-    let now = ContinuousClock.now
-    for index in 0..<received.count {
-      for frame in running.probe.receive(received.frame(at: index), receivedOn: interface, now: now)
-      {
-        send(frame.bytes, on: frame.interface, frame.family, &buffers)
+    for running in activeLinkProbes {
+      let now = ContinuousClock.now
+      for index in 0..<received.count {
+        for frame in running.probe.receive(
+          received.frame(at: index), receivedOn: interface, now: now)
+        {
+          send(frame.bytes, on: frame.interface, frame.family, &buffers)
+        }
       }
     }
   }
 
-  /// Reads the TCP responses to the active link probe's SYNs and passes them to the probe.
-  func readLinkProbeSocket(_ token: UInt64, _ buffers: inout FrameBuffers) {
-    guard let socket = activeLinkProbe?.sockets[token] else { return }
-    do throws(LinuxError) {
-      try socket.socket.receive(into: &buffers.received)
-    } catch {
-      // The interface went down, so the port check times out.
-      return
-    }
+  /// Reads the TCP responses to SYNs. All link probes use the same token for an interface and family.
+  func readLinkProbeSockets(_ token: UInt64, _ buffers: inout FrameBuffers) {
     let key = SocketKey(token: token - Self.linkProbeTokenBase)
-    forwardToLinkProbe(buffers.received, on: key.interface, &buffers.outgoing)
+    for socket in activeLinkProbes.compactMap({ $0.sockets[token] }) {
+      do throws(LinuxError) {
+        try socket.socket.receive(into: &buffers.received)
+      } catch {
+        // The interface went down, so the port check times out.
+        continue
+      }
+      forwardToLinkProbes(buffers.received, on: key.interface, &buffers.outgoing)
+    }
   }
 
   private func makeResult(of probe: LinkProbe) -> LinkProbeResult {

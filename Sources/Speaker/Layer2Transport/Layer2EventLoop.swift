@@ -16,10 +16,14 @@ final class Layer2EventLoop {
   private let interfaceExclusion: InterfaceExclusion
   let poller: Poller
   private(set) var interfaceMonitor: InterfaceMonitor
+  private var hostInterfaces = HostInterfaces()
+  private var throttle = NotificationThrottle()
+  /// The time at which to read notifications again, or nil if they are not throttled.
+  private var throttledUntil: ContinuousClock.Instant?
   private var multicastMemberships = GroupMemberships()
   private var sockets: [SocketKey: SocketBox] = [:]
-  /// The link probe in progress. Only one runs at a time.
-  var activeLinkProbe: ActiveLinkProbe?
+  /// The link probes in progress.
+  var activeLinkProbes: [ActiveLinkProbe] = []
   private var metrics: Layer2Metrics
   private var nextResynchronization = ContinuousClock.now
   private var nextNeighborTableRead = ContinuousClock.now
@@ -54,18 +58,23 @@ final class Layer2EventLoop {
     try resynchronize()
     hasFinishedStartup = true
     while !daemon.signal.isStopped {
-      if ContinuousClock.now >= nextResynchronization { withMonitorRecovery(resynchronize) }
+      if daemon.state.withLock({ $0.namedInterfaces != hostInterfaces.includedNames })
+        || ContinuousClock.now >= nextResynchronization
+      {
+        withMonitorRecovery(resynchronize)
+      }
+      withMonitorRecovery(resumeNotificationsIfDue)
       applyGroupChanges()
       sendGratuitousRounds(&buffers)
       sendProbes(&buffers)
       deliverEvents()
-      let next = advanceLinkProbe(&buffers)
+      let next = advanceLinkProbes(&buffers)
       try poller.wait(timeout: pollTimeout(additionalDeadline: next), into: &tokens)
       for token in tokens {
         switch token {
         case Self.signalToken: daemon.signal.clear()
         case Self.monitorToken: withMonitorRecovery(processNotifications)
-        case Self.linkProbeTokenBase...: readLinkProbeSocket(token, &buffers)
+        case Self.linkProbeTokenBase...: readLinkProbeSockets(token, &buffers)
         default: readFrames(forToken: token, &buffers)
         }
       }
@@ -78,7 +87,7 @@ final class Layer2EventLoop {
   private func pollTimeout(additionalDeadline next: ContinuousClock.Instant?) -> Duration {
     let now = ContinuousClock.now
     let nextRound = daemon.state.withLock { $0.responder.nextDeadline(now: now) }
-    let times = [nextRound, next].compactMap(\.self)
+    let times = [nextRound, next, throttledUntil].compactMap(\.self)
     return times.reduce(nextResynchronization, min) - now
   }
 
@@ -92,6 +101,7 @@ final class Layer2EventLoop {
       // A failed socket may stay readable forever.
       poller.remove(interfaceMonitor.descriptor)
       isMonitoringInterfaces = false
+      throttledUntil = nil
     }
   }
 
@@ -109,55 +119,53 @@ final class Layer2EventLoop {
   // MARK: Interfaces
 
   private func processNotifications() throws(LinuxError) {
-    try apply(try interfaceMonitor.processNotifications())
+    let start = ContinuousClock.now
+    let changes = hostInterfaces.apply(try interfaceMonitor.processNotifications())
+    let didPublish = changes.isEmpty ? false : try apply(changes)
+    let now = ContinuousClock.now
+    throttledUntil = throttle.recordTurn(duration: now - start, didPublish: didPublish, now: now)
+    if throttledUntil != nil { poller.remove(interfaceMonitor.descriptor) }
+  }
+
+  private func resumeNotificationsIfDue() throws(LinuxError) {
+    guard let throttledUntil, throttledUntil <= .now else { return }
+    self.throttledUntil = nil
+    try poller.add(interfaceMonitor.descriptor, token: Self.monitorToken)
   }
 
   private func resynchronize() throws(LinuxError) {
     nextResynchronization = ContinuousClock.now + daemon.configuration.resynchronizationInterval
+    hostInterfaces.includedNames = daemon.state.withLock { $0.namedInterfaces }
     retryTracker.beginAttempt()
     if !isMonitoringInterfaces {
       try interfaceMonitor.reopen()
       try poller.add(interfaceMonitor.descriptor, token: Self.monitorToken)
       isMonitoringInterfaces = true
     }
-    let isFirst = daemon.interfaces.isEmpty
-    let changes = try interfaceMonitor.resynchronize()
-    // An earlier failure may have dropped changes, so reapply the state of every interface.
-    let removedIndexes = Set(daemon.interfaces.map(\.index)).subtracting(
-      interfaceMonitor.interfaces.map(\.index))
-    try apply(
-      changes + interfaceMonitor.interfaces.map { .updated($0) }
-        + removedIndexes.map { .removed(index: $0) },
-      forcePublish: isFirst)
-    // Retry opening any missing sockets.
-    for status in daemon.interfaces { try openSockets(for: status) }
-    let links = daemon.interfaces.filter { $0.responderInterface != nil }.map(\.name)
-    let kernelAddresses = KernelAddresses(interfaceMonitor.interfaces, links: links)
-    let isChanged = daemon.state.withLock { state in
-      defer { state.kernelAddresses = kernelAddresses }
-      return state.kernelAddresses.repliesToARPForServices
-        != kernelAddresses.repliesToARPForServices
+    var changes = try interfaceMonitor.resynchronize()
+    // An earlier failure may have dropped changes, so reapply the state of every interface. This also retries opening
+    // any missing sockets.
+    let interfaces = interfaceMonitor.interfaces
+    let removedIndexes = Set(hostInterfaces.all.map(\.index)).subtracting(interfaces.map(\.index))
+    changes += interfaces.map { .updated($0) }
+    changes += removedIndexes.map { .removed(index: $0) }
+    if try !apply(hostInterfaces.apply(changes)), !hasFinishedStartup {
+      daemon.interfaceContinuation.yield(daemon.interfaces)
     }
-    if isChanged { daemon.interfaceContinuation.yield(daemon.interfaces) }
     for group in groupsAwaitingJoin { join(group) }
     retryTracker.endAttempt()
   }
 
-  private func apply(
-    _ changes: [InterfaceTable.Change], forcePublish: Bool = false
-  ) throws(LinuxError) {
-    guard forcePublish || !changes.isEmpty else { return }
-    var isChanged = forcePublish
-    let interfaces = interfaceMonitor.interfaces
+  /// Applies changes of host interfaces. Returns whether the result is new and has therefore been published.
+  private func apply(_ changes: [InterfaceTable.Change]) throws(LinuxError) -> Bool {
+    let oldStatuses = daemon.interfaces
+    let interfaces = hostInterfaces.all
     let topology = LinkTopology(interfaces)
-    for change in changes {
-      switch change {
-      case .updated(let interface) where !interfaceExclusion.excludes(interface.name):
-        isChanged = try updateInterface(InterfaceStatus(interface, in: topology)) || isChanged
-      case .updated(let interface):
-        isChanged = removeInterface(at: interface.index) || isChanged
-      case .removed(let index):
-        isChanged = removeInterface(at: index) || isChanged
+    for change in changes.coalesced() {
+      if case .updated(let interface) = change, !interfaceExclusion.excludes(interface.name) {
+        try updateInterface(InterfaceStatus(interface, in: topology))
+      } else {
+        removeInterface(at: change.index)
       }
     }
     // The kernel sends no notification for a bridge whose uplink has changed.
@@ -165,20 +173,26 @@ final class Layer2EventLoop {
       guard let status = topology[old.index].map({ InterfaceStatus($0, in: topology) }),
         status != old
       else { continue }
-      isChanged = try updateInterface(status) || isChanged
+      try updateInterface(status)
     }
+    let statuses = daemon.interfaces
     let own = Set(interfaces.compactMap(\.macAddress)).subtracting([.zero])
-    let configured = KernelAddresses.configuredAddresses(on: interfaces)
-    daemon.state.withLock { state in
+    let kernel = KernelAddresses(
+      interfaces, links: statuses.filter { $0.responderInterface != nil }.map(\.name))
+    let oldKernel = daemon.state.withLock { state in
       state.responder.setLocalMACAddresses(own)
-      if state.kernelAddresses.configuredAddresses != configured { isChanged = true }
-      state.kernelAddresses.configuredAddresses = configured
+      defer { state.kernelAddresses = kernel }
+      return state.kernelAddresses
     }
-    if isChanged { daemon.interfaceContinuation.yield(daemon.interfaces) }
+    let isChanged =
+      statuses != oldStatuses || kernel.configuredAddresses != oldKernel.configuredAddresses
+      || kernel.repliesToARPForServices != oldKernel.repliesToARPForServices
+    if isChanged { daemon.interfaceContinuation.yield(statuses) }
+    return isChanged
   }
 
-  /// Applies an interface's status to the sockets and the responder. Returns whether the status changed.
-  private func updateInterface(_ status: InterfaceStatus) throws(LinuxError) -> Bool {
+  /// Applies an interface's status to the sockets and the responder.
+  private func updateInterface(_ status: InterfaceStatus) throws(LinuxError) {
     // Open the sockets first, because hosts send requests in response to gratuitous frames.
     try openSockets(for: status)
     daemon.state.withLock { state in
@@ -190,18 +204,15 @@ final class Layer2EventLoop {
     }
     let old = publish(status, at: status.index)
     closeSockets(notNeededFor: status)
-    guard old != status else { return false }
-    log(status)
-    return true
+    if old != status { log(status) }
   }
 
-  private func removeInterface(at index: Int32) -> Bool {
+  private func removeInterface(at index: Int32) {
     daemon.state.withLock { $0.responder.removeInterface(index) }
     let old = publish(nil, at: index)
     for family in AddressFamily.allCases { close(SocketKey(interface: index, family: family)) }
-    guard let old else { return false }
+    guard let old else { return }
     logger.info("interface was removed", metadata: ["interface": "\(old.name)"])
-    return true
   }
 
   /// Publishes an interface's status to other threads, or removes it if `status` is nil. Returns the previous status.
@@ -341,7 +352,7 @@ final class Layer2EventLoop {
       return send(outgoing, on: box)
     }
     recordMetrics(for: outcomes, sent: sent)
-    forwardToLinkProbe(received, on: interface, &outgoing)
+    forwardToLinkProbes(received, on: interface, &outgoing)
     if logger.logLevel <= .debug { log(outcomes, on: box) }
   }
 

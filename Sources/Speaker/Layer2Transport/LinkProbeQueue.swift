@@ -3,7 +3,7 @@ import LinuxNetwork
 import NetworkAddresses
 import Synchronization
 
-/// The link probes queued for the daemon's thread, which runs them one at a time.
+/// The link probes that the daemon's thread has yet to start.
 final class LinkProbeQueue: Sendable {
   typealias Continuation = CheckedContinuation<LinkProbeResult, Never>
 
@@ -37,7 +37,7 @@ final class LinkProbeQueue: Sendable {
   }
 }
 
-/// The link probe in progress, with its own sockets for responses to SYNs. It is confined to the daemon's thread.
+/// A link probe in progress, with its own sockets for responses to SYNs. It is confined to the daemon's thread.
 final class ActiveLinkProbe {
   var probe: LinkProbe
   /// The waiting caller, or nil once it has been resumed.

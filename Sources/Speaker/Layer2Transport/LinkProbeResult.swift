@@ -10,8 +10,8 @@ package struct LinkProbeRequest: Sendable, Hashable {
   package var knownMACAddresses: [IPAddress: MACAddress] = [:]
   /// Whether to stop sending requests for an address after the first reply.
   package var stopsAtFirstReply = false
-  /// The MAC addresses of a specific node. If set, the ports are checked on that node without resolving the addresses.
-  package var targetNode: NodeMACAddresses?
+  /// The address whose ports are checked, if it differs from ``addresses``. The SYNs go to the host that replied.
+  package var destination: IPAddress?
 
   package init(addresses: [IPAddress], ports: [UInt16], interfaces: NameSelection) {
     self.addresses = addresses

@@ -6,9 +6,6 @@ package struct StreamID: Hashable, Sendable {
 /// The identifier that the state machine and its transport use for a kernel probe.
 package struct KernelProbeID: Hashable, Sendable {
   let number: UInt32
-  /// The target address when probing the node on a link where it announces Service addresses. Nil when probing the
-  /// node's gossip address.
-  var linkAddress: MemberAddress?
 }
 
 extension MembershipStateMachine {
@@ -49,7 +46,7 @@ extension MembershipStateMachine {
   package enum Event: Hashable, Sendable {
     /// A member joined, or came back.
     case joined(Member)
-    /// A member changed its metadata.
+    /// A member changed its metadata or its address, or refuted a suspicion.
     case updated(Member)
     /// A member is gone. Its state shows whether it died or left.
     case left(Member)

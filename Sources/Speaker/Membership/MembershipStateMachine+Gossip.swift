@@ -5,7 +5,10 @@ extension MembershipStateMachine {
   struct PeriodicTimers: Sendable {
     private var deadlines: [Timer: ContinuousClock.Instant] = [:]
 
-    var areRunning: Bool { deadlines[.gossip] != nil || deadlines[.probe] != nil }
+    /// Whether the gossip timer has stopped because there was nothing to send.
+    var isGossipPaused = false
+
+    var areRunning: Bool { deadlines[.probe] != nil }
 
     /// Starts a timer after a random fraction of its interval, so that members that start together are not
     /// synchronized. An interval of zero disables the timer.
@@ -29,6 +32,18 @@ extension MembershipStateMachine {
       let time = regular > context.now ? regular : context.now + interval
       deadlines[timer] = time
       context.setTimer(timer, at: time)
+    }
+
+    /// Schedules the gossip tick that would be next if the timer had kept running.
+    mutating func resumeGossip(
+      _ interval: Duration, _ context: inout EventContext<some RandomNumberGenerator>
+    ) {
+      isGossipPaused = false
+      guard interval > .zero else { return }
+      let last = deadlines[.gossip] ?? context.now
+      let time = last + interval * (Int((context.now - last) / interval) + 1)
+      deadlines[.gossip] = time
+      context.setTimer(.gossip, at: time)
     }
   }
 
@@ -111,9 +126,17 @@ extension MembershipStateMachine {
         multiplier: parameters.retransmitMultiplier, memberCount: table.count))
   }
 
+  /// Returns whether a gossip tick may have something to send.
+  func hasGossip(at now: ContinuousClock.Instant) -> Bool {
+    if !broadcastQueue.isEmpty { return table.count > 1 }
+    guard isFastRejoinEnabled, let lastDeathTime else { return false }
+    return now - lastDeathTime <= parameters.gossipToTheDeadTime
+  }
+
   mutating func handleGossipTick(_ context: inout EventContext<some RandomNumberGenerator>) {
+    periodicTimers.isGossipPaused = !hasGossip(at: context.now)
+    guard !periodicTimers.isGossipPaused else { return }
     periodicTimers.scheduleNextTick(.gossip, parameters.gossipInterval, &context)
-    guard !broadcastQueue.isEmpty || isFastRejoinEnabled else { return }
     let now = context.now
     let receivers = table.randomRecords(parameters.gossipNodes, using: &context.generator) {
       record in

@@ -17,14 +17,6 @@ extension MembershipStateMachine {
     }
   }
 
-  /// Sets additional addresses for probing unresponsive members. Their gossip addresses are still probed.
-  ///
-  /// - Parameter addresses: Each member's IP addresses on the links where it announces Service addresses, keyed by
-  ///   member name.
-  package mutating func setLinkAddresses(_ addresses: [String: Set<MemberAddress>]) {
-    failureDetector.linkAddresses = addresses
-  }
-
   /// Sets whether a silent node is declared dead without waiting for ``MemberlistParameters/unreachableTimeout``.
   package mutating func setFastFailoverEnabled(_ isEnabled: Bool) {
     failureDetector.unreachableTimeout = isEnabled ? .zero : parameters.unreachableTimeout
@@ -36,11 +28,7 @@ extension MembershipStateMachine {
     using generator: inout some RandomNumberGenerator
   ) -> [Action] {
     perform(now: now, using: &generator) { machine, context in
-      if let link = id.linkAddress {
-        machine.failureDetector.handleProbeResult(result, for: id.number, onLink: link)
-      } else {
-        machine.failureDetector.handleProbeResult(result, for: id.number, now: context.now)
-      }
+      machine.failureDetector.handleProbeResult(result, for: id.number, now: context.now)
     }
   }
 
@@ -62,7 +50,8 @@ extension MembershipStateMachine {
           send([Message.ping(ping).encoded], to: member.address, receiver: member, &context)
         case .raiseSuspicion(let name): raiseSuspicion(name, &context)
         case .nodeHealthChanged(let member):
-          context.report(.nodeHealthChanged(member, failureDetector.nodeHealth[member.name]))
+          context.report(
+            .nodeHealthChanged(member, failureDetector.nodes[member.name]?.state.health))
         }
       }
     }

@@ -144,7 +144,9 @@ extension MembershipStateMachine {
     failureDetector.handleAlive(record.member, now: context.now)
     if !before.state.isPresent {
       context.report(.joined(record.member))
-    } else if before.metadata != record.member.metadata || before.address != record.member.address {
+    } else if before.state == .suspect || before.metadata != record.member.metadata
+      || before.address != record.member.address
+    {
       context.report(.updated(record.member))
     }
   }
@@ -306,6 +308,7 @@ extension MembershipStateMachine {
     table[accusation.node]?.member.state = accusation.node == accusation.accuser ? .left : .dead
     table[accusation.node]?.stateChangeTime = context.now
     guard accusation.node != name, let member = table[accusation.node]?.member else { return }
+    if member.state == .dead { lastDeathTime = context.now }
     failureDetector.handleDeparture(of: member, now: context.now)
     context.report(.left(member))
     // Members that left receive no gossip, so forward the leave message to the member directly. If the message is

@@ -28,6 +28,7 @@
 /// The following differences from memberlist are visible to other members only as timing:
 ///
 /// - Messages are handled immediately instead of being queued.
+/// - The gossip timer runs only while there is something to send.
 /// - The probe order is stable, so each member is probed once per round.
 /// - A leaving member notifies other members directly.
 /// - Missing peers are retried indefinitely.
@@ -91,6 +92,8 @@ package struct MembershipStateMachine: Sendable {
   /// The final metadata of members that left before this member joined, keyed by member name. It is learned from
   /// push/pull exchanges.
   package internal(set) var departedMemberMetadata: [String: [UInt8]] = [:]
+  /// The time at which a member was last declared dead.
+  var lastDeathTime: ContinuousClock.Instant?
   private var lastEventTime: ContinuousClock.Instant?
 
   package init(_ configuration: Configuration) throws(ConfigurationError) {
@@ -131,8 +134,15 @@ package struct MembershipStateMachine: Sendable {
       + failureDetector.retainedMembers.filter { table[$0.name] == nil }
   }
 
-  /// Returns whether the named member is alive and not suspected.
-  package func isAlive(_ name: String) -> Bool { table[name]?.member.state == .alive }
+  /// Returns a member and the health of its node in constant time, or nil if the member is unknown. A member that only
+  /// the failure detector still tracks is returned as dead.
+  package func status(of name: String) -> (member: Member, health: NodeHealth?)? {
+    let node = failureDetector.nodes[name]
+    if let record = table[name] { return (record.member, node?.state.health) }
+    guard var member = node?.member else { return nil }
+    member.state = .dead
+    return (member, node?.state.health)
+  }
 
   /// The local health score. It is 0 when this node appears healthy, and rises when the probes that it sends fail.
   package var healthScore: Int { awareness.score }
@@ -217,6 +227,9 @@ package struct MembershipStateMachine: Sendable {
     detectStall(&context)
     event(&self, &context)
     runFailureDetectorCommands(&context)
+    if periodicTimers.isGossipPaused, hasGossip(at: now) {
+      periodicTimers.resumeGossip(parameters.gossipInterval, &context)
+    }
     if phase == .leaving, !broadcastQueue.contains(name) { finishLeaving(&context) }
     generator = context.generator
     return context.actions
@@ -224,7 +237,7 @@ package struct MembershipStateMachine: Sendable {
 
   /// Detects and recovers from a stall of this process.
   ///
-  /// A tick occurs at least once per gossip or probe interval, so a much longer gap means that the process stalled.
+  /// A tick occurs at least once per probe interval, so a much longer gap means that the process stalled.
   /// Members may then be suspect only because their responses have not been read yet.
   private mutating func detectStall(_ context: inout EventContext<some RandomNumberGenerator>) {
     defer { lastEventTime = max(lastEventTime ?? context.now, context.now) }

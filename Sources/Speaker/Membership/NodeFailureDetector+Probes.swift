@@ -7,6 +7,7 @@ extension NodeFailureDetector {
       return
     }
     needsTimerUpdate = true
+    activeNames.insert(name)
     if let probe = node.probe {
       guard probe.isRoutine, !isRoutine else { return }
       nodes[name]?.probe?.isRoutine = false
@@ -28,15 +29,6 @@ extension NodeFailureDetector {
     nodes[name]?.probe?.indirectPingSequenceNumber = sequenceNumber
   }
 
-  /// Handles the result of probing a node on a link where it announces Service addresses. The speaker does not
-  /// listen on the probed address, so a refused connection counts as a response.
-  mutating func handleProbeResult(
-    _ result: KernelProbeResult, for number: UInt32, onLink address: MemberAddress
-  ) {
-    guard result != .notSent, let name = namesByProbeNumber[number] else { return }
-    nodes[name]?.probe?.respondingLinks.insert(address)
-  }
-
   mutating func handleProbeResult(
     _ result: KernelProbeResult, for number: UInt32, now: ContinuousClock.Instant
   ) {
@@ -51,6 +43,7 @@ extension NodeFailureDetector {
     namesByProbeNumber[number] = nil
     nodes[name]?.probe = nil
     nodes[name]?.lastProbeResponseTime = now
+    recordContact(with: name)
     nodes[name]?.didLastProbeTimeOut = false
     nodes[name]?.unreachableSince = nil
     switch (node.state, result) {
@@ -68,9 +61,6 @@ extension NodeFailureDetector {
       recordSpeakerDown(on: name, isCrash: true, now: now)
     case (.present, _):
       if !probe.isRoutine { nodes[name]?.lastHeartbeatTime = now }
-    case (.partitioned, .refused): recordSpeakerDown(on: name, isCrash: true, now: now)
-    // The partition ends when the speaker refutes the suspicion.
-    case (.partitioned, _): nodes[name]?.nextProbeTime = now + Self.minimumDownMemberProbeInterval
     case (.speakerDown, _):
       nodes[name]?.isProbeReliable = true
       let next = now + downMemberProbeInterval
@@ -78,6 +68,7 @@ extension NodeFailureDetector {
     case (.dead, _):
       // The node has rebooted or was briefly unreachable. Other nodes keep its addresses until its speaker responds.
       transition(name, to: .speakerGone(since: now), now: now)
+      if result == .accepted { pendingCommands.append(.resendSuspicion(node.member)) }
     case (.speakerGone, _): break
     }
   }
@@ -116,10 +107,6 @@ extension NodeFailureDetector {
     nodes[name]?.probe = probe
     pendingCommands.append(.probeKernel(KernelProbeID(number: probe.number), node.member.address))
     guard probe.attemptCount > 1, !probe.isRoutine else { return }
-    let links = linkAddresses[name, default: []].subtracting(probe.respondingLinks)
-    // Sort to keep simulations deterministic.
-    pendingCommands += links.sorted { "\($0)" < "\($1)" }
-      .map { .probeKernel(KernelProbeID(number: probe.number, linkAddress: $0), $0) }
     escalateProbe(of: name, now: now)
   }
 
@@ -135,9 +122,12 @@ extension NodeFailureDetector {
     guard let node = nodes[name], node.probe?.isEscalated == false else { return }
     nodes[name]?.probe?.isEscalated = true
     if node.state == .present { pendingCommands.append(.raiseSuspicion(name)) }
+    if case .dead = node.state { return }
     // Probe two other nodes to confirm that the local node is not the isolated one. Several nodes may have failed
     // together, so choose those that are most likely to be up.
-    let referenceNodes = presentNodes(except: name).sorted { left, right in
+    let recent = recentlyContactedNodes(except: name).filter { !$0.didLastProbeTimeOut }
+    let candidates = recent.count >= 2 ? recent : presentNodes(except: name)
+    let referenceNodes = candidates.sorted { left, right in
       guard left.didLastProbeTimeOut == right.didLastProbeTimeOut else {
         return right.didLastProbeTimeOut
       }
@@ -159,22 +149,17 @@ extension NodeFailureDetector {
       // Probes of this node are unreliable, so a later node failure would go undetected.
       return transition(name, to: .speakerGone(since: now), now: now)
     }
-    guard node.lastHeartbeatTime < probe.startTime, node.isProbeReliable else { return }
-    if case .dead = node.state { return }
-    if node.state.health?.isPresent != false, let links = linkAddresses[name],
-      !links.isEmpty, links.isSubset(of: probe.respondingLinks)
-    {
-      let next = now + downMemberProbeInterval
+    if case .dead = node.state {
+      // No address waits for this probe, because a speaker that returns announces itself.
+      let next = now + Self.probeRetryInterval * (2 * slowdownFactor - 1)
       nodes[name]?.nextProbeTime = next
-      nodes[name]?.unreachableSince = nil
-      return transition(name, to: .partitioned, now: now)
+      return
     }
-    // A send failure normally makes a timeout inconclusive. During a partition, send failures are expected, because the
-    // local gossip interface may be down.
-    let isConclusive = !probe.hasSendFailure || node.state == .partitioned
+    guard node.lastHeartbeatTime < probe.startTime, node.isProbeReliable else { return }
+    let isConclusive = !probe.hasSendFailure
     let start = node.unreachableSince ?? probe.startTime
     // A node that falls silent after its speaker has stopped is probably shutting down, so it gets no extra time.
-    if unreachableTimeout > .zero, node.state == .present || node.state == .partitioned {
+    if unreachableTimeout > .zero, node.state == .present {
       // The timeout does not run while the local node is isolated, because after an outage some peers become
       // reachable later than others.
       let countsTowardTimeout =
@@ -184,7 +169,12 @@ extension NodeFailureDetector {
         probe.lastAttemptTime >= earliestConclusiveAttemptTime(unreachableSince: start),
         hasContactWithPeers(except: name, since: probe.startTime)
       else {
-        nodes[name]?.nextProbeTime = now
+        // A pause must end in time for the probe whose last attempt is conclusive.
+        let finalProbeTime =
+          earliestConclusiveAttemptTime(unreachableSince: start)
+          - Self.attemptInterval * (Self.attemptsPerProbe - 1)
+        let pause = countsTowardTimeout && slowdownFactor > 1 ? Self.silentNodeProbePause : .zero
+        nodes[name]?.nextProbeTime = max(now, min(now + pause, finalProbeTime))
         return
       }
     }
@@ -202,9 +192,19 @@ extension NodeFailureDetector {
     nodes.values.filter { $0.member.name != name && $0.state == .present }
   }
 
+  /// Returns the present members in ``recentContacts`` except the given one.
+  private func recentlyContactedNodes(except name: String) -> [Node] {
+    recentContacts.compactMap { nodes[$0] }.filter {
+      $0.member.name != name && $0.state == .present
+    }
+  }
+
   private func hasContactWithPeers(except name: String, since start: ContinuousClock.Instant)
     -> Bool
   {
+    if recentlyContactedNodes(except: name).contains(where: { $0.lastContactTime >= start }) {
+      return true
+    }
     let others = presentNodes(except: name)
     return others.isEmpty || others.contains { $0.lastContactTime >= start }
   }

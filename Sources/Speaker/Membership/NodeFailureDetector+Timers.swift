@@ -2,17 +2,16 @@
 extension NodeFailureDetector {
   /// The time at which ``advance(now:)`` must be called next.
   var nextDeadline: ContinuousClock.Instant? {
-    guard isEnabled else { return nil }
-    return
-      ([nextHeartbeatTime, nextRoutineProbeTime, heartbeatDeadline]
-      + nodes.values.map(Self.nextDeadline))
-      .compactMap(\.self).min()
+    guard !nodes.isEmpty else { return nil }
+    let deadlines = activeNames.map { nodes[$0].flatMap(Self.nextDeadline) }
+    return ([nextHeartbeatTime, nextRoutineProbeTime, heartbeatDeadline] + deadlines)
+      .compactMap { $0 }.min()
   }
 
   private static func nextDeadline(of node: Node) -> ContinuousClock.Instant? {
     let end: ContinuousClock.Instant? =
       switch node.state {
-      case .present, .partitioned: nil
+      case .present: nil
       case .speakerDown(let since): since + maximumSpeakerDowntime
       case .speakerGone(let since): since + retentionPeriod
       case .dead(_, let detectedAt): detectedAt + retentionPeriod
@@ -41,10 +40,13 @@ extension NodeFailureDetector {
       startProbe(of: watchedMember.name, isRoutine: false, now: now)
     }
     // Sort to keep simulations deterministic.
-    for name in nodes.filter({ Self.nextDeadline(of: $0.value).map { $0 <= now } ?? false }).keys
-      .sorted()
-    {
-      advance(name, now: now)
+    for name in activeNames.sorted() {
+      guard let node = nodes[name] else { continue }
+      if let deadline = Self.nextDeadline(of: node) {
+        if deadline <= now { advance(name, now: now) }
+      } else if node.state == .present, !node.isSuspected {
+        activeNames.remove(name)
+      }
     }
     if let nextRoutineProbeTime, nextRoutineProbeTime <= now { startRoutineProbe(now: now) }
   }
@@ -58,7 +60,7 @@ extension NodeFailureDetector {
     case .speakerGone(let since) where now - since >= Self.retentionPeriod: return removeNode(name)
     case .dead(_, let detectedAt) where now - detectedAt >= Self.retentionPeriod:
       return removeNode(name)
-    case .present, .partitioned, .speakerDown, .speakerGone, .dead: break
+    case .present, .speakerDown, .speakerGone, .dead: break
     }
     if let probe = nodes[name]?.probe, probe.deadline <= now {
       continueProbe(of: name, now: now)
@@ -72,47 +74,51 @@ extension NodeFailureDetector {
   private mutating func sendHeartbeat(now: ContinuousClock.Instant) {
     let regular = (nextHeartbeatTime ?? now) + Self.heartbeatInterval
     nextHeartbeatTime = regular > now ? regular : now + Self.heartbeatInterval
-    let ring = nodes.filter { $0.value.state == .present }.keys
-    let successor = ring.filter { $0 > localName }.min() ?? ring.min()
-    if let address = successor.flatMap({ nodes[$0]?.member.address }) {
-      pendingCommands.append(.sendHeartbeat(to: address))
+    heartbeatCount += 1
+    if let successor = successor(of: localName, where: { $0.state == .present }) {
+      pendingCommands.append(.sendHeartbeat(to: successor.member.address))
     }
     // Skip silent members. They are already being probed, and they no longer watch their predecessor in the ring.
-    let responsive = ring.filter { nodes[$0]?.unreachableSince == nil }
-    let predecessor = responsive.filter { $0 < localName }.max() ?? responsive.max()
+    let predecessor = predecessor(of: localName) {
+      $0.state == .present && $0.unreachableSince == nil
+    }?.member.name
     if predecessor != watchedMember?.name { watchedMember = predecessor.map { ($0, now) } }
   }
 
   private mutating func resendSuspicions() {
-    let suspects = nodes.values.filter {
-      $0.isSuspected && $0.isGossipMember || $0.state == .partitioned
+    guard !activeNames.isEmpty, heartbeatCount.isMultiple(of: slowdownFactor) else { return }
+    let suspects = activeNames.compactMap { nodes[$0] }.filter {
+      $0.isSuspected && $0.isGossipMember
     }
     pendingCommands += suspects.map(\.member).sorted { $0.name < $1.name }.map {
       .resendSuspicion($0)
     }
   }
 
-  mutating func scheduleRoutineProbe(now: ContinuousClock.Instant) {
-    nextRoutineProbeTime = min(nextRoutineProbeTime ?? now, now + Self.initialRoutineProbeInterval)
+  /// Queues a node for a routine probe, ahead of the regular rotation.
+  mutating func scheduleRoutineProbe(
+    of name: String, within delay: Duration = initialRoutineProbeInterval,
+    now: ContinuousClock.Instant
+  ) {
+    if nodes[name]?.isAwaitingRoutineProbe == false { namesAwaitingRoutineProbe.append(name) }
+    nodes[name]?.isAwaitingRoutineProbe = true
+    nextRoutineProbeTime = min(nextRoutineProbeTime ?? now, now + delay)
     needsTimerUpdate = true
   }
 
-  /// Sends a routine probe to the node that was probed least recently.
+  /// Sends a routine probe to the node that was queued last, or otherwise to the next node in the rotation.
   private mutating func startRoutineProbe(now: ContinuousClock.Instant) {
-    let idle = nodes.filter { $0.value.state == .present && $0.value.probe == nil }
-    let next = idle.min { left, right in
-      switch (left.value.lastRoutineProbeTime, right.value.lastRoutineProbeTime) {
-      case (let left?, let right?) where left != right: left < right
-      case (nil, _?): true
-      case (_?, nil): false
-      case (_?, _?), (nil, nil): left.key < right.key
-      }
-    }
-    let isFirst = next.map { $0.value.lastRoutineProbeTime == nil } ?? false
+    func isIdle(_ node: Node) -> Bool { node.state == .present && node.probe == nil }
+    let queued = namesAwaitingRoutineProbe.lastIndex { nodes[$0].map(isIdle) == true }
     nextRoutineProbeTime =
-      now + (isFirst ? Self.initialRoutineProbeInterval : Self.routineProbeInterval)
-    guard let name = next?.key else { return }
-    nodes[name]?.lastRoutineProbeTime = now
-    startProbe(of: name, isRoutine: true, now: now)
+      now + (queued == nil ? Self.routineProbeInterval : Self.initialRoutineProbeInterval)
+    if let queued {
+      let name = namesAwaitingRoutineProbe.remove(at: queued)
+      nodes[name]?.isAwaitingRoutineProbe = false
+      startProbe(of: name, isRoutine: true, now: now)
+    } else if let name = successor(of: lastRoutinelyProbedName, where: isIdle)?.member.name {
+      lastRoutinelyProbedName = name
+      startProbe(of: name, isRoutine: true, now: now)
+    }
   }
 }

@@ -1,3 +1,5 @@
+import Algorithms
+
 /// Determines whether the nodes of unresponsive members are up by probing their kernels.
 ///
 /// Gossip takes seconds to distinguish a dead node from a busy speaker. A node's kernel responds immediately to a TCP
@@ -17,7 +19,8 @@
 /// | node declared dead | 3.28–3.68 s | 0.38–0.78 s |
 ///
 /// The gossip suspicion expires after 4.18 s at the earliest. The suspect message and its
-/// refutation may both be lost in the outage, so the suspicion is resent to the member with every heartbeat.
+/// refutation may both be lost in the outage, so the suspicion is resent to the member with every heartbeat. In a large
+/// cluster, each member resends it less often and pauses between its probes (``slowdownFactor``).
 ///
 /// Members form a ring ordered by name. Each member sends heartbeats to the next one, which watches it. The traffic per
 /// member and the time to detect a crash are therefore independent of the cluster size.
@@ -26,9 +29,6 @@
 /// healthy, because otherwise a firewall may be dropping the probes. Second, some other member must be reachable,
 /// because otherwise the local node may be the isolated one, and the decision is left to gossip. In a cluster of two
 /// there is no other member to check.
-///
-/// If a node announces addresses on links other than the one that carries gossip, it is also probed on those links. A
-/// node that responds on all of them is considered partitioned rather than dead.
 ///
 /// Members do not have to enable kernel probes at the same moment. A member that receives no heartbeats from its
 /// predecessor probes the predecessor's kernel instead.
@@ -48,8 +48,6 @@ struct NodeFailureDetector: Sendable {
     var hasSendFailure = false
     /// The sequence number of the indirect ping that runs alongside the probe.
     var indirectPingSequenceNumber: UInt32?
-    /// The node's link addresses that have responded.
-    var respondingLinks: Set<MemberAddress> = []
 
     /// The time when the latest attempt was made.
     var lastAttemptTime: ContinuousClock.Instant { deadline - NodeFailureDetector.attemptInterval }
@@ -57,7 +55,7 @@ struct NodeFailureDetector: Sendable {
 
   enum Command: Hashable, Sendable {
     case sendHeartbeat(to: MemberAddress)
-    /// Probe a node's kernel at its gossip address or at one of its link addresses.
+    /// Probe a node's kernel at its gossip address.
     case probeKernel(KernelProbeID, MemberAddress)
     /// Ping a member, whose ack then counts as a heartbeat.
     case ping(Member)
@@ -71,7 +69,6 @@ struct NodeFailureDetector: Sendable {
 
   enum State: Hashable {
     case present
-    case partitioned
     case speakerDown(since: ContinuousClock.Instant)
     case speakerGone(since: ContinuousClock.Instant)
     case dead(since: ContinuousClock.Instant, detectedAt: ContinuousClock.Instant)
@@ -80,7 +77,6 @@ struct NodeFailureDetector: Sendable {
     var health: NodeHealth? {
       switch self {
       case .present: nil
-      case .partitioned: .partitioned
       case .speakerDown(let since): .speakerDown(since: since)
       case .speakerGone: .speakerGone
       case .dead(let since, _): .dead(since: since)
@@ -99,7 +95,8 @@ struct NodeFailureDetector: Sendable {
     var probe: KernelProbeState?
     /// The time of the next probe of the node's kernel.
     var nextProbeTime: ContinuousClock.Instant?
-    var lastRoutineProbeTime: ContinuousClock.Instant?
+    /// Whether the node is listed in ``NodeFailureDetector/namesAwaitingRoutineProbe``.
+    var isAwaitingRoutineProbe = false
     /// Whether a probe timeout can be trusted, because the node's kernel accepted a probe while the member was healthy.
     var isProbeReliable = false
     var didLastProbeTimeOut = false
@@ -136,6 +133,13 @@ struct NodeFailureDetector: Sendable {
   /// The probe interval added per cluster member. It caps the combined rate at which all members probe one node.
   private static let probeIntervalPerClusterMember = Duration.milliseconds(20)
   static let probeRetryInterval = Duration.seconds(1)
+  /// The number of members that may all contact a silent node at the full rate. See ``slowdownFactor``.
+  private static let fullRateMemberCount = 8
+  private static let maximumSlowdownFactor = 6
+  /// The pause between two probes of a silent node in a large cluster. A probe and a pause together take no longer than
+  /// ``isolationTimeout``, so an outage of the local node is still noticed.
+  static let silentNodeProbePause = isolationTimeout - attemptInterval * attemptsPerProbe
+  private static let recentContactLimit = 8
   static let routineProbeInterval = Duration.seconds(30)
   /// The interval between routine probes while some kernels have never been probed.
   static let initialRoutineProbeInterval = Duration.milliseconds(100)
@@ -148,11 +152,19 @@ struct NodeFailureDetector: Sendable {
 
   let localName: String
   var unreachableTimeout: Duration
-  /// Each member's own addresses on the links where it announces Service addresses, keyed by member name. Links
-  /// that carry gossip are excluded.
-  var linkAddresses: [String: Set<MemberAddress>] = [:]
   private(set) var isEnabled = false
   var nodes: [String: Node] = [:]
+  /// The keys of ``nodes`` in ascending order, which is the order of the ring.
+  private(set) var ring: [String] = []
+  /// The nodes that may have a deadline or a suspicion. Timers look only at these, so healthy members cost nothing.
+  var activeNames: Set<String> = []
+  /// The nodes that most recently sent a datagram or responded to a probe, with the latest first.
+  private(set) var recentContacts: [String] = []
+  /// The nodes whose kernels have not been probed since they joined, returned or caused a false alarm.
+  var namesAwaitingRoutineProbe: [String] = []
+  /// The node that last had its turn in the rotation of routine probes.
+  var lastRoutinelyProbedName: String
+  var heartbeatCount = 0
   private var namesByAddress: [MemberAddress: String] = [:]
   var namesByProbeNumber: [UInt32: String] = [:]
   var lastProbeNumber: UInt32 = 0
@@ -167,6 +179,7 @@ struct NodeFailureDetector: Sendable {
   init(localName: String, unreachableTimeout: Duration) {
     self.localName = localName
     self.unreachableTimeout = unreachableTimeout
+    lastRoutinelyProbedName = localName
   }
 
   mutating func takeCommands() -> [Command] {
@@ -209,9 +222,9 @@ struct NodeFailureDetector: Sendable {
   mutating func stop() {
     guard isEnabled else { return }
     let affected = nodes.values.filter { $0.state.health != nil }.map(\.member)
-    let preserved = (lastProbeNumber, linkAddresses)
+    let preserved = lastProbeNumber
     self = NodeFailureDetector(localName: localName, unreachableTimeout: unreachableTimeout)
-    (lastProbeNumber, linkAddresses) = preserved
+    lastProbeNumber = preserved
     pendingCommands = affected.sorted { $0.name < $1.name }.map { .nodeHealthChanged($0) }
   }
 
@@ -220,7 +233,7 @@ struct NodeFailureDetector: Sendable {
   /// Handles an alive message with a higher incarnation number.
   mutating func handleAlive(_ member: Member, now: ContinuousClock.Instant) {
     guard isEnabled, member.name != localName else { return }
-    if nodes[member.name] == nil { scheduleRoutineProbe(now: now) }
+    let isNew = nodes[member.name] == nil
     var node = nodes[member.name] ?? Node(member: member, lastHeartbeatTime: now)
     namesByAddress[node.member.address] = nil
     namesByAddress[member.address] = member.name
@@ -228,6 +241,10 @@ struct NodeFailureDetector: Sendable {
     node.member = member
     (node.isGossipMember, node.isSuspected) = (true, false)
     nodes[member.name] = node
+    if isNew {
+      ring.insert(member.name, at: ringPosition(of: member.name))
+      scheduleRoutineProbe(of: member.name, now: now)
+    }
     recordHeartbeat(from: member.name, now: now)
     transition(member.name, to: .present, now: now)
   }
@@ -246,9 +263,7 @@ struct NodeFailureDetector: Sendable {
         nodes[name]?.crashTimes.removeLast()
         recordFalseAlarm(for: name, now: now)
       }
-    // Keep the node marked as partitioned until its refutation arrives, because gossip still lists the member as dead.
-    case .partitioned where !node.isGossipMember: return recordHeartbeat(from: name, now: now)
-    case .partitioned, .speakerGone, .dead: break
+    case .speakerGone, .dead: break
     }
     recordHeartbeat(from: name, now: now)
     transition(name, to: .present, now: now)
@@ -259,12 +274,20 @@ struct NodeFailureDetector: Sendable {
     nodes[name]?.unreachableSince = nil
     nodes[name]?.missedHeartbeats = 0
     guard let node = nodes[name] else { return }
+    recordContact(with: name)
     if node.state == .present, !node.isSuspected { nodes[name]?.nextProbeTime = nil }
     guard node.didLastProbeTimeOut else { return }
     nodes[name]?.didLastProbeTimeOut = false
     // Reset the current probe, so that attempts lost in the same outage do not cause a second false alarm.
     nodes[name]?.probe?.attemptCount = 0
     recordFalseAlarm(for: name, now: now)
+  }
+
+  mutating func recordContact(with name: String) {
+    guard recentContacts.first != name else { return }
+    recentContacts.removeAll { $0 == name }
+    recentContacts.insert(name, at: 0)
+    if recentContacts.count > Self.recentContactLimit { recentContacts.removeLast() }
   }
 
   /// Records a false alarm. A single false alarm may be a coincidence, so the node's probes are marked as unreliable
@@ -274,9 +297,7 @@ struct NodeFailureDetector: Sendable {
     guard let count = nodes[name]?.falseAlarmCount else { return }
     if count > 1 { nodes[name]?.isProbeReliable = false }
     guard count <= 2 else { return }
-    nodes[name]?.lastRoutineProbeTime = nil
-    nextRoutineProbeTime = min(nextRoutineProbeTime ?? now, now + Self.falseAlarmRecheckDelay)
-    needsTimerUpdate = true
+    scheduleRoutineProbe(of: name, within: Self.falseAlarmRecheckDelay, now: now)
   }
 
   /// Handles the ack to an indirect ping.
@@ -291,6 +312,7 @@ struct NodeFailureDetector: Sendable {
   mutating func handleSuspicion(of name: String, now: ContinuousClock.Instant) {
     guard isEnabled, nodes[name]?.state == .present else { return }
     nodes[name]?.isSuspected = true
+    activeNames.insert(name)
     startProbe(of: name, isRoutine: false, now: now)
   }
 
@@ -310,6 +332,9 @@ struct NodeFailureDetector: Sendable {
 
   mutating func removeNode(_ name: String) {
     guard let node = nodes.removeValue(forKey: name) else { return }
+    ring.remove(at: ringPosition(of: name))
+    activeNames.remove(name)
+    if node.isAwaitingRoutineProbe { namesAwaitingRoutineProbe.removeAll { $0 == name } }
     if namesByAddress[node.member.address] == name { namesByAddress[node.member.address] = nil }
     if let probe = node.probe { namesByProbeNumber[probe.number] = nil }
     if node.state.health != nil { pendingCommands.append(.nodeHealthChanged(node.member)) }
@@ -331,14 +356,44 @@ struct NodeFailureDetector: Sendable {
     max(Self.minimumDownMemberProbeInterval, Self.probeIntervalPerClusterMember * nodes.count)
   }
 
+  /// How many times less often each member contacts a silent node than it would in a small cluster.
+  ///
+  /// A switch floods packets for a node whose port is down to all other nodes. At a fixed rate per member, the
+  /// traffic on the link would grow with the square of the cluster size.
+  var slowdownFactor: Int {
+    min(1 + nodes.count / Self.fullRateMemberCount, Self.maximumSlowdownFactor)
+  }
+
+  /// Returns the index of a name in ``ring``, or the index at which to insert it.
+  private func ringPosition(of name: String) -> Int { ring.partitioningIndex { $0 >= name } }
+
+  /// Returns the first node after `name` in the ring that satisfies the predicate.
+  func successor(of name: String, where isIncluded: (Node) -> Bool) -> Node? {
+    let position = ring.partitioningIndex { $0 > name }
+    return firstNode(in: chain(ring[position...], ring[..<position]), where: isIncluded)
+  }
+
+  /// Returns the last node before `name` in the ring that satisfies the predicate.
+  func predecessor(of name: String, where isIncluded: (Node) -> Bool) -> Node? {
+    let position = ringPosition(of: name)
+    return firstNode(
+      in: chain(ring[..<position].reversed(), ring[position...].reversed()), where: isIncluded)
+  }
+
+  private func firstNode(in names: some Sequence<String>, where isIncluded: (Node) -> Bool) -> Node?
+  {
+    for name in names { if let node = nodes[name], isIncluded(node) { return node } }
+    return nil
+  }
+
   mutating func transition(_ name: String, to state: State, now: ContinuousClock.Instant) {
     guard let node = nodes[name], node.state != state else { return }
     nodes[name]?.state = state
+    activeNames.insert(name)
     needsTimerUpdate = true
     if state == .present {
       nodes[name]?.nextProbeTime = nil
-      nodes[name]?.lastRoutineProbeTime = nil
-      scheduleRoutineProbe(now: now)
+      scheduleRoutineProbe(of: name, now: now)
     }
     if node.state.health != state.health {
       pendingCommands.append(.nodeHealthChanged(node.member))

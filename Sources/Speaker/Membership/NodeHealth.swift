@@ -14,7 +14,6 @@ package enum KernelProbeResult: Sendable, Hashable {
 /// |---|---|---|
 /// | left, missed a heartbeat, or dead | responds | ``speakerDown(since:)`` |
 /// | the same, for longer than ``NodeFailureDetector/maximumSpeakerDowntime`` or repeatedly | responds | ``speakerGone`` |
-/// | missed a heartbeat, or dead | responds only on the links that the node announces on | ``partitioned`` |
 /// | missed a heartbeat | does not respond | ``dead(since:)`` |
 /// | any | does not respond to routine probes either, or was never probed | unknown |
 package enum NodeHealth: Sendable, Hashable {
@@ -22,15 +21,13 @@ package enum NodeHealth: Sendable, Hashable {
   case speakerDown(since: ContinuousClock.Instant)
   /// The node is up, but its speaker is not expected back.
   case speakerGone
-  /// The node is unreachable at its gossip address, but responds on the links where it announces Service addresses.
-  case partitioned
   /// The node is down. `since` is the time of its last sign of life.
   case dead(since: ContinuousClock.Instant)
 
   /// Whether the member still counts as part of the cluster.
   package var isPresent: Bool {
     switch self {
-    case .speakerDown, .partitioned: true
+    case .speakerDown: true
     case .speakerGone, .dead: false
     }
   }

@@ -16,6 +16,9 @@ struct WireFormat: Sendable {
   var verifiesOutgoing = true
   var isCompressionEnabled = true
 
+  /// The length in bytes below which compression never saves as much as its header adds. Heartbeats and acks are shorter.
+  static let minimumCompressibleLength = 24
+
   private var sendingCipher: GossipCipher? { verifiesOutgoing ? cipher : nil }
 
   var labelHeader: [UInt8] {
@@ -49,7 +52,7 @@ struct WireFormat: Sendable {
     _ message: [UInt8], withChecksum: Bool, using generator: inout some RandomNumberGenerator
   ) -> [UInt8] {
     var bytes = message
-    if isCompressionEnabled {
+    if isCompressionEnabled, message.count >= Self.minimumCompressibleLength {
       let compressed = CompressedMessage.encode(message)
       if compressed.count < message.count { bytes = compressed }
     }

@@ -96,13 +96,7 @@ package struct MembershipView: Sendable, Hashable {
 
   /// The names of members whose speaker is temporarily down while their node still forwards traffic.
   package var restartingMembers: Set<String> {
-    Set(nodeHealth.filter(\.value.isPresent).keys).subtracting(partitionedMembers)
-  }
-
-  /// The names of members that gossip cannot reach, but whose kernels respond on the links where they announce
-  /// addresses.
-  package var partitionedMembers: Set<String> {
-    Set(nodeHealth.filter { $0.value == .partitioned }.keys)
+    Set(nodeHealth.filter(\.value.isPresent).keys)
   }
 
   /// The names of the members that have missed a probe and have not refuted the suspicion yet.

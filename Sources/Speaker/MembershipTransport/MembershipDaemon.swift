@@ -28,7 +28,7 @@ package final class MembershipDaemon: ServiceLifecycle.Service {
     var areKernelProbesEnabled: Bool?
     var isFastFailoverEnabled = false
     var isFastRejoinEnabled = false
-    var linkAddresses: [String: Set<MemberAddress>] = [:]
+
     var loop: MembershipEventLoop?
   }
 
@@ -89,12 +89,6 @@ package final class MembershipDaemon: ServiceLifecycle.Service {
   /// Sets whether recently dead members are contacted continuously, so that they rejoin as soon as an outage ends.
   package func setFastRejoinEnabled(_ isEnabled: Bool) {
     updateDesiredState(\.isFastRejoinEnabled, to: isEnabled)
-  }
-
-  /// Sets each member's own addresses on the links where it announces Service addresses. Kernel probes are sent to
-  /// these link addresses in addition to the gossip address.
-  package func setLinkAddresses(_ addresses: [String: Set<MemberAddress>]) {
-    updateDesiredState(\.linkAddresses, to: addresses)
   }
 
   /// Leaves the cluster, and waits up to one second for the leave message to propagate.

@@ -104,10 +104,6 @@ struct MembershipEventLogger {
     switch health {
     case .speakerDown:
       logger.info("a speaker is down, but its node is still reachable", metadata: metadata)
-    case .partitioned:
-      logger.warning(
-        "a node is unreachable at its memberlist address but responds on the interfaces that it announces on; check the network that carries memberlist traffic",
-        metadata: metadata)
     case .speakerGone:
       logger.info("a speaker did not come back before the timeout", metadata: metadata)
     case .dead:

@@ -33,8 +33,6 @@ actor MembershipEventLoop {
   private var initialJoinTimer: Scheduled<Void>?
   /// The events that have not been passed to the observer yet.
   private var pendingEvents: [MembershipStateMachine.Event] = []
-  /// The suspected members in the last published view.
-  private var publishedSuspects: Set<String> = []
   private var peers: Set<MemberAddress>?
   /// The peers that are unreachable because they use the other IP family.
   private var unreachablePeers: Set<MemberAddress> = []
@@ -177,7 +175,6 @@ actor MembershipEventLoop {
     if let keys = desired.keys { stateMachine?.setKeys(keys) }
     // This cannot throw, because `MembershipDaemon` has already checked the metadata size.
     if let metadata = desired.metadata { try? setMetadata(metadata) }
-    stateMachine?.setLinkAddresses(desired.linkAddresses)
     stateMachine?.setFastFailoverEnabled(desired.isFastFailoverEnabled)
     stateMachine?.isFastRejoinEnabled = desired.isFastRejoinEnabled
     if let isEnabled = desired.areKernelProbesEnabled { setKernelProbesEnabled(isEnabled) }
@@ -262,10 +259,7 @@ actor MembershipEventLoop {
 
   private func perform(_ actions: [MembershipStateMachine.Action]?) {
     for action in actions ?? [] { perform(action) }
-    // The state machine reports no event when a member refutes a suspicion, but the suspicion is part of the view.
-    let isRefuted = publishedSuspects.contains { stateMachine?.isAlive($0) == true }
-    guard !pendingEvents.isEmpty || isRefuted else { return }
-    publishView()
+    if !pendingEvents.isEmpty { publishView() }
   }
 
   private func perform(_ action: MembershipStateMachine.Action) {
@@ -344,7 +338,6 @@ actor MembershipEventLoop {
     view.unreachablePeers = unreachablePeers
     view.isInitialJoinComplete = initialJoin.isComplete
     view.healthScore = stateMachine.healthScore
-    publishedSuspects = view.suspects
     metrics.record(view)
     observer(view, events)
   }

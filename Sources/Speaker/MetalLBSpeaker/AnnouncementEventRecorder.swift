@@ -5,7 +5,7 @@ import MetalLBAPI
 import NetworkAddresses
 
 /// Records metrics, events and log messages for the Services that this node announces. The wording is the same
-/// for every advertiser.
+/// for both protocols.
 struct AnnouncementEventRecorder: Sendable {
   /// The withdrawal reason used when a Service's address changes. The new address is announced either immediately
   /// or once kube-proxy has rules for it.

@@ -54,8 +54,7 @@ final class EndpointSliceFilter: ServiceLifecycle.Service {
         let names = services.store.snapshot.values.lazy.filter(\.needsEndpoints).map(
           \.metadata.name)
         var next = selection ?? EndpointSliceWatchPolicy()
-        let needed = Set(names).union([KubeProxyProber.kubernetesService.name])
-        if next.reevaluate(needed, sliceCount: total, now: time.now) { apply(next.scope) }
+        if next.reevaluate(Set(names), sliceCount: total, now: time.now) { apply(next.scope) }
         selection = next
       }
       filterChosen.open()

@@ -11,10 +11,9 @@ package import Timekeeping
 /// The speaker process, which announces the addresses of Services from its node.
 ///
 /// ```
-///  configuration, Nodes, gossip ─▶ SpeakerViewReconciler
-///                                          ▼                  ┌─▶ Layer2Reconciler ─▶ Layer2Backend ─▶ ARP, NDP
-///  Services, EndpointSlices ─────▶ AnnouncementCoordinator ───┤
-///                                                             └─▶ BGPReconciler ────▶ BGPBackend ────▶ routers
+///  configuration, Nodes, Pods ─┐                  ┌─▶ Layer2Reconciler ─▶ Layer2Backend ─▶ ARP, NDP, probes
+///  Services, EndpointSlices ───┼─▶ SpeakerCore ───┼─▶ BGPReconciler ────▶ BGPBackend ────▶ routers
+///  gossip, probe results ──────┘                  └─▶ SpeakerGossip ────▶ metadata
 /// ```
 ///
 /// The components live as long as the process, so handlers may hold strong references to them.
@@ -64,7 +63,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     onReady: @escaping @Sendable (ReadinessCheck) -> Void = { _ in }
   ) {
     self.options = options
-    self.client = client
+    self.client = client.withConnections(.shared)
     self.backends = backends
     self.time = time
     self.logger = logger
@@ -91,16 +90,12 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     let pod = CurrentPod(options.podName, namespace: options.namespace, client: client)
     manager.add(services: [recorder] + informers.backgroundServices + [gossip])
 
-    let nodeStateQueue: WorkQueue<NodeStateReconciler.Key> = manager.makeQueue()
-    let view = SpeakerViewStore(manager: manager, nodeStateQueue: nodeStateQueue)
-    let kubeProxy = KubeProxyProber(
-      node: options.nodeName, queue: nodeStateQueue, informers: informers, time: time,
-      fetchSyncStatus: backends.fetchKubeProxySyncStatus, runProbe: backends.runProbe)
-    let coordinator = AnnouncementCoordinator(
-      informers: informers, viewStore: view, kubeProxy: kubeProxy, metrics: metrics, time: time)
+    let core = SpeakerCore(
+      manager: manager, options: options, informers: informers, gossip: gossip, metrics: metrics,
+      fetchProxyStatus: backends.fetchKubeProxySyncStatus)
     recorder.deferEvents { queued in
-      coordinator.hasPendingServices
-        || queued > AnnouncementBurst.backlogThreshold && coordinator.shouldPauseBacklogs
+      core.hasSynced && core.queue.count > 0
+        || queued > AnnouncementBurst.backlogThreshold && core.shouldPauseBacklogs
     }
     let stateWriter = ConfigurationStateWriter(
       .speaker(node: options.nodeName), namespace: options.namespace,
@@ -113,50 +108,47 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     let hostRules =
       options.hasHostRules || options.hasConnectionHandover
       ? HostRulesReconciler(
-        manager: manager, options: options, informers: informers, gossip: gossip, viewStore: view,
-        coordinator: coordinator, recorder: recorder, shutdownInspector: shutdown,
+        manager: manager, options: options, informers: informers, gossip: gossip, core: core,
+        recorder: recorder, shutdownInspector: shutdown,
         metrics: metricsFactory) : nil
     let statuses = StatusReconciler(
-      queue: manager.makeQueue(), client: client, pod: pod, coordinator: coordinator, time: time,
+      queue: manager.makeQueue(), client: client, pod: pod, core: core, time: time,
       logger: logger)
-    let nodeState = NodeStateReconciler(
-      manager: manager, queue: nodeStateQueue, options: options, client: client,
-      informers: informers, gossip: gossip, viewStore: view, coordinator: coordinator,
-      kubeProxy: kubeProxy,
-      hostRules: hostRules, stateWriter: stateWriter, recorder: recorder)
+
     let layer2 = makeLayer2Reconciler(
-      manager: manager, informers: informers, gossip: gossip, viewStore: view,
-      coordinator: coordinator,
+      manager: manager, informers: informers, gossip: gossip, core: core,
       statuses: statuses, recorder: recorder)
     let bgp = makeBGPReconciler(
-      manager: manager, informers: informers, viewStore: view, coordinator: coordinator,
+      manager: manager, informers: informers, core: core,
       statuses: statuses,
       recorder: recorder, pod: pod)
-    let advertisers: [(any Advertiser)?] = [layer2, bgp]
-    coordinator.advertisers =
-      advertisers.compactMap(\.self) + backends.makeOtherAdvertisers(manager, coordinator)
-    let clusterView = SpeakerViewReconciler(
-      manager: manager, options: options, store: view, informers: informers, gossip: gossip,
-      coordinator: coordinator,
+    let nodeState = NodeStateReconciler(
+      manager: manager, options: options, client: client,
+      informers: informers, core: core, layer2: layer2, bgp: bgp, hostRules: hostRules,
+      stateWriter: stateWriter)
+    let configuration = ConfigurationReconciler(
+      manager: manager, options: options, core: core, informers: informers,
       configurationCheck: .init(
-        otherWarnings: { hostRules?.warnings ?? [] }, stateWriter: stateWriter),
-      recorder: recorder, metrics: metrics)
+        layer2: layer2, bgp: bgp, otherWarnings: { hostRules?.warnings ?? [] },
+        stateWriter: stateWriter), recorder: recorder, metrics: metrics)
+    // The first input makes the state machine publish its metadata, which gossip needs before it joins.
+    core.handle(.handoverStatus(options.hasConnectionHandover ? HandoverStatus() : nil))
 
-    manager.add(services: coordinator.advertisers.flatMap { $0.backgroundServices })
+    manager.add(services: layer2.backgroundServices + (bgp?.backgroundServices ?? []))
     manager.add(statuses, name: "status")
     if let hostRules {
       manager.add(services: [HostRulesReconciler.Cleanup(reconciler: hostRules)])
       manager.add(hostRules, name: "hostRules")
     }
     manager.add(nodeState, name: "nodeState")
-    manager.add(clusterView, name: "view")
-    for advertiser in coordinator.advertisers {
-      manager.add(advertiser, name: advertiser.protocolName)
-    }
+    manager.add(configuration, name: "configuration")
+    manager.add(layer2, name: "layer2")
+    if let bgp { manager.add(bgp, name: "bgp") }
+    manager.add(core, name: "core")
     manager.add(services: [
-      AdvertiserLifecycle(
-        coordinator: coordinator, viewReconciler: clusterView, informers: informers, gossip: gossip,
-        hostRules: hostRules, shutdownInspector: shutdown, onReady: onReady)
+      SpeakerLifecycle(
+        core: core, configuration: configuration, layer2: layer2, bgp: bgp, informers: informers,
+        gossip: gossip, hostRules: hostRules, shutdownInspector: shutdown, onReady: onReady)
     ])
     return manager
   }

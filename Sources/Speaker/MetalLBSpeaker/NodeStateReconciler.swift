@@ -21,16 +21,10 @@ actor NodeStateReconciler: Reconciler {
     case deadNodes
     /// Writes `status.extensions.nodeAddresses`.
     case nodeAddresses
-    /// Writes `status.extensions.kubeProxyFailures`.
-    case kubeProxyFailures
+    /// Writes `status.extensions.failingNodes`.
+    case failingNodes
     /// Responds to a query in the object's annotations.
     case query
-    /// Checks periodically that kube-proxy works.
-    case kubeProxyHealth
-    /// Polls kube-proxy while new addresses are waiting for its rules.
-    case kubeProxyRules
-    /// Publishes through gossip whether this speaker has started recently.
-    case tenure
   }
 
   /// The maximum number of node addresses that the CRD accepts.
@@ -43,51 +37,38 @@ actor NodeStateReconciler: Reconciler {
   nonisolated let concurrency = ReconcileConcurrency(workers: Key.allCases.count)
   private nonisolated let options: SpeakerOptions
   private nonisolated let informers: SpeakerInformers
-  private nonisolated let gossip: SpeakerGossip
+  private nonisolated let core: SpeakerCore
   private let client: APIClient
-  private let viewStore: SpeakerViewStore
-  private let coordinator: AnnouncementCoordinator
-  private let kubeProxy: KubeProxyProber
+  private let layer2: Layer2Reconciler
   private nonisolated let stateWriter: ConfigurationStateWriter
   private let queryResponder: QueryResponder
-  private let recorder: EventRecorder
-  private let time: TimeSource
   private let logger: Logger
-  /// The kube-proxy failures for which some speaker has already emitted an event, keyed by node name.
-  private var reportedKubeProxyFailures: [String: KubeProxyFailure] = [:]
 
   init(
-    manager: Manager, queue: WorkQueue<Key>, options: SpeakerOptions, client: APIClient,
-    informers: SpeakerInformers, gossip: SpeakerGossip, viewStore: SpeakerViewStore,
-    coordinator: AnnouncementCoordinator, kubeProxy: KubeProxyProber,
-    hostRules: HostRulesReconciler?, stateWriter: ConfigurationStateWriter, recorder: EventRecorder
+    manager: Manager, options: SpeakerOptions, client: APIClient, informers: SpeakerInformers,
+    core: SpeakerCore, layer2: Layer2Reconciler, bgp: BGPReconciler?,
+    hostRules: HostRulesReconciler?, stateWriter: ConfigurationStateWriter
   ) {
-    self.queue = queue
     self.options = options
     self.client = client
     self.informers = informers
-    self.gossip = gossip
-    self.viewStore = viewStore
-    self.coordinator = coordinator
-    self.kubeProxy = kubeProxy
+    self.core = core
+    self.layer2 = layer2
     self.stateWriter = stateWriter
-    self.recorder = recorder
-    time = manager.time
-    logger = manager.logger
+    (queue, logger) = (manager.makeQueue(), manager.logger)
     queryResponder = QueryResponder(
-      options: options, client: client, viewStore: viewStore, coordinator: coordinator,
-      hostRules: hostRules,
+      options: options, client: client, layer2: layer2, bgp: bgp, hostRules: hostRules,
       time: manager.time, logger: manager.logger)
-    gossip.updateMetadata { $0.tenure = .starting }
-    queue.add(.tenure)
   }
 
   nonisolated var watches: [Watch<Key>] {
-    let failures: [Key] = [.kubeProxyFailures] + (options.reportsDeadNodes ? [.deadNodes] : [])
+    let failures: [Key] = [.failingNodes] + (options.reportsDeadNodes ? [.deadNodes] : [])
     return [
       stateWriter.assessmentUpdates.watch.compactMap { _ in .configurationStatus },
-      Watch { [informers, gossip] enqueue in
-        gossip.onChange { failures.forEach(enqueue) }
+      // A change of the interfaces also triggers a check of the configuration.
+      core.configurationChecks.watch.compactMap { _ in .nodeAddresses },
+      Watch { [informers, core] enqueue in
+        core.onNodesChange { _ in failures.forEach(enqueue) }
         // Reconcile whenever the `ConfigurationState` changes, because it may be created late or still contain the
         // previous speaker's status.
         informers.configurationStates.onChange { _ in
@@ -98,44 +79,29 @@ actor NodeStateReconciler: Reconciler {
   }
 
   func reconcile(_ key: Key) async throws -> ReconcileResult {
-    try await waitForCaches(neededBy: key)
+    try await cancelWhenGracefulShutdown { [informers] in
+      try await informers.configurationStates.waitForSync()
+    }
+    let extensions = configurationState?.status?.extensions
     switch key {
     case .configurationStatus: return try await stateWriter.reconcile()
-    case .deadNodes: try await withRetry(key, within: .seconds(2)) { try await writeDeadNodes() }
+    case .deadNodes:
+      try await withRetry(key, within: .seconds(2)) {
+        try await write(
+          core.read { $0.deadNodes }, to: "deadNodes", replacing: extensions?.deadNodes)
+      }
+    case .failingNodes:
+      try await withRetry(key, within: .seconds(30)) {
+        try await write(
+          core.read { $0.failingNodes }, to: "failingNodes", replacing: extensions?.failingNodes)
+      }
     case .nodeAddresses: try await writeNodeAddresses()
-    case .kubeProxyFailures:
-      try await withRetry(key, within: .seconds(30)) { try await reportKubeProxyFailures() }
     case .query:
       if let configurationState {
         return try await queryResponder.handleQuery(in: configurationState)
       }
-    case .kubeProxyHealth: return .requeue(after: await checkKubeProxy())
-    case .kubeProxyRules:
-      for service in await kubeProxy.pollForReadyServices() {
-        logger.debug(
-          "kube-proxy has programmed rules for the Service",
-          metadata: [LogKey.service: "\(service)"])
-        coordinator.enqueue(service)
-      }
-    case .tenure:
-      let (tenure, now) = (viewStore.tenure, time.now)
-      gossip.updateMetadata { $0.tenure = tenure.tenure(now: now) }
-      if let delay = tenure.timeUntilChange(now: now) { return .requeue(after: delay) }
     }
     return .done
-  }
-
-  /// Waits for the informers that the key depends on. Other informers may still be syncing.
-  private func waitForCaches(neededBy key: Key) async throws {
-    switch key {
-    case .kubeProxyRules, .tenure: break
-    case .kubeProxyHealth, .kubeProxyFailures:
-      try await cancelWhenGracefulShutdown { [informers] in try await informers.waitForSync() }
-    case .configurationStatus, .deadNodes, .nodeAddresses, .query:
-      try await cancelWhenGracefulShutdown { [informers] in
-        try await informers.configurationStates.waitForSync()
-      }
-    }
   }
 
   /// Runs `body`. If it throws, requeues the key after at most `limit`, regardless of the key's backoff.
@@ -157,32 +123,30 @@ actor NodeStateReconciler: Reconciler {
 
   // MARK: Nodes
 
-  /// Writes the nodes that this speaker considers dead, for `nodeFailure: Fast`.
+  /// Writes the nodes that this speaker considers dead or failing.
   ///
   /// The list is written only when it changes, so a node failure costs two writes per speaker: one when the node fails
-  /// and one when it returns. The controller counts how many speakers agree.
-  private func writeDeadNodes() async throws {
-    let nodes = gossip.deadNodes.keys.sorted()
-    guard let configurationState, nodes != configurationState.status?.extensions?.deadNodes ?? []
-    else { return }
+  /// and one when it returns. With `nodeFailure: Fast`, the controller counts how many speakers agree.
+  private func write(_ nodes: [String], to field: String, replacing old: [String]?) async throws {
+    guard configurationState != nil, nodes != old ?? [] else { return }
     do {
       try await patchExtension(
-        "deadNodes", to: nodes.isEmpty ? .null : .strings(nodes),
+        field, to: nodes.isEmpty ? .null : .strings(nodes),
         using: client.withTimeout(Self.reportTimeout))
     } catch let error as KubernetesError where error.isNotFound {
       return
     }
     logger.info(
-      "reported failed nodes to the controller",
-      metadata: ["nodes": "\(nodes.joined(separator: ","))"])
+      "reported failed nodes",
+      metadata: ["field": "\(field)", "nodes": "\(nodes.joined(separator: ","))"])
   }
 
   /// Writes the addresses that are configured on this node, so that the controller does not assign them automatically.
   ///
   /// Addresses outside all pools are included, because the controller allocates from a new pool immediately.
   private func writeNodeAddresses() async throws {
-    guard let configured = viewStore.kernelAddresses?.configuredAddresses, let configurationState
-    else { return }
+    guard layer2.interfacesLoaded.isOpen, let configurationState else { return }
+    let configured = layer2.backend.kernelAddresses.configuredAddresses
     let addresses = configured.sorted().prefix(Self.maximumNodeAddresses).map(\.description)
     guard addresses != configurationState.status?.extensions?.nodeAddresses else { return }
     do {
@@ -203,67 +167,6 @@ actor NodeStateReconciler: Reconciler {
       .merge(["status": ["extensions": [field: value]]]), subresource: "status")
   }
 
-  // MARK: kube-proxy
-
-  /// Checks kube-proxy on this node and publishes a change through gossip. Returns the delay until the next check.
-  private func checkKubeProxy() async -> Duration {
-    let (hasChanged, interval) = await kubeProxy.checkHealth(isAnnounced: coordinator.isAnnounced)
-    guard hasChanged else { return interval }
-    let failure = kubeProxy.failure
-    if let failure {
-      logger.error(
-        "kube-proxy has failed on this node", metadata: [LogKey.problem: "\(failure.summary)"])
-    } else {
-      logger.info("kube-proxy has recovered on this node")
-    }
-    gossip.updateMetadata { $0.servingStatus.proxyFailure = failure }
-    queue.add(.kubeProxyFailures)
-    return interval
-  }
-
-  /// Reports kube-proxy failures in events and in the `ConfigurationState`.
-  ///
-  /// A node without kube-proxy's rules usually cannot reach the API server. One healthy speaker therefore reports the
-  /// failures of all nodes. Every other speaker reports only the failure of its own node.
-  private func reportKubeProxyFailures() async throws {
-    let (node, summary) = (options.nodeName, gossip.servingSummary)
-    var failures = summary?.proxyFailures ?? [:]
-    failures[node] = kubeProxy.failure
-    let known = exchange(&reportedKubeProxyFailures, with: failures)
-    let reporter = summary?.reporter
-    let reported = failures.filter { reporter == node || $0.key == node }.sorted { $0.key < $1.key }
-    if reporter == node || reporter == nil {
-      for (name, failure) in reported where known[name] != failure { record(failure, on: name) }
-    }
-    let entries = reported.map {
-      ConfigurationState.FailedKubeProxy(node: $0.key, reason: $0.value)
-    }
-    guard let configurationState,
-      entries != configurationState.status?.extensions?.kubeProxyFailures ?? []
-    else { return }
-    let list = entries.map { entry -> JSONValue in
-      ["node": .string(entry.node), "reason": .string(entry.reason)]
-    }
-    do {
-      try await patchExtension(
-        "kubeProxyFailures", to: list.isEmpty ? .null : .array(list),
-        using: client.withTimeout(Self.reportTimeout))
-    } catch let error as KubernetesError where error.isNotFound {
-      return
-    }
-  }
-
-  private func record(_ failure: KubeProxyFailure, on node: String) {
-    guard let object = informers.node(named: node) else { return }
-    let effect =
-      failure.movesAddresses
-      ? "other nodes take over its addresses where possible"
-      : "the node keeps its addresses until a Service fails on it"
-    recorder.record(
-      .warning, reason: EventReason.kubeProxyFailed.rawValue,
-      "on node \"\(node)\", \(failure.summary); \(effect): restart kube-proxy on the node",
-      on: object)
-  }
 }
 
 extension SpeakerOptions {

@@ -220,7 +220,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     case .due(let subject): schedule(subject)
     case .write(let priority, _):
       if state.withLock({ $0.divertToBacklog() }) { wakeWorkers(for: .backlog) }
-      while priority == .backlog, reconciler.coordinator.shouldPauseBacklogs {
+      while priority == .backlog, reconciler.core.shouldPauseBacklogs {
         try await reconciler.time.sleep(for: Self.backlogPollInterval)
       }
       guard let source = state.withLock({ $0.source }),

@@ -16,22 +16,22 @@ actor QueryResponder {
 
   private let options: SpeakerOptions
   private let client: APIClient
-  private let viewStore: SpeakerViewStore
-  private let coordinator: AnnouncementCoordinator
+  private let layer2: Layer2Reconciler
+  private let bgp: BGPReconciler?
   private let hostRules: HostRulesReconciler?
   private let time: TimeSource
   private let logger: Logger
   private var rateLimiter = QueryRateLimiter()
 
   init(
-    options: SpeakerOptions, client: APIClient, viewStore: SpeakerViewStore,
-    coordinator: AnnouncementCoordinator, hostRules: HostRulesReconciler?, time: TimeSource,
+    options: SpeakerOptions, client: APIClient, layer2: Layer2Reconciler, bgp: BGPReconciler?,
+    hostRules: HostRulesReconciler?, time: TimeSource,
     logger: Logger
   ) {
     self.options = options
     self.client = client
-    self.viewStore = viewStore
-    self.coordinator = coordinator
+    self.layer2 = layer2
+    self.bgp = bgp
     self.hostRules = hostRules
     self.time = time
     self.logger = logger
@@ -39,7 +39,7 @@ actor QueryResponder {
 
   /// Responds to the query in the object's annotations, if there is one.
   func handleQuery(in object: ConfigurationState) async throws -> ReconcileResult {
-    guard let view = viewStore.current else { return .requeue(after: .seconds(1)) }
+    guard let view = layer2.core.view else { return .requeue(after: .seconds(1)) }
     do {
       return try await handleQuery(in: object, view: view)
     } catch let error as KubernetesError where error.isForbidden {
@@ -97,9 +97,9 @@ actor QueryResponder {
     if query.includes(.handover) {
       response.handover = await hostRules?.handoverResponse(for: target?.service, in: view)
     }
-    for advertiser in coordinator.advertisers {
-      await advertiser.respond(to: query, about: target, in: view, into: &response)
-    }
+    if query.includes(.nodes) { response.nodes = view.cluster.response }
+    await layer2.respond(to: query, about: target, in: view, into: &response)
+    if query.includes(.peers) { response.peers = await bgp?.sessionReports() }
     return response
   }
 

@@ -1,7 +1,6 @@
 import Announcement
 import BFDTransport
 import BGPTransport
-import ControllerRuntime
 import CoreMetrics
 import Layer2Transport
 import Logging
@@ -16,11 +15,6 @@ struct SpeakerBackends: Sendable {
   var fetchKubeProxySyncStatus: @Sendable () async -> KubeProxySyncStatus? = KubeProxyClient()
     .fetchSyncStatus
   var runProbe: TCPProbe.Runner = { await $0.run() }
-  /// Creates advertisers in addition to those for layer 2 and BGP.
-  var makeOtherAdvertisers: @Sendable (Manager, AnnouncementCoordinator) -> [any Advertiser] = {
-    _, _ in
-    []
-  }
 }
 
 extension SpeakerBackends {

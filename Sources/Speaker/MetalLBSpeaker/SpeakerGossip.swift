@@ -23,35 +23,18 @@ import Timekeeping
 /// alone. If gossip is disabled or its key is missing, membership follows the readiness of Nodes and Pods. Readiness is
 /// also used for speakers that gossip cannot reach because their address is in the other IP family.
 final class SpeakerGossip: ServiceLifecycle.Service {
-  /// The current gossip membership, or the reason why it is unavailable.
-  enum MembershipState: Sendable {
-    /// Membership follows the readiness reported by the API server.
-    case useReadiness
-    /// The first join attempt has not finished. Announcements stay unchanged until it does.
-    case joining
-    /// The metadata of each member, keyed by node name. The speakers of the nodes in `restarting` are expected to
-    /// return soon. For the nodes in `unreachablePeers`, readiness is used instead of gossip. The nodes in
-    /// `partitioned` respond only on the links where they announce addresses.
-    case members(
-      [String: [UInt8]], restarting: Set<String>, unreachablePeers: Set<String>,
-      partitioned: Set<String>)
-  }
-
   /// The interval at which key files are read. The kubelet replaces them about once a minute.
   private static let keyReloadInterval = Duration.seconds(10)
 
   private struct State {
     var view: MembershipView?
-    var isJoining = true
-    var metadata: SpeakerMetadata
-    /// The fields that have already been logged as not fitting in the gossip metadata.
-    var reportedOmissions: Set<String> = []
+    var metadata: [UInt8] = []
     var daemon: MembershipDaemon?
     /// The known gossip addresses of other nodes.
     var peers: [String: MemberAddress] = [:]
     /// Members that left gracefully and have not returned.
     var gracefulDepartures: Set<String> = []
-    var announcedLinks = AnnouncedLinks()
+
   }
 
   private let options: GossipOptions?
@@ -64,7 +47,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   private let time: TimeSource
   private let logger: Logger
   private let membershipKnown = Latch()
-  private let state: Mutex<State>
+  private let state = Mutex(State())
   private let changes = EventSource<Void>()
   /// Fires when other nodes may have considered this node dead and announced its addresses.
   let possibleSplitBrains = EventSource<Void>()
@@ -84,13 +67,6 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     self.speakerPods = speakers
     parameters = try MemberlistTuning.parameters(speaker: options, gossip: gossip)
     metrics = gossip.map { _ in MembershipMetrics(factory: factory) }
-    var capabilities = SpeakerMetadata.Capabilities.supported
-    // Custom tuning implies that the user wants slower failure detection, which kernel probes would override.
-    if gossip?.usesKernelProbes != true || gossip?.hasTuningFile == true {
-      capabilities.subtract([.kernelProbes, .gracefulRestart])
-    }
-    state = Mutex(
-      State(metadata: SpeakerMetadata(version: options.version, capabilities: capabilities)))
     if gossip == nil { membershipKnown.open() }
   }
 
@@ -100,44 +76,20 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   /// Calls the handler when members join, leave or change their metadata.
   func onChange(_ handler: @escaping @Sendable () -> Void) { changes.subscribe { handler() } }
 
-  var membership: MembershipState {
-    state.withLock { state in
-      // Without permission to read Pods, this speaker cannot find the other speakers.
-      guard options != nil, speakerPods?.all != nil else { return .useReadiness }
-      guard let view = state.view else { return state.isJoining ? .joining : .useReadiness }
-      return .members(
-        Dictionary(view.presentMembers.map { ($0.name, $0.metadata) }) { first, _ in first },
-        restarting: view.restartingMembers,
-        unreachablePeers: Set(state.peers.filter { view.unreachablePeers.contains($0.value) }.keys),
-        partitioned: view.partitionedMembers)
+  /// The state of the other speakers by node name, or nil if membership follows readiness instead of gossip.
+  var members: [String: GossipMember]? {
+    // Without permission to read Pods, this speaker cannot find the other speakers.
+    guard speakerPods?.all != nil,
+      case (let view?, let peers) = state.withLock({ ($0.view, $0.peers) })
+    else { return nil }
+    var members = view.departedMemberMetadata.mapValues { GossipMember(.departed, metadata: $0) }
+    for (name, address) in peers where view.unreachablePeers.contains(address) {
+      members[name] = GossipMember(.otherFamily)
     }
-  }
-
-  /// The time when each dead node was last seen, keyed by node name. A node is dead if neither its speaker nor its
-  /// kernel responds. See `MembershipView.deadNodes`.
-  var deadNodes: [String: ContinuousClock.Instant] { state.withLock { $0.view?.deadNodes ?? [:] } }
-
-  /// The members that have missed a probe and have not refuted the suspicion yet.
-  var suspects: Set<String> { state.withLock { $0.view }?.suspects ?? [] }
-
-  /// The last metadata of the speakers that left before this speaker joined, by node name.
-  var departedMemberMetadata: [String: [UInt8]] {
-    state.withLock { $0.view }?.departedMemberMetadata ?? [:]
-  }
-
-  /// A summary of the members' reports about nodes that do not serve traffic, or nil if gossip is not running.
-  var servingSummary: ServingSummary? {
-    guard let view = state.withLock({ $0.view }) else { return nil }
-    let members = view.presentMembers.map { ($0.name, SpeakerMetadata(decoding: $0.metadata)) }
-    return ServingSummary(
-      Dictionary(members) { first, _ in first }, absentMembers: view.restartingMembers,
-      suspects: view.suspects)
-  }
-
-  /// Returns the last metadata of a member, or nil if it is unknown.
-  func metadata(of node: String) -> SpeakerMetadata? {
-    state.withLock { $0.view }?.members.first { $0.name == node }
-      .flatMap { SpeakerMetadata(decoding: $0.metadata) }
+    for member in view.members {
+      members[member.name] = GossipMember(member, health: view.nodeHealth[member.name])
+    }
+    return members
   }
 
   /// Turns kernel probes of silent nodes on or off. Turn them on only if all members support them.
@@ -149,31 +101,6 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   /// Sets whether a node that was declared dead rejoins within about a second after its outage ends.
   func setFastRejoinEnabled(_ isEnabled: Bool) { daemon?.setFastRejoinEnabled(isEnabled) }
 
-  /// Publishes this node's own addresses on the links where it announces Service addresses. Unresponsive nodes are
-  /// also probed on those links.
-  func setAnnouncedLinks(_ links: AnnouncedLinks) {
-    state.withLock { $0.announcedLinks = links }
-    updateMetadata { $0.linkAddresses = links.addresses }
-    updateLinkAddresses()
-  }
-
-  private func updateLinkAddresses() {
-    guard let port = options?.bindPort else { return }
-    state.withLock { state in
-      var addresses: [String: Set<MemberAddress>] = [:]
-      let members = state.announcedLinks.addresses.isEmpty ? [] : state.view?.presentMembers ?? []
-      // Skip nodes that no longer have a speaker Pod. Otherwise, their replies to link probes would keep them in
-      // the cluster.
-      for member in members where state.peers[member.name] != nil {
-        let published = SpeakerMetadata(decoding: member.metadata)?.linkAddresses ?? []
-        addresses[member.name] = Set(
-          state.announcedLinks.probeTargets(among: published)
-            .compactMap { MemberAddress(bytes: $0.bytes, port: port) })
-      }
-      state.daemon?.setLinkAddresses(addresses)
-    }
-  }
-
   /// Returns whether a former member left gracefully, and when it was last seen.
   func departure(of node: String) -> Layer2Move.Departure {
     state.withLock { state in
@@ -182,22 +109,15 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     }
   }
 
-  /// Waits until ``membership`` either lists the gossip members or falls back to readiness. Throws `CancellationError`.
+  /// Waits until ``members`` either lists the gossip members or falls back to readiness. Throws `CancellationError`.
   func waitForMembership() async throws { try await membershipKnown.wait() }
 
-  /// Updates this speaker's gossip metadata. If a field is omitted because of the size limit, logs a warning once.
-  func updateMetadata(_ change: (inout SpeakerMetadata) -> Void) {
-    let omitted = state.withLock { state in
-      change(&state.metadata)
-      // Publish under the lock, so that older metadata cannot overwrite newer metadata. The daemon's setters never call
-      // back synchronously.
-      state.daemon?.setMetadata(state.metadata.encoded)
-      return state.metadata.omittedFields.filter { state.reportedOmissions.insert($0).inserted }
+  /// Publishes this speaker's encoded `SpeakerMetadata`.
+  func setMetadata(_ metadata: [UInt8]) {
+    state.withLock { state in
+      state.metadata = metadata
+      state.daemon?.setMetadata(metadata)
     }
-    guard options != nil, !omitted.isEmpty else { return }
-    logger.warning(
-      "this node has too many interfaces for the gossip metadata, which degrades layer 2 failover; add unused interfaces to spec.extensions.excludedInterfaces of the MetalLB resource",
-      metadata: ["omitted": "\(omitted.joined(separator: ","))"])
   }
 
   /// Leaves the gossip cluster. Returns when enough members have been notified, or after one second.
@@ -215,11 +135,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     do {
       // Join only when ready to announce, because a member is assigned addresses immediately, even if it cannot reach
       // the API server.
-      try await cancelWhenGracefulShutdown { [informers, nodeName, time, logger] in
-        try await informers.waitForSync()
-        try await KubeProxyStartup(time: time, logger: logger).wait(
-          otherNodes: informers.addressesOfSpeakerNodes(except: nodeName))
-      }
+      try await cancelWhenGracefulShutdown { [informers] in try await informers.waitForSync() }
     } catch is CancellationError {
       return
     }
@@ -228,7 +144,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
       name: nodeName, bindAddress: options.bindAddress, port: options.bindPort)
     configuration.parameters = parameters
     configuration.keys = keys
-    configuration.metadata = state.withLock { $0.metadata.encoded }
+    configuration.metadata = state.withLock { $0.metadata }
     if keys.isEmpty {
       logger.warning(
         "no memberlist key is configured; gossip between speakers is not encrypted or authenticated"
@@ -240,7 +156,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     defer { state.withLock { $0.daemon = nil } }
     state.withLock { state in
       state.daemon = daemon
-      daemon.setMetadata(state.metadata.encoded)
+      daemon.setMetadata(state.metadata)
     }
     try await withThrowingDiscardingTaskGroup { group in
       // These two tasks throw only when they are canceled.
@@ -262,7 +178,7 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     logger.warning(
       "the memberlist key is missing; using Pod readiness to track speakers until the key is available",
       metadata: [LogKey.path: "\(options?.secretDirectory ?? "")"])
-    state.withLock { $0.isJoining = false }
+
     membershipKnown.open()
     changes.send(())
     return try? await cancelWhenGracefulShutdown { [time] in
@@ -320,7 +236,6 @@ final class SpeakerGossip: ServiceLifecycle.Service {
       return state.daemon
     }
     daemon?.setPeers(Set(known.map(\.1)), names: names)
-    updateLinkAddresses()
   }
 
   // MARK: Events
@@ -331,7 +246,6 @@ final class SpeakerGossip: ServiceLifecycle.Service {
       state.view = view
       return events.map { state.gracefulDepartures.recordAndDetectSplitBrain($0) }.contains(true)
     }
-    updateLinkAddresses()
     membershipKnown.open()
     changes.send(())
     if isSplitBrainPossible { possibleSplitBrains.send(()) }

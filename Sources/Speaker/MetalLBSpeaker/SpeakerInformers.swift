@@ -15,18 +15,13 @@ import Timekeeping
 struct SpeakerInformers: Sendable {
   /// The name of the index that looks up EndpointSlices by their Service's `namespace/name`.
   static let serviceIndex = "service"
-  /// The name of the index that looks up Services by status address.
-  private static let addressIndex = "address"
-
   /// The relist jitter per node. The maximum jitter is this value times the number of nodes, which keeps the
   /// combined rate of all speakers at about 200 list requests per second for each kind.
   private static let relistJitterPerNode = Duration.milliseconds(5)
 
   /// Watches LoadBalancer Services, or all Services if host rules are enabled or the API server is older than 1.31.
   let services: Informer<KubernetesAPI.Service>
-  /// Watches only the `kubernetes` Service (``KubeProxyProber/kubernetesService``).
-  let kubernetesService: Informer<KubernetesAPI.Service>
-  /// Watches at least the EndpointSlices of LoadBalancer Services and ``kubernetesService``. See ``EndpointSliceFilter``.
+  /// Watches at least the EndpointSlices of LoadBalancer Services. See ``EndpointSliceFilter``.
   let endpointSlices: Informer<EndpointSlice>
   let nodes: Informer<Node>
   /// The speakers' Pods, or nil if every Node is assumed to run a speaker.
@@ -49,8 +44,10 @@ struct SpeakerInformers: Sendable {
       Self.relistJitterPerNode * counts.nodes.load(ordering: .relaxed)
     }
     let compressed = ListPolicy(isCompressed: true, relistJitter: streamed.relistJitter)
+    // On a shared connection, megabytes of the two streamed lists would be buffered while they are decoded.
+    let streamingClient = client.withConnections(.dedicated)
     services = Informer(
-      client: client, indexes: [StoreIndex(name: Self.addressIndex) { $0.addressKeys }],
+      client: streamingClient,
       listPolicy: streamed, time: time, logger: logger
     ) { [options, sliceFilterChosen] service in
       service.dropUnusedFields(keepingPorts: options.hasHostRules)
@@ -65,12 +62,8 @@ struct SpeakerInformers: Sendable {
     }
     // Host rules also cover the external IPs of other Services.
     if !options.hasHostRules { services.setFilter(.fields("spec.type=LoadBalancer")) }
-    kubernetesService = Informer(
-      client: client, namespace: KubeProxyProber.kubernetesService.namespace,
-      fieldSelector: "metadata.name=\(KubeProxyProber.kubernetesService.name)", time: time,
-      logger: logger)
     endpointSlices = Informer(
-      client: client,
+      client: streamingClient,
       indexes: [StoreIndex(name: Self.serviceIndex) { $0.service.map { ["\($0)"] } ?? [] }],
       startsAfter: sliceFilterChosen, listPolicy: streamed, time: time, logger: logger
     ) { $0.dropUnusedFields() }
@@ -107,7 +100,7 @@ struct SpeakerInformers: Sendable {
   }
 
   var backgroundServices: [any ServiceLifecycle.Service] {
-    [services, kubernetesService, endpointSlices, sliceFilter, nodes, configurationStates]
+    [services, endpointSlices, sliceFilter, nodes, configurationStates]
       + configuration.allInformers
       + (speakerPods.map { [$0] } ?? [])
   }
@@ -115,7 +108,7 @@ struct SpeakerInformers: Sendable {
   /// Waits for the initial sync of the informers needed for announcement decisions.
   func waitForSync() async throws {
     try await services.waitForSync()
-    try await kubernetesService.waitForSync()
+
     try await sliceFilterChosen.wait()
     try await endpointSlices.waitForSync()
     try await nodes.waitForSync()
@@ -134,46 +127,15 @@ private final class ObjectCounts: Sendable {
 extension SpeakerInformers {
   func node(named name: String) -> Node? { nodes.store[NamespacedName(namespace: "", name: name)] }
 
-  /// Returns the Services whose announcements a change may affect. The changed Service comes first.
-  func services(affectedBy change: Change<KubernetesAPI.Service>) -> [NamespacedName] {
-    // A Service of another load balancer class is also affected if it shares an address with the changed Service.
-    let (old, new) = (change.old?.addressKeys ?? [], change.new?.addressKeys ?? [])
-    guard old != new || change.old?.metadata.labels != change.new?.metadata.labels else {
-      return [change.key]
-    }
-    let others = Set(old + new).flatMap { services.store.values(index: Self.addressIndex, key: $0) }
-      .filter {
-        $0.namespacedName != change.key && $0.spec?.loadBalancerClass != handledLoadBalancerClass
-      }
-    return [change.key] + others.map(\.namespacedName)
-  }
-
-  /// Returns a snapshot of one Service.
-  func snapshot(of key: NamespacedName, in view: SpeakerView) -> ServiceSnapshot {
-    let info = services.store[key].map { ServiceInfo($0) }
-    func servicesWithAddress(_ address: IPAddress) -> [ServiceInfo] {
-      services.store.values(index: Self.addressIndex, key: "\(address)").map { ServiceInfo($0) }
-    }
-    var snapshot = ServiceSnapshot(
-      key, info,
-      endpoints: UsableEndpoints(
-        endpointSlices.store.values(index: Self.serviceIndex, key: "\(key)")),
-      configuration: view.formerConfigurations.configuration(
-        for: info?.addresses ?? [], current: view.configuration),
-      loadBalancerClass: handledLoadBalancerClass,
-      servicesWithAddress: servicesWithAddress)
-    snapshot.drainTerminatingEndpoints(
-      cluster: view.cluster, servicesWithAddress: servicesWithAddress)
-    return snapshot
+  /// Returns the current state of a Service as an input for the state machine.
+  func input(for key: NamespacedName) -> SpeakerStateMachine.Input {
+    .service(
+      key, services.store[key].map { ServiceInfo($0) },
+      UsableEndpoints(endpointSlices.store.values(index: Self.serviceIndex, key: "\(key)")))
   }
 }
 
 extension KubernetesAPI.Service {
-  /// The status addresses in canonical notation.
-  fileprivate var addressKeys: [String] {
-    ingressIPs.compactMap { IPAddress($0)?.unmapped.description }
-  }
-
   fileprivate mutating func dropUnusedFields(keepingPorts: Bool) {
     var kept = Spec(type: spec?.type)
     if keepingPorts {
@@ -184,7 +146,7 @@ extension KubernetesAPI.Service {
     if spec?.type == .loadBalancer {
       // These fields are needed to probe whether a node serves traffic.
       kept.ports = spec?.ports
-      kept.clusterIP = spec?.clusterIP
+      kept.sessionAffinity = spec?.sessionAffinity
       kept.healthCheckNodePort = spec?.healthCheckNodePort
       kept.loadBalancerSourceRanges = spec?.loadBalancerSourceRanges
     }
@@ -212,7 +174,7 @@ extension EndpointSlice {
     metadata.labels = metadata.labels.filter { $0.key == Self.serviceNameLabel }
     metadata.annotations = [:]
     metadata.ownerReferences = []
-    guard service != KubeProxyProber.kubernetesService else { return }
+
     ports = nil
     endpoints = endpoints?.map {
       Endpoint(addresses: [], conditions: $0.conditions, nodeName: $0.nodeName)
@@ -233,10 +195,10 @@ extension Node {
       $0.type == .internalIP || $0.type == .externalIP
     }
     kept.conditions = status?.conditions?
-      .filter { NodeInfo.relevantConditions.contains($0.type) }
+      .filter { NodeState.relevantConditions.contains($0.type) }
       .map { condition in
         var kept = NodeCondition(type: condition.type, status: condition.status)
-        if condition.message == NodeInfo.shutdownMessage { kept.message = condition.message }
+        if condition.message == NodeState.shutdownMessage { kept.message = condition.message }
         return kept
       }
     status = kept

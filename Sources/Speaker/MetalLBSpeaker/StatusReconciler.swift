@@ -30,7 +30,7 @@ struct StatusReconciler: Reconciler {
   let client: APIClient
   /// The Pod that owns this node's status objects.
   let pod: CurrentPod
-  let coordinator: AnnouncementCoordinator
+  let core: SpeakerCore
   let time: TimeSource
   let logger: Logger
 

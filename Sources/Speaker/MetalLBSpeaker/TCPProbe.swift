@@ -81,15 +81,3 @@ struct TCPProbe: Sendable, Hashable {
     }
   }
 }
-
-extension [TCPProbe] {
-  /// Runs the probes concurrently, and returns their results in no particular order.
-  func runConcurrently(using run: @escaping TCPProbe.Runner) async -> [ProbeResult] {
-    await withTaskGroup(of: ProbeResult.self) { group in
-      for probe in self { group.addTask { await run(probe) } }
-      var results: [ProbeResult] = []
-      for await result in group { results.append(result) }
-      return results
-    }
-  }
-}

@@ -48,12 +48,12 @@ import Testing
     return pod
   }
 
-  private static func injectKubeProxyFailure(
-    _ failure: KubeProxyFailure, into cluster: inout ClusterSnapshot
+  private static func injectProbeFailure(
+    of nodes: [String] = ["worker-2"], into cluster: inout ClusterSnapshot
   ) {
     var state = ConfigurationState(metadata: ObjectMeta(name: "speaker-worker-1"), status: .init())
     state.status?.extensions = .init()
-    state.status?.extensions?.kubeProxyFailures = [.init(node: "worker-2", reason: failure)]
+    state.status?.extensions?.failingNodes = nodes
     cluster.configurationStates = .found([state])
   }
 
@@ -162,11 +162,11 @@ import Testing
       $0.kubeProxyPods = (1...3).map { kubeProxyPod(on: "worker-\($0)", isReady: $0 != 2) }
     },
     Scenario(
-      testDescription: "kube-proxy lost its rules", expectedReason: .proxyNotReady,
+      testDescription: "a node fails the probes", expectedReason: .nodeNotServing,
       expectedSubstring: "worker-2"
     ) {
       $0.kubeProxyPods = (1...3).map { kubeProxyPod(on: "worker-\($0)") }
-      injectKubeProxyFailure(.rulesMissing, into: &$0)
+      injectProbeFailure(into: &$0)
     },
   ]
 
@@ -197,15 +197,37 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func `The explanation of a Service names a broken kube-proxy on an announcing node`(isBGP: Bool) {
+  func `The explanation of a Service names an announcing node that fails the probes`(isBGP: Bool) {
     let shop = ShopCluster { if isBGP { $0.configureBGP() } }
     var cluster = shop.snapshot
     cluster.kubeProxyPods = (1...3).map { Self.kubeProxyPod(on: "worker-\($0)") }
-    Self.injectKubeProxyFailure(.notResponding, into: &cluster)
+    // With BGP, a failing node keeps announcing only if no other node can replace it.
+    Self.injectProbeFailure(
+      of: isBGP ? ["worker-1", "worker-2", "worker-3"] : ["worker-2"], into: &cluster)
+    let explanation = ServiceExplanation(shop.serviceObjects, in: cluster)
+    #expect(explanation.result == .unclear)
+    #expect(
+      explanation.checks.contains {
+        $0.reason == .nodeNotServing && $0.message.contains("worker-2")
+      })
+  }
+
+  @Test func `A failing node that withdraws its routes does not affect the explanation`() {
+    let shop = ShopCluster { $0.configureBGP() }
+    var cluster = shop.snapshot
+    Self.injectProbeFailure(into: &cluster)
+    #expect(ServiceExplanation(shop.serviceObjects, in: cluster).result == .looksHealthy)
+  }
+
+  @Test(arguments: [false, true])
+  func `The explanation of a Service names a broken kube-proxy on an announcing node`(isBGP: Bool) {
+    let shop = ShopCluster { if isBGP { $0.configureBGP() } }
+    var cluster = shop.snapshot
+    cluster.kubeProxyPods = (1...3).map { Self.kubeProxyPod(on: "worker-\($0)", isReady: $0 != 2) }
     let explanation = ServiceExplanation(shop.serviceObjects, in: cluster)
     let check = explanation.checks.first { $0.reason == .proxyNotReady }
     #expect(explanation.result == .unclear)
-    #expect(check?.advice.fixes == ["kubectl -n kube-system delete pod kube-proxy-worker-2"])
+    #expect(check?.message.contains("worker-2") == true)
   }
 
   @Test func `An overwritten Service status is reported even without the operator`() {
@@ -257,7 +279,7 @@ import Testing
       ]
       $0.nodes[0].spec = .init()
       $0.nodes[0].spec?.unschedulable = true
-      $0.nodes[0].metadata.labels[NodeInfo.exclusionLabel] = ""
+      $0.nodes[0].metadata.labels[NodeState.exclusionLabel] = ""
     }
     var report = StatusReport(
       shop.snapshot, inventory: ServiceInventory([shop.service], in: shop.snapshot))

@@ -42,6 +42,51 @@ import Testing
     #expect(plan.isDisruptive)
   }
 
+  /// Returns the plan for worker-2 when the advertisement names `eth1`, which only the given nodes have.
+  private func drainPlan(withInterfaceOn nodes: [String]?, isBalanced: Bool) -> DrainPlan {
+    let shop = ShopCluster {
+      $0.l2Advertisements = [
+        ShopCluster.l2Advertisement("gold") {
+          $0.interfaces = ["eth1"]
+          $0.extensions = .init()
+          if isBalanced { $0.extensions?.ownership = "Balanced" }
+        }
+      ]
+    }
+    var cluster = shop.snapshot
+    if let nodes {
+      var view = cluster.view
+      for node in view.members {
+        view.nodes[node]?.metadata = SpeakerMetadata(interfaces: [
+          .init(name: nodes.contains(node) ? "eth1" : "eth0", families: [.ipv4, .ipv6])
+        ])
+      }
+      cluster.reportedNodes = view.response
+    }
+    return DrainPlan("worker-2", services: [shop.service], endpoints: [:], in: cluster)
+  }
+
+  @Test(arguments: [false, true])
+  func `Draining the only node with the required interface names no successor and is disruptive`(
+    isBalanced: Bool
+  ) {
+    let plan = drainPlan(withInterfaceOn: ["worker-2"], isBalanced: isBalanced)
+    #expect(plan.rows.map(\.nextNodes) == [[]])
+    #expect(plan.isDisruptive && plan.progress.exitStatus == 2)
+    for other in ["worker-1", "worker-3"] {
+      let plan = drainPlan(withInterfaceOn: ["worker-2", other], isBalanced: isBalanced)
+      #expect(plan.rows.map(\.nextNodes) == [[other]])
+      #expect(!plan.isInconclusive && !plan.text(.plain).contains("unverified"))
+    }
+  }
+
+  @Test func `A plan without the view of a speaker is labeled as unverified`() {
+    let plan = drainPlan(withInterfaceOn: nil, isBalanced: false)
+    #expect(plan.text(.plain).contains("unverified") && plan.json["verified"] == false)
+    #expect(plan.isInconclusive)
+    #expect(!drainPlan(for: "worker-2", in: ShopCluster()).isInconclusive)
+  }
+
   @Test func `A node is drained only if it has no addresses and a connection count of zero`() {
     func plan(_ node: String, connections: Int, _ shop: ShopCluster = ShopCluster()) -> DrainPlan {
       var plan = drainPlan(for: node, in: shop)

@@ -77,7 +77,7 @@ import Testing
     let flags = ["--ignore-exclude-lb"]
     let shop = try upstreamCluster { shop in
       for index in shop.nodes.indices {
-        shop.nodes[index].metadata.labels[NodeInfo.exclusionLabel] = ""
+        shop.nodes[index].metadata.labels[NodeState.exclusionLabel] = ""
       }
     }
     let lost = try report(shop, flags: flags)

@@ -38,7 +38,7 @@ enum ReasonDescriptions {
     case .foreignIngress:
       "The status of the Service contains entries that belong to no pool. They usually come from another load balancer controller. The message includes a command that removes them."
     case .addressOfNode:
-      "The Service has the address of a node, or a virtual IP that is configured on a node. If the Node's status lists the address, no other node announces the Service. The Service captures traffic to that address on its ports. Request a different address unless you intend this."
+      "The Service has the address of a node, or a virtual IP that is configured on a node. If the Node's status lists the address, that node announces the Service as long as it is eligible. The Service captures traffic to that address on its ports. Request a different address unless you intend this."
     case .addressOfAPIServer:
       "The Service has an address of the API server, which can cut off the nodes from the control plane. Request a different address unless you intend this."
     case .addressInServiceNetwork:
@@ -146,15 +146,10 @@ enum ReasonDescriptions {
         .node, "Warning",
         "The node's kernel responds to ARP requests for Service addresses, so clients might reach the wrong node. Run kube-proxy in nftables mode, or enable `strictARP` in IPVS mode."
       )
-    case .kubeProxyFailed:
-      (
-        .node, "Warning",
-        "kube-proxy on the node has lost its rules or is not responding. If the node no longer forwards traffic, other nodes take over its addresses. Restart kube-proxy on the node."
-      )
     case .nodeNotServing:
       (
         .node, "Warning",
-        "The node's speaker is down and a Service no longer responds through the node, so other nodes take over its addresses without waiting for the speaker to return."
+        "Probes from another speaker show that Services no longer respond through the node, so other eligible nodes take over its addresses. Check the node's network and its service proxy."
       )
     case .hostRulesRemoved:
       (

@@ -15,9 +15,12 @@ import Testing
     return map
   }
 
-  @Test func `an object is created, read, replaced, patched, applied and deleted`() async throws {
+  @Test(arguments: [APIClient.ConnectionMode.dedicated, .shared])
+  func `an object is created, read, replaced, patched, applied and deleted`(
+    mode: APIClient.ConnectionMode
+  ) async throws {
     try await withTestCluster { cluster in
-      let client = cluster.client
+      let client = cluster.client.withConnections(mode)
       let created = try await client.create(configMap("a", cluster, data: ["k": "1"]))
       #expect(created.metadata.uid != nil)
 
@@ -248,8 +251,10 @@ import Testing
     }
   }
 
-  @Test(.needsExclusiveCluster)
-  func `a configured server name is used for TLS instead of the host`() async throws {
+  @Test(.needsExclusiveCluster, arguments: [APIClient.ConnectionMode.dedicated, .shared])
+  func `a configured server name is used for TLS instead of the host`(
+    mode: APIClient.ConnectionMode
+  ) async throws {
     try await withTestCluster { cluster in
       var configuration = cluster.configuration
       // Use an address that the certificate is not valid for.
@@ -258,7 +263,7 @@ import Testing
         (nil, false), ("kubernetes.default.svc", true), ("other.example", false),
       ] {
         configuration.tls.serverName = name
-        let client = APIClient(configuration: configuration)
+        let client = APIClient(configuration: configuration).withConnections(mode)
         if isAccepted {
           _ = try await client.getJSON("/version")
         } else {

@@ -23,7 +23,7 @@ import Testing
     }()
     var otherAdvertisements: [ConfiguredL2Advertisement] = []
     var view = ClusterView(
-      nodes: ["node1": NodeInfo(), "node2": NodeInfo(), "node3": NodeInfo()],
+      nodes: ["node1": NodeState(), "node2": NodeState(), "node3": NodeState()],
       members: ["node1", "node2", "node3"], extensions: .supported)
     var endpoints = UsableEndpoints(hasAny: true, nodes: [])
 
@@ -76,7 +76,7 @@ import Testing
     ]
     let other = try cluster.reconcile(service: serviceKey, one, records: superseded, now: now)
     #expect(other.outcome == .withheld(.ownedByOtherNode("node2")))
-    #expect(other.commands == [.handOver(addresses[0], within: Layer2Ownership.handoverTimeout)])
+    #expect(other.commands == [.transfer(addresses[0], within: Layer2Ownership.transferTimeout)])
     // This node's record is outdated, so the node removes it.
     #expect(cluster.ownership.desiredStatus(of: serviceKey, exists: true, now: now) == .absent)
   }
@@ -97,7 +97,7 @@ import Testing
   @Test func `Upstream's order applies if any speaker cannot record owners`() throws {
     var cluster = Cluster()
     cluster.view.extensions.remove(.balancedOwnership)
-    _ = cluster.ownership.assignOwners(cluster.view)
+    cluster.ownership.resetElections(cluster.view)
     let records = [ownershipRecord(node: "node1", terms: [3])]
     let change = try cluster.reconcile(
       service: serviceKey, [addresses[0]], records: records, now: now)
@@ -156,7 +156,7 @@ import Testing
       AddressOwners.Record(node: "node3", terms: [lost: 1]),
     ]
     cluster.view.members = ["node1", "node2"]
-    _ = cluster.ownership.assignOwners(cluster.view)
+    cluster.ownership.resetElections(cluster.view)
     let after = try cluster.reconcile(
       service: serviceKey, addresses, hasMultipleAddresses: true, records: records, now: now)
     let own = try #require(after.outcome.announcement)
@@ -206,7 +206,7 @@ import Testing
     #expect(moves.allSatisfy { $0.from == "node1" })
     #expect(Set(moves.map(\.to)) == ["node2", "node3"])
     // A recently joined node also gets its share, because the user requested the rebalance.
-    cluster.view.tenures = ["node3": .new]
+    cluster.view.nodes["node3"]?.metadata?.flags = .recentlyStarted
     #expect(
       cluster.ownership.owners.rebalancingMoves(cluster.view, policy: cluster.ownership.policy)
         == moves)

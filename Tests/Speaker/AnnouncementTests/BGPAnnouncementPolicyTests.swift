@@ -26,8 +26,8 @@ struct BGPScenario: CustomTestStringConvertible {
   var peers: [ConfiguredPeer] = []
   var cluster = ClusterView(
     nodes: [
-      "node1": NodeInfo(labels: ["zone": "a"]), "node2": NodeInfo(labels: ["zone": "a"]),
-      "node3": NodeInfo(labels: ["zone": "b"]),
+      "node1": NodeState(labels: ["zone": "a"]), "node2": NodeState(labels: ["zone": "a"]),
+      "node3": NodeState(labels: ["zone": "b"]),
     ],
     members: ["node1", "node2", "node3"])
 
@@ -194,22 +194,22 @@ extension ConfiguredBGPAdvertisement {
     },
     BGPScenario("a conflict overrides the node's state", .withhold(.conflictingAdvertisements)) {
       $0.advertisements = [.localPref(1), .localPref(2)]
-      $0.cluster.nodes["node1"]?.conditions = ["NetworkUnavailable"]
+      $0.cluster.nodes["node1"]?.isNetworkUnavailable = true
     },
     BGPScenario("network of the node is unavailable", .withhold(.node(.networkUnavailable))) {
-      $0.cluster.nodes["node1"]?.conditions = ["NetworkUnavailable"]
+      $0.cluster.nodes["node1"]?.isNetworkUnavailable = true
     },
     BGPScenario("node is excluded", .withhold(.node(.excluded))) {
-      $0.cluster.nodes["node1"]?.labels[NodeInfo.exclusionLabel] = ""
+      $0.cluster.nodes["node1"]?.labels[NodeState.exclusionLabel] = ""
     },
-    BGPScenario("another node has the address", .withhold(.node(.addressOfOtherNode))) {
+    BGPScenario("another node has the address", .drain(.node(.addressOfOtherNode))) {
       $0.cluster.nodeAddresses = .of("node2", "192.168.1.240")
     },
     BGPScenario("this node has the address", .announce(hostRoutes)) {
       $0.cluster.nodeAddresses = .of("node1", "192.168.1.240")
     },
     BGPScenario("the exclusion is ignored", .announce(hostRoutes)) {
-      $0.cluster.nodes["node1"]?.labels[NodeInfo.exclusionLabel] = ""
+      $0.cluster.nodes["node1"]?.labels[NodeState.exclusionLabel] = ""
       $0.policy.ignoresExclusionLabel = true
     },
     BGPScenario("local, and the endpoints are elsewhere", .withhold(.node(.noLocalEndpoint))) {
@@ -230,17 +230,17 @@ extension ConfiguredBGPAdvertisement {
     BGPScenario("no speaker is known to be alive", .announce(hostRoutes)) {
       $0.cluster.members = []
     },
-    BGPScenario("kube-proxy has failed", .drain(.node(.kubeProxyFailed))) {
-      $0.cluster.kubeProxyFailedMembers = ["node1"]
+    BGPScenario("node fails the probes", .drain(.node(.notServing))) {
+      $0.cluster.failingNodes = ["node1"]
     },
-    BGPScenario("kube-proxy has failed on all nodes with an endpoint", .announce(hostRoutes)) {
+    BGPScenario("all nodes with an endpoint fail the probes", .announce(hostRoutes)) {
       $0.service?.hasLocalTrafficPolicy = true
-      $0.cluster.kubeProxyFailedMembers = ["node1", "node2"]
+      $0.cluster.failingNodes = ["node1", "node2"]
     },
-    BGPScenario("node is drained, and kube-proxy has failed on the others", .announce(hostRoutes)) {
+    BGPScenario("node is drained, and the others fail the probes", .announce(hostRoutes)) {
       $0.advertisements = [.draining]
       $0.cluster.nodes["node1"]?.drainTriggers = [.cordoned]
-      $0.cluster.kubeProxyFailedMembers = ["node2", "node3"]
+      $0.cluster.failingNodes = ["node2", "node3"]
     },
     BGPScenario("node is drained", .drain(.node(.draining))) {
       $0.advertisements = [.draining]
@@ -297,7 +297,7 @@ extension ConfiguredBGPAdvertisement {
     }
   }
 
-  @Test(arguments: ["node1", "node2", "node3"], ["maxNextHops", "drainOn", "kube-proxy"])
+  @Test(arguments: ["node1", "node2", "node3"], ["maxNextHops", "drainOn", "probes"])
   func `The only node with a peer is not replaced by nodes without one`(node: String, cause: String)
   {
     var peer = BGPPeer.Spec(myASN: 64_500, peerASN: 64_501, peerAddress: "192.0.2.1")
@@ -315,7 +315,7 @@ extension ConfiguredBGPAdvertisement {
       case "drainOn":
         scenario.advertisements = [.with { $0.drainTriggers = [.cordoned] }]
         scenario.cluster.nodes[node]?.drainTriggers = [.cordoned]
-      default: scenario.cluster.kubeProxyFailedMembers = [node]
+      default: scenario.cluster.failingNodes = [node]
       }
     }
     #expect(scenario.outcome == .announce(Self.hostRoutes))

@@ -24,7 +24,7 @@ import Testing
         configuration: ValidatedConfiguration(pools: [pool])),
       cluster: ClusterView(
         nodes: [
-          "node1": NodeInfo(drainTriggers: isDrained ? [.cordoned] : []), "node2": NodeInfo(),
+          "node1": NodeState(drainTriggers: isDrained ? [.cordoned] : []), "node2": NodeState(),
         ], members: hasOtherMembers ? ["node1", "node2"] : ["node1"]), now: start + time)
   }
 

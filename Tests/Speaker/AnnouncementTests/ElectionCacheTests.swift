@@ -54,7 +54,7 @@ import Testing
         uniqueKeysWithValues: names.map { name in
           (
             name,
-            NodeInfo(labels: ["zone": ["a", "b", "c"].randomElement(using: &generator) ?? ""])
+            NodeState(labels: ["zone": ["a", "b", "c"].randomElement(using: &generator) ?? ""])
           )
         }), members: Set(names.prefix(6)))
     let policy = Layer2Policy(node: "node0")
@@ -68,9 +68,10 @@ import Testing
       switch Int.random(in: 0..<4, using: &generator) {
       case 0: cluster.members.insert(name)
       case 1: cluster.members.remove(name)
-      case 2: cluster.nodes[name]?.conditions.formSymmetricDifference(["NetworkUnavailable"])
+      case 2: cluster.nodes[name]?.isNetworkUnavailable.toggle()
       default: break
       }
+      cache.invalidate()
       // Only some Services are reconciled before the next change.
       for index in 0..<20 where Bool.random(using: &generator) {
         let snapshot = snapshot(index, configuration, localEndpointNodes: local[index])
@@ -83,11 +84,6 @@ import Testing
         let order = try policy.eligibility(of: snapshot, cluster: cluster).order
         #expect(
           cache.hasCandidate(for: service, snapshot.endpoints, cluster, policy) == !order.isEmpty)
-        for owner in order.prefix(2) {
-          let isNext = cache.isNextInLine(
-            after: owner, for: service, snapshot.endpoints, cluster, policy)
-          #expect(isNext == (order.first { $0 != owner } == policy.node) || owner == policy.node)
-        }
       }
     }
   }
@@ -97,7 +93,7 @@ import Testing
     let names = (0..<60).map { "worker-\($0)" }
     let configuration = Self.plainConfiguration
     var cluster = ClusterView(
-      nodes: Dictionary(uniqueKeysWithValues: names.map { ($0, NodeInfo()) }),
+      nodes: Dictionary(uniqueKeysWithValues: names.map { ($0, NodeState()) }),
       members: Set(names))
     let policy = Layer2Policy(node: "worker-7")
     var cache = ElectionCache()
@@ -112,11 +108,12 @@ import Testing
     try reconcile()
     #expect(cache.comparisonCount == 100 * 60)
     cluster.members.remove("worker-9")
+    cache.invalidate()
     try reconcile()
     #expect(cache.comparisonCount < 100 * 60 + 600)
   }
 
-  /// Nodes join and leave while Services are reconciled, first with provisional leaders and then with exact ones.
+  /// Nodes join and leave while Services are reconciled.
   @Test(arguments: 0..<sampleSize(of: 3 as UInt64))
   func `In a large cluster, a node finds its own addresses before other owners (long)`(
     seed: UInt64
@@ -125,13 +122,14 @@ import Testing
     let names = (0..<150).map { "worker-\($0)" }
     let configuration = Self.plainConfiguration
     var cluster = ClusterView(
-      nodes: Dictionary(uniqueKeysWithValues: names.map { ($0, NodeInfo()) }),
+      nodes: Dictionary(uniqueKeysWithValues: names.map { ($0, NodeState()) }),
       members: Set(names))
     let policy = Layer2Policy(node: "worker-7")
     var ownership = Layer2Ownership(policy: policy)
     let interfaces = LocalInterfaces(["eth0": .usable([.ipv4, .ipv6])])
     let now = ContinuousClock.now
-    for round in 0..<6 {
+    for _ in 0..<6 {
+      ownership.resetElections(cluster)
       for index in 0..<30 {
         let snapshot = snapshot(index, configuration)
         let change = ownership.reconcile(
@@ -142,12 +140,10 @@ import Testing
         } else {
           #expect(change?.outcome.announcement == nil)
         }
-        guard round > 2, case .withhold(let reason) = expected else { continue }
-        let order = try policy.eligibility(of: snapshot, cluster: cluster).order
-        let isNext = order.dropFirst().first == policy.node
-        #expect(
-          ownership.ownerToMonitor(of: snapshot, cluster: cluster, now: now)
-            == (isNext ? order.first : nil))
+        // The node that would answer on the owner's behalf must know the actual owner.
+        guard case .withhold(let reason) = expected,
+          try policy.eligibility(of: snapshot, cluster: cluster).order[1] == policy.node
+        else { continue }
         #expect(ownership[snapshot.key] == .withheld(reason))
       }
       for _ in 0..<4 {

@@ -22,8 +22,16 @@ import Testing
   ) throws -> Layer2Ownership.Change {
     let names = ["node1", "node2", "node3"]
     var cluster = ClusterView(
-      nodes: Dictionary(uniqueKeysWithValues: names.map { ($0, NodeInfo()) }), members: members)
-    cluster.restartingMembers = restarting
+      nodes: Dictionary(uniqueKeysWithValues: names.map { ($0, NodeState()) }), members: members,
+      extensions: .supported)
+    for (node, macAddresses) in restarting {
+      cluster.nodes[node]?.speaker = .restarting
+      cluster.nodes[node]?.metadata = SpeakerMetadata(
+        interfaces: macAddresses.interfaces.map {
+          .init(name: $0.key, macAddress: $0.value, families: [.ipv4])
+        })
+    }
+    ownership.resetElections(cluster)
     let change = ownership.reconcile(
       ServiceSnapshot(
         serviceKey, ServiceInfo(key: serviceKey, addresses: [address]),
@@ -48,59 +56,17 @@ import Testing
     var (first, second) = (ownership("node1"), ownership("node2"))
     _ = try reconcile(&first)
     _ = try reconcile(&second)
+    #expect(try reconcile(&second, restarting: ["node3": ownerMACAddresses]).commands == [])
     let begin = try reconcile(&first, restarting: ["node3": ownerMACAddresses])
     #expect(begin.commands == [.respond(address, .all, onBehalfOf: ownerMACAddresses)])
     #expect(begin.outcome == .withheld(.ownedByOtherNode("node3")))
     #expect(try reconcile(&first, restarting: ["node3": ownerMACAddresses]).commands == [])
     #expect(
       try reconcile(&first).commands
-        == [.stopRespondingForOwner(address, within: GracefulRestartHelper.maximumOverlap)])
+        == [.stopRespondingForOwner(address, within: Layer2Ownership.transferTimeout)])
   }
 
-  @Test func `A third node verifies that the helper node's replies arrive`() throws {
-    // The next node replies with its own MAC address if its speaker started after the owner's speaker went down.
-    for peer in ["node3", "node1", nil] {
-      let hasReply = peer != nil
-      var ownership = ownership("node2")
-      _ = try reconcile(&ownership)
-      let begin = try reconcile(&ownership, restarting: ["node3": ownerMACAddresses])
-      #expect(begin.commands == [.watch(address, .all)])
-      #expect(begin.isVerifyingReplies)
-      if hasReply {
-        let claim = AddressClaim(
-          address: address, macAddress: .zero, interface: "eth0", peer: peer,
-          stage: .watching)
-        let reaction = ownership.handle(.claimed(claim), now: start)
-        #expect(reaction.commands == [.withdraw(address)])
-      }
-      let end = try reconcile(
-        &ownership, restarting: ["node3": ownerMACAddresses],
-        after: GracefulRestartHelper.replyTimeout)
-      #expect(end.didReplyVerificationTimeOut == !hasReply)
-      #expect(end.commands == (hasReply ? [] : [.withdraw(address)]))
-      #expect(
-        try !reconcile(&ownership, restarting: ["node3": ownerMACAddresses], after: .seconds(9))
-          .didReplyVerificationTimeOut)
-      #expect(try reconcile(&ownership).commands == [])
-    }
-  }
-
-  @Test func `A delayed report of a split brain also ends the verification`() throws {
-    var ownership = ownership("node2")
-    let claim = AddressClaim(
-      address: address, macAddress: .zero, interface: "eth0", peer: "node1", stage: .announcing
-    )
-    _ = try reconcile(&ownership)
-    _ = ownership.handle(.claimed(claim), now: start)
-    #expect(
-      try reconcile(&ownership, restarting: ["node3": ownerMACAddresses]).commands == [
-        .watch(address, .all)
-      ])
-    let reaction = ownership.handle(.claimed(claim), now: start + .seconds(2))
-    #expect(reaction.commands.contains(.withdraw(address)))
-  }
-
-  @Test func `A third node that becomes the helper stops probing and keeps answering`() throws {
+  @Test func `A third node that becomes the helper keeps answering`() throws {
     var ownership = ownership("node2")
     _ = try reconcile(&ownership, restarting: ["node3": ownerMACAddresses])
     let restarting = ["node3": ownerMACAddresses, "node1": ownerMACAddresses]
@@ -109,9 +75,8 @@ import Testing
         .respond(address, .all, onBehalfOf: ownerMACAddresses)
       ])
     let end = try reconcile(
-      &ownership, restarting: restarting, after: GracefulRestartHelper.replyTimeout)
+      &ownership, restarting: restarting, after: .seconds(9))
     #expect(end.commands == [])
-    #expect(!end.didReplyVerificationTimeOut)
   }
 
   @Test func `The helper node takes over when the owner fails`() throws {
@@ -143,7 +108,8 @@ import Testing
 
   @Test func `The node takes over if the owner's MAC address on its link is unknown`() throws {
     var ownership = ownership()
-    let unknown = NodeMACAddresses(["eth1": .broadcast, "eth2": .zero])
+    let other = try #require(MACAddress("02:00:00:00:00:04"))
+    let unknown = NodeMACAddresses(["eth1": .broadcast, "eth2": other])
     let change = try reconcile(&ownership, restarting: ["node3": unknown])
     #expect(change.commands == [.announce(address, .all, .init())])
   }
@@ -157,7 +123,7 @@ import Testing
     #expect(change.outcome.announcement != nil)
     #expect(
       try reconcile(&ownership).commands == [
-        .handOver(address, within: Layer2Ownership.handoverTimeout)
+        .transfer(address, within: Layer2Ownership.transferTimeout)
       ])
   }
 
@@ -170,8 +136,8 @@ import Testing
       advertisement.isStickyAcrossRestarts = stays
       _ = try reconcile(&ownership, advertisement: advertisement)
       let commands = ownership.beginShutdown(within: .seconds(2), isRestarting: true)
-      #expect(commands == (stays ? [] : [.handOver(address, within: .seconds(2))]))
-      #expect(ownership.isHandoverComplete == stays)
+      #expect(commands == (stays ? [] : [.transfer(address, within: .seconds(2))]))
+      #expect(ownership.isTransferComplete == stays)
       #expect(ownership.stop().commands == [.withdraw(address)])
     }
   }
@@ -180,31 +146,5 @@ import Testing
     var ownership = ownership()
     _ = try reconcile(&ownership, restarting: ["node3": ownerMACAddresses])
     #expect(ownership.stop().commands == [.withdraw(address)])
-  }
-
-  @Test func `A restarting member is removed if it has no MAC addresses or is shutting down`() {
-    var metadata = SpeakerMetadata(
-      version: "1", capabilities: .supported, interfaces: ["eth0": [.ipv4]])
-    let silent = metadata.encoded
-    metadata.interfaceMACAddresses = ownerMACAddresses
-    var leaving = NodeInfo()
-    leaving.isShuttingDown = true
-    let view = ClusterView(
-      nodes: ["a": NodeInfo(), "b": NodeInfo(), "c": leaving],
-      metadata: ["a": metadata.encoded, "b": silent, "c": metadata.encoded],
-      absentMembers: ["a", "b", "c"])
-    #expect(view.members == ["a"])
-    #expect(view.restartingMembers == ["a": ownerMACAddresses])
-  }
-
-  @Test func `Restarting members are removed if any speaker lacks graceful restart`() {
-    var metadata = SpeakerMetadata(
-      version: "1", capabilities: .supported, interfaces: ["eth0": [.ipv4]])
-    metadata.interfaceMACAddresses = ownerMACAddresses
-    let view = ClusterView(
-      nodes: ["a": NodeInfo(), "b": NodeInfo()], metadata: ["a": metadata.encoded, "b": []],
-      absentMembers: ["a"])
-    #expect(view.members == ["b"])
-    #expect(view.restartingMembers == [:])
   }
 }

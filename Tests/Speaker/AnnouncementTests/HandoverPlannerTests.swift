@@ -35,12 +35,12 @@ import Testing
 
   /// Returns a cluster of `node1`, `node2` and so on, with the handover status of each node.
   private func cluster(_ statuses: HandoverStatus?...) -> ClusterView {
-    var (nodes, metadata) = ([String: NodeInfo](), [String: [UInt8]]())
+    var (nodes, metadata) = ([String: NodeState](), [String: SpeakerMetadata]())
     for (index, status) in statuses.enumerated() {
-      var speaker = SpeakerMetadata(version: "1", capabilities: .supported)
+      var speaker = SpeakerMetadata()
       speaker.handover = status
       let name = "node\(index + 1)"
-      (nodes[name], metadata[name]) = (NodeInfo(labels: ["name": name]), speaker.encoded)
+      (nodes[name], metadata[name]) = (NodeState(labels: ["name": name]), speaker)
     }
     return ClusterView(nodes: nodes, metadata: metadata)
   }
@@ -81,15 +81,14 @@ import Testing
   // MARK: Gossip
 
   @Test func `The status round-trips even if the metadata has many interfaces`() throws {
-    var metadata = SpeakerMetadata(version: "1.1.0", capabilities: .supported)
+    var metadata = SpeakerMetadata()
     let status = HandoverStatus(
       links: links("10.0.0.1", "fd00::1"), addresses: AddressBitmap([address]))
     metadata.handover = status
     #expect(SpeakerMetadata(decoding: metadata.encoded) == metadata)
     #expect(SpeakerMetadata(decoding: metadata.encoded.dropLast()) == nil)
-    metadata.linkAddresses = status.links.map(\.address)
     for count in 1...80 {
-      metadata.interfaces["eth\(count)"] = [.ipv4]
+      metadata.interfaces.append(.init(name: "eth\(count)", families: [.ipv4]))
       #expect(metadata.encoded.count <= SpeakerMetadata.maximumSize)
       #expect(SpeakerMetadata(decoding: metadata.encoded)?.handover == status)
     }
@@ -237,7 +236,7 @@ import Testing
     }
     let (flat, both) = (cluster(own, other), Set(["node1", "node2"]))
     var excluded = flat
-    excluded.nodes["node2"]?.labels[NodeInfo.exclusionLabel] = ""
+    excluded.nodes["node2"]?.labels[NodeState.exclusionLabel] = ""
     #expect(try remaining(flat) == ["node2"])
     #expect(try remaining(flat, ready: []) == ["node1"])
     #expect(try remaining(flat, ready: ["node1", "node2"]) == both)
@@ -285,11 +284,11 @@ import Testing
 
   @Test func `A node is not drained if its successor has no interface for the address`() throws {
     var flat = cluster(status("10.0.0.1"), status("10.0.0.2"))
-    flat.interfaces["node1"] = ["eth0": [.ipv4, .ipv6]]
+    flat.nodes["node1"]?.metadata?.interfaces = [.init(name: "eth0", families: [.ipv4, .ipv6])]
     #expect(try drainedService(in: flat).endpoints.nodes == ["node1", "node2"])
-    flat.interfaces["node2"] = ["eth0": [.ipv6]]
+    flat.nodes["node2"]?.metadata?.interfaces = [.init(name: "eth0", families: [.ipv6])]
     #expect(try drainedService(in: flat).endpoints.nodes == ["node1", "node2"])
-    flat.interfaces["node2"] = ["eth0": [.ipv4]]
+    flat.nodes["node2"]?.metadata?.interfaces = [.init(name: "eth0", families: [.ipv4])]
     #expect(try drainedService(in: flat).endpoints.nodes == ["node2"])
   }
 
@@ -297,9 +296,9 @@ import Testing
     let drained = try drainedService(in: cluster(status("10.0.0.1"), status("10.0.0.2")))
     let alone = try drainedService(in: cluster(status("10.0.0.1")))
     var gate = KubeProxySyncGate(node: "node1")
-    _ = gate.pendingAddresses(of: drained, isPreexisting: true, now: start, wallTime: .zero)
+    _ = gate.pendingAddresses(of: drained, isPreexisting: true, now: start)
     let pending = gate.pendingAddresses(
-      of: alone, isPreexisting: false, now: start, wallTime: .zero)
+      of: alone, isPreexisting: false, now: start)
     #expect(pending.isEmpty)
   }
 
@@ -308,11 +307,11 @@ import Testing
     throws
   {
     let names = (1...HandoverChain.memberLimit + 1).map { "node\($0)" }
-    var metadata = SpeakerMetadata(version: "1", capabilities: .supported)
+    var metadata = SpeakerMetadata()
     metadata.handover = status("10.0.0.1")
     let large = ClusterView(
-      nodes: Dictionary(uniqueKeysWithValues: names.map { ($0, NodeInfo()) }),
-      metadata: Dictionary(uniqueKeysWithValues: names.map { ($0, metadata.encoded) }))
+      nodes: Dictionary(uniqueKeysWithValues: names.map { ($0, NodeState()) }),
+      metadata: Dictionary(uniqueKeysWithValues: names.map { ($0, metadata) }))
     var advertisement = ConfiguredBGPAdvertisement(source: .testObject)
     advertisement.maxNextHops = maxNextHops
     var service = try snapshot(

@@ -77,8 +77,7 @@ private struct FakeKubeProxy {
     at time: Duration = .zero
   ) -> Set<IPAddress> {
     gate.pendingAddresses(
-      of: snapshot, isPreexisting: isPreexisting, now: start + time,
-      wallTime: FakeKubeProxy.wallClockStart + time)
+      of: snapshot, isPreexisting: isPreexisting, now: start + time)
   }
 
   private static func handleReport(
@@ -199,7 +198,7 @@ private struct FakeKubeProxy {
     var gate = KubeProxySyncGate(node: "node1")
     let web = Self.snapshot(["192.0.2.1"])
     let event = Duration.microseconds(time.microseconds) - .milliseconds(60)
-    _ = gate.pendingAddresses(of: web, isPreexisting: false, now: Self.start, wallTime: event)
+    _ = gate.pendingAddresses(of: web, isPreexisting: false, now: Self.start)
     let now = Self.start + .milliseconds(60)
     #expect(gate.handle(report, now: now, wallTime: event + .milliseconds(60)) == [web.key])
   }

@@ -48,7 +48,7 @@ import Testing
     let gracefulLeave = record(
       &history, ownershipChange(from: ownedByOther),
       departure: .init(isGraceful: true, lastSeen: start + .seconds(10)))
-    #expect(gracefulLeave?.cause == .handover)
+    #expect(gracefulLeave?.cause == .shutdown)
     #expect(
       record(&history, ownershipChange(from: ownedByOther), departure: .init())?.outage == nil)
     #expect(record(&history, ownershipChange(from: ownedByOther), isDrained: true)?.cause == .drain)

@@ -1,9 +1,10 @@
-import Announcement
 import ClusterConfiguration
 import KubernetesAPI
 import Layer2
 import NetworkAddresses
 import Testing
+
+@testable import Announcement
 
 /// Tests node 1, which is second in the election order for an address whose leader is node 3.
 @Suite struct Layer2OwnershipTests {
@@ -26,10 +27,11 @@ import Testing
     partitionedNodes: Set<String> = ["node3"]
   ) -> Layer2Ownership.Change? {
     let nodes = ["node1", "node2", "node3"].map {
-      ($0, NodeInfo(labels: ["zone": $0 == "node1" ? "a" : "b"]))
+      ($0, NodeState(labels: ["zone": $0 == "node1" ? "a" : "b"]))
     }
     var cluster = ClusterView(nodes: Dictionary(uniqueKeysWithValues: nodes), members: members)
-    cluster.aliveNonMembers = partitionedNodes.subtracting(members)
+    for node in partitionedNodes.subtracting(members) { cluster.nodes[node]?.isPartitioned = true }
+    ownership.resetElections(cluster)
     return ownership.reconcile(
       ServiceSnapshot(
         service?.key ?? serviceKey, service ?? ServiceInfo(key: serviceKey, addresses: [address]),
@@ -86,7 +88,8 @@ import Testing
       reconcile(&ownership, members: ["node1", "node3"], after: .seconds(1)))
     #expect(joined.outcome == .withheld(.ownedByOtherNode("node3")))
     receiveClaim(&ownership, after: .seconds(2))
-    let left = try #require(reconcile(&ownership, members: ["node1"], after: .seconds(2)))
+    let left = try #require(
+      reconcile(&ownership, members: ["node1"], after: .seconds(2), partitionedNodes: []))
     #expect(left.commands == [.announce(address, .all, .init())])
     // The node still answers, so it was only partitioned.
     receiveClaim(&ownership, after: .seconds(3))
@@ -104,7 +107,7 @@ import Testing
       receiveClaim(&ownership, after: time)
       let moved = try #require(
         reconcile(&ownership, members: members, after: time, advertisement: .on(zone: "b")))
-      #expect(moved.commands == [.handOver(address, within: Layer2Ownership.handoverTimeout)])
+      #expect(moved.commands == [.transfer(address, within: Layer2Ownership.transferTimeout)])
       #expect(receiveClaim(&ownership, after: time).commands.isEmpty)
     }
   }
@@ -114,13 +117,13 @@ import Testing
     var ownership = ownership()
     _ = reconcile(&ownership, members: ["node1"], after: .zero)
     // The handover of an address that this node owned earlier completes.
-    _ = ownership.handle(.handedOver(otherAddress, to: peerMACAddress), now: start)
-    #expect(!ownership.isHandoverComplete)
+    _ = ownership.handle(.transferred(otherAddress, to: peerMACAddress), now: start)
+    #expect(!ownership.isTransferComplete)
     let commands = ownership.beginShutdown(within: .seconds(2))
-    #expect(commands == [.handOver(address, within: .seconds(2))])
-    #expect(!ownership.isHandoverComplete)
-    _ = ownership.handle(.handedOver(address, to: peerMACAddress), now: start + .seconds(1))
-    #expect(ownership.isHandoverComplete)
+    #expect(commands == [.transfer(address, within: .seconds(2))])
+    #expect(!ownership.isTransferComplete)
+    _ = ownership.handle(.transferred(address, to: peerMACAddress), now: start + .seconds(1))
+    #expect(ownership.isTransferComplete)
     #expect(reconcile(&ownership, members: ["node1"], after: .seconds(1)) == nil)
   }
 
@@ -133,7 +136,7 @@ import Testing
       reconcile(
         &ownership, members: ["node1", "node2"], after: .seconds(1), advertisement: .on(zone: "b")))
     #expect(moved.outcome == .withheld(.noMatchingAdvertisement(leader: "node2")))
-    #expect(moved.commands == [.handOver(address, within: Layer2Ownership.handoverTimeout)])
+    #expect(moved.commands == [.transfer(address, within: Layer2Ownership.transferTimeout)])
     _ = reconcile(&ownership, members: ["node1", "node2"], after: .seconds(2))
     let withdrawn = try #require(
       reconcile(

@@ -16,13 +16,12 @@ struct Layer2Scenario: CustomTestStringConvertible {
   var service: ServiceInfo? = .web
   var endpoints = UsableEndpoints(hasAny: true, nodes: ["node1"])
   var advertisements = [ConfiguredL2Advertisement.everywhere]
-  var observedOwners: Set<String> = []
   var cluster = ClusterView(
     nodes: [
-      "node1": NodeInfo(labels: ["zone": "a"]), "node2": NodeInfo(labels: ["zone": "a"]),
-      "node3": NodeInfo(labels: ["zone": "b"]),
+      "node1": NodeState(labels: ["zone": "a"]), "node2": NodeState(labels: ["zone": "a"]),
+      "node3": NodeState(labels: ["zone": "b"]),
     ],
-    members: ["node1", "node2", "node3"])
+    members: ["node1", "node2", "node3"], extensions: .ranking)
 
   init(
     _ description: String, _ expected: Layer2Decision = .withhold(.noCandidate),
@@ -34,7 +33,7 @@ struct Layer2Scenario: CustomTestStringConvertible {
   }
 
   var decision: Layer2Decision {
-    policy.decide(snapshot, cluster: cluster, observedOwners: observedOwners)
+    policy.decide(snapshot, cluster: cluster)
   }
 
   private var snapshot: ServiceSnapshot {
@@ -122,10 +121,6 @@ extension [String: Set<AddressFamily>] {
 
 extension Set<AddressFamily> {
   static let both: Self = [.ipv4, .ipv6]
-}
-
-extension SpeakerMetadata.Capabilities {
-  static let interfaceAndFamilyAvailability: Self = [.interfaceAvailability, .familyAvailability]
 }
 
 extension ServiceInfo {
@@ -239,13 +234,13 @@ extension ServiceInfo {
       $0.cluster.members = ["node3", "node9"]
     },
     Layer2Scenario("network of this node is unavailable", .withhold(.ownedByOtherNode("node1"))) {
-      $0.cluster.nodes["node3"]?.conditions = ["NetworkUnavailable"]
+      $0.cluster.nodes["node3"]?.isNetworkUnavailable = true
     },
     Layer2Scenario("this node is excluded", .withhold(.ownedByOtherNode("node1"))) {
-      $0.cluster.nodes["node3"]?.labels[NodeInfo.exclusionLabel] = ""
+      $0.cluster.nodes["node3"]?.labels[NodeState.exclusionLabel] = ""
     },
     Layer2Scenario("the exclusion label is ignored", Layer2Scenario.announced()) {
-      $0.cluster.nodes["node3"]?.labels[NodeInfo.exclusionLabel] = "true"
+      $0.cluster.nodes["node3"]?.labels[NodeState.exclusionLabel] = "true"
       $0.policy.ignoresExclusionLabel = true
     },
     Layer2Scenario("local, and the endpoint is elsewhere", .withhold(.ownedByOtherNode("node1"))) {
@@ -288,23 +283,6 @@ extension ServiceInfo {
     ) {
       $0.advertisements = [.on(interfaces: ["eth0"]), .everywhere]
     },
-    Layer2Scenario(
-      "a node that replies on the link is alive", .withhold(.ownedByOtherNode("node3"))
-    ) {
-      $0.policy.node = "node1"
-      $0.cluster.members = ["node1", "node2"]
-      $0.observedOwners = ["node3"]
-    },
-    Layer2Scenario("a replying node with a lower rank has no effect", Layer2Scenario.announced()) {
-      $0.cluster.members = ["node3"]
-      $0.observedOwners = ["node1"]
-    },
-    Layer2Scenario("an ineligible replying node is not a candidate", Layer2Scenario.announced()) {
-      $0.policy.node = "node1"
-      $0.cluster.members = ["node1"]
-      $0.advertisements = [.on(zone: "a")]
-      $0.observedOwners = ["node3", "stranger"]
-    },
     Layer2Scenario("another node has the address", .withhold(.ownedByOtherNode("node1"))) {
       $0.cluster.nodeAddresses = .of("node1", "192.168.1.240")
     },
@@ -312,9 +290,7 @@ extension ServiceInfo {
       $0.policy.node = "node1"
       $0.cluster.nodeAddresses = .of("node1", "192.168.1.240")
     },
-    Layer2Scenario(
-      "a node that runs no speaker has the address", .withhold(.addressOfNode("node1"))
-    ) {
+    Layer2Scenario("a node that runs no speaker has the address", Layer2Scenario.announced()) {
       $0.cluster.members.remove("node1")
       $0.cluster.nodeAddresses = .of("node1", "192.168.1.240")
     },
@@ -324,96 +300,64 @@ extension ServiceInfo {
       $0.cluster.nodeAddresses = NodeAddresses(
         ["node1", "node2"].map { .node($0, "192.168.1.240") })
     },
-    Layer2Scenario("kube-proxy has failed on this node", .withhold(.ownedByOtherNode("node1"))) {
-      $0.cluster.kubeProxyFailedMembers = ["node3"]
+    Layer2Scenario("this node fails the probes", .withhold(.ownedByOtherNode("node1"))) {
+      $0.cluster.failingNodes = ["node3"]
     },
-    Layer2Scenario("kube-proxy has failed on all nodes", Layer2Scenario.announced()) {
-      $0.cluster.kubeProxyFailedMembers = ["node1", "node2", "node3"]
+    Layer2Scenario("all nodes fail the probes", Layer2Scenario.announced()) {
+      $0.cluster.failingNodes = ["node1", "node2", "node3"]
     },
     Layer2Scenario(
-      "kube-proxy has failed on the only node with an interface", Layer2Scenario.announced()
+      "the only node with an interface fails the probes", Layer2Scenario.announced()
     ) {
-      $0.cluster.extensions = .interfaceAvailability
       $0.cluster.interfaces = ["node3": .eth0]
-      $0.cluster.kubeProxyFailedMembers = ["node3"]
+      $0.cluster.failingNodes = ["node3"]
     },
     Layer2Scenario("this node is drained", .withhold(.ownedByOtherNode("node1"))) {
-      $0.cluster.extensions = .draining
       $0.cluster.nodes["node3"]?.drainTriggers = [.cordoned, .outOfService]
       $0.advertisements = [.draining, .everywhere]
     },
     Layer2Scenario("the drain trigger is not configured", Layer2Scenario.announced()) {
-      $0.cluster.extensions = .draining
       $0.cluster.nodes["node3"]?.drainTriggers = [.outOfService]
       $0.advertisements = [.draining]
     },
     Layer2Scenario("not all members support draining", Layer2Scenario.announced()) {
-      $0.cluster.extensions = .interfaceAvailability
-      $0.cluster.interfaces = ["node1": .eth0, "node2": .eth0, "node3": .eth0]
+      $0.cluster.extensions = []
       $0.cluster.nodes["node3"]?.drainTriggers = [.cordoned]
       $0.advertisements = [.draining]
     },
     Layer2Scenario("a condition of the node drains it", .withhold(.ownedByOtherNode("node1"))) {
-      $0.cluster.extensions = [.draining, .drainConditions]
-      $0.cluster.nodes["node3"]?.drainTriggers = [.drainInProgress]
-      $0.advertisements = [.draining]
-    },
-    Layer2Scenario("not all members support drain conditions", Layer2Scenario.announced()) {
-      $0.cluster.extensions = .draining
       $0.cluster.nodes["node3"]?.drainTriggers = [.drainInProgress]
       $0.advertisements = [.draining]
     },
     Layer2Scenario(
       "the leader keeps announcing if all nodes are drained", Layer2Scenario.announced()
     ) {
-      $0.cluster.extensions = .draining
       for node in ["node1", "node2", "node3"] {
         $0.cluster.nodes[node]?.drainTriggers = [.cordoned]
       }
       $0.advertisements = [.draining]
     },
     Layer2Scenario("this node has no usable interface", .withhold(.ownedByOtherNode("node1"))) {
-      $0.cluster.extensions = .interfaceAvailability
       $0.cluster.interfaces = ["node1": .eth0, "node2": .eth0]
     },
     Layer2Scenario("this node lacks the interfaces", .withhold(.ownedByOtherNode("node2"))) {
-      $0.cluster.extensions = .interfaceAvailability
       $0.cluster.interfaces = ["node1": .eth0, "node2": ["eth1": .both], "node3": .eth0]
       $0.advertisements = [.on(interfaces: ["eth1", "eth2"])]
     },
-    Layer2Scenario("a replying node has a usable interface", .withhold(.ownedByOtherNode("node3")))
-    {
-      $0.policy.node = "node1"
-      $0.cluster.members = ["node1", "node2"]
-      $0.cluster.extensions = .interfaceAvailability
-      $0.cluster.interfaces = ["node1": .eth0, "node2": .eth0]
-      $0.observedOwners = ["node3"]
-    },
     Layer2Scenario("no node has the interfaces", Layer2Scenario.announced(on: .named(["eth1"]))) {
-      $0.cluster.extensions = .interfaceAvailability
       $0.cluster.interfaces = ["node1": .eth0, "node3": .eth0]
       $0.advertisements = [.on(interfaces: ["eth1"])]
     },
     Layer2Scenario("this node cannot serve the family", .withhold(.ownedByOtherNode("node1"))) {
-      $0.cluster.extensions = .interfaceAndFamilyAvailability
       $0.cluster.interfaces = [
         "node1": .eth0, "node2": .eth0, "node3": ["eth0": [.ipv6], "eth1": [.ipv4]],
       ]
       $0.advertisements = [.on(interfaces: ["eth0"])]
     },
-    Layer2Scenario(
-      "not all members report families", Layer2Scenario.announced(on: .named(["eth0"]))
-    ) {
-      $0.cluster.extensions = .interfaceAvailability
-      $0.cluster.interfaces = ["node1": .eth0, "node2": .eth0, "node3": ["eth0": [.ipv6]]]
-      $0.advertisements = [.on(interfaces: ["eth0"])]
-    },
     Layer2Scenario("no node can serve the family", Layer2Scenario.announced()) {
-      $0.cluster.extensions = .interfaceAndFamilyAvailability
       $0.cluster.interfaces = ["node1": ["eth0": [.ipv6]], "node3": ["eth0": [.ipv6]]]
     },
     Layer2Scenario("one node can serve both families", .withhold(.ownedByOtherNode("node2"))) {
-      $0.cluster.extensions = .interfaceAndFamilyAvailability
       $0.cluster.interfaces = [
         "node1": ["eth0": [.ipv4]], "node2": ["eth0": [.ipv4], "eth1": [.ipv6]],
         "node3": ["eth0": [.ipv4]],
@@ -426,13 +370,13 @@ extension ServiceInfo {
       "no node can serve both families",
       Layer2Scenario.announced(["192.168.1.240", "fc00:f853:ccd:e799::1"])
     ) {
-      $0.cluster.extensions = .interfaceAndFamilyAvailability
       $0.cluster.interfaces = ["node1": [:], "node2": [:], "node3": ["eth0": [.ipv4]]]
       $0.service?.addresses = ["192.168.1.240", "fc00:f853:ccd:e799::1"].compactMap {
         IPAddress($0)
       }
     },
     Layer2Scenario("not all members report their interfaces", Layer2Scenario.announced()) {
+      $0.cluster.extensions = []
       $0.cluster.interfaces = ["node1": .eth0, "node2": .eth0]
     },
   ]
@@ -481,7 +425,7 @@ extension ServiceInfo {
   func `The eligibility lists the announcing node first and rejects no candidate`(
     scenario: Layer2Scenario
   ) {
-    guard scenario.observedOwners.isEmpty, let eligibility = scenario.eligibility else { return }
+    guard let eligibility = scenario.eligibility else { return }
     #expect(Set(eligibility.order).isDisjoint(with: eligibility.rejections.keys))
     #expect(
       Set(eligibility.order).union(eligibility.rejections.keys) == Set(scenario.cluster.nodes.keys)
@@ -491,7 +435,7 @@ extension ServiceInfo {
     case .withhold(.ownedByOtherNode(let leader)), .withhold(.noMatchingAdvertisement(let leader?)),
       .withhold(.sharedIPWithServiceSelector(let leader?)):
       #expect(eligibility.order.first == leader)
-    case .withhold(.noCandidate), .withhold(.addressOfNode),
+    case .withhold(.noCandidate),
       .withhold(.noMatchingAdvertisement(nil)),
       .withhold(.sharedIPWithServiceSelector(nil)):
       #expect(eligibility.order == [])
@@ -507,13 +451,13 @@ extension ServiceInfo {
     (
       .excluded,
       Layer2Scenario("is excluded") {
-        $0.cluster.nodes["node1"]?.labels[NodeInfo.exclusionLabel] = ""
+        $0.cluster.nodes["node1"]?.labels[NodeState.exclusionLabel] = ""
       }
     ),
     (
       .networkUnavailable,
       Layer2Scenario("has no network") {
-        $0.cluster.nodes["node1"]?.conditions = ["NetworkUnavailable"]
+        $0.cluster.nodes["node1"]?.isNetworkUnavailable = true
       }
     ),
     (
@@ -526,8 +470,17 @@ extension ServiceInfo {
     (
       .noInterface,
       Layer2Scenario("has no interface") {
-        $0.cluster.extensions = .interfaceAndFamilyAvailability
         $0.cluster.interfaces = ["node1": [:], "node2": .eth0, "node3": .eth0]
+      }
+    ),
+    (.notServing, Layer2Scenario("fails the probes") { $0.cluster.failingNodes = ["node1"] }),
+    (
+      .otherNetwork,
+      Layer2Scenario("is in another subnet") {
+        $0.cluster.nodes["node1"]?.metadata = .init(interfaces: [.ethernet("192.168.2.1")])
+        $0.cluster.nodes["node2"]?.metadata = .init(interfaces: [.ethernet("192.168.1.2")])
+        $0.cluster.members = ["node1", "node2"]
+        $0.cluster.summarizeMetadata()
       }
     ),
     (
@@ -540,7 +493,6 @@ extension ServiceInfo {
       .draining,
       Layer2Scenario("is being drained") {
         $0.advertisements = [.draining]
-        $0.cluster.extensions = [.draining]
         $0.cluster.nodes["node1"]?.drainTriggers = [.cordoned]
       }
     ),
@@ -566,8 +518,7 @@ extension ServiceInfo {
   }
 
   /// Two nodes are partitioned from each other's gossip but share a link. One of them supports only one address family.
-  @Test(arguments: [true, false])
-  func `Partitioned nodes with different interfaces agree on one owner`(remembersLostPeers: Bool) {
+  @Test func `Partitioned nodes with different interfaces agree on one owner`() {
     for number in 1..<100 as Range<UInt128> {
       let addresses = [
         IPAddress(family: .ipv4, number: 0xc0a8_0100 + number), IPAddress("fc00:f853:ccd:e799::1"),
@@ -580,14 +531,12 @@ extension ServiceInfo {
         scenario.policy.node = node
         scenario.service?.addresses = addresses
         scenario.cluster.members = [node]
-        scenario.cluster.extensions = .interfaceAndFamilyAvailability
-        scenario.cluster.interfaces =
-          remembersLostPeers ? interfaces : interfaces.filter { $0.key == node }
-        scenario.observedOwners = Set(["node1", "node2"]).subtracting([node])
+        scenario.cluster.nodes[node == "node1" ? "node2" : "node1"]?.speaker = .unreachable
+        scenario.cluster.interfaces = interfaces
         if case .announce = scenario.decision { return true }
         return false
       }
-      #expect(remembersLostPeers ? announcing == ["node2"] : announcing.count == 1)
+      #expect(announcing == ["node2"])
     }
   }
 }

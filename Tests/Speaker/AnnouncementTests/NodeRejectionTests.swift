@@ -3,27 +3,23 @@ import KubernetesAPI
 import Testing
 
 @Suite struct NodeRejectionTests {
-  @Test(arguments: NodeRejection.allCases.filter { $0.descriptor.nodeMarker != nil })
+  @Test(arguments: NodeRejection.allCases.filter { $0.nodeMarker != nil })
   func `A node with a disqualifying label or condition announces nothing over either protocol`(
     rejection: NodeRejection
   ) throws {
-    let marker = try #require(rejection.descriptor.nodeMarker)
-    let name = marker.name
+    let name = try #require(rejection.nodeMarker)
     var node = Node(metadata: ObjectMeta(name: "node1", labels: [name: ""]), status: .init())
     node.status?.conditions = [NodeCondition(type: name, status: "True")]
-    let info = NodeInfo(node)
+    var info = NodeState(node)
+    info.speaker = .running
     let layer2 = Layer2Scenario("") {
-      $0.cluster.extensions = NodeRejection.nodeMarkerCapabilities
       $0.cluster.nodes["node1"] = info
     }
     #expect(layer2.eligibility?.rejections["node1"] == rejection)
     let bgp = BGPScenario("", .withhold(.node(rejection))) {
-      $0.cluster.extensions = NodeRejection.nodeMarkerCapabilities
       $0.cluster.nodes["node1"] = info
     }
     #expect(bgp.outcome == bgp.expected)
-    let isKnownToUpstream = [.networkUnavailable, .excluded].contains(rejection)
-    #expect(marker.requiredCapabilities.isEmpty == isKnownToUpstream)
   }
 
   /// The reason codes must not change, because tools read them from logs and JSON output.

@@ -11,7 +11,7 @@ import Testing
     _ addresses: [String] = ["192.168.1.240"],
     endpoints: UsableEndpoints = UsableEndpoints(hasAny: true, nodes: ["node1"]),
     advertisements: [ConfiguredL2Advertisement] = [.everywhere],
-    node: NodeInfo = NodeInfo(), isLoadBalancer: Bool = true
+    node: NodeState = NodeState(), isLoadBalancer: Bool = true
   ) -> ServiceAnnouncementState? {
     let info = ServiceInfo(
       key: Self.web, isLoadBalancer: isLoadBalancer,
@@ -33,7 +33,7 @@ import Testing
     #expect(announcementState(endpoints: .none) == .idle)
     #expect(announcementState(advertisements: []) == .unannounced)
     #expect(
-      announcementState(node: NodeInfo(labels: [NodeInfo.exclusionLabel: ""])) == .unannounced)
+      announcementState(node: NodeState(labels: [NodeState.exclusionLabel: ""])) == .unannounced)
     #expect(announcementState(["10.9.9.9"]) == .unannounced)
     #expect(announcementState(isLoadBalancer: false) == nil)
   }

@@ -65,19 +65,19 @@ import Testing
 
   @Test func `Reads the labels and conditions of a Node`() {
     var node = Node(metadata: ObjectMeta(name: "node1", labels: ["zone": "a"]))
-    #expect(NodeInfo(node) == NodeInfo(labels: ["zone": "a"]))
+    #expect(NodeState(node).labels == ["zone": "a"])
     var status = Node.Status()
     status.conditions = [NodeCondition(type: "NetworkUnavailable", status: "True")]
     node.status = status
-    #expect(NodeInfo(node).conditions == ["NetworkUnavailable"])
+    #expect(NodeState(node).isNetworkUnavailable)
     node.status?.conditions = [NodeCondition(type: "NetworkUnavailable", status: "Unknown")]
-    #expect(NodeInfo(node).conditions.isEmpty)
+    #expect(!NodeState(node).isNetworkUnavailable)
   }
 
   @Test(arguments: DrainTrigger.allCases)
   func `Drain triggers are read from a node's spec and conditions`(trigger: DrainTrigger) {
     var node = Node(metadata: ObjectMeta(name: "node1"), spec: .init(), status: .init())
-    #expect(NodeInfo(node).drainTriggers.isEmpty)
+    #expect(NodeState(node).drainTriggers.isEmpty)
     switch trigger {
     case .cordoned: node.spec?.unschedulable = true
     case .outOfService:
@@ -85,10 +85,10 @@ import Testing
     case .maintenancePlanned, .drainInProgress, .drained, .maintenanceInProgress,
       .gracefulNodeShutdownInProgress:
       node.status?.conditions = [NodeCondition(type: trigger.rawValue, status: "False")]
-      #expect(NodeInfo(node).drainTriggers.isEmpty)
+      #expect(NodeState(node).drainTriggers.isEmpty)
       node.status?.conditions = [NodeCondition(type: trigger.rawValue, status: "True")]
     }
-    #expect(NodeInfo(node).drainTriggers == [trigger])
+    #expect(NodeState(node).drainTriggers == [trigger])
   }
 }
 

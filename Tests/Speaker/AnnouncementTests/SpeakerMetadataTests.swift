@@ -1,125 +1,83 @@
 import Announcement
-import Layer2
 import NetworkAddresses
 import Testing
 
 struct SpeakerMetadataTests {
-  private static let firstMAC = MACAddress("02:00:00:00:00:01") ?? .zero
-  private static let secondMAC = MACAddress("02:00:00:00:00:02") ?? .zero
+  private static let example: SpeakerMetadata = {
+    var metadata = SpeakerMetadata(interfaces: [.ethernet("10.0.0.1")])
+    metadata.flags = [.stopping, .bgpSessionsDown]
+    metadata.failingNodes = [0x0102_0304]
+    return metadata
+  }()
 
-  @Test func `Encodes to the documented format`() {
+  private static let header: [UInt8] = Array("MLB".utf8) + [2]
+  private static let fields: [[UInt8]] = [
+    [1, 2, 7, 36], [2, 4, 1, 2, 3, 4],
+    [4, 19, 1, 2, 0, 10, 0, 0, 1, 4, 101, 116, 104, 48, 1, 4, 10, 0, 0, 1, 24],
+  ]
+
+  @Test func `Encodes to and decodes from the documented format`() {
+    let bytes = Self.header + Self.fields.joined()
+    #expect(Self.example.encoded == bytes)
+    #expect(SpeakerMetadata(decoding: bytes) == Self.example)
+    #expect(SpeakerMetadata.hash(ofNode: "a") == 0xe40c_292c)
+  }
+
+  @Test(arguments: [[], [.ipv4], [.ipv6], .both] as [Set<AddressFamily>])
+  func `Round-trips the families and the order of interfaces`(families: Set<AddressFamily>) {
     let metadata = SpeakerMetadata(
-      version: "1.0", capabilities: .supported.subtracting(NodeRejection.nodeMarkerCapabilities),
-      interfaces: ["eth1": [.ipv4], "br0": .both],
-      macAddresses: [Self.secondMAC, Self.firstMAC])
-    #expect(
-      metadata.encoded == Array("MLB".utf8) + [1, 0, 0, 0x11, 0xef, 3] + Array("1.0".utf8) + [2, 3]
-        + Array("br0".utf8) + [4] + Array("eth1".utf8) + [3, 1] + [2] + Self.firstMAC.bytes
-        + Self.secondMAC.bytes + [0, 0, 0, 0])
+      interfaces: ["enp0s31f6", "bond0.100", "ü"].map { .init(name: $0, families: families) })
+    #expect(SpeakerMetadata(decoding: metadata.encoded) == metadata)
   }
 
-  @Test func `Interfaces in an older speaker's metadata are assumed to have both families`() {
-    // The encoding used by version 0.1.
-    let bytes =
-      Array("MLB".utf8) + [1, 0, 0, 0, 3, 3] + Array("0.1".utf8) + [2, 3] + Array("br0".utf8) + [4]
-      + Array("eth1".utf8)
-    #expect(
-      SpeakerMetadata(decoding: bytes)
-        == SpeakerMetadata(
-          version: "0.1", capabilities: [.interfaceAvailability, .draining],
-          interfaces: ["br0": .both, "eth1": .both]))
-    // New fields are only appended, so the prefix that version 0.1 reads is unchanged.
-    let metadata = SpeakerMetadata(
-      version: "0.1", capabilities: .supported, interfaces: ["br0": [.ipv6], "eth1": [.ipv4]],
-      macAddresses: [Self.firstMAC])
-    #expect(Array(metadata.encoded.prefix(bytes.count).dropFirst(8)) == Array(bytes.dropFirst(8)))
+  @Test(arguments: 0..<3)
+  func `Skips unknown types and extra bytes from later versions`(index: Int) {
+    var fields = Self.fields
+    fields[index][1] += 2
+    fields[index] += [9, 9]
+    fields.insert([200, 3, 1, 2, 3], at: index)
+    #expect(SpeakerMetadata(decoding: Self.header + fields.joined()) == Self.example)
   }
 
-  @Test(arguments: [[], ["eth0"], ["bond0", "bond0.100", "enp0s31f6"]])
-  func `Round-trips through encoding and decoding`(interfaces: [String]) throws {
-    let metadata = SpeakerMetadata(
-      version: "v0.1.2-ü", capabilities: .supported,
-      interfaces: Dictionary(uniqueKeysWithValues: interfaces.map { ($0, [.ipv6]) }),
-      macAddresses: [Self.firstMAC, Self.secondMAC])
-    #expect(try #require(SpeakerMetadata(decoding: metadata.encoded)) == metadata)
-  }
-
-  @Test func `Encodes the MAC address of each interface`() throws {
-    var metadata = SpeakerMetadata(
-      version: "1", capabilities: .supported, interfaces: ["eth1": [.ipv4], "br0": .both])
-    metadata.interfaceMACAddresses = NodeMACAddresses([
-      "eth1": Self.firstMAC, "br0": Self.secondMAC,
-    ])
-    #expect(try #require(SpeakerMetadata(decoding: metadata.encoded)) == metadata)
-    let end: [UInt8] = [2] + Self.secondMAC.bytes + Self.firstMAC.bytes + [0, 0]
-    #expect(Array(metadata.encoded.suffix(end.count)) == end)
-  }
-
-  @Test(arguments: [SpeakerMetadata.Tenure.starting, .new, .settled])
-  func `Encodes the tenure`(tenure: SpeakerMetadata.Tenure) throws {
-    var metadata = SpeakerMetadata(version: "1", capabilities: .supported)
-    metadata.tenure = tenure
-    #expect(try #require(SpeakerMetadata(decoding: metadata.encoded)).tenure == tenure)
-  }
-
-  @Test func `Ignores fields appended by later versions`() {
-    let metadata = SpeakerMetadata(
-      version: "", capabilities: .supported, interfaces: ["eth0": [.ipv4]],
-      macAddresses: [Self.firstMAC])
-    #expect(SpeakerMetadata(decoding: metadata.encoded + [1, 2, 3]) == metadata)
-  }
-
-  @Test func `Oversized interface lists are omitted along with the related capabilities`() throws {
-    let names = (0..<40).map { ("interface-name\($0)", Set<AddressFamily>.both) }
-    let metadata = SpeakerMetadata(
-      version: String(repeating: "v", count: 300),
-      capabilities: .supported.subtracting(NodeRejection.nodeMarkerCapabilities),
-      interfaces: Dictionary(uniqueKeysWithValues: names), macAddresses: [Self.firstMAC])
-    #expect(metadata.encoded.count <= SpeakerMetadata.maximumSize)
-    let read = try #require(SpeakerMetadata(decoding: metadata.encoded))
-    #expect(
-      read.capabilities
-        == [
-          .draining, .macAddresses, .drainConditions, .balancedOwnership, .kernelProbes,
-          .gracefulRestart, .servingChecks,
-        ])
-    #expect(read.interfaces == [:])
-    #expect(read.version.count == 64)
-    #expect(read.macAddresses == [Self.firstMAC])
-  }
-
-  /// The interface names have the kernel's maximum length of 15 bytes. For some value of `count`, the names just fit
-  /// but the fields after them do not.
-  @Test(arguments: 0...300)
-  func `Never exceeds the size limit and flags omitted fields`(count: Int) throws {
-    let names = (0..<count).map { ("interface-\(100_00 + $0)", Set<AddressFamily>([.ipv4])) }
-    let addresses = Set(
-      (0..<UInt64(count)).compactMap { MACAddress(number: 0x0200_0000_0000 + $0) })
-    let metadata = SpeakerMetadata(
-      version: "1.2.3", capabilities: .supported,
-      interfaces: Dictionary(uniqueKeysWithValues: names), macAddresses: addresses)
-    #expect(metadata.encoded.count <= SpeakerMetadata.maximumSize)
-    let read = try #require(SpeakerMetadata(decoding: metadata.encoded))
-    if read.capabilities.contains(.familyAvailability) {
-      #expect(read.interfaces == metadata.interfaces)
-    } else if read.capabilities.contains(.interfaceAvailability) {
-      #expect(Set(read.interfaces.keys) == Set(metadata.interfaces.keys))
-    } else {
-      #expect(read.interfaces == [:])
+  /// The interface names have the kernel's maximum length of 15 bytes.
+  @Test(arguments: [0, 1, 15, 16, 17, 300])
+  func `Never exceeds the size limit and flags omitted interfaces`(count: Int) throws {
+    var metadata = Self.example
+    metadata.interfaces = (0..<count).map {
+      .ethernet("10.0.0.1", name: "interface-\(10_000 + $0)")
     }
-    #expect(read.macAddresses.isSubset(of: addresses))
-    if count <= 20 { #expect(read == metadata) }
+    #expect(metadata.encoded.count <= 512)
+    let read = try #require(SpeakerMetadata(decoding: metadata.encoded))
+    #expect(read.interfaces == Array(metadata.interfaces.prefix(15)))
+    #expect(read.flags.contains(.unknownInterfaces) == (count > 15))
+    #expect(read.capabilities == metadata.capabilities)
+    #expect(read.failingNodes == metadata.failingNodes)
   }
 
-  @Test func `Rejects truncated data and other formats`() {
-    let metadata = SpeakerMetadata(
-      version: "1", capabilities: .supported, interfaces: ["eth0": .both, "eth1": [.ipv4]],
-      macAddresses: [Self.firstMAC])
-    for length in 0..<metadata.encoded.count {
-      #expect(SpeakerMetadata(decoding: Array(metadata.encoded.prefix(length))) == nil)
+  @Test func `Rejects truncated fields and other formats`() {
+    for field in Self.fields {
+      for length in 1..<field.count {
+        var part = Array(field.prefix(length))
+        #expect(SpeakerMetadata(decoding: Self.header + part) == nil)
+        // The value is also too short if its length prefix is consistent.
+        guard length > 1 else { continue }
+        part[1] = UInt8(length - 2)
+        #expect(SpeakerMetadata(decoding: Self.header + part) == nil)
+      }
     }
-    // Serf's tags start with 255, and a later format has a different version number.
+    #expect(SpeakerMetadata(decoding: []) == nil)
+    // Serf's tags start with 255, and another format has a different number.
     #expect(SpeakerMetadata(decoding: [255, 0x81, 0xa4]) == nil)
-    #expect(SpeakerMetadata(decoding: Array("MLB".utf8) + [2, 0, 0, 0, 0, 0, 0]) == nil)
+    #expect(SpeakerMetadata(decoding: Array("MLB".utf8) + [3, 1, 2, 0, 0]) == nil)
+  }
+
+  @Test func `A view survives the transfer to the command-line tools`() {
+    let nodes = ["a": NodeState(), "b": NodeState(), "c": NodeState()]
+    var view = ClusterView(nodes: nodes, metadata: ["a": Self.example, "b": SpeakerMetadata()])
+    view.nodes["a"]?.speaker = .restarting
+    view.failingNodes = ["b"]
+    var copy = ClusterView(nodes: nodes, members: ["c"])
+    copy.apply(view.response)
+    #expect(copy == view)
   }
 }

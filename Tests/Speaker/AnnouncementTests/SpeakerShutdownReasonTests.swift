@@ -6,24 +6,25 @@ import Testing
 @Suite struct SpeakerShutdownReasonTests {
   struct Row: Sendable, CustomTestStringConvertible {
     var testDescription: String
-    var node: NodeInfo?
+    var node: NodeState?
     var isReplaced = false
     var expected: SpeakerShutdownReason
   }
 
   @Test(arguments: [
-    Row(testDescription: "in service", node: NodeInfo(), expected: .restart),
+    Row(testDescription: "in service", node: NodeState(), expected: .restart),
     Row(
-      testDescription: "cordoned", node: NodeInfo(drainTriggers: [.cordoned]), expected: .nodeDrain),
+      testDescription: "cordoned", node: NodeState(drainTriggers: [.cordoned]), expected: .nodeDrain
+    ),
     Row(
       testDescription: "under maintenance",
-      node: NodeInfo(drainTriggers: [.maintenanceInProgress]),
+      node: NodeState(drainTriggers: [.maintenanceInProgress]),
       expected: .nodeDrain),
     Row(
       testDescription: "cordoned, and the speaker is updated",
-      node: NodeInfo(drainTriggers: [.cordoned]), isReplaced: true, expected: .restart),
+      node: NodeState(drainTriggers: [.cordoned]), isReplaced: true, expected: .restart),
     Row(
-      testDescription: "shutting down", node: NodeInfo(isShuttingDown: true), isReplaced: true,
+      testDescription: "shutting down", node: .shuttingDown, isReplaced: true,
       expected: .nodeShutdown),
     Row(testDescription: "unknown", node: nil, expected: .restart),
   ])
@@ -87,5 +88,13 @@ import Testing
       own.isBeingReplaced(
         by: update.isDaemonSetReadable ? daemonSet : nil, among: update.otherPods.map(pod))
         == update.expected)
+  }
+}
+
+extension NodeState {
+  fileprivate static var shuttingDown: NodeState {
+    var node = NodeState()
+    node.isShuttingDown = true
+    return node
   }
 }

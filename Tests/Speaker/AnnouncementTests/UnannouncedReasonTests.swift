@@ -16,7 +16,7 @@ struct ReasonCase: CustomTestStringConvertible {
   var l2Advertisements = [ConfiguredL2Advertisement(source: .testObject)]
   var bgpAdvertisements: [ConfiguredBGPAdvertisement] = []
   var cluster = ClusterView(
-    nodes: ["node1": NodeInfo(), "node2": NodeInfo()], members: ["node1", "node2"])
+    nodes: ["node1": NodeState(), "node2": NodeState()], members: ["node1", "node2"])
 
   init(
     _ description: String, _ expectedMessage: String?, change: (inout ReasonCase) -> Void = { _ in }
@@ -26,7 +26,11 @@ struct ReasonCase: CustomTestStringConvertible {
     change(&self)
   }
 
-  static let excludedNode = NodeInfo(labels: [NodeInfo.exclusionLabel: ""])
+  static var excludedNode: NodeState {
+    var node = NodeState(labels: [NodeState.exclusionLabel: ""])
+    node.speaker = .running
+    return node
+  }
 
   static let rows = [
     ReasonCase("announced on layer 2", nil),

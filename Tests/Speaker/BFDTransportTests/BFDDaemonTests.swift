@@ -1,6 +1,7 @@
 import BFD
 import BFDTransport
 import CoreMetrics
+import Glibc
 import LinuxNetwork
 import Logging
 import NamespaceTesting
@@ -17,6 +18,29 @@ struct BFDDaemonNamespaceTests {
     try await RunningBFDDaemon.with(in: link.node, [near]) { node in
       try await RunningBFDDaemon.with(in: link.router, [far]) { router in
         try await body(node, router)
+      }
+    }
+  }
+
+  @Test func `The thread runs only while there are sessions`() async throws {
+    try await BFDLink.with { link in
+      // No other test has a thread in this namespace.
+      let namespace = try await link.node.run("readlink", "/proc/self/ns/net")
+      func waitForThread(isRunning: Bool) async throws {
+        try await TestProcess.waitUntil("the thread to start or exit") {
+          try await link.router.run("sh", "-c", "readlink /proc/\(getpid())/task/*/ns/net || true")
+            .contains(namespace) == isRunning
+        }
+      }
+      try await RunningBFDDaemon.with(in: link.node, []) { node in
+        for _ in 0..<2 {
+          node.daemon.setSessions([try session("192.0.2.2")])
+          try await node.waitUntil("a session") { $0.count == 1 }
+          try await waitForThread(isRunning: true)
+          node.daemon.setSessions([])
+          try await waitForThread(isRunning: false)
+          #expect(node.daemon.statuses.isEmpty)
+        }
       }
     }
   }

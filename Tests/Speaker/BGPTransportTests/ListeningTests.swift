@@ -15,6 +15,25 @@ struct ListeningTests {
       + link.node.run("sh", "-c", "grep -o '@metallb.*' /proc/net/unix || true")
   }
 
+  @Test func `Interfaces are monitored only while a peer needs it`() async throws {
+    try await RouterLink.with { link in
+      let numbered = try RouterLink.peerSettings(for: Router(implementation: .bird))
+      var unnumbered = numbered
+      unnumbered.endpoint = .interface("eth0")
+      let steps = [([], 0), ([numbered], 1), ([unnumbered], 2), ([], 0), ([unnumbered], 2)]
+      try await link.runSpeaker([]) { speaker in
+        for (peers, count) in steps {
+          speaker.setPeers(peers)
+          try await TestProcess.waitUntil("\(count) monitors") {
+            // The fourth column lists the multicast groups: links, IPv4 addresses and IPv6 addresses.
+            try await link.node.run("awk", "$4 == \"00000111\"", "/proc/net/netlink")
+              .split(separator: "\n").count == count
+          }
+        }
+      }
+    }
+  }
+
   @Test func `The port and the lock are held only while a peer needs them`() async throws {
     try await RouterLink.with { link in
       let outgoing = try RouterLink.peerSettings(for: Router(implementation: .bird))

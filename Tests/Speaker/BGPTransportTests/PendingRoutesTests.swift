@@ -17,4 +17,15 @@ import Testing
     #expect(
       pending.changes.map(\.announcements) == [[], [try RouterLink.route("203.0.113.10/32")]])
   }
+
+  @Test(arguments: 0..<3) func `A removed source leaves nothing behind`(removed: Int) throws {
+    var sources = ["web", "mail", "dns"].map { RouteSource(namespace: "default", name: $0) }
+    var pending = PendingRoutes()
+    for source in sources { pending.set([], of: source) }
+    pending.remove(sources.remove(at: removed))
+    let routes = [try RouterLink.route("203.0.113.1/32")]
+    for source in sources { pending.set(routes, of: source) }
+    #expect(Set(pending.changes.map(\.source)) == Set(sources))
+    #expect(pending.changes.map(\.announcements) == [routes, routes])
+  }
 }

@@ -511,13 +511,13 @@ import Testing
     var responder = try responder()
     let text = "10.98.0.150"
     responder.announce(try address(text), on: .all, now: start)
-    responder.handOver(try address(text), until: start + .seconds(1), now: start)
+    responder.transfer(try address(text), until: start + .seconds(1), now: start)
     // No more gratuitous frames are sent.
     #expect(responder.takeDueRounds(now: start).isEmpty)
     #expect(try respondsTo(text, responder))
     let reports = receive(
       try claimFrame(for: text, by: Self.knownPeerMAC), &responder, at: .milliseconds(20))
-    #expect(reports == [.handedOver(try address(text), to: Self.knownPeerMAC)])
+    #expect(reports == [.transferred(try address(text), to: Self.knownPeerMAC)])
     #expect(try !respondsTo(text, responder))
   }
 
@@ -529,7 +529,7 @@ import Testing
     _ = receive(try claimFrame(for: text, by: Self.conflictingMAC), &responder)
     _ = run(&responder, until: .seconds(5))
     _ = receive(try claimFrame(for: text, by: Self.conflictingMAC), &responder, at: .seconds(5))
-    responder.handOver(try address(text), until: start + .seconds(8), now: start + .seconds(5))
+    responder.transfer(try address(text), until: start + .seconds(8), now: start + .seconds(5))
     for tick in 0..<10 {
       let time = Duration.seconds(5) + .milliseconds(tick * 100)
       #expect(
@@ -537,7 +537,7 @@ import Testing
       #expect(try respondsTo(text, responder))
     }
     _ = run(&responder, from: .seconds(5), until: .seconds(6))
-    #expect(responder.takeEvents() == [.handedOver(try address(text), to: Self.conflictingMAC)])
+    #expect(responder.takeEvents() == [.transferred(try address(text), to: Self.conflictingMAC)])
     #expect(try !respondsTo(text, responder))
   }
 
@@ -561,9 +561,9 @@ import Testing
     _ = run(&responder, until: .seconds(5))
     _ = receive(try claimFrame(for: text, by: Self.knownPeerMAC), &responder, at: .seconds(5))
     let now = start + .milliseconds(5500)
-    responder.handOver(try address(text), until: now + .seconds(1), now: now)
+    responder.transfer(try address(text), until: now + .seconds(1), now: now)
     let reports = responder.takeEvents()
-    #expect(reports == [.handedOver(try address(text), to: Self.knownPeerMAC)])
+    #expect(reports == [.transferred(try address(text), to: Self.knownPeerMAC)])
     #expect(try !respondsTo(text, responder))
   }
 
@@ -576,12 +576,12 @@ import Testing
     responder.defend(try address(text), now: start + .seconds(5))
     _ = run(&responder, from: .seconds(5), until: .milliseconds(5100))
     let now = start + .milliseconds(5100)
-    responder.handOver(try address(text), until: now + .seconds(2), now: now)
+    responder.transfer(try address(text), until: now + .seconds(2), now: now)
     #expect(responder.takeEvents().isEmpty)
     #expect(try respondsTo(text, responder))
     let reports = receive(
       try claimFrame(for: text, by: Self.knownPeerMAC), &responder, at: .milliseconds(6100))
-    #expect(reports == [.handedOver(try address(text), to: Self.knownPeerMAC)])
+    #expect(reports == [.transferred(try address(text), to: Self.knownPeerMAC)])
   }
 
   @Test(arguments: ["announced", "handing over", "watched"])
@@ -592,7 +592,7 @@ import Testing
     let address = try address("10.98.0.150")
     responder.announce(address, on: .all, now: start)
     if stage == "handing over" {
-      responder.handOver(address, until: start + .seconds(3), now: start)
+      responder.transfer(address, until: start + .seconds(3), now: start)
     }
     if stage == "watched" { responder.watch(address, on: .all, now: start) }
     responder.announce(address, on: .all, options: AddressOptions(probesFirst: true), now: start)
@@ -603,11 +603,11 @@ import Testing
   @Test func `A handover without a next owner times out`() throws {
     var responder = try responder()
     responder.announce(try address("fd98::1000"), on: .all, now: start)
-    responder.handOver(try address("fd98::1000"), until: start + .seconds(1), now: start)
+    responder.transfer(try address("fd98::1000"), until: start + .seconds(1), now: start)
     _ = run(&responder, until: .milliseconds(999))
     #expect(try respondsTo("fd98::1000", responder))
     _ = run(&responder, from: .milliseconds(999), until: .seconds(1))
-    #expect(responder.takeEvents() == [.handedOver(try address("fd98::1000"), to: nil)])
+    #expect(responder.takeEvents() == [.transferred(try address("fd98::1000"), to: nil)])
     #expect(try !respondsTo("fd98::1000", responder))
     #expect(responder.takeGroupChanges().count == 2)
   }
@@ -616,7 +616,7 @@ import Testing
     var responder = try responder()
     let address = try address("10.98.0.150")
     responder.announce(address, on: .all, now: start)
-    responder.handOver(address, until: start + .seconds(1), now: start)
+    responder.transfer(address, until: start + .seconds(1), now: start)
     responder.announce(address, on: .all, now: start + .milliseconds(10))
     #expect(responder.takeDueRounds(now: start + .milliseconds(10)).count == 1)
     _ = run(&responder, from: .milliseconds(10), until: .seconds(2))

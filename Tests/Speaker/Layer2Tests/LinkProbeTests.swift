@@ -53,15 +53,19 @@ import Testing
     return bytes
   }
 
-  @Test func `A link probe of a specific node skips address resolution`() throws {
+  @Test func `A link probe with a destination sends its SYN through the host that replied`() throws
+  {
     var generator = SeededGenerator(seed: 7)
+    let service = try #require(IPAddress("192.0.2.200"))
     var direct = LinkProbe(
-      [targetAddress], ports: [80], on: makeLinkProbe().links,
-      node: NodeMACAddresses(["eth0": ownerMAC]),
-      now: start,
-      using: &generator)
+      [targetAddress], ports: [80], on: makeLinkProbe().links, stopsAtFirstReply: true,
+      destination: service, now: start, using: &generator)
+    _ = direct.takeFrames(now: start)
+    let reply = arpReply(from: ownerMAC)
+    _ = direct.receive(reply.span.bytes, receivedOn: 2, now: start)
     let frames = direct.takeFrames(now: start).map(\.bytes)
     #expect(frames.map(destinationMAC(of:)) == [ownerMAC])
+    #expect(frames.map { segment(in: $0)?.destination } == [service])
     let reset = try tcpReply(to: try #require(frames.first), flags: [.rst, .ack])
     _ = direct.receive(reset.span.bytes, receivedOn: 2, now: start)
     _ = direct.takeFrames(now: start)

@@ -164,14 +164,14 @@ struct AddressConflictNamespaceTests {
   @Test func `A handover completes when another host announces the address`() async throws {
     try await Layer2Link.with { link in
       link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
-      link.daemon.handOver(try address("10.98.0.150"), within: .seconds(60))
+      link.daemon.transfer(try address("10.98.0.150"), within: .seconds(60))
       let found = try await link.client.run("arping", "-f", "-w", "20", "-I", "c0", "10.98.0.150")
       #expect(found.contains("Received 1 response(s)"))
       try await link.client.ip("addr", "add", "10.98.0.150/24", "dev", "c0")
       try await link.client.run("arping", "-U", "-c", "1", "-I", "c0", "10.98.0.150")
       #expect(
         await link.nextEvent()
-          == .handedOver(try address("10.98.0.150"), to: Self.clientMAC))
+          == .transferred(try address("10.98.0.150"), to: Self.clientMAC))
     }
   }
 

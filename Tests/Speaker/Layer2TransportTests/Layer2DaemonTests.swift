@@ -271,6 +271,49 @@ struct Layer2DaemonNamespaceTests {
     }
   }
 
+  @Test func `A Pod's interface is not listed and has no sockets unless it is named`() async throws
+  {
+    try await Layer2Link.with { link in
+      let name = "eni3f2a9c01b7e"
+      link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
+      try await TestNamespace.connect(
+        (link.node, name, "02:00:00:00:01:01"), (link.client, "pod0", "02:00:00:00:01:02"))
+      // Notifications arrive in order, so the daemon has seen the Pod's interface when it reports this change.
+      try await link.node.ip("addr", "add", "10.98.0.13/24", "dev", "eth0")
+      try await link.waitForInterface("eth0") { $0?.ipv4Address != nil }
+      #expect(link.daemon.interfaces.map(\.name) == ["eth0"])
+      #expect(link.daemon.kernelAddresses.networks["eth0"]?.contains { $0.family == .ipv4 } == true)
+      #expect(try await !link.node.run("ss", "-H0a").contains(name))
+
+      link.daemon.setNamedInterfaces([name])
+      try await link.waitForInterface(name) { $0 != nil }
+      try await link.client.ip("addr", "add", "10.98.1.100/24", "dev", "pod0")
+      try await link.client.run("arping", "-f", "-w", "20", "-I", "pod0", "10.98.0.150")
+      #expect(try await link.node.run("ss", "-H0a").contains(name))
+      link.daemon.setNamedInterfaces([])
+      try await link.waitForInterface(name) { $0 == nil }
+    }
+  }
+
+  @Test func `The daemon catches up after a burst of Pods and a flapping interface`() async throws {
+    try await Layer2Link.with { link in
+      link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
+      let script = """
+        { for i in $(seq 1000 1299); do
+            echo link add eni0000$i type veth peer name pod0000$i
+          done
+          for i in $(seq 30); do echo link set eth0 arp off; echo link set eth0 arp on; done
+          echo link set eth0 address 02:00:00:00:00:77
+        } | ip -batch -
+        """
+      try await link.node.run("sh", "-c", script)
+      try await link.waitForInterface("eth0") { $0?.macAddress.description == "02:00:00:00:00:77" }
+      let found = try await link.client.run("arping", "-f", "-w", "20", "-I", "c0", "10.98.0.150")
+      #expect(found.contains("02:00:00:00:00:77"))
+      #expect(link.daemon.interfaces.map(\.name) == ["eth0"])
+    }
+  }
+
   // MARK: Lifecycle
 
   @Test func `Interface monitoring recovers after losing the netlink socket`() async throws {

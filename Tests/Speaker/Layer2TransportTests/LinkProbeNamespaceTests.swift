@@ -69,6 +69,25 @@ struct LinkProbeNamespaceTests {
     }
   }
 
+  @Test func `A link probe does not wait for unanswered probes`() async throws {
+    try await Layer2Link.with { link in
+      let (owned, unowned) = (try address("10.98.0.150"), try address("10.98.0.151"))
+      link.daemon.announce(owned, interfaces: .all)
+      try await withProber(link) { prober in
+        // The probes take half a second each, so they would exceed the time limit if they ran one at a time.
+        let replies = await withTaskGroup { group in
+          for target in [owned] + Array(repeating: unowned, count: 400) {
+            let request = LinkProbeRequest(
+              addresses: [target], ports: [], interfaces: .named(["c0"]))
+            group.addTask { await prober.probeLinks(request).replies }
+          }
+          return await group.reduce([], +)
+        }
+        #expect(replies.allSatisfy { $0.address == owned })
+      }
+    }
+  }
+
   @Test func `A link probe without a matching interface returns an empty result`() async throws {
     try await Layer2Link.with { link in
       let probeResult = await link.daemon.probeLinks(

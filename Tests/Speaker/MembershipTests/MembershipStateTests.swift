@@ -230,7 +230,8 @@ struct MembershipStateTests {
     #expect(harness.state("b") == .suspect)
     let effects = harness.receiveDatagram(
       .alive(try MembershipHarness.alive("b", "10.0.0.2", incarnation: 2)))
-    #expect(effects == [.cancel(.suspicion("b"))])
+    let member = try #require(harness.stateMachine.status(of: "b")?.member)
+    #expect(effects == [.cancel(.suspicion("b")), .event(.updated(member))])
     #expect(harness.state("b") == .alive)
   }
 

@@ -286,6 +286,28 @@ struct MembershipStreamTests {
     #expect(harness.broadcasts == [])
   }
 
+  @Test func `The gossip timer stops when there is nothing to send and resumes in step`() throws {
+    var harness = try MembershipHarness(others: ["b"])
+    #expect(harness.fire(.gossip) == [])
+    let suspicion = Message.suspect(Accusation(incarnation: 1, node: "b", accuser: "x"))
+    #expect(harness.receiveDatagram(suspicion).last == .timer(.gossip, .milliseconds(200)))
+    harness.drainBroadcasts()
+    #expect(harness.fire(.gossip, after: .milliseconds(200)) == [])
+    harness.advanceTime(by: .milliseconds(1050))
+    let refutation = Message.alive(try MembershipHarness.alive("b", "10.0.0.2", incarnation: 2))
+    #expect(harness.receiveDatagram(refutation).last == .timer(.gossip, .milliseconds(150)))
+  }
+
+  @Test func `A member without peers needs no gossip or heartbeat timer`() throws {
+    var harness = try MembershipHarness()
+    let effects = harness.callStateMachine { stateMachine, now, generator in
+      stateMachine.setKernelProbesEnabled(true, now: now, using: &generator)
+        + ((try? stateMachine.setMetadata([1], now: now, using: &generator)) ?? [])
+    }
+    #expect(effects == [])
+    #expect(harness.fire(.gossip) == [])
+  }
+
   @Test func `Dead members receive gossip for a while but members that left do not`() throws {
     var harness = try MembershipHarness(others: ["b", "c"])
     harness.receiveDatagram(.dead(Accusation(incarnation: 1, node: "b", accuser: "x")))

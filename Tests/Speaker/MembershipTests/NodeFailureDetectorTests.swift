@@ -256,6 +256,53 @@ struct NodeFailureDetectorTests {
     )
   }
 
+  /// A switch floods these packets to every node if the crashed node's port is down.
+  @Test func `Each of 50 members sends few packets to a crashed node, and is as fast as with 3`()
+    throws
+  {
+    var simulation = try Simulation.prepopulated(nodes: 50, seed: 1)
+    for node in 0..<50 { simulation.enableKernelProbes(node) }
+    simulation.run(for: .seconds(6))
+    let before = simulation.nodes[1].packetsAddressed
+    simulation.powerOff(1)
+    simulation.run(for: .milliseconds(3700))
+    #expect(simulation.allReportHealth(1, \.isDead))
+    simulation.run(for: .milliseconds(26_300))
+    let count = (simulation.nodes[1].packetsAddressed - before) / 49
+    print("gossip, 50 nodes: each sends \(count) packets to a crashed node in 30 seconds")
+    #expect(count < 40)
+    // The timers of the failure detector do not look at healthy members.
+    let active = simulation.nodes.compactMap { $0.stateMachine?.failureDetector.activeNames }
+    #expect(active.allSatisfy { $0.count <= 3 })
+  }
+
+  @Test(arguments: [1000, 2000, 2900], [false, true])
+  func `A large cluster declares no node dead after a short outage`(
+    milliseconds: Int, affectsAllNodes: Bool
+  ) throws {
+    var simulation = try makeCluster(12, seed: milliseconds)
+    for node in 0..<(affectsAllNodes ? 11 : 1) {
+      simulation.network.partition([node], from: Array(node + 1..<12))
+    }
+    simulation.run(for: .milliseconds(milliseconds))
+    simulation.network.heal()
+    simulation.run(for: .seconds(10))
+    #expect(simulation.nodeHealthChanges == [])
+    #expect(simulation.allDepartures == [])
+  }
+
+  @Test func `The status of a member is known after gossip has forgotten it`() throws {
+    var simulation = try makeCluster(3, seed: 1)
+    simulation.powerOff(1)
+    simulation.run(for: .seconds(60))
+    let stateMachine = try #require(simulation.nodes[0].stateMachine)
+    #expect(stateMachine.table["node1"] == nil)
+    #expect(stateMachine.status(of: "node1")?.member.state == .dead)
+    #expect(stateMachine.status(of: "node1")?.health?.isDead == true)
+    #expect(stateMachine.status(of: "node2")?.member.state == .alive)
+    #expect(stateMachine.status(of: "node3") == nil)
+  }
+
   /// The measured rate includes UDP and TCP payload bytes. A heartbeat has 31 bytes and is sent 3.3 times per second.
   @Test(arguments: [3, 30]) func `Traffic stays below 400 bytes per second`(count: Int) throws {
     let key = try #require(GossipKey(bytes: Array(repeating: 7, count: 32)))

@@ -58,6 +58,8 @@ struct Simulation {
     var queuedEvents: [SimulationEvent] = []
     var reportedEvents: [(time: ContinuousClock.Instant, event: MembershipStateMachine.Event)] = []
     var bytesSent = 0
+    /// The number of datagrams and connection attempts that were addressed to the node.
+    var packetsAddressed = 0
 
     func memberState(of name: String) -> MemberState? {
       stateMachine?.members.first { $0.name == name }?.state
@@ -403,6 +405,11 @@ struct Simulation {
 
   private mutating func perform(_ action: MembershipStateMachine.Action, for index: Int) {
     let process = nodes[index].processGeneration
+    switch action {
+    case .send(_, let address), .openStream(_, let address, _), .probeKernel(_, let address):
+      if let target = nodesByAddress[address] { nodes[target].packetsAddressed += 1 }
+    case .finishStream, .closeStream, .setTimer, .cancelTimer, .report: break
+    }
     switch action {
     case .send(let bytes, let address):
       nodes[index].bytesSent += bytes.count

@@ -3,6 +3,7 @@ import KubernetesClient
 import KubernetesTesting
 import Layer2
 import Logging
+import NamespaceTesting
 import NetworkAddresses
 import Testing
 
@@ -13,7 +14,7 @@ import Testing
     .enabled(
       if: (processEnvironment()["METALLB_TEST_KUBECONFIG"] ?? "").isEmpty,
       "an external cluster's certificate need not name loopback"))
-  func `Keeps its announcements while the API server is unreachable and then catches up`()
+  func `Needs three connections, keeps announcing while they are down, and then catches up`()
     async throws
   {
     try await SpeakerFixture.with(nodes: 1) { fixture in
@@ -29,6 +30,9 @@ import Testing
         on: fixture.nodes[0], client: APIClient(configuration: configuration), logger: logger
       ) { speaker in
         try await speaker.waitUntilAnnouncing([fixture.address])
+        try await TestProcess.waitUntil("at most three connections") {
+          relay.openConnectionCount <= 3
+        }
         let port = relay.port
         await relay.disconnect()
         await log.waitForFailure(of: "services")

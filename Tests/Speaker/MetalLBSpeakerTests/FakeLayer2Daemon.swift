@@ -104,12 +104,12 @@ final class FakeLayer2Daemon: Layer2Backend {
     }
   }
 
-  func handOver(_ address: IPAddress, within duration: Duration) {
+  func transfer(_ address: IPAddress, within duration: Duration) {
     updateState {
       $0.announcedAddresses[address] = nil
       $0.handoverCounts[address, default: 0] += 1
     }
-    if completesImmediately { report(.handedOver(address, to: nil)) }
+    if completesImmediately { report(.transferred(address, to: nil)) }
   }
 
   func watch(_ address: IPAddress, interfaces: NameSelection) {
@@ -129,9 +129,13 @@ final class FakeLayer2Daemon: Layer2Backend {
     updateState { $0.assistedAddresses[address] = nil }
   }
 
-  func defend(_ address: IPAddress) { updateState { $0.defenseCounts[address, default: 0] += 1 } }
+  func defend(_ address: IPAddress, isLimited: Bool) {
+    updateState { $0.defenseCounts[address, default: 0] += 1 }
+  }
 
   func setPeers(_ peers: Layer2Peers) { updateState { $0.peers = peers } }
+
+  func setNamedInterfaces(_ names: Set<String>) {}
 
   /// Delivers a link event to the speaker.
   func report(_ report: AddressEvent) { eventContinuation.yield(report) }
@@ -149,7 +153,7 @@ final class FakeLayer2Daemon: Layer2Backend {
   let probeResult = Mutex(LinkProbeResult())
 
   func probeLinks(_ request: LinkProbeRequest) async -> LinkProbeResult {
-    guard request.targetNode == nil else {
+    guard request.destination == nil else {
       defer { updateState { $0.synProbeCount += 1 } }
       return probeResult.withLock { $0 }
     }

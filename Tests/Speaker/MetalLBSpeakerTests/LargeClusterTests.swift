@@ -45,7 +45,6 @@ import Timekeeping
             "web-1"
           ])
       #expect(informers.services.store.values.allSatisfy { $0.spec?.type == "LoadBalancer" })
-      #expect(informers.kubernetesService.store.count == 1)
     }
   }
 

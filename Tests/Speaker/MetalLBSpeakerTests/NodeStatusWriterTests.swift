@@ -43,21 +43,15 @@ import Timekeeping
     NamespacedName(namespace: "default", name: "other-\($0)")
   }
 
-  private func makeReconciler(_ options: SpeakerOptions, client: APIClient) -> StatusReconciler {
+  private func makeReconciler(_ options: SpeakerOptions, client: APIClient) throws
+    -> StatusReconciler
+  {
     let manager = Manager(time: TimeSource(clock: clock), logger: Logger(label: "speaker"))
     let (time, logger) = (manager.time, manager.logger)
-    let informers = SpeakerInformers(client: client, options: options, time: time, logger: logger)
-    let coordinator = AnnouncementCoordinator(
-      informers: informers,
-      viewStore: SpeakerViewStore(manager: manager, nodeStateQueue: manager.makeQueue()),
-      kubeProxy: KubeProxyProber(
-        node: options.nodeName, queue: manager.makeQueue(), informers: informers, time: time,
-        fetchSyncStatus: { nil }, runProbe: { _ in .notSent }),
-      metrics: SpeakerMetrics(factory: PrometheusRegistry.withHelpTexts(), node: options.nodeName),
-      time: time)
     return StatusReconciler(
       queue: manager.makeQueue(), client: client,
-      pod: CurrentPod("", namespace: options.namespace, client: client), coordinator: coordinator,
+      pod: CurrentPod("", namespace: options.namespace, client: client),
+      core: try .idle(manager: manager, options: options, client: client),
       time: time,
       logger: logger)
   }
@@ -78,7 +72,7 @@ import Timekeeping
 
   @Test func `A failed write is removed from the backlog and retried separately`() async throws {
     try await SpeakerFixture.with(nodes: 1) { fixture in
-      let reconciler = makeReconciler(
+      let reconciler = try makeReconciler(
         fixture.options(node: fixture.nodes[0]), client: fixture.client)
       let cache: NodeStatusCache<ServiceL2Status> = makeCache(fixture)
       let writer = reconciler.makeWriter(for: cache)
@@ -106,7 +100,7 @@ import Timekeeping
 
   @Test func `Stalled writes of one kind do not delay another kind`() async throws {
     try await SpeakerFixture.with(nodes: 1) { fixture in
-      let reconciler = makeReconciler(
+      let reconciler = try makeReconciler(
         fixture.options(node: fixture.nodes[0]), client: fixture.client)
       let layer2Cache: NodeStatusCache<ServiceL2Status> = makeCache(fixture)
       let bgpCache: NodeStatusCache<ServiceBGPStatus> = makeCache(fixture)

@@ -1,21 +1,26 @@
 import NIOCore
 import NIOPosix
+import Synchronization
 
 /// A TCP proxy from a loopback port to a server, which can be disconnected to simulate an outage.
 final class Relay: Sendable {
   private let listener: any Channel
-  private let acceptedChannels: AsyncStream<any Channel>
-  private let acceptedContinuation: AsyncStream<any Channel>.Continuation
+  private let clients: Clients
+
+  private final class Clients: Sendable {
+    let channels = Mutex<[any Channel]>([])
+  }
 
   var port: Int { listener.localAddress?.port ?? 0 }
+  var openConnectionCount: Int { clients.channels.withLock { $0.count(where: \.isActive) } }
 
   /// - Parameter port: The port to listen on, or 0 to let the kernel choose one.
   init(port: Int = 0, to target: Int) async throws {
-    let (accepted, continuation) = AsyncStream<any Channel>.makeStream()
+    let clients = Clients()
     listener = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
       .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
       .childChannelInitializer { client in
-        continuation.yield(client)
+        clients.channels.withLock { $0.append(client) }
         // Nothing is read from the client until this future completes.
         return ClientBootstrap(group: client.eventLoop)
           .channelInitializer { server in
@@ -31,15 +36,13 @@ final class Relay: Sendable {
           }
       }
       .bind(host: "127.0.0.1", port: port).get()
-    self.acceptedChannels = accepted
-    acceptedContinuation = continuation
+    self.clients = clients
   }
 
   /// Closes the port and every connection.
   func disconnect() async {
     try? await listener.close()
-    acceptedContinuation.finish()
-    for await client in acceptedChannels { client.close(promise: nil) }
+    for client in clients.channels.withLock({ $0 }) { client.close(promise: nil) }
   }
 }
 

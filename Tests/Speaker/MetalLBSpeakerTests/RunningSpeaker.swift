@@ -77,13 +77,12 @@ extension SpeakerFixture {
   /// - Parameters:
   ///   - bgp: The backend for native BGP. To use FRR, change `bgpType` in the options instead.
   ///   - connections: Returns the simulated TCP connections of the node.
-  ///   - others: Additional advertisers.
   ///   - proxyStatus: Returns kube-proxy's simulated sync status.
   ///   - runProbe: Returns the simulated result of a probe.
   func withSpeaker<Announcer: Layer2Backend>(
     on node: String, announcer: Announcer, bgp: (any BGPBackend)? = nil,
     connections: @escaping @Sendable () -> KernelConnections = { .current },
-    and others: [RecordingAdvertiser] = [], client: APIClient? = nil,
+    client: APIClient? = nil,
     logger: Logger = Logger(label: "speaker"),
     proxyStatus: @escaping @Sendable () async -> KubeProxySyncStatus? = { nil },
     runProbe: @escaping TCPProbe.Runner = { _ in .notSent }, time: TimeSource = .system,
@@ -97,12 +96,6 @@ extension SpeakerFixture {
     var backends = SpeakerBackends(layer2: announcer)
     (backends.bgp, backends.readConnections) = (bgp, connections)
     (backends.fetchKubeProxySyncStatus, backends.runProbe) = (proxyStatus, runProbe)
-    backends.makeOtherAdvertisers = { manager, coordinator in
-      others.map {
-        RecordingAdvertiser.Instance(
-          advertiser: $0, queue: manager.makeQueue(), coordinator: coordinator)
-      }
-    }
     let service = MetalLBSpeakerService(
       options: options, client: client ?? self.client, metrics: registry,
       backends: backends, time: time, logger: logger, onReady: { checks.record($0) })

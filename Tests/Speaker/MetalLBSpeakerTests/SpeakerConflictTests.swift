@@ -163,7 +163,11 @@ import Timekeeping
       let addresses = try ["198.51.100.1", "198.51.100.2"].map { try #require(IPAddress($0)) }
       try await fixture.setInternalAddress(addresses[0], of: fixture.nodes[1])
       try await fixture.setInternalAddress(addresses[1], of: fixture.nodes[2])
-      try await fixture.setSpeaker(on: fixture.nodes[2], ready: false)
+      // A speaker announces addresses before its Pod is ready.
+      try await fixture.setSpeaker(on: fixture.nodes[1], ready: false)
+      try await fixture.client.delete(
+        Pod.self, "speaker-\(fixture.nodes[2])", namespace: fixture.namespace,
+        options: DeleteOptions(gracePeriodSeconds: 0))
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
         try await speaker.announcer.eventually { $0.peers.addresses[addresses[0]] != nil }
         #expect(speaker.announcer.current.peers.addresses[addresses[1]] == nil)
@@ -207,7 +211,7 @@ import Timekeeping
         group.addTask {
           try await announcer.eventually { $0.handoverCounts[fixture.address] == 1 }
           #expect(announcer.current.withdrawalCounts.isEmpty && !announcer.current.isStopped)
-          announcer.report(.handedOver(fixture.address, to: Self.conflictingMAC))
+          announcer.report(.transferred(fixture.address, to: Self.conflictingMAC))
         }
         try await fixture.withSpeaker(on: fixture.nodes[0], announcer: announcer, time: .slow) {
           speaker in

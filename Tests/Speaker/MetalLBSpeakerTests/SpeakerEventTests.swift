@@ -80,7 +80,7 @@ import Testing
   @Test(.needsExclusiveCluster)
   func `A Service whose nodes are all excluded gets an event naming the label`() async throws {
     try await SpeakerFixture.with(nodes: 1, isExclusive: true) { fixture in
-      let label = NodeInfo.exclusionLabel
+      let label = NodeState.exclusionLabel
       try await fixture.labelNode(fixture.nodes[0], with: [label: ""])
       try await fixture.withSpeaker(on: fixture.nodes[0]) { _ in
         let event = try await fixture.waitForEvent("notAnnounced")

@@ -49,24 +49,6 @@ struct SpeakerPacketTests {
     }
   }
 
-  @Test func `A host on the link gets replies while another advertiser hangs`() async throws {
-    let advertiser = RecordingAdvertiser(hangsAfterInitialSync: true)
-    try await TestNamespace.with(2) { namespaces in
-      let (node, client) = (namespaces[0], namespaces[1])
-      try await TestNamespace.connect(
-        (node, "eth0", Self.macs[0]), (client, "br0", "02:00:00:00:01:00"))
-      try await client.ip("addr", "add", "203.0.113.254/24", "dev", "br0")
-      try await SpeakerFixture.with(nodes: 1) { fixture in
-        try await fixture.withSpeaker(
-          on: fixture.nodes[0], announcer: try makeLayer2Daemon(in: node), and: [advertiser]
-        ) { _ in
-          await advertiser.wait(for: .reconciled(fixture.service, ["\(fixture.address)"]))
-          try await expectOwner(0, of: fixture, from: client)
-        }
-      }
-    }
-  }
-
   private func makeLayer2Daemon(in namespace: TestNamespace) throws -> Layer2Daemon {
     var configuration = Layer2Daemon.Configuration()
     configuration.namespace = namespace.networkNamespace

@@ -29,9 +29,22 @@ import Testing
     announcer.setInterfaces([
       InterfaceStatus(index: 1, name: "eth0", usability: .usable(interface))
     ])
+    let address = try #require(IPAddress("203.0.113.\(251 + index)"))
+    announcer.kernelAddresses.primaryAddresses["eth0"] = [address: 24]
     try await fixture.withSpeaker(
       on: fixture.nodes[index], announcer: announcer, runProbe: runProbe,
       change: { $0.gossip = options }, body)
+  }
+
+  /// Sets the outcome of the SYNs that a speaker sends through the other node.
+  private func setOutcome(
+    _ outcome: LinkProbe.Connection.Outcome, on speaker: RunningSpeaker<FakeLayer2Daemon>,
+    _ fixture: SpeakerFixture
+  ) {
+    speaker.announcer.probeResult.withLock {
+      $0.interfaces = ["eth0"]
+      $0.connections = [.init(address: fixture.address, port: 80, outcome: outcome)]
+    }
   }
 
   @Test func `A peer takes over when a stopped speaker's node no longer serves the Service`()
@@ -40,12 +53,7 @@ import Testing
     try await SpeakerFixture.with { fixture in
       try await hosts.assignPodIPs(in: fixture)
       try await withSpeaker(1, of: fixture) { second in
-        func setOutcome(_ outcome: LinkProbe.Connection.Outcome) {
-          second.announcer.probeResult.withLock {
-            $0.connections = [.init(address: fixture.address, port: 80, outcome: outcome)]
-          }
-        }
-        setOutcome(.open(after: .zero))
+        setOutcome(.open(after: .zero), on: second, fixture)
         try await withSpeaker(0, of: fixture) { first in
           try await first.waitUntilAnnouncing([fixture.address])
           try await second.announcer.eventually {
@@ -57,7 +65,7 @@ import Testing
           $0.synProbeCount > count + 1 && $0.assistedAddresses != [:]
         }
         #expect(second.announcer.current.announcedAddresses == [:])
-        setOutcome(.refused(after: .zero))
+        setOutcome(.refused(after: .zero), on: second, fixture)
         _ = try await fixture.waitForEvent(
           EventReason.nodeNotServing.rawValue, namespace: "default", about: fixture.nodes[0])
         try await second.waitUntilAnnouncing([fixture.address])
@@ -70,40 +78,22 @@ import Testing
   {
     try await SpeakerFixture.with { fixture in
       try await hosts.assignPodIPs(in: fixture)
-      let api = try await fixture.client.get(Service.self, "kubernetes", namespace: "default")
-      let clusterIP = try #require(api.spec?.clusterIP.flatMap { IPAddress($0) })
-      // Create an endpoint for the `kubernetes` Service, because an API server on the loopback address publishes none.
-      _ = try await fixture.client.create(
-        EndpointSlice(
-          metadata: ObjectMeta(
-            name: fixture.namespace, namespace: "default",
-            labels: [EndpointSlice.serviceNameLabel: "kubernetes"]),
-          addressType: "IPv4", endpoints: [.init(addresses: ["198.18.0.1"])],
-          ports: [.init(port: 6443)]))
-      // Simulate kube-proxy's rules disappearing after the first probe.
-      let hasRules = Mutex(true)
-      let runProbe: TCPProbe.Runner = { probe in
-        guard probe.address == clusterIP else { return .success }
-        return hasRules.withLock { hasRules in
-          defer { hasRules = false }
-          return hasRules ? .success : .timedOut
-        }
-      }
-      try await withSpeaker(1, of: fixture) { second in
-        try await withSpeaker(0, of: fixture, runProbe: runProbe) { first in
+      // The Service works through the second node.
+      try await withSpeaker(1, of: fixture, runProbe: { _ in .success }) { second in
+        setOutcome(.open(after: .zero), on: second, fixture)
+        try await withSpeaker(0, of: fixture) { first in
+          try await first.waitUntilAnnouncing([fixture.address])
+          try await second.announcer.eventually { $0.synProbeCount > 0 }
+          setOutcome(.timedOut, on: second, fixture)
           _ = try await fixture.waitForEvent(
-            EventReason.kubeProxyFailed.rawValue, namespace: "default", about: fixture.nodes[0])
+            EventReason.nodeNotServing.rawValue, namespace: "default", about: fixture.nodes[0])
           try await first.waitUntilAnnouncing([])
           try await second.waitUntilAnnouncing([fixture.address])
           _ = try await fixture.cluster.eventually(
             ConfigurationState.self, "speaker-\(fixture.nodes[1])"
-          ) { state in
-            let failures = ConfigurationState.kubeProxyFailures(in: [state].compactMap(\.self))
-            return failures == [fixture.nodes[0]: .rulesMissing]
-          }
+          ) { $0?.status?.extensions?.failingNodes == [fixture.nodes[0]] }
         }
       }
-      try await fixture.client.delete(EndpointSlice.self, fixture.namespace, namespace: "default")
     }
   }
 }

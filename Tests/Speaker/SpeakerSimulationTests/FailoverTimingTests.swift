@@ -13,7 +13,7 @@ import Testing
     _ nodes: Int, seed: UInt64, parameters: MemberlistParameters = .lan,
     hasLinkAddresses: Bool = false
   ) throws -> SpeakerSimulation {
-    var simulation = try SpeakerSimulation(
+    var simulation = SpeakerSimulation(
       nodes: nodes, services: max(12, nodes), parameters: parameters, usesGracefulRestart: true,
       seed: seed)
     simulation.hasLinkAddresses = hasLinkAddresses
@@ -224,8 +224,9 @@ import Testing
     try simulation.boot(node)
     simulation.run(for: .milliseconds(20))
     #expect(simulation.nodesThatCountAsMember(node) == Array(0..<5))
-    // A previous owner answers until it sees a gratuitous ARP from the new owner, which repeats it after 1.1 seconds.
-    simulation.run(for: .milliseconds(1200))
+    // The node waits two seconds for probes. A previous owner then answers until it sees a gratuitous ARP from the new
+    // owner, which repeats it after 1.1 seconds.
+    simulation.run(for: .milliseconds(3200))
     #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
   }
 }

@@ -10,7 +10,7 @@ import Testing
   private func makeConvergedCluster(_ nodes: Int, seed: UInt64) throws -> SpeakerSimulation {
     var parameters = MemberlistParameters.lan
     parameters.unreachableTimeout = .zero
-    var simulation = try SpeakerSimulation(
+    var simulation = SpeakerSimulation(
       nodes: nodes, services: 12, parameters: parameters, usesGracefulRestart: true, seed: seed)
     for node in 0..<nodes { try simulation.boot(node) }
     _ = simulation.run(until: \.hasExpectedOwners, within: .seconds(10))

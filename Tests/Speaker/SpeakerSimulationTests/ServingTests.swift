@@ -12,10 +12,11 @@ import Testing
     var owner: Int
 
     init(_ nodes: Int, seed: UInt64, rejectsProbes: Bool = false) throws {
-      simulation = try SpeakerSimulation(
+      simulation = SpeakerSimulation(
         nodes: nodes, services: 6, parameters: .lan, usesGracefulRestart: true, seed: seed)
-      simulation.workloads = SimulatedWorkloads()
-      simulation.workloads?.rejectsProbes = rejectsProbes
+      simulation.hasLocalTrafficPolicy = true
+      simulation.hasLinkAddresses = true
+      simulation.workloads.rejectsProbes = rejectsProbes
       for node in 0..<nodes { try simulation.boot(node) }
       simulation.run(for: .seconds(8) + .milliseconds(seed * 137 % 1000))
       try #require(simulation.hasExpectedOwners)
@@ -53,7 +54,7 @@ import Testing
     cluster.simulation.stopContainers(cluster.owner, gracefully: gracefully)
     #expect(cluster.runUntilServingResumes(within: .seconds(1)) == true)
     cluster.simulation.run(for: .seconds(2))
-    cluster.simulation.workloads?.nodesWithStoppedPods = []
+    cluster.simulation.workloads.nodesWithStoppedPods = []
     try cluster.simulation.boot(cluster.owner)
     #expect(cluster.runUntilOwnersRecover() == true)
   }
@@ -105,7 +106,7 @@ import Testing
   @Test func `Failed Pods move no address while the speaker of their node is healthy`() throws {
     var cluster = try Cluster(3, seed: 1)
     let moves = cluster.moves { simulation, owner in
-      simulation.workloads?.nodesWithStoppedPods = [owner]
+      simulation.workloads.nodesWithStoppedPods = [owner]
       simulation.run(for: .seconds(15))
     }
     #expect(moves == [])
@@ -116,28 +117,27 @@ import Testing
     row: (nodes: Int, seed: UInt64)
   ) throws {
     var cluster = try Cluster(row.nodes, seed: row.seed)
-    cluster.simulation.workloads?.nodesWithoutProxyRules = [cluster.owner]
+    cluster.simulation.workloads.nodesWithoutProxyRules = [cluster.owner]
     #expect(cluster.runUntilServingResumes(within: .seconds(10)) == true)
-    cluster.simulation.workloads?.nodesWithoutProxyRules = []
+    cluster.simulation.workloads.nodesWithoutProxyRules = []
     #expect(cluster.runUntilOwnersRecover() == true)
   }
 
   @Test func `Every address keeps an owner when all nodes lose kube-proxy's rules`() throws {
     var cluster = try Cluster(3, seed: 1)
-    cluster.simulation.workloads?.nodesWithoutProxyRules = [0, 1, 2]
+    cluster.simulation.workloads.nodesWithoutProxyRules = [0, 1, 2]
     cluster.simulation.run(for: .seconds(20))
     #expect(cluster.simulation.hasExpectedOwners, "\(cluster.simulation.ownershipSummary)")
   }
 
-  @Test func `An API server outage moves no address, even if one kube-proxy catches up late`()
+  @Test func `An API server outage moves no address`()
     throws
   {
     var cluster = try Cluster(3, seed: 1)
-    let moves = cluster.moves { simulation, owner in
-      simulation.workloads?.isAPIServerDown = true
+    let moves = cluster.moves { simulation, _ in
+      simulation.stopAPIServer()
       simulation.run(for: .seconds(12))
-      simulation.workloads?.isAPIServerDown = false
-      simulation.workloads?.nodesWithoutProxyRules = [owner]
+      simulation.heal()
       simulation.run(for: .seconds(30))
     }
     #expect(moves == [])

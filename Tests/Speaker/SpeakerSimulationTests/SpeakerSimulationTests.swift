@@ -11,7 +11,7 @@ import Testing
     _ nodes: Int, services: Int = 12,
     peerIdentification: SpeakerSimulation.PeerIdentification = .nodeAddresses, seed: UInt64
   ) throws -> SpeakerSimulation {
-    var simulation = try SpeakerSimulation(
+    var simulation = SpeakerSimulation(
       nodes: nodes, services: services, peerIdentification: peerIdentification, seed: seed)
     for node in 0..<nodes { try simulation.boot(node) }
     runToConvergence(&simulation, within: .seconds(10))
@@ -75,8 +75,7 @@ import Testing
   }
 
   @Test(arguments: 0..<sampleSize(of: 5 as UInt64))
-  func `A node whose link goes down hands over all its addresses using gossip`(seed: UInt64) throws
-  {
+  func `A node whose link goes down transfers all its addresses using gossip`(seed: UInt64) throws {
     var simulation = try makeConvergedCluster(3, seed: seed)
     simulation.setLink(of: 1, isUp: false)
     let isMoved = simulation.run(
@@ -97,17 +96,17 @@ import Testing
   ) throws {
     var simulation = try makeConvergedCluster(4, peerIdentification: peerIdentification, seed: seed)
     simulation.network.partition([0, 1], from: [2, 3])
-    simulation.run(for: .seconds(8))
+    // The nodes cannot probe each other, so they may have to wait until Kubernetes would have noticed a failure.
+    simulation.run(for: .seconds(20))
     // Gossip alone would make each partition announce all addresses, but each sees the other's announcements on the
     // link.
+    let moveCount = simulation.moves.count
     for _ in 0..<20 {
       simulation.run(for: .seconds(1))
-      for service in simulation.services.values {
-        #expect(
-          simulation.owners(of: service.address)
-            == [simulation.leader(of: service.address, among: [0, 1, 2, 3])])
-      }
+      #expect(
+        simulation.services.values.allSatisfy { simulation.owners(of: $0.address).count == 1 })
     }
+    #expect(simulation.moves.count == moveCount)
     #expect(simulation.conflictCount == 0)
   }
 
@@ -142,19 +141,21 @@ import Testing
   }
 
   @Test(arguments: SpeakerSimulation.PeerIdentification.allCases)
-  func `A host that claims every new address cannot prevent announcements`(
+  func `A host that claims every address blocks only new addresses, and only until it stops`(
     peerIdentification: SpeakerSimulation.PeerIdentification
   ) throws {
     var simulation = try makeConvergedCluster(
       3, services: 1, peerIdentification: peerIdentification, seed: 2)
+    let announced = try #require(simulation.services.values.first?.address)
     simulation.addService()
     for _ in 0..<200 {
       for address in simulation.services.values.map(\.address) {
         simulation.forgeClaim(for: address, as: 9, spoofsMACAddress: false)
       }
       simulation.run(for: .milliseconds(100))
+      #expect(simulation.owners(of: announced).count == 1)
     }
-    #expect(simulation.hasExpectedOwners, "\(simulation.ownershipSummary)")
+    runToConvergence(&simulation, within: .seconds(2))
   }
 
   /// A node that mistook another speaker for a conflicting host would abandon the address.
@@ -180,7 +181,7 @@ import Testing
 
   @Test(arguments: 0..<sampleSize(of: 5 as UInt64))
   func `Nodes that gossip over different IP families share the addresses`(seed: UInt64) throws {
-    var simulation = try SpeakerSimulation(
+    var simulation = SpeakerSimulation(
       nodes: 4, services: 12, mixesFamilies: true, seed: seed)
     for node in 0..<4 { try simulation.boot(node) }
     runToConvergence(&simulation, within: .seconds(10))
@@ -225,7 +226,8 @@ import Testing
             stride(from: first + worker, to: first + count, by: 2).compactMap { seed in
               do {
                 _ = try FaultScenario.run(seed: seed)
-                if seed % 4 < 2 { try RestartScenario.run(seed: seed) }
+                try seed % 4 < 2
+                  ? RestartScenario.run(seed: seed) : ComparisonScenario.run(seed: seed)
                 return nil
               } catch {
                 return "\(error)"

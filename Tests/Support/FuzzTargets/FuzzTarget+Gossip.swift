@@ -37,17 +37,14 @@ extension FuzzTarget {
     },
     run: { input in
       var speaker = SpeakerHarness.example
-      var members = ["node1": SpeakerMetadata.example(host: 1).encoded]
-      var absent: Set<String> = []
       // Each step runs all elections, so a long input would only slow down the fuzzer.
       return Step.decode(input).prefix(8).map { step in
-        let node = "node\(step.kind & 3)"
-        // A speaker does not receive its own metadata.
-        if node != "node1" {
-          members[node] = step.payload
-          if step.kind & 4 == 0 { absent.remove(node) } else { absent.insert(node) }
-        }
-        return speaker.reconcile(members: members, absent: absent, after: step.delay)
+        let statuses: [GossipMember.Status] = [
+          .alive, .suspected, .speakerDown, .departed, .lost, .dead, .otherFamily,
+        ]
+        let member = GossipMember(
+          statuses[Int(step.kind >> 2) % statuses.count], metadata: step.payload)
+        return speaker.setMember("node\(step.kind & 3)", to: member, after: step.delay)
       }.contains(true)
     })
 }
@@ -57,15 +54,13 @@ extension SpeakerMetadata {
   static func example(host: UInt8) -> SpeakerMetadata {
     let macAddress = MACAddress(bytes: [2, 0, 0, 0, 0, host]) ?? .zero
     let addresses = ["192.0.2.\(host)", "2001:db8::\(host)"].compactMap { IPAddress($0) }
-    var metadata = SpeakerMetadata(
-      version: "1.1.0", capabilities: .supported, interfaces: ["eth0": [.ipv4, .ipv6]],
-      macAddresses: [macAddress])
-    metadata.interfaceMACAddresses = NodeMACAddresses(["eth0": macAddress])
-    metadata.servingStatus.setFailedOwners(["node3"])
-    metadata.linkAddresses = addresses
+    let links = addresses.compactMap { LinkAddress($0, prefixLength: 24) }
+    var metadata = SpeakerMetadata(interfaces: [
+      Interface(name: "eth0", macAddress: macAddress, families: [.ipv4, .ipv6], links: links)
+    ])
+    metadata.failingNodes = [hash(ofNode: "node3")]
     metadata.handover = HandoverStatus(
-      links: addresses.compactMap { LinkAddress($0, prefixLength: 24) },
-      addresses: AddressBitmap([IPAddress("192.0.2.16")].compactMap(\.self)))
+      links: links, addresses: AddressBitmap([IPAddress("192.0.2.16")].compactMap(\.self)))
     return metadata
   }
 }

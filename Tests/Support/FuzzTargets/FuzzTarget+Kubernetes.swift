@@ -66,7 +66,7 @@ extension FuzzTarget {
         _ = (ServiceInfo(service), try? service.jsonBytes())
       }
       if let node = try? object.decode(Node.self) {
-        _ = (NodeInfo(node), OccupiedAddresses([node]))
+        _ = (NodeState(node), OccupiedAddresses([node]))
       }
       if let slice = try? object.decode(EndpointSlice.self) { _ = UsableEndpoints([slice]) }
     }

@@ -14,11 +14,12 @@ extension FuzzTarget {
         other.responder.announce(address, on: .all, now: other.now)
       }
       frames += other.advance(by: .milliseconds(1))
-      var generator = SeededGenerator(seed: 1)
-      var connections = LinkProbe(
-        Layer2Harness.addresses, ports: [80], on: other.probe.links,
-        node: NodeMACAddresses(["eth0": Layer2Harness.macAddress(1)]), now: other.now,
-        using: &generator)
+      var connections = other.probe
+      _ = connections.takeFrames(now: other.now)
+      // Each reply for an address makes the probe send a SYN.
+      for frame in frames {
+        _ = connections.receive(frame.span.bytes, receivedOn: 1, now: other.now)
+      }
       frames += connections.takeFrames(now: other.now).map(\.bytes)
       return frames.map { Step.encode([Step(payload: frames[0]), Step(payload: $0)]) }
     },
@@ -79,7 +80,7 @@ private struct Layer2Harness {
     _ = probe.takeFrames(now: now)
     let address = Self.addresses[Int(step.kind >> 2) % Self.addresses.count]
     switch step.kind & 3 {
-    case 1: responder.handOver(address, until: now + .seconds(3), now: now)
+    case 1: responder.transfer(address, until: now + .seconds(3), now: now)
     case 2: responder.defend(address, now: now)
     default: break
     }

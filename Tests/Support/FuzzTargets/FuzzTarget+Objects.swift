@@ -81,11 +81,9 @@ extension FuzzTarget {
     _ = (objects.statuses.effective, objects.statuses.owner(of: "192.0.2.16"))
     var speaker = SpeakerHarness(objects)
     // The recorded owner, node2, fails, so that node1 takes over its addresses.
-    var members = ["node1": SpeakerMetadata.example(host: 1).encoded]
-    members["node2"] = SpeakerMetadata.example(host: 2).encoded
-    _ = speaker.reconcile(members: members)
-    members["node2"] = nil
-    let isAnnouncing = speaker.reconcile(members: members)
+    let metadata = SpeakerMetadata.example(host: 2).encoded
+    _ = speaker.setMember("node2", to: GossipMember(.alive, metadata: metadata))
+    let isAnnouncing = speaker.setMember("node2", to: GossipMember(.dead, metadata: metadata))
     var session = establishedSession
     session.advertise(speaker.routes)
     return isAnnouncing && !speaker.routes.isEmpty && objects.assessment.isValid

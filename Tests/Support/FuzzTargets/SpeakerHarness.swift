@@ -5,66 +5,72 @@ import KubernetesAPI
 import MetalLBAPI
 import NetworkAddresses
 
-/// The layer 2, BGP and connection handover decisions of the speaker on `node1`.
+/// The state machine of the speaker on `node1`, on a network where every probe succeeds.
 struct SpeakerHarness: Sendable {
   static let example = SpeakerHarness(ClusterObjects(ClusterObjects.example))
 
-  /// The routes of the last ``reconcile(members:absent:after:)``.
-  private(set) var routes: [RouteAnnouncement] = []
-  private let nodes: [String: NodeInfo]
-  private let nodeAddresses: NodeAddresses
-  private let snapshots: [ServiceSnapshot]
-  private var ownership = Layer2Ownership(policy: Layer2Policy(node: "node1"))
-  private var cache = PeerMetadataCache()
+  private var machine: SpeakerStateMachine
+  private var routesByService: [NamespacedName: [RouteAnnouncement]] = [:]
   private var handoverPeers = HandoverPeers()
   private var now = ContinuousClock.now
 
   init(_ objects: ClusterObjects) {
-    nodes = Dictionary(objects.nodes.map { ($0.metadata.name, NodeInfo($0)) }) { first, _ in first }
-    nodeAddresses = NodeAddresses(objects.nodes)
-    snapshots = objects.services.map { service in
-      ServiceSnapshot(
-        service.namespacedName, ServiceInfo(service), endpoints: UsableEndpoints(objects.slices),
-        configuration: objects.assessment.configuration)
+    var settings = SpeakerStateMachine.Settings(policy: Layer2Policy(node: "node1"))
+    settings.usesGracefulRestart = true
+    machine = SpeakerStateMachine(settings)
+    let metadata = SpeakerMetadata.example(host: 1)
+    var interfaces = LocalInterfaces(["eth0": .usable([.ipv4, .ipv6])])
+    interfaces.published = metadata.interfaces
+    handle(.configuration(objects.assessment.configuration))
+    handle(.nodes(objects.nodes))
+    handle(.interfaces(interfaces))
+    handle(.handoverStatus(metadata.handover))
+    for service in objects.services {
+      handle(
+        .service(service.namespacedName, ServiceInfo(service), UsableEndpoints(objects.slices)))
     }
-    for (service, statuses) in Dictionary(grouping: objects.statuses, by: \.service) {
-      guard let service else { continue }
-      _ = ownership.setRecords(statuses.compactMap { AddressOwners.Record($0) }, for: service)
+    for case (let service?, let statuses) in Dictionary(grouping: objects.statuses, by: \.service) {
+      handle(.statuses(service, statuses, writer: nil))
     }
-    ownership.finishInitialSync()
+    handle(.members([:]))
+    handle(.start)
   }
 
-  /// Makes all decisions for a gossip membership. Returns whether the speaker announces anything in layer 2.
-  mutating func reconcile(
-    members: [String: [UInt8]], absent: Set<String> = [], after delay: Duration = .zero
-  ) -> Bool {
+  /// The routes that the speaker announces.
+  var routes: [RouteAnnouncement] { routesByService.sorted { $0.key < $1.key }.flatMap(\.value) }
+
+  /// Changes a speaker's state in gossip. Returns whether this speaker then announces anything in layer 2.
+  mutating func setMember(_ name: String, to member: GossipMember, after delay: Duration = .zero)
+    -> Bool
+  {
     now += delay
-    cache.update(members, nodes: Set(nodes.keys), absentMembers: absent)
-    _ = cache.peers(of: "node1", nodes: nodes.mapValues(\.addresses))
-    var view = ClusterView(nodes: nodes, metadata: members, cache: cache, absentMembers: absent)
-    view.nodeAddresses = nodeAddresses
-    let interfaces = LocalInterfaces(["eth0": .usable([.ipv4, .ipv6])])
-    // The first pass records the Services, and the second pass acts on their owners.
-    for _ in 0..<2 {
-      for snapshot in snapshots {
-        _ = ownership.reconcile(snapshot, cluster: view, interfaces: interfaces, now: now)
-        _ = ownership.desiredStatus(of: snapshot.key, exists: true, now: now)
-      }
-      _ = ownership.assignOwners(view)
-    }
-    _ = ownership.owners.rebalancingMoves(view, policy: ownership.policy)
-    routes = snapshots.flatMap { snapshot -> [RouteAnnouncement] in
-      switch BGPAnnouncementPolicy(node: "node1").decide(snapshot, cluster: view) {
-      case .announce(let announcement), .drain(let announcement, _): announcement.routes
-      case .withhold: []
-      }
-    }
-    let statuses = members.compactMapValues { SpeakerMetadata(decoding: $0)?.handover }
-    handoverPeers.update(members: statuses, absentMembers: absent, now: now)
+    handle(.members([name: member]))
+    // Let the speaker assign owners to the addresses.
+    now += .milliseconds(100)
+    handle(.timer)
+
+    let (layer2, cluster) = (machine.layer2, machine.cluster)
+    _ = layer2.owners.rebalancingMoves(cluster, policy: layer2.policy)
+    let statuses = cluster.nodes.filter(\.value.isMember).compactMapValues { $0.metadata?.handover }
+    let restarting = cluster.nodes.filter { $0.value.speaker == .restarting }
+    handoverPeers.update(members: statuses, absentMembers: Set(restarting.keys), now: now)
     let planner = HandoverPlanner(
       localNode: "node1", localLinks: statuses["node1"]?.links ?? [],
-      held: AddressBitmap(ownership.announcedAddresses), peers: handoverPeers)
-    _ = planner.policies(for: snapshots.flatMap { $0.info?.addresses ?? [] })
-    return !ownership.announcedAddresses.isEmpty
+      held: AddressBitmap(layer2.announcedAddresses), peers: handoverPeers)
+    _ = planner.policies(
+      for: machine.serviceNames.flatMap { machine.snapshot(of: $0).info?.addresses ?? [] })
+    return !layer2.announcedAddresses.isEmpty
+  }
+
+  private mutating func handle(_ input: SpeakerStateMachine.Input) {
+    for effect in machine.handle(input, now: now) {
+      switch effect {
+      case .bgpChanged(let service, let change): routesByService[service] = change.routes
+      case .updateStatus(let service):
+        _ = machine.layer2.desiredStatus(of: service, exists: true, now: now)
+      case .probe(let probe): handle(.probeResult(probe, .success))
+      default: break
+      }
+    }
   }
 }

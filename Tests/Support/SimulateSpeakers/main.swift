@@ -1,55 +1,75 @@
 import Glibc
 import SpeakerSimulation
 
-// Usage: simulate-speakers [COUNT [FIRST-SEED]]
+// Usage: simulate-speakers [COUNT [FIRST-SEED]] [KIND...] [trace]
 //
-// Runs randomized scenarios for clusters of speakers and reports the seeds that failed.
+// Runs scenarios for clusters of speakers and reports the seeds that failed. A kind is `comparison`, `faults`,
+// `restarts`, `ownership`, `named`, `mechanisms` or the name of a scenario. The first three are the default.
 
-let arguments = CommandLine.arguments.dropFirst().compactMap { UInt64($0) }
-let count = arguments.first ?? 500
-let first = arguments.dropFirst().first ?? UInt64.random(in: 0...(1 << 40))
-let workers = 4
+let arguments = CommandLine.arguments.dropFirst()
+let numbers = arguments.compactMap { UInt64($0) }
+let count = numbers.first ?? 500
+let first = numbers.dropFirst().first ?? UInt64.random(in: 0...(1 << 40))
+let isTracing = arguments.contains("trace")
+let workers = isTracing ? 1 : 4
 
-struct Outcome: Sendable {
-  var convergenceTimes: [Duration] = []
-  var moveCount = 0
-  var violations: [String] = []
+typealias Scenario = @Sendable (_ seed: UInt64) throws -> Void
+
+struct UnneededMechanism: Error {
+  var mechanism: Mechanism
+  var seed: UInt64
 }
 
-let clock = ContinuousClock()
-let begin = clock.now
-let outcome = await withTaskGroup(of: Outcome.self) { group in
-  for worker in 0..<UInt64(workers) {
-    group.addTask {
-      var outcome = Outcome()
-      for seed in stride(from: first + worker, to: first + count, by: workers) {
-        do {
-          let result = try FaultScenario.run(seed: seed)
-          outcome.convergenceTimes.append(result.convergenceTime)
-          outcome.moveCount += result.moveCount
-          try RestartScenario.run(seed: seed)
-        } catch {
-          outcome.violations.append("\(error)")
+func scenarios(ofKind kind: String) -> [Scenario] {
+  switch kind {
+  case "comparison": return [{ try ComparisonScenario.run(seed: $0) }]
+  case "faults": return [{ _ = try FaultScenario.run(seed: $0) }]
+  case "restarts": return [{ try RestartScenario.run(seed: $0) }]
+  case "ownership": return [{ _ = try OwnershipScenario.run(seed: $0) }]
+  case "named": return NamedScenario.allCases.flatMap { scenarios(ofKind: $0.rawValue) }
+  case "mechanisms":
+    return Mechanism.allCases.map { mechanism in
+      { seed in
+        guard (try? mechanism.scenario.run(seed: seed, without: mechanism)) != nil else { return }
+        throw UnneededMechanism(mechanism: mechanism, seed: seed)
+      }
+    }
+  default:
+    guard let scenario = NamedScenario(rawValue: kind) else {
+      print("unknown kind of scenario: \(kind)")
+      exit(2)
+    }
+    return [{ try scenario.run(seed: $0) }]
+  }
+}
+
+let kinds = arguments.filter { UInt64($0) == nil && $0 != "trace" }
+var hasFailed = false
+for kind in kinds.isEmpty ? ["comparison", "faults", "restarts"] : kinds {
+  let (selected, begin) = (scenarios(ofKind: kind), ContinuousClock.now)
+  let violations = await withTaskGroup(of: [String].self) { group in
+    for worker in 0..<UInt64(workers) {
+      group.addTask {
+        let printLine: @Sendable (String) -> Void = { print($0) }
+        return SpeakerSimulation.$trace.withValue(isTracing ? printLine : nil) {
+          var violations: [String] = []
+          for seed in stride(from: first + worker, to: first + count, by: workers) {
+            for scenario in selected {
+              do { try scenario(seed) } catch { violations.append("\(error)") }
+            }
+          }
+          return violations
         }
       }
-      return outcome
     }
+    var all: [String] = []
+    for await part in group { all += part }
+    return all
   }
-  var sum = Outcome()
-  for await part in group {
-    sum.convergenceTimes += part.convergenceTimes
-    sum.moveCount += part.moveCount
-    sum.violations += part.violations
-  }
-  return sum
+  for violation in violations { print(violation) }
+  print(
+    "\(kind): \(count) seeds from \(first) in \(ContinuousClock.now - begin), \(violations.count) violations"
+  )
+  hasFailed = hasFailed || !violations.isEmpty
 }
-for violation in outcome.violations { print(violation) }
-let times = outcome.convergenceTimes.sorted()
-func quantile(_ share: Double) -> String {
-  times.isEmpty ? "-" : "\(times[min(times.count - 1, Int(Double(times.count) * share))])"
-}
-print(
-  "\(count) clusters from seed \(first) in \(clock.now - begin): \(outcome.violations.count) violations,",
-  "\(outcome.moveCount) moves, owners after p50 \(quantile(0.5)), p99 \(quantile(0.99)), at most \(quantile(1))"
-)
-exit(outcome.violations.isEmpty ? 0 : 1)
+exit(hasFailed ? 1 : 0)

@@ -51,7 +51,7 @@ package struct FaultScenario {
 
   package init(
     seed: UInt64, parameters: MemberlistParameters = .fast
-  ) throws(MembershipStateMachine.ConfigurationError) {
+  ) {
     self.seed = seed
     var generator = SeededGenerator(seed: seed ^ 0x5eed)
     let (nodes, services) = (
@@ -61,7 +61,7 @@ package struct FaultScenario {
       SpeakerSimulation.PeerIdentification.allCases.randomElement(using: &generator) ?? .gossip
     let mixesFamilies = Int.random(in: 0..<4, using: &generator) == 0
     let usesGracefulRestart = Bool.random(using: &generator)
-    simulation = try SpeakerSimulation(
+    simulation = SpeakerSimulation(
       nodes: nodes, services: services, parameters: usesGracefulRestart ? .lan : parameters,
       peerIdentification: identification, mixesFamilies: mixesFamilies,
       usesGracefulRestart: usesGracefulRestart, seed: seed)
@@ -71,7 +71,7 @@ package struct FaultScenario {
   }
 
   package static func run(seed: UInt64) throws -> Result {
-    var scenario = try FaultScenario(seed: seed)
+    var scenario = FaultScenario(seed: seed)
     return try scenario.run()
   }
 
@@ -92,10 +92,6 @@ package struct FaultScenario {
       throw violation("took a node for a foreign host")
     }
     return result
-  }
-
-  private mutating func randomDuration(milliseconds range: ClosedRange<Int>) -> Duration {
-    .milliseconds(Int.random(in: range, using: &simulation.generator))
   }
 
   /// Injects one fault, which may still be active when the next one is injected.
@@ -122,7 +118,7 @@ package struct FaultScenario {
     case .outage:
       let outage =
         SpeakerSimulation.Outage.allCases.randomElement(using: &simulation.generator) ?? .pair
-      let length = randomDuration(milliseconds: 100...5000)
+      let length = simulation.randomDuration(milliseconds: 100...5000)
       simulation.run(for: length, during: outage, of: node)
       canIdentifyNodes = false
     case .loss:
@@ -136,9 +132,9 @@ package struct FaultScenario {
         simulation.setEndpoint(!exists, of: service)
       }
     }
-    simulation.run(for: randomDuration(milliseconds: 50...4000))
+    simulation.run(for: simulation.randomDuration(milliseconds: 50...4000))
     if Bool.random(using: &simulation.generator) { try healAllFaults() }
-    simulation.run(for: randomDuration(milliseconds: 10...3000))
+    simulation.run(for: simulation.randomDuration(milliseconds: 10...3000))
   }
 
   /// Assigns an address to a Service while no node has the required interface, and then adds the interface on all nodes
@@ -149,12 +145,12 @@ package struct FaultScenario {
       canIdentifyNodes = false
     }
     for node in 0..<simulation.nodeCount { simulation.setInterface(of: node, isPresent: false) }
-    simulation.run(for: randomDuration(milliseconds: 10...500))
+    simulation.run(for: simulation.randomDuration(milliseconds: 10...500))
     simulation.addService()
-    simulation.run(for: randomDuration(milliseconds: 10...2000))
+    simulation.run(for: simulation.randomDuration(milliseconds: 10...2000))
     for node in (0..<simulation.nodeCount).shuffled(using: &simulation.generator) {
       simulation.setInterface(of: node, isPresent: true)
-      simulation.run(for: randomDuration(milliseconds: 0...50))
+      simulation.run(for: simulation.randomDuration(milliseconds: 0...50))
     }
   }
 

@@ -1,4 +1,7 @@
+import ClusterConfiguration
 import KubernetesAPI
+import Membership
+import MetalLBAPI
 import NetworkAddresses
 
 /// A randomized scenario for a cluster with `ownership: Balanced`, in which speakers record the owner of each address.
@@ -17,12 +20,15 @@ package struct OwnershipScenario {
   }
 
   private let seed: UInt64
-  private var simulation: OwnershipSimulation
+  private var simulation: SpeakerSimulation
   private var eventLog: [String] = []
 
   private init(seed: UInt64) {
     self.seed = seed
-    simulation = OwnershipSimulation(nodes: 2 + Int(seed % 5), seed: seed)
+    simulation = SpeakerSimulation(
+      nodes: 2 + Int(seed % 5), services: 0, parameters: .lan, seed: seed)
+    simulation.l2Advertisement.isBalanced = true
+    simulation.l2Advertisement.drainTriggers = [.cordoned]
   }
 
   /// Runs the scenario for a seed and returns the number of moves and writes.
@@ -33,14 +39,14 @@ package struct OwnershipScenario {
   }
 
   private mutating func run() throws {
-    for node in simulation.nodes.indices { simulation.boot(node) }
+    for node in 0..<simulation.nodeCount { try simulation.boot(node) }
     for _ in 0..<Int.random(in: 1...12, using: &simulation.generator) { simulation.addService() }
     try runToConvergence()
     for _ in 0..<Int.random(in: 3...8, using: &simulation.generator) {
       if Int.random(in: 0..<4, using: &simulation.generator) == 0 {
         // Several events overlap, so only the final state is checked.
         for _ in 0..<3 {
-          injectEvent()
+          try injectEvent()
           simulation.run(for: simulation.randomDuration(milliseconds: 0...800))
         }
         try runToConvergence()
@@ -48,7 +54,7 @@ package struct OwnershipScenario {
         try injectIsolatedEvent()
       }
     }
-    // Wait until all speakers are settled and the records of dead nodes have been removed.
+    // Wait until the records of dead nodes have been removed.
     simulation.run(for: .seconds(120))
     let (moves, writes) = (simulation.moves.count, simulation.writeCount)
     simulation.run(for: .seconds(120))
@@ -59,14 +65,12 @@ package struct OwnershipScenario {
   }
 
   private mutating func injectIsolatedEvent() throws {
-    // Wait until no speaker counts as newly joined, so that all nodes are treated equally.
-    simulation.run(for: .seconds(75))
     let (owners, moves) = (owners, simulation.moves.count)
-    let event = injectEvent()
+    let event = try injectEvent()
     try runToConvergence()
-    let undrained = simulation.liveNodes.filter { !simulation.drainedNodes.contains($0) }
-    let candidates = Set(undrained.isEmpty ? simulation.liveNodes : undrained)
-    let fewest = candidates.compactMap { simulation.addressCountsByNode[$0] }.min() ?? 0
+    let undrained = liveNodes.filter { !simulation.objects.nodes[$0].isCordoned }
+    let candidates = Set(undrained.isEmpty ? liveNodes : undrained)
+    let fewest = candidates.map(addressCount).min() ?? 0
     let newMoves = simulation.moves.dropFirst(moves)
     // Spreading the addresses of one Service can keep other addresses from going to the least loaded node.
     let isPlain = !newMoves.contains { belongsToMultiAddressService($0.address) }
@@ -79,68 +83,75 @@ package struct OwnershipScenario {
         guard sharesNodeWithSibling(move.address, owners) else {
           throw violation("\(move.address) left node\(owner) without a cause")
         }
-      } else if isPlain, simulation.addressCountsByNode[move.node, default: 0] > fewest + tolerance
-      {
+      } else if isPlain, addressCount(of: move.node) > fewest + tolerance {
         throw violation("\(move.address) went to node\(move.node), which had more than others")
       }
     }
   }
 
+  private var liveNodes: [Int] {
+    (0..<simulation.nodeCount).filter { simulation.isRunning($0) && !simulation.isTerminating($0) }
+  }
+
+  private var addressesByService: [[IPAddress]] { simulation.services.values.map(\.addresses) }
+
+  private func addressCount(of node: Int) -> Int { owners.values.count { $0 == node } }
+
   private var owners: [IPAddress: Int] {
     var owners: [IPAddress: Int] = [:]
-    for address in simulation.services.values.joined() {
+    for address in addressesByService.joined() {
       owners[address] = simulation.owners(of: address).first
     }
     return owners
   }
 
   private func belongsToMultiAddressService(_ address: IPAddress) -> Bool {
-    simulation.services.values.contains { $0.count > 1 && $0.contains(address) }
+    addressesByService.contains { $0.count > 1 && $0.contains(address) }
   }
 
   private func sharesNodeWithSibling(_ address: IPAddress, _ owners: [IPAddress: Int]) -> Bool {
-    simulation.services.values.contains { addresses in
+    addressesByService.contains { addresses in
       addresses.contains(address) && addresses.count { owners[$0] == owners[address] } > 1
     }
   }
 
   @discardableResult
-  private mutating func injectEvent() -> Event {
+  private mutating func injectEvent() throws -> Event {
     let event = Event.allCases.randomElement(using: &simulation.generator) ?? .crash
-    let node = Int.random(in: simulation.nodes.indices, using: &simulation.generator)
+    let node = Int.random(in: 0..<simulation.nodeCount, using: &simulation.generator)
     eventLog.append("\(simulation.elapsed): \(event) of node\(node)")
     switch event {
     case .crash, .leave:
-      guard simulation.liveNodes.count > 1 else { return event }
-      simulation.stop(node, gracefully: event == .leave)
-    case .returning: simulation.boot(node)
-    case .drain: simulation.setDrained(node, true)
-    case .undrain: simulation.setDrained(node, false)
+      guard liveNodes.count > 1 else { return event }
+      if event == .leave { simulation.terminate(node) } else { simulation.kill(node) }
+    case .returning: if !simulation.isRunning(node) { try simulation.boot(node) }
+    case .drain: simulation.updateNode(node) { $0.isCordoned = true }
+    case .undrain: simulation.updateNode(node) { $0.isCordoned = false }
     case .service: simulation.addService()
     case .services: for _ in 0..<5 { simulation.addService() }
-    case .several: simulation.addService(addresses: 3)
+    case .several: simulation.addService(addressCount: 3)
     case .removal:
       if let name = simulation.services.keys.sorted().randomElement(using: &simulation.generator) {
         simulation.removeService(name)
       }
-    case .restart: restartAll()
+    case .restart: try restartAll()
     }
     return event
   }
 
   /// Stops all speakers at the same time and restarts them one by one. Every address should stay on its node.
-  private mutating func restartAll() {
-    let alive = simulation.liveNodes
-    for node in alive { simulation.stop(node, gracefully: false) }
+  private mutating func restartAll() throws {
+    let alive = liveNodes
+    for node in alive { simulation.kill(node) }
     for node in alive.shuffled(using: &simulation.generator) {
       simulation.run(for: simulation.randomDuration(milliseconds: 0...1000))
-      simulation.boot(node)
+      try simulation.boot(node)
     }
   }
 
   private mutating func runToConvergence() throws {
     simulation.run(for: Self.convergenceTimeout)
-    for address in simulation.services.values.joined() {
+    for address in addressesByService.joined() {
       let owners = simulation.owners(of: address)
       guard owners.count == 1 else { throw violation("\(address) is announced by nodes \(owners)") }
     }

@@ -88,7 +88,7 @@ package struct RestartScenario {
   }
 
   private func run(usesGracefulRestart: Bool) throws -> (silence: Duration, ambiguity: Duration) {
-    var simulation = try SpeakerSimulation(
+    var simulation = SpeakerSimulation(
       nodes: nodeCount, services: 6, parameters: parameters,
       usesGracefulRestart: usesGracefulRestart,
       seed: seed)
@@ -97,15 +97,11 @@ package struct RestartScenario {
     let start = simulation.now
     let addresses = simulation.services.values.map(\.address)
     var (outage, ambiguity) = (LongestDuration(), LongestDuration())
-    var (revision, named) = (-1, [Int]())
     func watch(until time: Duration) {
       while simulation.now < start + time {
         simulation.run(for: Self.tickInterval)
-        if revision != simulation.responderRevision {
-          revision = simulation.responderRevision
-          named = addresses.map { simulation.nodesInReplies(for: $0).count }
-        }
-        for (address, count) in zip(addresses, named) {
+        for address in addresses {
+          let count = simulation.nodesInReplies(for: address).count
           outage.record(count == 0, for: address)
           ambiguity.record(count > 1, for: address)
         }
@@ -114,7 +110,7 @@ package struct RestartScenario {
     for event in events {
       watch(until: event.time)
       switch event.fault {
-      // With graceful restart, other speakers answer on this speaker's behalf, so it does not wait for a handover.
+      // With graceful restart, other speakers answer on this speaker's behalf, so it does not wait for a transfer.
       case .terminate:
         simulation.terminate(
           event.node, after: usesGracefulRestart ? .milliseconds(300) : .seconds(2))

@@ -25,6 +25,13 @@ package struct SimulatedNetwork: Sendable {
   var outboundBlockedNodes: Set<Int> = []
   /// Nodes to which the switch delivers no frames.
   var inboundBlockedNodes: Set<Int> = []
+  /// Whether the switch drops the ARP replies that nodes send on behalf of other nodes.
+  var dropsRepliesForOwners = false
+
+  func isGossipBlocked(between first: Int, and second: Int) -> Bool {
+    blockedGossip.contains(Pair(from: first, to: second))
+      || blockedGossip.contains(Pair(from: second, to: first))
+  }
 
   /// Blocks gossip in both directions between two groups of nodes.
   package mutating func partition(_ left: Set<Int>, from right: Set<Int>) {

@@ -2,9 +2,9 @@ import Announcement
 import KubernetesAPI
 import Layer2
 import Membership
-package import NetworkAddresses
+import NetworkAddresses
 
-/// A simulated node that runs a speaker's membership, election, ownership and responder state machines.
+/// A simulated node and its speaker process.
 struct SimulatedSpeaker {
   enum RunState: Hashable {
     case running
@@ -25,26 +25,22 @@ struct SimulatedSpeaker {
     case kernelProbeResult(KernelProbeResult, KernelProbeID)
     case frame([UInt8])
     /// The responder's timer has fired.
-    case wake
-    case reconcile([NamespacedName])
+    case wakeResponder
+    /// The timer of the decision core has fired.
+    case wakeCore(ContinuousClock.Instant)
     case joinTimedOut
-    /// A deadline has passed: a speaker that is missing from gossip now counts as alive, or the startup grace period
-    /// has ended.
-    case membershipDeadline
-    /// The startup period of a restarted speaker has ended.
-    case tenureSettled
     /// An update from the API server has arrived.
-    case services(version: Int)
+    case apiUpdate
+    case writeStatus(NamespacedName)
+    case probeCompleted(Announcement.Probe, ProbeResult)
+    case readProxyStatus
     /// The process completes a graceful shutdown.
-    case terminate
-    case serving(SimulatedServingChecks.Step)
+    case exit
 
     var isGossip: Bool {
       switch self {
       case .datagram, .timer, .accept, .bytes, .closed, .kernelProbeResult: true
-      case .frame, .wake, .reconcile, .joinTimedOut, .membershipDeadline, .tenureSettled, .services,
-        .terminate, .serving:
-        false
+      default: false
       }
     }
   }
@@ -55,48 +51,45 @@ struct SimulatedSpeaker {
   var runState = RunState.stopped
   /// Identifies the current process, so that events for an earlier process are dropped.
   var processGeneration = 0
-  var membership: MembershipStateMachine?
-  var timerGenerations: [MembershipStateMachine.Timer: Int] = [:]
+  var stopTime: ContinuousClock.Instant?
   /// The events that arrived while the process was paused.
   var queuedEvents: [Event] = []
+  var hasStarted = false
+  var isTerminating = false
+
+  /// The decision core, or nil for an upstream speaker.
+  var core: SpeakerStateMachine?
+  var coreWakeTime: ContinuousClock.Instant?
+  /// The addresses that an upstream speaker announces.
+  var upstreamAddresses: Set<IPAddress> = []
+  /// The eligible nodes in the last election of an upstream speaker.
+  var upstreamCandidates: [Int] = []
+
+  var membership: MembershipStateMachine?
+  var timerGenerations: [MembershipStateMachine.Timer: Int] = [:]
   /// Whether the first join attempt has finished. Nothing is announced until then.
   var hasJoined = false
   var pendingPeers: Set<MemberAddress> = []
-  var responder = Layer2Responder()
-  var metadataCache = PeerMetadataCache()
-  /// Tracks speakers that are missing from gossip. The simulated API server detects a dead node after five seconds.
-  var missingSpeakers = MissingSpeakerTracker(nodeFailureDetectionTime: .seconds(6))
-  /// The startup grace period, or nil until the first join attempt has finished.
-  var startupGracePeriod: StartupGracePeriod?
-  var tenure = SpeakerMetadata.Tenure.settled
-  var ownership: Layer2Ownership
-  var servingChecks = SimulatedServingChecks()
-  var services: [NamespacedName: SimulatedService] = [:]
-  var apiResourceVersion = 0
-  /// The nodes whose speaker is ready, according to the last update from the API server.
-  var readyNodes: Set<Int> = []
-  /// The view with which Services were last reconciled.
-  var lastView: ClusterView?
-  /// Whether all members probe the kernels of silent nodes.
+  /// The members as they were last passed on.
+  var members: [String: GossipMember] = [:]
+  var hasMembershipChanges = false
+  var hasSuspects = false
+  var departedMembers: Set<String> = []
+  var isSplitBrainPossible = false
   var usesKernelProbes = false
-  /// Whether the members or their metadata may have changed since `lastView`.
-  var hasMembershipChanges = true
-  var nextWakeTime: ContinuousClock.Instant?
 
-  init(name: String, address: MemberAddress, macAddress: MACAddress) {
-    self.name = name
-    self.address = address
-    self.macAddress = macAddress
-    ownership = Layer2Ownership(policy: Layer2Policy(node: name))
-  }
+  var responder = Layer2Responder()
+  var responderWakeTime: ContinuousClock.Instant?
+  /// The MAC address in the replies that are sent on behalf of other nodes.
+  var proxiedMACAddresses: [IPAddress: MACAddress] = [:]
+
+  /// The cached objects, or nil until they have been read.
+  var objects: SimulatedObjects?
+  /// The Services whose status could not be written.
+  var unwrittenStatuses: Set<NamespacedName> = []
 
   /// Whether the speaker answers for an address. Only a running speaker does.
-  func owns(_ address: IPAddress) -> Bool {
-    switch runState {
-    case .running: responder.owns(address)
-    case .paused, .stopped, .off: false
-    }
-  }
+  func owns(_ address: IPAddress) -> Bool { runState == .running && responder.owns(address) }
 }
 
 /// One end of a gossip TCP stream.
@@ -104,10 +97,4 @@ struct StreamEnd: Hashable {
   var node: Int
   var processGeneration: Int
   var stream: StreamID
-}
-
-/// A Service as stored on the API server.
-package struct SimulatedService: Hashable, Sendable {
-  package var address: IPAddress
-  package var hasEndpoint = true
 }

@@ -1,4 +1,6 @@
 import Announcement
+import ClusterConfiguration
+import KubernetesAPI
 import Layer2
 package import Membership
 package import NetworkAddresses
@@ -9,62 +11,51 @@ extension SpeakerSimulation {
 
   /// Starts the process of a node.
   package mutating func boot(_ index: Int) throws(MembershipStateMachine.ConfigurationError) {
-    // The first process of a node represents a speaker that has been running for a long time.
-    let isRestart = usesGracefulRestart && speakers[index].processGeneration > 0
-    speakers[index].tenure = isRestart ? .starting : .settled
     let node = speakers[index]
     var configuration = MembershipStateMachine.Configuration(name: node.name, address: node.address)
     configuration.parameters = parameters
-    configuration.metadata = metadata(of: index)
-    let membership = try MembershipStateMachine(configuration)
     var fresh = SimulatedSpeaker(
       name: node.name, address: node.address, macAddress: node.macAddress)
+    if upstreamNodes.contains(index) {
+      configuration.parameters.rejoinInterval = Self.upstreamRejoinInterval
+    } else {
+      var settings = SpeakerStateMachine.Settings(policy: Layer2Policy(node: node.name))
+      settings.gossipAddress = Self.nodeAddress(index)
+      settings.usesGracefulRestart = usesGracefulRestart
+      settings.nodeFailureDetectionTime = nodeMonitorGracePeriod + .seconds(10)
+      fresh.core = SpeakerStateMachine(settings)
+    }
+    fresh.membership = try MembershipStateMachine(configuration)
     fresh.processGeneration = node.processGeneration + 1
     fresh.runState = .running
-    fresh.tenure = node.tenure
-    fresh.membership = membership
-    fresh.apiResourceVersion = apiResourceVersion
-    fresh.services = services
     fresh.responder.setLocalMACAddresses([node.macAddress])
-    fresh.readyNodes = readyNodes
-    let peers = speakers.map(\.address).filter { $0 != node.address }
-    fresh.pendingPeers = Set(peers.filter { $0.hasSameFamily(as: node.address) })
-    fresh.hasJoined = fresh.pendingPeers.isEmpty
     speakers[index] = fresh
     updateInterface(index)
-    updatePeers(index, metadata: [:])
-    if peerIdentification == .nodeAddresses {
-      for other in speakers.indices where other != index {
-        speakers[index].responder.learn(
-          speakers[other].macAddress, for: Self.nodeAddress(other))
-      }
-    }
-    if isRestart { schedule(.tenureSettled, at: index, after: TenureTracker.startupPeriod) }
-    schedule(.joinTimedOut, at: index, after: Self.joinTimeout)
-    if workloads != nil { schedule(.serving(.checkProxy), at: index, after: .zero) }
+    let labels = [Self.hostnameLabel: node.name]
+    let hasPeer = bgpPeers.isEmpty || bgpPeers.contains { $0.selectsNode(labels: labels) }
+    handle(.bgpSessionsDown(hasPeer && router.rejectedNodes.contains(index)), at: index)
     enqueue(.readiness(index), after: .seconds(1))
     updateMembership(index) { membership, now, generator in
       membership.start(now: now, using: &generator)
     }
-    updateMembership(index) { membership, now, generator in
-      membership.setPeers(peers, now: now, using: &generator)
-    }
+    readObjects(at: index)
     propagateChanges(on: index)
   }
 
-  mutating func updatePeers(_ index: Int, metadata: [String: [UInt8]]) {
-    let addresses = speakers.indices.map { other in
-      (speakers[other].name, peerIdentification == .gossip ? [] : [Self.nodeAddress(other)])
+  /// Starts to join the other speakers, whose addresses come from the API server.
+  mutating func joinPeers(from index: Int) {
+    let own = speakers[index].address
+    let peers = speakers.map(\.address).filter { $0 != own }
+    speakers[index].pendingPeers = Set(peers.filter { $0.hasSameFamily(as: own) })
+    speakers[index].hasJoined = speakers[index].pendingPeers.isEmpty
+    speakers[index].hasMembershipChanges = true
+    schedule(.joinTimedOut, at: index, after: Self.joinTimeout)
+    updateMembership(index) { membership, now, generator in
+      membership.setPeers(peers, now: now, using: &generator)
     }
-    speakers[index].metadataCache.update(
-      metadata, nodes: Set(speakers.map(\.name)),
-      running: Set(speakers[index].readyNodes.map { speakers[$0].name }),
-      absentMembers: absentMembers(of: index))
-    var peers = speakers[index].metadataCache.peers(
-      of: speakers[index].name, nodes: Dictionary(uniqueKeysWithValues: addresses))
-    if peerIdentification != .gossip { peers.macAddresses = [:] }
-    speakers[index].responder.setPeers(peers)
   }
+
+  static let foreignMACAddress = MACAddress(number: 0x0200_0000_bad0) ?? .broadcast
 
   static func nodeAddress(_ index: Int) -> IPAddress {
     .v4(IPv4Address(rawValue: 0x0a00_0001 + UInt32(index)))
@@ -77,11 +68,16 @@ extension SpeakerSimulation {
   package mutating func cutPower(_ index: Int) { stopProcess(index, power: .off) }
 
   private mutating func stopProcess(_ index: Int, power: SimulatedSpeaker.RunState) {
-    responderRevision += 1
+    let usesStaleRoutes = speakers[index].core != nil && disabledMechanism != .staleRoutes
+    let retention = usesStaleRoutes ? SimulatedRouter.restartTime : .zero
+    router.closeSession(
+      to: index, expiry: now + (power == .off ? SimulatedRouter.holdTime : retention))
+    speakers[index].core = nil
+    speakers[index].stopTime = now
     speakers[index].membership = nil
     speakers[index].processGeneration += 1
     speakers[index].runState = power
-    enqueue(.readiness(index), after: power == .off ? .seconds(5) : .seconds(2))
+    enqueue(.readiness(index), after: power == .off ? nodeMonitorGracePeriod : .seconds(2))
     let ends = openStreams.keys.filter { $0.node == index }
     for end in ends.sorted(by: { "\($0.stream)" < "\($1.stream)" }) {
       guard let link = openStreams.removeValue(forKey: end) else { continue }
@@ -104,15 +100,27 @@ extension SpeakerSimulation {
   }
 
   /// Shuts down the process gracefully. It leaves the gossip cluster and answers until other nodes have taken over.
-  package mutating func terminate(_ index: Int, after grace: Duration = .seconds(2)) {
-    guard speakers[index].runState == .running else { return }
-    perform(
-      speakers[index].ownership.beginShutdown(within: grace, isRestarting: usesGracefulRestart),
-      at: index)
+  ///
+  /// - Parameter isReplaced: Whether the speaker knows that its Pod is being replaced.
+  package mutating func terminate(
+    _ index: Int, after grace: Duration = .seconds(2), isReplaced: Bool = true
+  ) {
+    guard speakers[index].runState == .running, !speakers[index].isTerminating else { return }
+    speakers[index].isTerminating = true
+    if let core = speakers[index].core, !isReplaced {
+      for key in core.bgp.announcedServices
+      where core.bgp.policy.isAnnouncedElsewhere(core.snapshot(of: key), cluster: core.cluster) {
+        router.setRoute(nil, to: key, through: index)
+      }
+    }
+    handle(.terminate, at: index)
+    handle(.leave(isRestarting: isReplaced, within: grace), at: index)
     updateMembership(index) { membership, now, generator in
       membership.leave(now: now, using: &generator)
     }
-    schedule(.terminate, at: index, after: grace + .milliseconds(100))
+    // Upstream's speaker exits as soon as it has told the others.
+    let delay = speakers[index].core == nil ? min(grace, .milliseconds(200)) : grace
+    schedule(.exit, at: index, after: delay + .milliseconds(100))
     enqueue(.readiness(index), after: .zero)
     propagateChanges(on: index)
   }
@@ -153,8 +161,7 @@ extension SpeakerSimulation {
   package mutating func forgeClaim(
     for address: IPAddress, as node: Int, spoofsMACAddress: Bool
   ) {
-    let own = MACAddress(number: 0x0200_0000_bad0) ?? .broadcast
-    let host = spoofsMACAddress ? speakers[node].macAddress : own
+    let host = spoofsMACAddress ? speakers[node].macAddress : Self.foreignMACAddress
     for case .v4(let claimed) in [Self.nodeAddress(node), address] {
       for operation in [ARPPacket.Operation.request, .reply] {
         var frame: [UInt8] = []
@@ -168,11 +175,6 @@ extension SpeakerSimulation {
   private mutating func handleInterfaceChange(_ index: Int) {
     guard speakers[index].membership != nil else { return }
     updateInterface(index)
-    speakers[index].hasMembershipChanges = true
-    let metadata = metadata(of: index)
-    updateMembership(index) { membership, now, generator in
-      (try? membership.setMetadata(metadata, now: now, using: &generator)) ?? []
-    }
     propagateChanges(on: index)
   }
 
@@ -187,27 +189,31 @@ extension SpeakerSimulation {
 
   private mutating func updateInterface(_ index: Int) {
     guard !network.nodesWithoutInterface.contains(index) else {
-      return speakers[index].responder.removeInterface(1)
+      speakers[index].responder.removeInterface(1)
+      return publishInterfaces([], at: index)
     }
+    let (macAddress, hasCarrier) = (speakers[index].macAddress, network.isOnLink(index))
     speakers[index].responder.update(
       ResponderInterface(
-        index: 1, name: "eth0", macAddress: speakers[index].macAddress,
-        hasCarrier: !network.nodesWithLinkDown.contains(index)), now: now)
+        index: 1, name: Self.interfaceName, macAddress: macAddress, hasCarrier: hasCarrier),
+      now: now)
+    let link = LinkAddress(
+      .v4(IPv4Address(rawValue: 0x0a63_ff01 + UInt32(index))), prefixLength: 16)
+    let interface = SpeakerMetadata.Interface(
+      name: Self.interfaceName, macAddress: macAddress, families: hasCarrier ? [.ipv4] : [],
+      links: hasLinkAddresses ? [link].compactMap(\.self) : [])
+    publishInterfaces([interface], at: index)
   }
 
-  /// Returns a member's gossip metadata, which reflects whether its interface works.
-  func metadata(of index: Int) -> [UInt8] {
-    var metadata = SpeakerMetadata(
-      version: "simulated",
-      capabilities: usesGracefulRestart
-        ? .supported : .supported.subtracting([.kernelProbes, .gracefulRestart]),
-      interfaces: network.isOnLink(index) ? ["eth0": [.ipv4]] : [:],
-      macAddresses: [speakers[index].macAddress])
-    metadata.interfaceMACAddresses = NodeMACAddresses(
-      network.isOnLink(index) ? ["eth0": speakers[index].macAddress] : [:])
-    metadata.servingStatus = speakers[index].servingChecks.status
-    metadata.tenure = speakers[index].tenure
-    metadata.linkAddresses = announcedLinks(of: index).addresses
-    return metadata.encoded
+  private mutating func publishInterfaces(_ published: [SpeakerMetadata.Interface], at index: Int) {
+    var interfaces = LocalInterfaces([:])
+    interfaces.published = published
+    if publishesGossipInterface, let link = LinkAddress(Self.nodeAddress(index), prefixLength: 24) {
+      interfaces.published.append(.init(name: "eth1", families: [.ipv4], links: [link]))
+    }
+    for interface in interfaces.published {
+      interfaces.supportByName[interface.name] = .usable([.ipv4])
+    }
+    handle(.interfaces(interfaces), at: index)
   }
 }

@@ -43,8 +43,6 @@ extension SpeakerSimulation {
       if let link = openStreams.removeValue(forKey: end) {
         schedule(.closed(link.other.stream), at: link.other)
       }
-    case .probeKernel(let probeID, let address) where respondsOnLink(address, to: index):
-      schedule(.kernelProbeResult(.refused, probeID), at: index)
     case .probeKernel(let probeID, let address):
       guard let target = reachableNode(at: address, from: index),
         reachableNode(at: speakers[index].address, from: target) != nil,
@@ -66,13 +64,27 @@ extension SpeakerSimulation {
     case .report(.peerJoined(let peer)), .report(.peerFailed(let peer, _)):
       speakers[index].hasMembershipChanges = true
       speakers[index].pendingPeers.remove(peer)
+      guard speakers[index].objects != nil else { return }
       if case .report(.peerJoined) = action { speakers[index].hasJoined = true }
       if speakers[index].pendingPeers.isEmpty { speakers[index].hasJoined = true }
-    case .report(.joined), .report(.updated), .report(.left), .report(.nodeHealthChanged):
-      speakers[index].hasMembershipChanges = true
-    case .report:
-      break
+    case .report(let event): record(event, at: index)
     }
+  }
+
+  private mutating func record(_ event: MembershipStateMachine.Event, at index: Int) {
+    switch event {
+    case .refuted, .stalled: speakers[index].isSplitBrainPossible = true
+    case .joined(let member):
+      if speakers[index].departedMembers.remove(member.name) == nil {
+        speakers[index].isSplitBrainPossible = true
+      }
+    case .left(let member) where member.state == .left:
+      speakers[index].departedMembers.insert(member.name)
+    case .left(let member): speakers[index].departedMembers.remove(member.name)
+    case .updated, .suspected, .nodeHealthChanged: break
+    default: return
+    }
+    speakers[index].hasMembershipChanges = true
   }
 
   private func reachableNode(at address: MemberAddress, from index: Int) -> Int? {

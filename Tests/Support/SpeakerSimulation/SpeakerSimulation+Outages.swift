@@ -1,8 +1,3 @@
-import Announcement
-import ClusterConfiguration
-import Membership
-import NetworkAddresses
-
 /// Short network outages, and failures of the network that carries gossip.
 extension SpeakerSimulation {
   /// The traffic that is lost in a short outage. No interface loses its carrier.
@@ -39,54 +34,7 @@ extension SpeakerSimulation {
       network.partition(all, from: all)
       network.outboundBlockedNodes = all
     }
-    run(for: duration)
+    measure(for: duration)
     network = before
-  }
-
-  /// Marks a Node as not ready, as the node controller does when the kubelet cannot reach the API server.
-  package mutating func markNotReady(_ node: Int) {
-    network.notReadyNodes.insert(node)
-    enqueue(.readiness(node), after: .zero)
-  }
-
-  // MARK: Probes on the Service link
-
-  /// Returns a node's address on the link where Services are announced. It is taken from the unused end of the pool.
-  private static func linkAddress(_ index: Int) -> IPAddress {
-    .v4(IPv4Address(rawValue: 0x0a63_ff01 + UInt32(index)))
-  }
-
-  func announcedLinks(of index: Int) -> AnnouncedLinks {
-    guard hasLinkAddresses, !network.nodesWithoutInterface.contains(index),
-      let address = LinkAddress(Self.linkAddress(index), prefixLength: 16)
-    else { return AnnouncedLinks() }
-    return AnnouncedLinks(
-      interfaces: ["eth0": [address]], pools: configuration.pools, labels: [:],
-      gossipAddress: Self.nodeAddress(index))
-  }
-
-  mutating func updateLinkAddresses(_ index: Int, metadata: [String: [UInt8]]) {
-    guard hasLinkAddresses else { return }
-    let links = announcedLinks(of: index)
-    let addresses = metadata.mapValues { bytes in
-      let targets = links.probeTargets(among: SpeakerMetadata(decoding: bytes)?.linkAddresses ?? [])
-      return Set(targets.compactMap { MemberAddress(bytes: $0.bytes, port: 7946) })
-    }
-    speakers[index].membership?.setLinkAddresses(addresses)
-  }
-
-  /// Returns whether `address` is a node's address on the link where Services are announced, and that node's kernel
-  /// responds to a probe from node `index`.
-  func respondsOnLink(_ address: MemberAddress, to index: Int) -> Bool {
-    guard hasLinkAddresses,
-      let target = speakers.indices.first(where: { Self.linkAddress($0).bytes == address.bytes })
-    else { return false }
-    return speakers[target].runState != .off
-      && [index, target].allSatisfy { network.canSend($0) && network.canReceive($0) }
-  }
-
-  /// Returns the members that gossip cannot reach but whose kernels respond on the link where Services are announced.
-  func partitionedMembers(from index: Int) -> Set<String> {
-    Set((speakers[index].membership?.nodeHealth ?? [:]).filter { $0.value == .partitioned }.keys)
   }
 }

@@ -1,10 +1,11 @@
 import Announcement
+import BGP
 import KubernetesAPI
 import Layer2
 import Membership
 import NetworkAddresses
 
-/// Event handling for one speaker, which defines the order in which its components are updated.
+/// Passes events to a speaker's state machines, and performs their effects. No decision is made here.
 extension SpeakerSimulation {
   mutating func deliver(_ event: SimulatedSpeaker.Event, to index: Int) {
     guard speakers[index].membership != nil else {
@@ -43,108 +44,171 @@ extension SpeakerSimulation {
       _ = speakers[index].responder.handleFrame(
         frame.span.bytes, receivedOn: 1, now: now, into: &response)
       if !response.isEmpty { send(response, from: index) }
-    case .wake: speakers[index].nextWakeTime = nil
-    case .reconcile(let services): reconcile(services, on: index)
+    case .wakeResponder: speakers[index].responderWakeTime = nil
+    case .wakeCore(let time):
+      guard speakers[index].coreWakeTime == time else { return }
+      speakers[index].coreWakeTime = nil
+      handle(.timer, at: index)
     case .joinTimedOut:
-      speakers[index].hasJoined = true
-      speakers[index].hasMembershipChanges = true
-    case .membershipDeadline: speakers[index].hasMembershipChanges = true
-    case .tenureSettled:
-      speakers[index].tenure = .settled
-      let metadata = metadata(of: index)
-      updateMembership(index) { membership, now, generator in
-        (try? membership.setMetadata(metadata, now: now, using: &generator)) ?? []
-      }
-    case .services(let version):
-      guard version > speakers[index].apiResourceVersion else { return }
-      let changed = services.filter { speakers[index].services[$0.key] != $0.value }.keys.sorted()
-      for key in changed where speakers[index].services[key] == nil {
-        let given = services[key].map { [$0.address] } ?? []
-        speakers[index].ownership.updateAddresses(from: [], to: given, now: now)
-      }
-      if speakers[index].readyNodes != readyNodes {
-        speakers[index].readyNodes = readyNodes
-        speakers[index].hasMembershipChanges = true
-      }
-      speakers[index].apiResourceVersion = version
-      speakers[index].services = services
-      reconcile(changed, on: index)
-    case .serving(let step): perform(step, at: index)
-    case .terminate:
-      let (commands, _) = speakers[index].ownership.stop()
-      perform(commands, at: index)
-      kill(index)
+      (speakers[index].hasJoined, speakers[index].hasMembershipChanges) = (true, true)
+    case .apiUpdate: readObjects(at: index)
+    case .writeStatus(let key): return writeStatus(of: key, at: index)
+    case .probeCompleted(let probe, let result):
+      // A node that has recovered in the meantime responds late.
+      handle(
+        .probeResult(probe, result == .stalled ? self.result(of: probe, from: index) : result),
+        at: index)
+    case .readProxyStatus: handle(.proxyStatus(proxyStatus, wallTime: wallTime(of: now)), at: index)
+    case .exit:
+      handle(.stop, at: index)
+      for key in services.keys.sorted() { writeStatus(of: key, at: index) }
+      return kill(index)
+    }
+    // Gossip that does not change the membership affects no other component.
+    if event.isGossip, !speakers[index].hasMembershipChanges, !speakers[index].hasSuspects {
       return
     }
-    updateSuspects(index)
-    publishServingStatus(index)
-    // Gossip that does not change the membership affects no other component.
-    if event.isGossip, !speakers[index].hasMembershipChanges { return }
     propagateChanges(on: index)
   }
 
-  /// Propagates changes through a speaker after an event: from membership to ownership, to the responder, and to the
-  /// link.
+  /// Passes the changes in gossip and the responder's events to the decision core, and sends the frames that are due.
   mutating func propagateChanges(on index: Int) {
-    responderRevision += 1
     guard speakers[index].membership != nil else { return }
-    if speakers[index].hasMembershipChanges {
-      speakers[index].hasMembershipChanges = false
-      var metadata = memberMetadata(seenBy: index)
-      updateLinkAddresses(index, metadata: metadata)
-      let running = Set(speakers[index].readyNodes.map { speakers[$0].name })
-      for name in partitionedMembers(from: index).subtracting(running) { metadata[name] = nil }
-      updatePeers(index, metadata: metadata)
-      updateSilentMembers(index, metadata: metadata)
-      let members = membersIncludingStarting(index, metadata)
-      var view = clusterView(of: index, members)
-      // As in the speaker, tenures are ignored without `ownership: Balanced`.
-      view.tenures = [:]
-      view.partitionedMembers = partitionedMembers(from: index).intersection(view.members)
-      speakers[index].missingSpeakers.update(running: running, members: metadata.keys, now: now)
-      view.aliveNonMembers = speakers[index].missingSpeakers.nodesConfirmedAlive(now: now)
-      if let next = speakers[index].missingSpeakers.nextDeadline(after: now) {
-        schedule(.membershipDeadline, at: index, after: next - now)
-      }
-      let watchesNodes =
-        speakers[index].hasJoined && view.extensions.contains(.kernelProbes)
-      if watchesNodes != speakers[index].usesKernelProbes {
-        speakers[index].usesKernelProbes = watchesNodes
-        updateMembership(index) { membership, now, generator in
-          membership.setKernelProbesEnabled(watchesNodes, now: now, using: &generator)
-        }
-      }
-      if speakers[index].lastView != view {
-        speakers[index].lastView = view
-        reconcile(speakers[index].services.keys.sorted(), on: index)
-      }
+    if speakers[index].hasJoined,
+      speakers[index].hasMembershipChanges || speakers[index].hasSuspects
+    {
+      readMembers(at: index)
     }
     sendDueFrames(from: index)
-    for report in speakers[index].responder.takeEvents() {
-      let reaction = speakers[index].ownership.handle(report, now: now)
-      switch reaction.event {
-      case .addressInUse(let claim):
-        conflictCount += 1
-        reassignAddress(replacing: claim.address)
-      case .addressConflict: conflictCount += 1
-      case .splitBrain, nil: break
-      }
-      perform(reaction.commands, at: index)
-      reconcile(reaction.services, on: index)
-      if let (services, delay) = reaction.requeue {
-        schedule(.reconcile(services), at: index, after: delay)
-      }
-    }
+    for event in speakers[index].responder.takeEvents() { handle(.address(event), at: index) }
     sendDueFrames(from: index)
     _ = speakers[index].responder.takeGroupChanges()
     guard let next = speakers[index].responder.nextDeadline(now: now) else { return }
-    if let scheduled = speakers[index].nextWakeTime, scheduled <= next { return }
-    speakers[index].nextWakeTime = next
-    schedule(.wake, at: index, after: max(.microseconds(1), next - now))
+    if let scheduled = speakers[index].responderWakeTime, scheduled <= next { return }
+    speakers[index].responderWakeTime = next
+    schedule(.wakeResponder, at: index, after: max(.microseconds(1), next - now))
+  }
+
+  private mutating func readMembers(at index: Int) {
+    guard let membership = speakers[index].membership else { return }
+    var changes: [String: GossipMember?] = [:]
+    for other in speakers.indices where other != index {
+      let name = speakers[other].name
+      let member =
+        speakers[other].address.hasSameFamily(as: speakers[index].address)
+        ? GossipMember(name, in: membership) : GossipMember(.otherFamily)
+      guard member != speakers[index].members[name] else { continue }
+      speakers[index].members[name] = member
+      changes.updateValue(member, forKey: name)
+      if let member { trace?("\(elapsed) node\(index): \(name) is \(member.status)") }
+    }
+    // Gossip reports no event when a suspicion is refuted.
+    speakers[index].hasSuspects = speakers[index].members.values.contains {
+      $0.status == .suspected
+    }
+    let (hadStarted, isSplitBrainPossible) = (
+      speakers[index].hasStarted, speakers[index].isSplitBrainPossible
+    )
+    (speakers[index].hasMembershipChanges, speakers[index].isSplitBrainPossible) = (false, false)
+    speakers[index].hasStarted = true
+    if !changes.isEmpty || !hadStarted {
+      handle(.members(changes), at: index)
+      reconcileUpstream(at: index, repeatsAnnouncements: true)
+    }
+    if !hadStarted {
+      handle(.start, at: index)
+      if speakers[index].core == nil { router.removeStaleRoutes(of: index) }
+    } else if isSplitBrainPossible {
+      handle(.possibleSplitBrain, at: index)
+    }
+  }
+
+  // MARK: The decision core
+
+  mutating func handle(_ input: SpeakerStateMachine.Input, at index: Int) {
+    guard let input = disabledMechanism.map({ $0.filter(input) }) ?? input,
+      let effects = speakers[index].core?.handle(input, now: now)
+    else { return }
+    for effect in effects { perform(effect, at: index) }
+  }
+
+  private mutating func perform(_ effect: SpeakerStateMachine.Effect, at index: Int) {
+    guard let effect = disabledMechanism.map({ $0.filter(effect) }) ?? effect else { return }
+    if let trace, let text = effect.traceText { trace("\(elapsed) node\(index): \(text)") }
+    switch effect {
+    case .layer2(let command): perform(command, at: index)
+    case .setPeers(var peers):
+      if peerIdentification != .gossip { peers.macAddresses = [:] } else { peers.addresses = [:] }
+      speakers[index].responder.setPeers(peers)
+      // Nodes that share a subnet keep seeing each other's ARP packets.
+      for other in speakers.indices where other != index && peerIdentification == .nodeAddresses {
+        speakers[index].responder.learn(speakers[other].macAddress, for: Self.nodeAddress(other))
+      }
+    case .bgpChanged(let key, let change):
+      let route: SimulatedRouter.Route? =
+        change.routes.first.map { $0.attributes.isDraining ? .draining : .preferred }
+      router.setRoute(route, to: key, through: index)
+    case .completeInitialRoutes: router.removeStaleRoutes(of: index)
+    case .updateStatus(let key):
+      schedule(.writeStatus(key), at: index, after: randomDuration(milliseconds: 1...10))
+    case .publish(let metadata):
+      updateMembership(index) { membership, now, generator in
+        (try? membership.setMetadata(metadata, now: now, using: &generator)) ?? []
+      }
+    case .setKernelProbes(let isEnabled):
+      guard isEnabled != speakers[index].usesKernelProbes else { return }
+      speakers[index].usesKernelProbes = isEnabled
+      updateMembership(index) { membership, now, generator in
+        membership.setKernelProbesEnabled(isEnabled, now: now, using: &generator)
+      }
+    case .probe(let probe):
+      let result = result(of: probe, from: index)
+      let duration: Duration =
+        switch result {
+        case .timedOut, .unreachable: ProbeResult.connectTimeout
+        case .stalled: ProbeResult.responseTimeout
+        case .success, .refused, .notSent: .milliseconds(2)
+        }
+      schedule(.probeCompleted(probe, result), at: index, after: duration)
+    case .readProxyStatus: schedule(.readProxyStatus, at: index)
+    case .wake(let time):
+      speakers[index].coreWakeTime = time
+      schedule(.wakeCore(time), at: index, after: max(.zero, time - now))
+    case .conflict(.addressInUse(let claim), _):
+      conflictCount += 1
+      reassignAddress(replacing: claim.address)
+    case .conflict(.addressConflict, _): conflictCount += 1
+    // The other effects only produce logs, events and metrics.
+    default: break
+    }
+  }
+
+  // MARK: The responder
+
+  mutating func perform(_ command: Layer2Ownership.Command, at index: Int) {
+    switch command {
+    case .announce(let address, let interfaces, let options):
+      speakers[index].responder.announce(address, on: interfaces, options: options, now: now)
+      moves.append(Move(time: now, address: address, node: index))
+    case .withdraw(let address): speakers[index].responder.withdraw(address)
+    case .transfer(let address, let duration):
+      speakers[index].responder.transfer(address, until: now + duration, now: now)
+    case .watch(let address, let interfaces):
+      speakers[index].responder.watch(address, on: interfaces, now: now)
+    case .defend(let address): speakers[index].responder.defend(address, now: now)
+    case .reannounce(let address):
+      speakers[index].responder.defend(address, isLimited: false, now: now)
+    case .respond(let address, let interfaces, let owner):
+      speakers[index].proxiedMACAddresses[address] = owner.address(onLinkOf: Self.interfaceName)
+      speakers[index].responder.respond(for: address, on: interfaces, onBehalfOf: owner)
+    case .stopRespondingForOwner(let address, let duration):
+      speakers[index].responder.stopRespondingForOwner(of: address, deadline: now + duration)
+    }
   }
 
   private mutating func sendDueFrames(from index: Int) {
     for target in speakers[index].responder.takeDueRounds(now: now) {
+      if network.canSend(index) { recordAnnouncement(of: target.address, by: index) }
       for frame in speakers[index].responder.gratuitousFrames(for: target) {
         gratuitousFrameCount += 1
         broadcast(frame, from: index)
@@ -160,10 +224,8 @@ extension SpeakerSimulation {
   /// Models the kernel, which answers for the node's own address regardless of the speaker's state.
   mutating func replyAsKernel(_ frame: [UInt8], at index: Int) {
     guard peerIdentification != .gossip, speakers[index].runState != .off,
-      frame.count >= EthernetHeader.length + ARPPacket.length,
-      let packet = try? ARPPacket(
-        decoding: frame.span.bytes.extracting(EthernetHeader.length..<frame.count)),
-      packet.operation == .request, .v4(packet.targetProtocolAddress) == Self.nodeAddress(index)
+      let packet = Self.arpRequest(in: frame),
+      .v4(packet.targetProtocolAddress) == Self.nodeAddress(index)
     else { return }
     var response: [UInt8] = []
     packet.reply(from: speakers[index].macAddress)
@@ -171,103 +233,28 @@ extension SpeakerSimulation {
     send(response, from: index)
   }
 
-  /// Returns the metadata of the members. Ready speakers that gossip cannot reach have empty metadata.
-  private func memberMetadata(seenBy index: Int) -> [String: [UInt8]] {
-    let nodeHealth = speakers[index].membership?.nodeHealth ?? [:]
-    let present = (speakers[index].membership?.members ?? []).filter {
-      nodeHealth[$0.name]?.isPresent ?? $0.state.isPresent
-    }
-    let metadataByNode = Dictionary(present.map { ($0.name, $0.metadata) }) { first, seenBy in first
-    }
-    let silent = speakers[index].readyNodes.map { speakers[$0] }
-      .filter { !$0.address.hasSameFamily(as: speakers[index].address) }
-    return metadataByNode.merging(silent.map { ($0.name, []) }) { metadataByNode, seenBy in
-      metadataByNode
-    }
+  static func arpRequest(in frame: [UInt8]) -> ARPPacket? {
+    guard frame.count >= EthernetHeader.length + ARPPacket.length,
+      let packet = try? ARPPacket(
+        decoding: frame.span.bytes.extracting(EthernetHeader.length..<frame.count))
+    else { return nil }
+    return packet.operation == .request ? packet : nil
   }
+}
 
-  /// Returns the members' metadata, including the starting speakers that a new speaker waits for. Upstream's speakers
-  /// do not wait.
-  private mutating func membersIncludingStarting(
-    _ index: Int, _ metadata: [String: [UInt8]]
-  ) -> [String: [UInt8]] {
-    if usesGracefulRestart, speakers[index].hasJoined, speakers[index].startupGracePeriod == nil {
-      let starting = speakers.indices.filter {
-        speakers[$0].runState != .off && !speakers[index].readyNodes.contains($0)
+extension SpeakerStateMachine.Effect {
+  /// A line for the trace of a run, or nil if the effect is routine.
+  fileprivate var traceText: String? {
+    switch self {
+    case .layer2(let command): String("\(command)".prefix(40))
+    case .bgpChanged(let key, let change) where change.isRouteChange:
+      "\(change.routes.count) routes for \(key.name)"
+    case .publish(let bytes):
+      SpeakerMetadata(decoding: bytes).map {
+        "flags \($0.flags.rawValue), \($0.failingNodes.count) failing nodes"
       }
-      speakers[index].startupGracePeriod = StartupGracePeriod(
-        for: Set(starting.map { speakers[$0].name }), now: now)
-      schedule(.membershipDeadline, at: index, after: StartupGracePeriod.timeout)
-    }
-    return speakers[index].startupGracePeriod?.addingAwaitedSpeakers(
-      to: metadata, localNode: speakers[index].name, now: now)
-      ?? metadata
-  }
-
-  private func clusterView(of index: Int, _ metadata: [String: [UInt8]]) -> ClusterView {
-    let info = Dictionary(uniqueKeysWithValues: speakers.map { ($0.name, NodeInfo()) })
-    guard speakers[index].hasJoined else { return ClusterView(nodes: info) }
-    let restarting =
-      speakers[index].startupGracePeriod?.restartingSpeakers(
-        among: speakers[index].membership?.departedMemberMetadata ?? [:],
-        members: memberMetadata(seenBy: index),
-        now: now) ?? [:]
-    return ClusterView(
-      nodes: info, metadata: metadata.merging(restarting) { $1 },
-      cache: speakers[index].metadataCache,
-      absentMembers: absentMembers(of: index).union(restarting.keys),
-      suspects: speakers[index].servingChecks.suspects)
-  }
-
-  /// Returns the members that are silent in gossip but whose kernels respond.
-  func absentMembers(of index: Int) -> Set<String> {
-    Set((speakers[index].membership?.nodeHealth ?? [:]).filter(\.value.isPresent).keys)
-      .subtracting(partitionedMembers(from: index))
-  }
-
-  private mutating func reconcile(_ keys: [NamespacedName], on index: Int) {
-    guard let view = speakers[index].lastView, speakers[index].hasJoined else { return }
-    for key in keys {
-      let service = speakers[index].services[key]
-      var info = service.map { ServiceInfo(key: key, addresses: [$0.address]) }
-      var endpoints = UsableEndpoints(hasAny: service?.hasEndpoint ?? false, nodes: [])
-      if workloads != nil {
-        info?.hasLocalTrafficPolicy = true
-        info?.ports = .init(tcp: 80, healthCheck: 30_000)
-        endpoints.nodes = Set(speakers.map(\.name))
-      }
-      let snapshot = ServiceSnapshot(
-        key, info, endpoints: endpoints, configuration: configuration)
-      let change = speakers[index].ownership.reconcile(
-        snapshot, cluster: view,
-        interfaces: LocalInterfaces(
-          network.nodesWithoutInterface.contains(index) ? [:] : ["eth0": .usable([.ipv4])]),
-        now: now)
-      perform(change?.commands ?? [], at: index)
-      updateProbeTarget(snapshot, view, index)
-      if change?.isVerifyingReplies == true {
-        schedule(.reconcile([key]), at: index, after: GracefulRestartHelper.replyTimeout)
-      }
-    }
-  }
-
-  mutating func perform(_ commands: [Layer2Ownership.Command], at index: Int) {
-    for command in commands {
-      switch command {
-      case .announce(let address, let interfaces, let options):
-        speakers[index].responder.announce(address, on: interfaces, options: options, now: now)
-        moves.append(Move(time: now, address: address, node: index))
-      case .withdraw(let address): speakers[index].responder.withdraw(address)
-      case .handOver(let address, let duration):
-        speakers[index].responder.handOver(address, until: now + duration, now: now)
-      case .watch(let address, let interfaces):
-        speakers[index].responder.watch(address, on: interfaces, now: now)
-      case .defend(let address): speakers[index].responder.defend(address, now: now)
-      case .respond(let address, let interfaces, let owner):
-        speakers[index].responder.respond(for: address, on: interfaces, onBehalfOf: owner)
-      case .stopRespondingForOwner(let address, let duration):
-        speakers[index].responder.stopRespondingForOwner(of: address, deadline: now + duration)
-      }
+    case .nodeFailed(let node): "\(node) fails probes"
+    default: nil
     }
   }
 }

@@ -1,21 +1,21 @@
 import Announcement
 import ClusterConfiguration
-package import KubernetesAPI
+import KubernetesAPI
 import Layer2
 package import Membership
 package import NetworkAddresses
 package import SeededRandomness
 
-/// Simulates speakers, their networks, the API server and a client on a virtual clock. The speakers use the real
-/// membership, election, ownership and responder code. The same seed always gives the same run.
+/// Simulates speakers, their networks, the API server, the service proxy, a router and clients on a virtual clock.
+///
+/// A speaker consists of the real `SpeakerStateMachine`, `MembershipStateMachine` and `Layer2Responder`, or is a model
+/// of upstream's. The same seed always gives the same run. Set the options before the nodes boot.
 package struct SpeakerSimulation {
   package let start = ContinuousClock.now
   package internal(set) var now: ContinuousClock.Instant
   package var network = SimulatedNetwork()
-  /// The Pods and kube-proxy on the nodes, or nil if they are not simulated.
-  package var workloads: SimulatedWorkloads?
+  package var workloads = SimulatedWorkloads()
   package var generator: SeededGenerator
-  package internal(set) var services: [NamespacedName: SimulatedService] = [:]
   /// A log of when each node started answering for an address.
   package internal(set) var moves: [Move] = []
   package internal(set) var gratuitousFrameCount = 0
@@ -23,24 +23,47 @@ package struct SpeakerSimulation {
   /// frames.
   package internal(set) var conflictCount = 0
   /// The number of addresses that were abandoned because another host appeared to claim them.
-  package private(set) var lostAddressCount = 0
-  /// Increases whenever the addresses that a node answers for may have changed.
-  var responderRevision = 0
+  package internal(set) var lostAddressCount = 0
+  /// The number of times that the connections to an address broke, because another node announced it.
+  var resetCount = 0
+  /// The number of changes to status objects.
+  var writeCount = 0
+  /// The time for which each Service was unreachable during ``measure(for:)``.
+  var downtimes: [NamespacedName: Duration] = [:]
+  /// The node that sent the last gratuitous announcement for each address.
+  var lastAnnouncers: [IPAddress: Int] = [:]
+  /// Receives a line for each notable effect.
+  var trace: (@Sendable (String) -> Void)? = SpeakerSimulation.trace
+  var objects = SimulatedObjects()
+  var router = SimulatedRouter()
+  var createdServiceCount = 0
   var speakers: [SimulatedSpeaker] = []
   var client = SimulatedClient()
-  let parameters: MemberlistParameters
-  let configuration: ValidatedConfiguration
+  var parameters: MemberlistParameters
+  /// The layer 2 advertisement, which is used unless there is a BGP advertisement.
+  var l2Advertisement = ConfiguredL2Advertisement(source: SpeakerSimulation.configurationSource)
+  var bgpAdvertisement: ConfiguredBGPAdvertisement?
+  var bgpPeers: [ConfiguredPeer] = []
+  /// The nodes that run upstream's speaker.
+  var upstreamNodes: Set<Int> = []
+  var disabledMechanism: Mechanism?
+  /// Whether the Services have `externalTrafficPolicy: Local`.
+  package var hasLocalTrafficPolicy = false
+  /// Whether the controller replaces an address that another host uses.
+  var reassignsAddresses = true
+  /// The addresses that a host outside the cluster answers for.
+  var foreignAddresses: Set<IPAddress> = []
+  /// How long Kubernetes takes to notice that a node has lost power.
+  var nodeMonitorGracePeriod = Duration.seconds(5)
   let peerIdentification: PeerIdentification
   /// Whether speakers probe the kernels of silent nodes and answer on behalf of restarting speakers.
   let usesGracefulRestart: Bool
-  /// Whether nodes have addresses on the link where Services are announced, so that peers can probe their kernels
-  /// there. Set this before the nodes boot.
+  /// Whether nodes have addresses in the subnet of the pool, so that they can probe each other.
   package var hasLinkAddresses = false
+  /// Whether speakers may also announce on the network that carries gossip, which has no clients.
+  var publishesGossipInterface = false
   private var eventQueue = EventQueue<ScheduledEvent>()
   var lastTimerGeneration = 0
-  var apiResourceVersion = 0
-  /// The nodes whose speaker is ready according to the API server.
-  var readyNodes: Set<Int> = []
   /// The other end of each open stream, and the time at which the last bytes in flight arrive there.
   var openStreams: [StreamEnd: (other: StreamEnd, busyUntil: ContinuousClock.Instant)] = [:]
   var initialStreamBytes: [StreamEnd: [UInt8]] = [:]
@@ -74,6 +97,10 @@ package struct SpeakerSimulation {
     case readiness(Int)
   }
 
+  /// The receiver of the traces of new simulations.
+  @TaskLocal package static var trace: (@Sendable (String) -> Void)?
+  static let interfaceName = "eth0"
+  static let hostnameLabel = "kubernetes.io/hostname"
   /// How long a joining speaker waits for replies before it assumes that it is alone.
   static let joinTimeout = Duration.seconds(2)
   private static let clientInterval = Duration.milliseconds(500)
@@ -85,7 +112,7 @@ package struct SpeakerSimulation {
     nodes count: Int, services serviceCount: Int, parameters: MemberlistParameters = .fast,
     peerIdentification: PeerIdentification = .nodeAddresses, mixesFamilies: Bool = false,
     usesGracefulRestart: Bool = false, seed: UInt64
-  ) throws(MembershipStateMachine.ConfigurationError) {
+  ) {
     now = start
     self.usesGracefulRestart = usesGracefulRestart
     self.peerIdentification = peerIdentification
@@ -94,13 +121,6 @@ package struct SpeakerSimulation {
     // Compression would dominate the run time and is tested separately.
     parameters.isCompressionEnabled = false
     self.parameters = parameters
-    let advertisement = ConfiguredL2Advertisement(source: Self.configurationSource)
-    configuration = ValidatedConfiguration(pools: [
-      ConfiguredPool(
-        name: "pool", source: Self.configurationSource,
-        ranges: [AddressRange("10.99.0.0/16")].compactMap(\.self),
-        l2Advertisements: [advertisement])
-    ])
     for index in 0..<count {
       let prefix: [UInt8] =
         mixesFamilies && index % 2 == 1 ? [0xfd] + Array(repeating: 0, count: 14) : [10, 0, 0]
@@ -113,16 +133,23 @@ package struct SpeakerSimulation {
           name: "node\(index)", address: address,
           macAddress: MACAddress(number: 0x0200_0000_0100 + UInt64(index)) ?? .broadcast))
     }
-    for _ in 0..<serviceCount { insertService() }
+    objects.nodes = speakers.map { _ in .init() }
+    for _ in 0..<serviceCount { addService() }
     enqueue(.clientTick, after: Self.clientInterval)
   }
 
-  private mutating func insertService() {
-    services[NamespacedName(namespace: "ns", name: "web\(services.count)")] = SimulatedService(
-      address: makeAddress())
+  var usesBGP: Bool { bgpAdvertisement != nil }
+
+  var configuration: ValidatedConfiguration {
+    let pool = ConfiguredPool(
+      name: "pool", source: Self.configurationSource,
+      ranges: [AddressRange("10.99.0.0/17")].compactMap(\.self),
+      l2Advertisements: usesBGP ? [] : [l2Advertisement],
+      bgpAdvertisements: [bgpAdvertisement].compactMap(\.self))
+    return ValidatedConfiguration(pools: [pool], peers: bgpPeers)
   }
 
-  private mutating func makeAddress() -> IPAddress {
+  mutating func makeAddress() -> IPAddress {
     let address = IPAddress.v4(IPv4Address(rawValue: 0x0a63_0001 + UInt32(electionOrders.count)))
     electionOrders[address] = Layer2Election.order(
       of: address, among: speakers.map { .init(node: $0.name) }
@@ -130,7 +157,7 @@ package struct SpeakerSimulation {
     return address
   }
 
-  private static let configurationSource = ConfigurationObject(
+  static let configurationSource = ConfigurationObject(
     reference: ObjectReference(apiVersion: "metallb.io/v1beta1", kind: "Test", name: "test"))
 
   package var nodeCount: Int { speakers.count }
@@ -143,21 +170,25 @@ package struct SpeakerSimulation {
     speakers.indices.filter { network.isOnLink($0) && speakers[$0].owns(address) }
   }
 
-  /// Returns the names of the nodes to which ARP replies direct an address's traffic, omitting nodes that cannot
-  /// forward it.
-  func nodesInReplies(for address: IPAddress) -> Set<String> {
-    var names: Set<String> = []
-    for index in speakers.indices where network.isOnLink(index) && isRunning(index) {
-      if speakers[index].owns(address) {
-        names.insert(speakers[index].name)
-      } else if speakers[index].responder.isRespondingForOwner(of: address),
-        let owner = speakers[index].ownership.ownersByProxiedAddress[address],
-        speakers.contains(where: { $0.name == owner && $0.runState != .off })
+  /// Returns the nodes to which ARP replies direct an address's traffic, omitting nodes that are powered off.
+  ///
+  /// - Parameter requester: The node that sends the request, and therefore does not reply.
+  func nodesInReplies(for address: IPAddress, except requester: Int? = nil) -> [Int] {
+    var nodes: [Int] = []
+    for index in speakers.indices
+    where index != requester && isRunning(index) && network.canSend(index)
+      && network.canReceive(index)
+    {
+      var named: Int? = speakers[index].owns(address) ? index : nil
+      if named == nil, !network.dropsRepliesForOwners,
+        speakers[index].responder.isRespondingForOwner(of: address)
       {
-        names.insert(owner)
+        let macAddress = speakers[index].proxiedMACAddresses[address]
+        named = speakers.firstIndex { $0.macAddress == macAddress && $0.runState != .off }
       }
+      if let named, !nodes.contains(named) { nodes.append(named) }
     }
-    return names
+    return nodes
   }
 
   package func isAnswered(_ address: IPAddress) -> Bool { !nodesInReplies(for: address).isEmpty }
@@ -166,12 +197,14 @@ package struct SpeakerSimulation {
 
   /// Returns the nodes whose speakers count the given node as a member.
   package func nodesThatCountAsMember(_ node: Int) -> [Int] {
-    speakers.indices.filter { speakers[$0].lastView?.members.contains(speakers[node].name) == true }
+    speakers.indices.filter {
+      speakers[$0].core?.cluster.nodes[speakers[node].name]?.isMember == true
+    }
   }
 
   /// Whether a node's process is shutting down.
   package func isTerminating(_ node: Int) -> Bool {
-    speakers[node].runState == .running && speakers[node].ownership.isShuttingDown
+    speakers[node].runState == .running && speakers[node].isTerminating
   }
 
   /// Returns the leader when exactly these nodes are candidates.
@@ -231,6 +264,10 @@ package struct SpeakerSimulation {
     return .nanoseconds(nanoseconds)
   }
 
+  mutating func randomDuration(milliseconds range: ClosedRange<Int>) -> Duration {
+    .milliseconds(Int.random(in: range, using: &generator))
+  }
+
   mutating func shouldDropPacket() -> Bool {
     network.lossRate > 0 && Double.random(in: 0..<1, using: &generator) < network.lossRate
   }
@@ -254,50 +291,14 @@ package struct SpeakerSimulation {
       case .paused: speakers[index].queuedEvents.append(event)
       case .running, .stopped, .off: deliver(event, to: index)
       }
-    case .readiness(let index):
-      let isReady =
-        isRunning(index) && !isTerminating(index) && !network.notReadyNodes.contains(index)
-      guard isReady != readyNodes.contains(index) else { return }
-      if isReady { readyNodes.insert(index) } else { readyNodes.remove(index) }
-      publishAPIUpdate()
-    }
-  }
-
-  // MARK: The API server
-
-  package mutating func setEndpoint(_ exists: Bool, of service: NamespacedName) {
-    services[service]?.hasEndpoint = exists
-    publishAPIUpdate()
-  }
-
-  /// Adds a Service with a previously unused address.
-  package mutating func addService() {
-    insertService()
-    publishAPIUpdate()
-  }
-
-  /// Models the controller, which assigns a new address when a speaker reports a conflict.
-  mutating func reassignAddress(replacing address: IPAddress) {
-    guard let service = services.first(where: { $0.value.address == address })?.key else { return }
-    lostAddressCount += 1
-    let other = makeAddress()
-    services[service]?.address = other
-    publishAPIUpdate()
-  }
-
-  mutating func publishAPIUpdate() {
-    apiResourceVersion += 1
-    for index in speakers.indices where !network.apiDisconnectedNodes.contains(index) {
-      schedule(
-        .services(version: apiResourceVersion), at: index,
-        after: .milliseconds(Int64.random(in: 1...50, using: &generator)))
+    case .readiness(let index): checkReadiness(of: index)
     }
   }
 
   // MARK: The client
 
   private mutating func runClient() {
-    for service in services.values.sorted(by: { $0.address < $1.address }) {
+    for service in usesBGP ? [] : services.values.sorted(by: { $0.address < $1.address }) {
       let known = nodeCachedByClient(for: service.address)
       // Resolve the address again if the cached neighbor no longer answers for it.
       if let known, !owners(of: service.address).contains(known) {
@@ -315,6 +316,14 @@ package struct SpeakerSimulation {
     if let sender, !network.canSend(sender) { return }
     for index in speakers.indices where index != sender && network.canReceive(index) {
       if !shouldDropPacket() { schedule(.frame(frame), at: index) }
+    }
+    if !foreignAddresses.isEmpty, sender != nil, let request = Self.arpRequest(in: frame),
+      foreignAddresses.contains(.v4(request.targetProtocolAddress))
+    {
+      var reply: [UInt8] = []
+      request.reply(from: Self.foreignMACAddress)
+        .encodeFrame(to: request.senderHardwareAddress, into: &reply)
+      if let sender { schedule(.frame(reply), at: sender) }
     }
     if sender != nil, !shouldDropPacket() { enqueue(.clientFrame(frame), after: randomDelay()) }
   }

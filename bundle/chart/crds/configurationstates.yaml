@@ -139,22 +139,12 @@ spec:
                         manager:
                           type: string
                           description: Field manager of the other controller. Omitted if it is unknown.
-                  kubeProxyFailures:
+                  failingNodes:
                     type: array
-                    description: Nodes on which kube-proxy has failed. Reported by speakers only. A node without kube-proxy's rules usually cannot reach the API server, so one healthy speaker lists the failures of all nodes.
+                    description: Nodes through which Services do not respond to this speaker's probes, for example because kube-proxy's rules are missing. Other nodes take over their addresses where possible. Reported by speakers only.
                     items:
-                      type: object
-                      description: A node on which kube-proxy has failed.
-                      required:
-                      - node
-                      - reason
-                      properties:
-                        node:
-                          type: string
-                          description: Name of the node.
-                        reason:
-                          type: string
-                          description: Kind of failure. "NotResponding" means that kube-proxy is down but its rules still work. "RulesOutdated" means that kube-proxy is down and a Service that has changed since then fails on the node. "RulesMissing" means that the node does not translate Service addresses. In the last two cases, other nodes take over the node's addresses.
+                      type: string
+                      description: Name of the node.
                   nodeAddresses:
                     type: array
                     description: IP addresses that are configured on the network interfaces of this speaker's node, including virtual IPs of keepalived or kube-vip. The controller assigns these addresses only to Services that request them. Reported by speakers only.

@@ -126,7 +126,7 @@ extension ClusterSnapshot {
     let statuses = Dictionary(grouping: layer2Statuses.items) { $0.service }
     for service in services {
       let name = service.namespacedName
-      owners.update(snapshot(of: service, endpoints: endpoints[name]))
+      owners.update(snapshot(of: service, endpoints: endpoints[name]), cluster: view)
       owners.setRecords((statuses[name] ?? []).compactMap { AddressOwners.Record($0) }, for: name)
     }
     owners.hasSynced = true

@@ -84,7 +84,7 @@ extension ServiceChecker {
     switch remedy {
     case .removeExclusionLabel:
       var view = cluster.view
-      for node in nodes { view.nodes[node]?.labels[NodeInfo.exclusionLabel] = nil }
+      for node in nodes { view.nodes[node]?.labels[NodeState.exclusionLabel] = nil }
       return exclusionLabelAdvice(
         for: nodes, fixesProblem: isAnnounced(service.service, endpoints, view))
     case .editAdvertisement:
@@ -121,7 +121,7 @@ extension ServiceChecker {
   /// Returns advice to remove the exclusion label from the nodes, or to make the speakers ignore it.
   private func exclusionLabelAdvice(for nodes: [String], fixesProblem: Bool) -> [Advice] {
     let unlabel = commands.kubectl(
-      "label nodes \(nodes.joined(separator: " ")) \(NodeInfo.exclusionLabel)-")
+      "label nodes \(nodes.joined(separator: " ")) \(NodeState.exclusionLabel)-")
     var advice: [Advice] = [
       fixesProblem
         ? .fix(
@@ -182,6 +182,7 @@ extension ServiceChecker {
     let next = order.filter { $0 != owner.name }.prefix(3)
     let successors =
       (next.isEmpty ? "" : "; failover order: \(next.joined(separator: ", "))")
+      + (next.isEmpty || cluster.reportedNodes != nil ? "" : " (unverified)")
       + balancingInactiveNote
     switch owners.evidence {
     case .election:
@@ -229,16 +230,17 @@ extension ServiceChecker {
       )
     }
     // A different owner is not an error. The election also depends on the interface state that the speakers exchange
-    // through gossip, which this command cannot see.
+    // through gossip, which this command sees only if a speaker reports it.
     return Check(
       .owner, .ok, "\(owner.name)\(since); the hash order alone would elect \(expected)")
   }
 
   /// A note explaining that an upstream speaker is blocking Balanced ownership. Empty if that is not the case.
   private var balancingInactiveNote: String {
-    let snapshot = cluster.snapshot(
-      of: service.service, endpoints: service.usableEndpoints)
-    guard let node = cluster.upstreamSpeakerNodes.first, snapshot.recordsOwners else { return "" }
+    let snapshot = cluster.snapshot(of: service.service, endpoints: service.usableEndpoints)
+    guard let node = cluster.upstreamSpeakerNodes.first,
+      (try? snapshot.eligibility.get())?.recordsOwners == true
+    else { return "" }
     return "; Balanced ownership is inactive because \(node) runs an upstream MetalLB speaker"
   }
 }

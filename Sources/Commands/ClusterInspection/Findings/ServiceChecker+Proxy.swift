@@ -78,11 +78,11 @@ extension ServiceChecker {
 }
 
 extension ClusterSnapshot {
-  /// Returns a problem for each speaker node where kube-proxy is not working.
+  /// Returns a problem for each speaker node where kube-proxy is not working, or that fails the speakers' probes.
   func proxyProblems(commands: CommandBuilder) -> [Problem] {
-    let reported = ConfigurationState.kubeProxyFailures(in: configurationStates.items)
+    let reported = failingNodes
     let pods = Dictionary(grouping: kubeProxyPods) { $0.spec?.nodeName ?? "" }
-    return liveSpeakerNodes.union(reported.keys).sorted().compactMap { node in
+    return liveSpeakerNodes.union(reported).sorted().compactMap { node in
       func problem(_ text: String, _ advice: Advice, _ state: CheckState = .failed) -> Problem {
         Problem(
           state, .proxyNotReady, "node \(node)", "on \(node), \(text)", advice: [advice],
@@ -93,17 +93,12 @@ extension ClusterSnapshot {
         return problem(
           "kube-proxy is not ready\(pod.notReadyReasonSuffix)", commands.inspectAdvice(for: pod))
       }
-      if let failure = reported[node] {
-        guard let ready else {
-          return problem(failure.summary, .nextStep("restart kube-proxy on \(node)"))
-        }
-        let restart = commands.kubectl(
-          "delete pod \(ready.metadata.name)", in: ready.metadata.namespace)
-        // Deleting the mirror Pod of a static Pod does not restart its containers.
-        let isRecreated = ready.metadata.ownerReferences.contains { $0.kind == "DaemonSet" }
-        return problem(
-          failure.summary,
-          isRecreated ? .fix(restart) : .nextStep("restart kube-proxy on \(node)"))
+      if reported.contains(node) {
+        return Problem(
+          .failed, .nodeNotServing, "node \(node)", "Services do not respond through \(node)",
+          advice: [
+            .nextStep("check the network of \(node), and restart its service proxy (kube-proxy)")
+          ], nodes: [node])
       }
       guard ready == nil, !pods.isEmpty else { return nil }
       // Another proxy may replace kube-proxy on some nodes, as during a migration.

@@ -58,7 +58,7 @@ package struct StatusReport: Sendable {
     package var memberCount: Int?
 
     /// The label or condition that prevents the node from announcing, or nil if it is eligible.
-    package var excludedBy: String? { rejections.first?.descriptor.nodeMarker?.name }
+    package var excludedBy: String? { rejections.first?.nodeMarker }
   }
 
   package let cluster: ClusterSnapshot
@@ -184,8 +184,8 @@ package struct StatusReport: Sendable {
           || nodeSessions.contains { $0.reportedState != nil }
           ? nodeSessions.count(where: \.isEstablished) : nil,
         sessionCount: nodeSessions.count,
-        rejections: view.rejections(
-          of: NodeInfo(node), ignoresExclusionLabel: cluster.layer2Policy.ignoresExclusionLabel),
+        rejections: (view.nodes[name] ?? NodeState(node)).rejections(
+          ignoresExclusionLabel: cluster.layer2Policy.ignoresExclusionLabel),
         version: responses[name]?.version ?? pod?.imageVersion,
         macAddresses: (state?.links ?? []).map(\.hardwareAddress),
         interfaces: state?.interfaces ?? [], memberCount: state?.members)

@@ -15,7 +15,7 @@ package struct DrainPlan: Sendable {
     package var addresses: [IPAddress]
     package var announcementProtocol: AnnouncementProtocol
     /// The nodes that announce the addresses after the drain: the next owner on layer 2, or all remaining nodes with
-    /// BGP. If empty, no other node is eligible, and the drained node keeps announcing until it shuts down.
+    /// BGP. If empty, no other node can take over, and the drained node keeps announcing until it shuts down.
     package var nextNodes: [String]
     /// Whether the addresses move as soon as the node is cordoned, instead of when its Pods terminate.
     package var movesOnCordon: Bool
@@ -47,6 +47,10 @@ package struct DrainPlan: Sendable {
   package var heldConnections = HeldConnections.notCounted
   /// The addresses that the node announces, sorted by Service name.
   package private(set) var rows: [Row] = []
+  /// Whether the plan is based on a speaker's view of the nodes.
+  package let isVerified: Bool
+  /// Whether an address can move only to nodes with certain interfaces, and the nodes' interfaces are unknown.
+  package private(set) var isInconclusive = false
 
   /// - Parameters:
   ///   - services: All LoadBalancer Services.
@@ -56,9 +60,11 @@ package struct DrainPlan: Sendable {
     in cluster: ClusterSnapshot
   ) {
     self.node = node
-    var view = cluster.view
+    isVerified = cluster.reportedNodes != nil
+    let current = cluster.view
+    var view = current
     view.members.remove(node)
-    let before = cluster.recordedOwners(of: services, endpoints: endpoints, in: cluster.view)
+    let before = cluster.recordedOwners(of: services, endpoints: endpoints, in: current)
     let after = cluster.recordedOwners(of: services, endpoints: endpoints, in: view)
     let statuses = Dictionary(grouping: cluster.layer2Statuses.items.effective) { $0.service }
     let routes = Dictionary(grouping: cluster.bgpStatuses.items) { $0.service }
@@ -68,6 +74,12 @@ package struct DrainPlan: Sendable {
       guard let eligible = try? snapshot.eligibility.get() else { continue }
       let layer2 = eligible.pool.l2Advertisements(selecting: service)
       func addLayer2Row(_ addresses: [IPAddress], successor: String?) {
+        // The election prefers any node to none, even one that cannot reach the clients.
+        let successor =
+          cluster.layer2Policy.canReplace(node, for: snapshot, cluster: view) ? successor : nil
+        if successor != nil, !isVerified, layer2.contains(where: { !$0.interfaces.isEmpty }) {
+          isInconclusive = true
+        }
         rows.append(
           Row(
             service: name, addresses: addresses, announcementProtocol: .layer2,
@@ -75,7 +87,7 @@ package struct DrainPlan: Sendable {
             movesOnCordon: layer2.contains { $0.drainTriggers.contains(.cordoned) }))
       }
       if before.recordsOwners(for: name) {
-        let present = before.placement(of: name, in: cluster.view, policy: cluster.layer2Policy)
+        let present = before.placement(of: name, in: current, policy: cluster.layer2Policy)
         let next = after.placement(of: name, in: view, policy: cluster.layer2Policy)
         for placement in present where placement.node == node {
           let successor = next.first { $0.addresses == placement.addresses }?.node
@@ -95,7 +107,7 @@ package struct DrainPlan: Sendable {
       let announcing =
         cluster.bgpStatuses.value == nil
         ? Set(
-          BGPAnnouncers(of: service, endpoints[name], in: cluster, cluster.view).peersByNode.keys)
+          BGPAnnouncers(of: service, endpoints[name], in: cluster, current).peersByNode.keys)
         : Set((routes[name] ?? []).compactMap { $0.status?.node })
       guard announcing.contains(node) else { continue }
       let bgp = eligible.pool.bgpAdvertisements(selecting: service)
@@ -144,6 +156,9 @@ package struct DrainPlan: Sendable {
         "When an address moves, new connections immediately use the next node. Open connections through \(node) \(outlook)."
       )
     }
+    if !isVerified, rows.contains(where: { !$0.nextNodes.isEmpty }) {
+      text += style.unverifiedPlanNote
+    }
     if movesOnShutdown {
       text += style.paragraph(
         "To move addresses as soon as the node is cordoned, set spec.extensions.drainOn to [Cordoned] in their advertisements."
@@ -160,8 +175,18 @@ package struct DrainPlan: Sendable {
   package var json: JSONValue {
     [
       "node": .string(node), "disruptive": .bool(isDisruptive), "moves": rows.json,
+      "verified": .bool(isVerified),
       "heldConnections": heldConnections.count.map { .integer(Int64($0)) } ?? .null,
     ]
+  }
+}
+
+extension TerminalStyle {
+  /// The note for a plan that was made without a speaker's view of the nodes.
+  var unverifiedPlanNote: String {
+    paragraph(
+      "This plan is unverified: no speaker reported the state of the nodes, so it assumes that every eligible node has the required interfaces."
+    )
   }
 }
 

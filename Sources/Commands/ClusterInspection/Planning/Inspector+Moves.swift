@@ -8,7 +8,7 @@ import Timekeeping
 extension Inspector {
   /// - Throws: ``InspectionError`` if the node does not exist, or if the Services cannot be read.
   package func drainPlan(for node: String) async throws -> DrainPlan {
-    let (cluster, services, endpoints) = try await readPlanInputs()
+    let (cluster, services, endpoints) = try await readPlanInputs(draining: node)
     guard cluster.nodes?.contains(where: { $0.metadata.name == node }) == true else {
       throw InspectionError("node \"\(node)\" not found")
     }
@@ -83,7 +83,8 @@ extension Inspector {
     }
   }
 
-  private func readPlanInputs() async throws -> (
+  /// - Parameter node: The node to drain. Its speaker is not asked for its view, because it must count connections.
+  private func readPlanInputs(draining node: String? = nil) async throws -> (
     ClusterSnapshot, [Service], [NamespacedName: UsableEndpoints]
   ) {
     let reader = ClusterReader(client: client)
@@ -95,6 +96,7 @@ extension Inspector {
     try cluster.requireReadable(
       Service.resource, Node.resource, Pod.resource, IPAddressPool.resource,
       L2Advertisement.resource, BGPAdvertisement.resource)
+    cluster.reportedNodes = try await queryNodes(in: cluster, except: node)
     let ownClass = cluster.loadBalancerClass ?? ""
     let services = all.filter {
       ($0.spec?.loadBalancerClass ?? "") == ownClass || cluster.announcesDespiteOtherClass($0)

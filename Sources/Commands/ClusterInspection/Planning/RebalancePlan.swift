@@ -12,6 +12,8 @@ package struct RebalancePlan: Sendable {
   package private(set) var moves: [AddressOwners.Move] = []
   /// The number of Services that use Balanced ownership.
   package private(set) var balancedServiceCount = 0
+  /// Whether the plan is based on a speaker's view of the nodes.
+  package let isVerified: Bool
   /// The next owner of each address that moves, grouped by the name of the current owner's status object.
   private var successorsByStatusName: [String: [IPAddress: String]] = [:]
 
@@ -22,6 +24,7 @@ package struct RebalancePlan: Sendable {
     services: [Service], endpoints: [NamespacedName: UsableEndpoints],
     in cluster: ClusterSnapshot
   ) {
+    isVerified = cluster.reportedNodes != nil
     let owners = cluster.recordedOwners(of: services, endpoints: endpoints, in: cluster.view)
     balancedServiceCount = services.count { owners.recordsOwners(for: $0.namespacedName) }
     moves = owners.rebalancingMoves(cluster.view, policy: cluster.layer2Policy)
@@ -72,10 +75,10 @@ package struct RebalancePlan: Sendable {
       )
     }
     guard !moves.isEmpty else { return "Addresses are already evenly distributed.\n" }
-    return TextTable(moves).text(style)
+    return TextTable(moves).text(style) + (isVerified ? "" : style.unverifiedPlanNote)
   }
 
-  package var json: JSONValue { ["moves": moves.json] }
+  package var json: JSONValue { ["moves": moves.json, "verified": .bool(isVerified)] }
 }
 
 extension AddressOwners.Move: ReportRow {

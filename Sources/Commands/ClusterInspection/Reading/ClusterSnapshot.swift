@@ -36,12 +36,14 @@ package struct ClusterSnapshot: Sendable {
   package var kubeProxyPods: [Pod] = []
   /// The `FailedCreate` events in MetalLB's namespace, which report rejected Pods. Empty if they were not looked up.
   package var failedCreateEvents: [Event] = []
-  /// The events about nodes that stopped serving traffic while their speaker was down. Empty if events were not
-  /// fetched.
+  /// The events about nodes that stopped serving traffic. Empty if events were not fetched.
   package var nodeNotServingEvents: [Event] = []
   /// Whether kube-proxy runs in IPVS mode without `strictARP`. In that configuration, every node replies to ARP
   /// requests for every Service address.
   package var isStrictARPMissing = false
+  /// The state of the nodes according to a speaker, or nil if no speaker has reported it. Without it, predictions are
+  /// unverified.
+  package var reportedNodes: [SpeakerResponse.Node]?
   package var now: Timestamp
 
   package init(
@@ -226,19 +228,24 @@ package struct ClusterSnapshot: Sendable {
     SpeakerMembership.members(nodes: nodes ?? [], speakers: speakers)
   }
 
-  /// The speakers' view of the cluster, excluding gossip state.
+  /// The nodes that fail the probes of a live speaker.
+  var failingNodes: Set<String> {
+    let live = liveSpeakerNodes
+    let states = configurationStates.items.filter { live.contains($0.speakerNode ?? "") }
+    return Set(states.flatMap { $0.status?.extensions?.failingNodes ?? [] })
+  }
+
+  /// The speakers' view of the cluster. Without ``reportedNodes``, it is an estimate that assumes that every node has
+  /// the required interfaces.
   package var view: ClusterView {
-    let info = (nodes ?? []).map { ($0.metadata.name, NodeInfo($0)) }
-    // Speakers move addresses off draining nodes, unless the cluster includes an upstream speaker.
+    let states = (nodes ?? []).map { ($0.metadata.name, NodeState($0)) }
     var view = ClusterView(
-      nodes: Dictionary(info) { first, _ in first }, members: liveSpeakerNodes,
+      nodes: Dictionary(states) { first, _ in first }, members: liveSpeakerNodes,
       extensions: components?.distribution == .ours && upstreamSpeakerNodes.isEmpty
-        ? [
-          NodeRejection.nodeMarkerCapabilities, .draining, .drainConditions, .balancedOwnership,
-        ] : [])
-    if components?.distribution == .ours { view.nodeAddresses = NodeAddresses(nodes ?? []) }
-    let failures = ConfigurationState.kubeProxyFailures(in: configurationStates.items)
-    view.kubeProxyFailedMembers = Set(failures.filter(\.value.movesAddresses).keys)
+        ? .supported : [])
+    view.nodeAddresses = NodeAddresses(nodes ?? [])
+    for node in failingNodes { view.nodes[node]?.traffic = .failing }
+    if let reportedNodes { view.apply(reportedNodes) }
     return view
   }
 

@@ -80,8 +80,9 @@ package struct Inspector: Sendable {
     let deadline = time.now.advanced(by: ServiceChecker.convergenceTime)
     while true {
       let reader = ClusterReader(client: client, time: time)
-      let observation = try await observeService(name, using: reader)
+      var observation = try await observeService(name, using: reader)
       let probeReport = try await probe(observation)
+      observation.cluster.reportedNodes = probeReport.responses.reportedNodes
       await reader.lookUpUserIfForbidden(isQueryForbidden: probeReport.queryFailure == .forbidden)
       var commands = commands
       commands.user = reader.readIssues.user
@@ -92,6 +93,7 @@ package struct Inspector: Sendable {
       if explanation.hasProbeFailure {
         // Pods and owners may have changed while the speakers were being queried.
         var later = try await self.observeService(name, using: reader)
+        later.cluster.reportedNodes = observation.cluster.reportedNodes
         later.service.networkPolicies = try await reader.list(
           NetworkPolicy.self, in: name.namespace, reportsFailure: false
         ).value
@@ -245,7 +247,7 @@ package struct Inspector: Sendable {
 
   /// Returns the queries to send to each node:
   ///
-  /// - The current or expected owner reports its own state.
+  /// - The current or expected owner reports its own state and its view of the nodes.
   /// - The next two nodes in election order probe the addresses on the link.
   /// - Up to two nodes without an established BGP session report their session errors.
   /// - The owner and one BGP announcer report whether connection handover covers the Service.
@@ -259,7 +261,7 @@ package struct Inspector: Sendable {
     {
       let owner = cluster.owners(of: service).nodes.first?.name
       let order = (try? cluster.eligibility(of: service).order) ?? []
-      if let node = owner ?? order.first { topicsByNode[node] = [.state] + handover }
+      if let node = owner ?? order.first { topicsByNode[node] = [.state, .nodes] + handover }
       // Nodes that are not eligible to announce can still probe.
       let candidates = order + speakers.sorted().filter { !order.contains($0) }
       for node in candidates.filter({ $0 != owner && speakers.contains($0) }).prefix(2) {
@@ -363,6 +365,7 @@ package struct Inspector: Sendable {
     var localEndpoints: [NamespacedName: UsableEndpoints] = [:]
     if queriesSpeakers, let handled = inventory?.rows.map(\.service) {
       localEndpoints = try await reader.endpoints(ofLocalPolicyServices: handled)
+      if sendsProbes { cluster.reportedNodes = try await queryNodes(in: cluster) }
       plan = RebalancePlan(services: handled, endpoints: localEndpoints, in: cluster)
     }
     await reader.lookUpUserIfForbidden()
@@ -386,6 +389,18 @@ package struct Inspector: Sendable {
     let report = SessionReport(
       cluster, responses: results.responses, queryFailures: results.queryFailures)
     return (report, reader.readIssues)
+  }
+
+  /// Asks up to two live speakers for their view of the nodes. Returns nil if neither reports it.
+  func queryNodes(in cluster: ClusterSnapshot, except node: String? = nil) async throws
+    -> [SpeakerResponse.Node]?
+  {
+    let speakers = cluster.queryableSpeakers
+    let requests = cluster.liveSpeakerNodes.filter { $0 != node }.sorted()
+      .compactMap { speakers[$0] }.prefix(2).map {
+        (speaker: $0, topics: [SpeakerQuery.Topic.nodes])
+      }
+    return try await queryClient(for: cluster).send(requests)?.responses.reportedNodes
   }
 
   /// Sends the same query to several speakers, and records which speakers do not respond.

@@ -185,3 +185,10 @@ struct SpeakerQueryClient: Sendable {
     _ = try await write(nil, to: speaker)
   }
 }
+
+extension [String: SpeakerResponse] {
+  /// The view of the nodes that has the most members, because a partitioned speaker sees only some of them.
+  var reportedNodes: [SpeakerResponse.Node]? {
+    sorted { $0.key < $1.key }.compactMap(\.value.nodes).max { $0.count < $1.count }
+  }
+}

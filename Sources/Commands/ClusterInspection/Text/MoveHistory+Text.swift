@@ -57,7 +57,7 @@ extension ServiceL2Status.PreviousOwner {
     let reason =
       switch MoveCause(rawValue: cause) {
       case .death: "because that node failed"
-      case .handover: "because its speaker shut down"
+      case .shutdown: "because its speaker shut down"
       case .drain: "because that node was drained"
       case .configuration: "because the configuration or the endpoints changed"
       case .rebalance: "because the addresses were rebalanced"

@@ -134,7 +134,7 @@ extension StatusReport {
     } else if let pod = cluster.speaker(on: node.name), !pod.isReady {
       found.insert((.noSpeaker, "the speaker is not ready\(pod.notReadyReasonSuffix)"), at: 0)
     }
-    let info = cluster.view.nodes[node.name] ?? NodeInfo()
+    let info = cluster.view.nodes[node.name] ?? NodeState()
     for pool in cluster.configuration.pools {
       let layer2 = pool.l2Advertisements.filter { $0.selectsNode(labels: info.labels) }
       let bgp = pool.bgpAdvertisements.filter { $0.selectsNode(labels: info.labels) }

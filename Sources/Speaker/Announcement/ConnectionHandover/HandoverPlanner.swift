@@ -90,6 +90,13 @@ package struct HandoverPlanner: Sendable, Hashable {
   }
 }
 
+extension NodeState {
+  /// The addresses that receive forwarded packets, or nil unless connection handover is active on the node.
+  var handoverLinks: [LinkAddress]? {
+    isMember && metadata?.handover?.addresses != nil ? metadata?.handover?.links : nil
+  }
+}
+
 extension ClusterView {
   /// Returns the reason why moving the Service to another node could break connections, or nil if a move is safe.
   /// The result is the same on all speakers.
@@ -97,7 +104,7 @@ extension ClusterView {
     let candidates = members.filter { name in
       nodes[name].map { service.protocols(onNodeWith: $0.labels) != [] } ?? false
     }
-    let links = candidates.compactMap { handoverLinks[$0] }
+    let links = candidates.compactMap { nodes[$0]?.handoverLinks }
     guard links.count == candidates.count else { return .inactiveOnOtherNodes }
     for address in service.addresses {
       let subnets = Set(links.map { $0.link(for: address)?.subnet })
@@ -110,7 +117,7 @@ extension ClusterView {
   /// short outage breaks no connection.
   package func handoverCoversLayer2(_ services: some Sequence<EligibleService>) -> Bool {
     guard extensions.contains(.connectionHandover) else { return false }
-    let subnets = Set(handoverLinks.values.joined().map(\.subnet))
+    let subnets = Set(nodes.values.flatMap { $0.handoverLinks ?? [] }.map(\.subnet))
     var checked: Set<CoverageKey> = []
     return services.allSatisfy { service in
       service.l2Advertisements.isEmpty || !checked.insert(CoverageKey(service, subnets)).inserted
@@ -155,7 +162,7 @@ extension ServiceSnapshot {
     let terminating = endpoints.terminatingNodes
     guard cluster.extensions.contains(.connectionHandover), !terminating.isEmpty,
       let service = try? eligibility.get(), service.info.hasLocalTrafficPolicy,
-      cluster.nodeSetsHoldingAddresses(of: service).isEmpty,
+      cluster.holder(of: service) == nil,
       cluster.handoverLimitation(of: service) == nil,
       service.fitsInHandoverChain(nodeCount: endpoints.nodes.count),
       // Handover does not cover UDP. A UDP Service that shares the address would therefore not move, and two nodes
@@ -163,9 +170,10 @@ extension ServiceSnapshot {
       service.addresses.flatMap(servicesWithAddress).allSatisfy(\.hasOnlyTCPPorts)
     else { return }
     let ready = endpoints.nodes.subtracting(terminating)
-    let successors = ready.intersection(cluster.members).subtracting(cluster.kubeProxyFailedMembers)
-      .subtracting(cluster.restartingMembers.keys).compactMap { cluster.nodes[$0] }
-      .filter { cluster.rejections(of: $0, ignoresExclusionLabel: false).isEmpty }
+    let successors = ready.compactMap { cluster.nodes[$0] }.filter {
+      $0.speaker == .running && $0.traffic != .failing
+        && $0.rejections(ignoresExclusionLabel: false).isEmpty
+    }
     let offered = Set(successors.flatMap { service.protocols(onNodeWith: $0.labels) })
     let needed = terminating.flatMap {
       service.protocols(onNodeWith: cluster.nodes[$0]?.labels ?? [:])
@@ -175,7 +183,7 @@ extension ServiceSnapshot {
     guard !offered.isEmpty, offered.isSuperset(of: needed),
       // The candidates do not depend on the policy's node.
       Layer2Policy(node: "").allCandidatesCanReplace(
-        terminating, AddressOwners.PlacementConstraints(service, remaining), cluster: cluster)
+        terminating, PlacementConstraints(service, remaining, cluster), cluster: cluster)
     else { return }
     endpointsBeforeDrain = endpoints
     endpoints = remaining

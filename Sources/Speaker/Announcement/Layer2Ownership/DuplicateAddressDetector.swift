@@ -1,3 +1,4 @@
+import KubernetesAPI
 package import Layer2
 package import NetworkAddresses
 
@@ -27,6 +28,8 @@ package struct DuplicateAddressDetector: Sendable {
   /// The addresses that are currently being probed and are not announced yet.
   package private(set) var probingAddresses: Set<IPAddress> = []
   private var conflicts: [IPAddress: Conflict] = [:]
+  /// The addresses that, according to status objects, a speaker has not announced because another host uses them.
+  private var blockedAddresses: [NamespacedName: Set<IPAddress>] = [:]
 
   package init() {}
 
@@ -57,9 +60,17 @@ package struct DuplicateAddressDetector: Sendable {
     for address in addresses { assignmentTimes[address] = nil }
   }
 
+  /// Returns whether an address must be probed, because no node has announced it yet.
   package func isNew(_ address: IPAddress, now: ContinuousClock.Instant) -> Bool {
     assignmentTimes[address].map { now - $0 < Self.newAddressProbeWindow } ?? false
+      || blockedAddresses.values.contains { $0.contains(address) }
   }
+
+  mutating func setBlocked(_ addresses: Set<IPAddress>, of service: NamespacedName) {
+    blockedAddresses[service] = addresses.isEmpty ? nil : addresses
+  }
+
+  func isBlocked(_ service: NamespacedName) -> Bool { blockedAddresses[service] != nil }
 
   package mutating func beginProbing(_ address: IPAddress) { probingAddresses.insert(address) }
 

@@ -1,14 +1,37 @@
 package import KubernetesAPI
+import MetalLBAPI
 package import NetworkAddresses
 
 /// Connects the layer 2 decisions to ``AddressOwners``, which balances addresses by recording their owners in status
 /// objects.
 extension Layer2Ownership {
-  /// Replaces a Service's ownership records with the current records from all nodes. Returns whether the records
-  /// changed.
+  /// Reads a Service's status objects from all nodes. Returns whether the Service must be reconciled.
+  mutating func setStatuses(_ statuses: [ServiceL2Status], for service: NamespacedName) -> Bool {
+    let reports = statuses.compactMap(\.status).filter { $0.extensions?.announced != false }.map {
+      Set(
+        ($0.extensions?.conflicts ?? []).filter { !$0.announced }.compactMap {
+          IPAddress($0.address)
+        })
+    }
+    // An address is blocked unless some node announces it.
+    duplicateDetector.setBlocked(
+      reports.reduce(reports.first ?? []) { $0.intersection($1) }, of: service)
+    return setRecords(statuses.compactMap { AddressOwners.Record($0) }, for: service)
+  }
+
+  /// Replaces a Service's ownership records with the current records from all nodes. Returns whether that can change
+  /// an owner.
   package mutating func setRecords(
     _ records: [AddressOwners.Record], for service: NamespacedName
   ) -> Bool { owners.setRecords(records, for: service) }
+
+  /// Returns whether a Service's status object must outlive the speaker's Pod, because it records an owner or an
+  /// address that another host uses.
+  package func hasPersistentStatus(_ service: NamespacedName, now: ContinuousClock.Instant) -> Bool
+  {
+    owners.recordsOwners(for: service)
+      || conflicts(of: service, now: now).contains { !$0.conflict.isAnnounced }
+  }
 
   /// Records that every Service has been reconciled at least once, so that the address counts are complete.
   package mutating func finishInitialSync() { owners.hasSynced = true }
@@ -64,19 +87,21 @@ extension Layer2Ownership {
       guard
         terms != nil || !addresses(of: service).isEmpty
           || !conflicts(of: service, now: now).isEmpty
-      else { return .absent }
+      else { return duplicateDetector.isBlocked(service) ? .unchanged : .absent }
       return .announced(
         announcement, terms: (terms ?? [:]).filter { announcement.addresses.contains($0.key) })
     case .withheld(.ownedByOtherNode), .yielded:
       // Keep the previous owner's object until the next owner has written its own.
-      return terms?.isEmpty == false ? .unchanged : .absent
+      return terms?.isEmpty == false || duplicateDetector.isBlocked(service) ? .unchanged : .absent
     case .withheld, .interfacesMissing:
+      if duplicateDetector.isBlocked(service) { return .unchanged }
       guard let terms, !terms.isEmpty else { return .absent }
       return .standby(terms)
     case nil:
       guard exists else { return .absent }
-      // During shutdown, keep objects that record ownership, because ownership must survive a restart.
-      return isShuttingDown && terms == nil ? .absent : .unchanged
+      // During shutdown, keep the objects that must survive a restart.
+      return isShuttingDown && terms == nil && !duplicateDetector.isBlocked(service)
+        ? .absent : .unchanged
     }
   }
 }

@@ -33,12 +33,14 @@ extension Layer2Ownership {
     }
 
     /// The addresses that this node watches on the link while other nodes own them.
-    package var watchedAddresses: [IPAddress] {
-      switch self {
-      case .announced(let announcement): announcement.watchedAddresses
-      case .yielded(let announcement, _): announcement.addresses
-      case .withheld, .interfacesMissing: []
-      }
+    var watchedAddresses: [IPAddress] {
+      if case .yielded(let announcement, _) = self { announcement.addresses } else { [] }
+    }
+
+    /// The other nodes that were elected for some or all of the addresses.
+    var otherOwners: [String] {
+      if case .withheld(.ownedByOtherNode(let owner)) = self { return [owner] }
+      return announcement.map { Array($0.otherOwners.values) } ?? []
     }
   }
 
@@ -46,9 +48,12 @@ extension Layer2Ownership {
   package enum Command: Hashable, Sendable {
     case announce(IPAddress, NameSelection, AddressOptions)
     case withdraw(IPAddress)
-    case handOver(IPAddress, within: Duration)
+    case transfer(IPAddress, within: Duration)
     case watch(IPAddress, NameSelection)
+    /// Repeat the gratuitous frames, unless that was done in the last ten seconds.
     case defend(IPAddress)
+    /// Repeat the gratuitous frames.
+    case reannounce(IPAddress)
     /// Answer on behalf of an owner whose speaker is down, using the owner's MAC addresses.
     case respond(IPAddress, NameSelection, onBehalfOf: NodeMACAddresses)
     /// Stop answering on the owner's behalf when the owner announces the address or the timeout expires.
@@ -67,11 +72,12 @@ extension Layer2Ownership {
     package var addresses: [IPAddress]
     /// Whether owner recording was turned on or off for the Service, which changes its status object.
     package var togglesOwnerRecording = false
-    /// Whether this node is waiting for the reply that a helper node sends on behalf of a restarting owner. If so,
-    /// reconcile the Service again after ``GracefulRestartHelper/replyTimeout``.
-    package var isVerifyingReplies = false
-    /// Whether the wait for the helper node's reply timed out.
-    package var didReplyVerificationTimeOut = false
+
+    /// Whether the Service's status object may have to change.
+    var affectsStatus: Bool {
+      previousOutcome?.announcement != outcome.announcement || previousAddresses != addresses
+        || togglesOwnerRecording
+    }
 
     /// Whether the outcome or the addresses differ from the previous ones.
     package var hasChanged: Bool { previousOutcome != outcome || previousAddresses != addresses }

@@ -3,15 +3,15 @@ package import NetworkAddresses
 
 extension Layer2Ownership {
   /// Whether ``beginShutdown(within:isRestarting:)`` or ``stop()`` has been called.
-  package var isShuttingDown: Bool { pendingHandovers != nil }
+  package var isShuttingDown: Bool { pendingTransfers != nil }
 
   /// Whether shutdown has begun and no address is waiting for its next owner.
-  package var isHandoverComplete: Bool { pendingHandovers?.isEmpty == true }
+  package var isTransferComplete: Bool { pendingTransfers?.isEmpty == true }
 
-  /// Stops announcing new addresses and starts handing over the current ones.
+  /// Stops announcing new addresses and starts transferring the current ones.
   ///
   /// This node keeps answering for each address until its next owner announces it or the timeout expires. Call
-  /// ``stop()`` once ``isHandoverComplete`` is true.
+  /// ``stop()`` once ``isTransferComplete`` is true.
   ///
   /// - Parameter isRestarting: Whether the speaker is expected to return. If so, addresses that use graceful restart
   ///   stay on this node, which answers for them until ``stop()``.
@@ -22,19 +22,19 @@ extension Layer2Ownership {
       .filter {
         !isRestarting || announcementTable.settings(of: $0)?.usesGracefulRestart == false
       }
-    pendingHandovers = addresses
-    return addresses.sorted().map { .handOver($0, within: timeout) }
+    pendingTransfers = addresses
+    return addresses.sorted().map { .transfer($0, within: timeout) }
   }
 
   /// Withdraws all addresses. Nothing is announced afterward.
   ///
   /// - Returns: The commands for the links, and the announced Services with the addresses that this node answered for.
   package mutating func stop() -> (commands: [Command], announced: [NamespacedName: [IPAddress]]) {
-    pendingHandovers = pendingHandovers ?? []
+    pendingTransfers = pendingTransfers ?? []
     let announced = outcomes.compactMapValues(\.announcement).keys.map { ($0, addresses(of: $0)) }
     outcomes = [:]
     activeAddresses = [:]
-    let commands = announcementTable.removeAll().map(Command.withdraw)
-    return (commands + restartHelper.withdrawAll(), Dictionary(uniqueKeysWithValues: announced))
+    let withdrawn = announcementTable.removeAll() + exchange(&proxyCounts, with: [:]).keys.sorted()
+    return (withdrawn.map(Command.withdraw), Dictionary(uniqueKeysWithValues: announced))
   }
 }

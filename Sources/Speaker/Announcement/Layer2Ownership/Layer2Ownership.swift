@@ -19,21 +19,18 @@ package import NetworkAddresses
 ///
 /// | Job | State | Code |
 /// |---|---|---|
-/// | Election | ``ElectionCache`` | `Layer2Ownership+Election.swift` |
+/// | Election | ``ElectionCache`` | this file |
 /// | Balancing | ``AddressOwners`` | `Layer2Ownership+Balancing.swift` |
-/// | Split brains | ``SplitBrainResolver`` | `Layer2Ownership+AddressEvents.swift` |
+/// | Split brains | `SplitBrainResolver` | `Layer2Ownership+AddressEvents.swift` |
 /// | Conflicts with other hosts | ``DuplicateAddressDetector`` | `Layer2Ownership+AddressEvents.swift` |
-/// | Answering for a restarting speaker | ``GracefulRestartHelper`` | `GracefulRestartHelper.swift` |
-/// | Shutdown | the pending handovers | `Layer2Ownership+Shutdown.swift` |
-///
-/// This type performs no I/O. It takes cluster state, events and the time as input, and returns link commands and
-/// user-facing events. A speaker has one instance, and the simulator has one per node.
+/// | Answering for a restarting speaker | the proxied addresses | `Layer2Ownership+Restarts.swift` |
+/// | Shutdown | the pending transfers | `Layer2Ownership+Shutdown.swift` |
 package struct Layer2Ownership: Sendable {
   /// The maximum time to keep answering for an address after another node has become the leader.
   ///
   /// This node stops answering as soon as the new leader announces the address. A long timeout is therefore
   /// harmless, and helps if the new leader is busy or its first frames are lost.
-  package static let handoverTimeout = Duration.seconds(3)
+  package static let transferTimeout = Duration.seconds(3)
 
   package let policy: Layer2Policy
   /// The last decision about each existing Service.
@@ -49,14 +46,18 @@ package struct Layer2Ownership: Sendable {
   var servicesWithRecordedOwners: Set<NamespacedName> = []
   var splitBrainResolver = SplitBrainResolver()
   var duplicateDetector = DuplicateAddressDetector()
-  var restartHelper: GracefulRestartHelper
+  /// The addresses for which this node answers on behalf of other nodes, by Service.
+  var proxiedAddresses: [NamespacedName: [IPAddress: ProxiedAddress]] = [:]
+  /// The number of Services in `proxiedAddresses` that use each address.
+  var proxyCounts: [IPAddress: Int] = [:]
+  /// The Services whose elected node has a speaker that is starting or restarting.
+  var servicesInTransition: Set<NamespacedName> = []
   /// The addresses that are waiting for their next owner during shutdown, or nil if shutdown has not begun.
-  var pendingHandovers: Set<IPAddress>?
+  var pendingTransfers: Set<IPAddress>?
 
   package init(policy: Layer2Policy) {
     self.policy = policy
     owners = AddressOwners(localNode: policy.node)
-    restartHelper = GracefulRestartHelper(policy: policy)
   }
 
   package subscript(service: NamespacedName) -> Outcome? { outcomes[service] }
@@ -69,8 +70,26 @@ package struct Layer2Ownership: Sendable {
   /// The addresses that this node is announcing or probing, in ascending order.
   package var announcedAddresses: [IPAddress] { announcementTable.addresses.sorted() }
 
-  /// The addresses for which this node answers on behalf of other nodes, with the names of their owners.
-  package var ownersByProxiedAddress: [IPAddress: String] { restartHelper.ownersByAddress }
+  /// Returns the Services that another node owns, except for those that this node answers for on its behalf.
+  func services(ownedBy node: String) -> [NamespacedName] {
+    outcomes.filter {
+      $0.value == .withheld(.ownedByOtherNode(node)) && proxiedAddresses[$0.key] == nil
+    }
+    .map(\.key)
+  }
+
+  /// Returns the Services to reconcile after the speakers of some members have stopped or started.
+  func services(dependingOn nodes: Set<String>) -> Set<NamespacedName> {
+    servicesInTransition.union(
+      outcomes.lazy.filter { !nodes.isDisjoint(with: $0.value.otherOwners) }.map(\.key))
+  }
+
+  /// Discards the results that depend on the previous candidates, and assigns owners to unowned addresses.
+  package mutating func resetElections(_ cluster: ClusterView) {
+    electionCache.invalidate()
+    owners.dropUnrecordedClaims()
+    _ = assignOwners(cluster)
+  }
 
   /// Records a change to a Service's addresses. Only addresses that are assigned while this process is running count as
   /// new to the network.
@@ -95,35 +114,41 @@ package struct Layer2Ownership: Sendable {
   ) -> Change? {
     guard !isShuttingDown else { return nil }
     let key = snapshot.key
-    splitBrainResolver.updateMembers(cluster.members)
-    owners.update(snapshot)
-
+    owners.update(snapshot, cluster: cluster)
     let previous = outcomes[key]
-    var outcome = elect(snapshot, cluster, interfaces, now: now)
+    let election = (try? snapshot.eligibility.get()).map {
+      electionCache.result(
+        for: $0, snapshot.endpoints, cluster, policy, electsLeader: !owners.recordsOwners(for: key))
+    }
+    var outcome = Outcome.applying(
+      policy.decide(snapshot, cluster: cluster, owners: owners, cachedElection: election),
+      pendingAddresses: snapshot.pendingAddresses, interfaces: interfaces)
     // An announced address stays announced until its next owner is decided.
     if outcome == .withheld(.ownerUndecided), let previous, previous.announcement != nil {
       outcome = previous
     }
-    var replies: [IPAddress: GracefulRestartHelper.ReplySettings] = [:]
-    switch restartHelper.role(
-      for: snapshot, outcome: outcome, previous: previous, cluster: cluster,
-      interfaces: interfaces, owners: owners, elections: &electionCache)
-    {
-    case .uninvolved: break
-    case .respondForOwners(let addresses): replies = addresses
-    case .takeOver(let own): outcome = own
+    if election == nil { servicesInTransition.remove(key) }
+    let proxied = election.map {
+      applyRestarts(to: &outcome, snapshot, $0, cluster, interfaces, now: now)
     }
+    if let announcement = outcome.announcement,
+      let rival = splitBrainResolver.rival(
+        of: policy.node, for: announcement.addresses, in: cluster, now: now)
+    {
+      outcome = .yielded(announcement, to: rival)
+    }
+    if case .withheld(.ownedByOtherNode) = outcome {
+      duplicateDetector.markAnnounced(snapshot.info?.addresses ?? [])
+    } else if let others = outcome.announcement?.otherOwners {
+      duplicateDetector.markAnnounced(others.keys)
+    }
+
     let togglesOwnerRecording = recordOwnership(outcome, of: snapshot)
     outcomes[key] = snapshot.info == nil ? nil : outcome
-
     let changes = announcementTable.set(outcome.announcement, for: key)
     var commands = changes.map { command(for: $0, outcome, now: now) }
     commands += commandsToStopWatching(previous: previous, current: outcome)
-    commands += restartHelper.updateReplies(
-      replies, for: key, cluster: cluster, table: announcementTable)
-    let verification = restartHelper.verifyReplies(
-      for: snapshot, outcome: outcome, cluster: cluster, table: announcementTable, now: now)
-    commands += verification.commands
+    commands += updateProxiedAddresses(proxied ?? [:], for: key, cluster)
 
     let previousAddresses = addresses(of: key)
     let active = (outcome.announcement?.addresses ?? []).filter {
@@ -133,9 +158,7 @@ package struct Layer2Ownership: Sendable {
     return Change(
       commands: commands, outcome: outcome, previousOutcome: previous,
       previousAddresses: previousAddresses, addresses: active,
-      togglesOwnerRecording: togglesOwnerRecording,
-      isVerifyingReplies: restartHelper.isVerifyingReplies(for: key),
-      didReplyVerificationTimeOut: verification.hasTimedOut)
+      togglesOwnerRecording: togglesOwnerRecording)
   }
 
   private mutating func command(
@@ -163,18 +186,16 @@ package struct Layer2Ownership: Sendable {
       case .yielded(let announcement, _):
         return .watch(address, announcement.settings.interfaces)
       case .announced(let announcement):
-        if announcement.watchedAddresses.contains(address) {
-          return .watch(address, announcement.settings.interfaces)
-        }
         hasNextOwner = announcement.otherOwners[address] != nil
       case .withheld(let reason): hasNextOwner = reason.owner != nil
       case .interfacesMissing: hasNextOwner = false
       }
+      splitBrainResolver.removeObservations(of: address)
       // Only the responder sees the order of frames, so it decides whether the next owner has already announced the
       // address. The address events cannot be used for this decision, because a delayed event may refer to an earlier
       // move.
       return wasResponding && hasNextOwner
-        ? .handOver(address, within: Self.handoverTimeout) : .withdraw(address)
+        ? .transfer(address, within: Self.transferTimeout) : .withdraw(address)
     }
   }
 

@@ -1,8 +1,8 @@
-package import NetworkAddresses
+import NetworkAddresses
 
-/// Tracks which other nodes answer for addresses on the link, so that only one owner remains when gossip is
-/// partitioned.
-package struct SplitBrainResolver: Sendable {
+/// Tracks which other nodes answer for this node's addresses on the link, so that only one owner remains when gossip
+/// is partitioned.
+struct SplitBrainResolver: Sendable {
   /// A period in which a node has continuously answered for an address.
   private struct Observation {
     var firstSeen: ContinuousClock.Instant
@@ -11,86 +11,58 @@ package struct SplitBrainResolver: Sendable {
   }
 
   /// The lifetime of an observation, measured from the observed node's last frame. The node is probed every second.
-  package static let observationLifetime = Duration.seconds(3)
+  private static let observationLifetime = Duration.seconds(3)
   /// The delay before reconciling a Service again to check whether the other node has stopped answering.
-  package static let recheckDelay = observationLifetime + .milliseconds(100)
+  static let recheckDelay = observationLifetime + .milliseconds(100)
   /// How long two nodes may both announce an address during a move. A longer overlap counts as a split brain.
-  static let toleratedOverlap = Duration.seconds(2)
+  private static let toleratedOverlap = Duration.seconds(2)
 
   /// The observations by address and node name.
   private var observations: [IPAddress: [String: Observation]] = [:]
-  private var members: Set<String> = []
 
-  package init() {}
-
-  /// Forgets frames seen from departed members, so that those frames do not block the new owners from announcing.
-  package mutating func updateMembers(_ members: Set<String>) {
-    guard members != self.members else { return }
-    let departed = self.members.subtracting(members)
-    self.members = members
-    guard !departed.isEmpty else { return }
-    observations = observations.compactMapValues { byNode in
-      let remaining = byNode.filter { !departed.contains($0.key) }
-      return remaining.isEmpty ? nil : remaining
-    }
-  }
-
-  /// Records that a node answers for an address, and returns how long it has done so continuously.
-  package mutating func recordFrame(
+  /// Records that a node answers for an address.
+  ///
+  /// - Returns: Nil unless the node has done so for longer than a move takes. Otherwise, whether this is the first
+  ///   such frame.
+  mutating func recordFrame(
     from node: String, for address: IPAddress, now: ContinuousClock.Instant
-  ) -> Duration {
-    var observation = Observation(firstSeen: now, lastSeen: now)
-    if let existing = observations[address]?[node],
-      now - existing.lastSeen < Self.observationLifetime
-    {
-      (observation.firstSeen, observation.isReported) = (existing.firstSeen, existing.isReported)
-    }
-    observations[address, default: [:]][node] = observation
-    return now - observation.firstSeen
-  }
-
-  /// Marks a split brain as reported to users. Returns false if it has already been reported since the other node
-  /// started answering.
-  mutating func markReported(_ node: String, for address: IPAddress) -> Bool {
-    guard observations[address]?[node]?.isReported == false else { return false }
-    observations[address]?[node]?.isReported = true
-    return true
+  ) -> Bool? {
+    var observation =
+      observations[address]?[node].flatMap {
+        now - $0.lastSeen < Self.observationLifetime ? $0 : nil
+      } ?? Observation(firstSeen: now, lastSeen: now)
+    defer { observations[address, default: [:]][node] = observation }
+    observation.lastSeen = now
+    guard now - observation.firstSeen >= Self.toleratedOverlap else { return nil }
+    return !exchange(&observation.isReported, with: true)
   }
 
   /// Discards all observations of an address.
   mutating func removeObservations(of address: IPAddress) { observations[address] = nil }
 
-  /// Returns the nodes that recently answered for any of the addresses, and discards expired observations.
-  package mutating func nodes(
-    respondingFor addresses: [IPAddress], now: ContinuousClock.Instant
-  ) -> Set<String> {
-    var nodes: Set<String> = []
-    for address in addresses {
-      guard let existing = observations[address] else { continue }
-      let recent = existing.filter { now - $0.value.lastSeen < Self.observationLifetime }
-      observations[address] = recent.isEmpty ? nil : recent
-      nodes.formUnion(recent.keys)
-    }
-    return nodes
-  }
-
-  /// Returns the nodes that are missing from gossip but remain candidates because they answer for the addresses.
-  /// Only nodes that are proven alive qualify, because any host can forge a frame.
-  mutating func partitionedCandidates(
-    for addresses: [IPAddress], in cluster: ClusterView, now: ContinuousClock.Instant
-  ) -> Set<String> {
-    guard !cluster.aliveNonMembers.isEmpty else { return [] }
-    return nodes(respondingFor: addresses, now: now).intersection(cluster.aliveNonMembers)
-  }
-
-  /// Returns a partitioned member that has taken over any of this node's addresses, or nil if there is none.
+  /// Returns the partitioned node to which `localNode` must leave the addresses, if any.
   ///
-  /// Both sides of a partition elect the same owners, unless one side has also lost the API server. If a node on the
-  /// other side takes over an address, this node's view must therefore be outdated.
-  mutating func successor(
-    for addresses: [IPAddress], in cluster: ClusterView, now: ContinuousClock.Instant
+  /// If that node is a candidate, both sides should have elected the same owner, so this node's view is outdated.
+  /// Otherwise, the election order decides. If the other node does not follow the order, this node gives way too.
+  ///
+  /// A node that is cut off from gossip suspects the other members only one by one. While it suspects any of them, it
+  /// therefore also gives way to a member that keeps answering.
+  func rival(
+    of localNode: String, for addresses: [IPAddress], in cluster: ClusterView,
+    now: ContinuousClock.Instant
   ) -> String? {
-    guard !cluster.partitionedMembers.isEmpty else { return nil }
-    return nodes(respondingFor: addresses, now: now).intersection(cluster.partitionedMembers).min()
+    guard !observations.isEmpty, let key = addresses.first else { return nil }
+    return addresses.flatMap { observations[$0] ?? [:] }.filter { name, observation in
+      guard let node = cluster.nodes[name], now - observation.lastSeen < Self.observationLifetime
+      else { return false }
+      let isPersistent = observation.lastSeen - observation.firstSeen >= Self.observationLifetime
+      guard node.isPartitioned else {
+        return isPersistent && node.gossip?.isConnected == true
+          && cluster.nodes.values.contains { $0.gossip == .suspected }
+      }
+      return node.isMember || isPersistent
+        || Layer2Election.leader(of: key, among: [.init(node: name), .init(node: localNode)])
+          == name
+    }.map(\.key).min()
   }
 }

@@ -36,8 +36,8 @@ extension BGPReconciler {
   }
 
   private func handleBFDChange() {
-    queue.add(.sessions, priority: Priority.sessionsAndStatus)
-    viewStore.scheduleConfigurationCheck()
+    queue.add(.sessions)
+    core.configurationChecks.send(())
   }
 
   /// Updates the BFD sessions to match the peers. An unnumbered peer is added once BGP has discovered its address.

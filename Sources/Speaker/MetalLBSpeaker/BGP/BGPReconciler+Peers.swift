@@ -16,7 +16,7 @@ extension BGPReconciler {
     // If the Node does not exist, no Service is announced. Sessions stay up for BGPPeers that select all nodes.
     let labels = view.cluster.nodes[view.node]?.labels ?? [:]
     let peers = view.configuration.peers.filter { $0.selectsNode(labels: labels) }
-    let addresses = view.nodeAddresses[view.node] ?? []
+    let addresses = view.cluster.nodes[view.node]?.allAddresses ?? []
     backend.setNodeAndPoolAddresses(
       NodeAndPoolAddresses(
         nodeAddresses: Set(addresses), poolRanges: view.configuration.pools.flatMap(\.ranges)))
@@ -58,7 +58,7 @@ extension BGPReconciler {
       scheduleAdvertisedPeersCheck { $0.recordSessionChange(now: $1) }
     case .synchronized:
       scheduleAdvertisedPeersCheck { schedule, _ in schedule.hasPeerCaughtUp = true }
-    case .listenErrorChanged: viewStore.scheduleConfigurationCheck()
+    case .listenErrorChanged: core.configurationChecks.send(())
     }
   }
 
@@ -69,6 +69,12 @@ extension BGPReconciler {
   func reconcileSessions() {
     updateBFDSessions()
     for peer in peers { sessionStateWriter?.schedule(peer.sessionKey) }
+    state.withLock { state in
+      let areDown = !state.peers.isEmpty && !backend.peers.contains { $0.state == .established }
+      if exchange(&state.areSessionsDown, with: areDown) != areDown {
+        core.submit(.bgpSessionsDown(areDown))
+      }
+    }
   }
 
   func warnings(

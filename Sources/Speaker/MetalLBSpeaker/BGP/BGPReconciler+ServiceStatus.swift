@@ -22,7 +22,7 @@ extension BGPReconciler {
   ) {
     let now = time.now
     state.withLock { record(&$0.advertisedPeersSchedule, now) }
-    queue.add(.advertisedPeers, after: Self.debounceInterval, priority: Priority.sessionsAndStatus)
+    queue.add(.advertisedPeers, after: Self.debounceInterval)
   }
 
   /// For each Service that is due for a check, queries the backend for the peers that have received its routes. Also
@@ -31,13 +31,10 @@ extension BGPReconciler {
   /// The query waits only for the backend's event loop, and never for a router.
   func reconcileAdvertisedPeers() async {
     let start = time.now
-    let (due, announced) = state.withLock { state in
-      let due = state.advertisedPeersSchedule.takeDueServices(now: start)
-      return (
-        due,
-        due?.filter { state.isAnnounced($0) == true }.map(\.self)
-          ?? state.announcements.announcedServices
-      )
+    let due = state.withLock { $0.advertisedPeersSchedule.takeDueServices(now: start) }
+    let announced = core.read { machine in
+      due?.filter { machine.bgp[$0]?.announcement != nil }.map(\.self)
+        ?? machine.bgp.announcedServices
     }
     let found = await backend.peers(receivingRoutesFrom: announced.map { RouteSource($0) })
     let receivers = Dictionary(
@@ -61,8 +58,7 @@ extension BGPReconciler {
     for service in changed { serviceStatusWriter.schedule(service) }
     guard let next else { return }
     queue.add(
-      .advertisedPeers, after: max(.milliseconds(1), next - now),
-      priority: Priority.sessionsAndStatus)
+      .advertisedPeers, after: max(.milliseconds(1), next - now))
   }
 
   struct ServiceStatusSource: NodeStatusSource {
@@ -71,9 +67,10 @@ extension BGPReconciler {
     func desiredStatus(of service: NamespacedName)
       -> NodeStatusWriter<ServiceBGPStatus>.DesiredStatus
     {
-      let (isShuttingDown, isAnnounced, peers) = reconciler.state.withLock {
-        ($0.isShuttingDown, $0.isAnnounced(service), $0.advertisedPeers[service])
+      let (isShuttingDown, isAnnounced) = reconciler.core.read {
+        ($0.isTerminating, $0.bgp[service].map { $0.announcement != nil })
       }
+      let peers = reconciler.state.withLock { $0.advertisedPeers[service] }
       guard !isShuttingDown else { return .unknown }
       guard let isAnnounced else {
         return reconciler.informers.services.store[service] == nil ? .absent : .unknown
@@ -112,13 +109,5 @@ extension BGPReconciler {
       return (page["items"]?.arrayValue?.count ?? 0)
         + Int(Int32(clamping: page["metadata"]?["remainingItemCount"]?.integerValue ?? 0))
     }
-  }
-}
-
-extension BGPReconciler.State {
-  /// Returns whether this node announces a Service, or nil if the Service has not been reconciled or shutdown has
-  /// started.
-  fileprivate func isAnnounced(_ service: NamespacedName) -> Bool? {
-    isShuttingDown ? nil : announcements[service].map { $0.announcement != nil }
   }
 }

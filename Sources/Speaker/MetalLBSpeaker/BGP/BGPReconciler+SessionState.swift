@@ -39,13 +39,9 @@ extension BGPReconciler {
     }
   }
 
-  func respond(
-    to query: SpeakerQuery, about target: QueryTarget?, in view: SpeakerView,
-    into response: inout SpeakerResponse
-  ) async {
-    guard query.includes(.peers) else { return }
+  func sessionReports() async -> [SpeakerResponse.Session] {
     let routes = await backend.announcedRoutes()
-    response.peers = backend.peers.map { makeSessionReport($0, routes: routes[$0.name] ?? []) }
+    return backend.peers.map { makeSessionReport($0, routes: routes[$0.name] ?? []) }
   }
 
   /// Returns the complete user-visible state of a session. The status object contains a subset. To add a field, see

@@ -4,7 +4,6 @@ import BGP
 import ControllerRuntime
 import KubernetesAPI
 import MetalLBAPI
-import Synchronization
 import Timekeeping
 
 /// Drains the routes and closes the sessions when the speaker shuts down.
@@ -15,13 +14,7 @@ extension BGPReconciler {
   /// `closeTimeout`.
   private static let drainPeriod = Duration.milliseconds(2500)
 
-  /// Stops making new announcements. Existing routes remain until the sessions close.
-  func beginShutdown(within timeout: Duration, cause: ShutdownCause) {
-    let view = viewStore.current
-    state.withLock { ($0.isShuttingDown, $0.viewAtShutdown) = (true, view) }
-  }
-
-  func finishShutdown(within timeout: Duration, cause: ShutdownCause) async {
+  func shutDown(cause: ShutdownCause) async {
     let shutdown: BGPShutdownMode =
       switch cause {
       case .uninstalled: .withdraw
@@ -32,7 +25,7 @@ extension BGPReconciler {
     await backend.shutDown(shutdown, within: Self.closeTimeout)
     // BFD stops last. Otherwise, some routers drop the routes that they retain for graceful restart.
     await bfdDaemon?.shutDown(.adminDown)
-    let announcements = state.withLock { $0.announcements }
+    let announcements = core.read { $0.bgp }
     for service in announcements.announcedServices {
       events.announcementRecorder.updateAnnouncedMetric(
         for: service, from: announcements[service]?.announcement?.addresses ?? [], to: [])
@@ -58,12 +51,12 @@ extension BGPReconciler {
   /// Withdraws the routes that other nodes also announce, and returns a shutdown mode that preserves the remaining
   /// routes.
   private func drainSharedRoutes() async -> BGPShutdownMode {
-    let (view, announcements) = state.withLock { ($0.viewAtShutdown, $0.announcements) }
-    guard let view else { return .restart }
+    let announcements = core.read { $0.bgp }
+    guard let view = core.view else { return .restart }
     let announced = announcements.announcedServices
     let shared = announced.filter {
       announcements.policy.isAnnouncedElsewhere(
-        informers.snapshot(of: $0, in: view), cluster: view.cluster)
+        core.snapshot(of: $0), cluster: view.cluster)
     }
     guard !shared.isEmpty else { return .restart }
     guard shared.count < announced.count else { return .drain }

@@ -15,7 +15,7 @@ import Timekeeping
 ///
 /// ```
 /// BGPPeer ─▶ updatePeers ──────▶ BGPBackend.setPeers ──┬─▶ BGPDaemon ─▶ BGPStateMachine ─▶ OPEN, UPDATE
-/// Service ─▶ reconcile(_:in:) ─▶ BGPBackend.setRoutes ─┘   or FRRReconciler ─▶ FRR
+/// Effect ──▶ apply(_:of:) ─────▶ BGPBackend.setRoutes ─┘   or FRRReconciler ─▶ FRR
 ///
 /// peerReports ────────┬─▶ BGPEventRecorder ─▶ events
 ///                     ├─▶ reconcileSessions ─▶ BFDDaemon, BGPSessionState
@@ -23,20 +23,13 @@ import Timekeeping
 /// ```
 ///
 /// No method waits for a router. The backend holds the routes that are pending for a slow router.
-final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
+final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
   enum Key: Hashable, Sendable {
-    /// A Service has changed, or its drain time has expired.
-    case service(NamespacedName)
+
     /// A BFD session has changed state.
     case sessions
     /// The peers that have received the routes of some Services may have changed.
     case advertisedPeers
-  }
-
-  /// Queue priorities for work that must run ahead of a backlog of changed Services, which have priority 0.
-  enum Priority {
-    static let drainTimer = 1
-    static let sessionsAndStatus = 2
   }
 
   struct State {
@@ -48,19 +41,16 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
     var canStartSessions = false
     var sessionHistory = BGPSessionHistory()
 
-    var announcements: BGPAnnouncementTracker
     /// The Services whose `nodeAssigned` event is delayed until a peer has been sent one of their routes.
     var servicesAwaitingNodeAssignedEvent: Set<NamespacedName> = []
     var advertisedPeers: AdvertisedPeerTracker
     var advertisedPeersSchedule = AdvertisedPeersSchedule()
     var statusLimit = ServiceBGPStatusLimit()
 
-    var isShuttingDown = false
-    /// The view captured when shutdown begins, before this node leaves the gossip cluster.
-    var viewAtShutdown: SpeakerView?
+    /// The value that was last passed to the state machine.
+    var areSessionsDown = false
   }
 
-  let protocolName = "bgp"
   let queue: WorkQueue<Key>
   let state: Mutex<State>
   let backend: any BGPBackend
@@ -72,8 +62,7 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
   let options: SpeakerOptions
   let client: APIClient
   let informers: SpeakerInformers
-  let viewStore: SpeakerViewStore
-  let coordinator: AnnouncementCoordinator
+  let core: SpeakerCore
   let events: BGPEventRecorder
   let pod: CurrentPod
   let time: TimeSource
@@ -87,8 +76,7 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
   /// - Parameter connections: Returns this node's TCP connections.
   init(
     manager: Manager, backend: any BGPBackend, bfdDaemon: BFDDaemon?, options: SpeakerOptions,
-    client: APIClient, informers: SpeakerInformers, view: SpeakerViewStore,
-    coordinator: AnnouncementCoordinator, statuses: StatusReconciler,
+    client: APIClient, informers: SpeakerInformers, core: SpeakerCore, statuses: StatusReconciler,
     events: AnnouncementEventRecorder,
     pod: CurrentPod, connections: @escaping @Sendable () -> KernelConnections
   ) {
@@ -97,10 +85,10 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
     self.options = options
     self.client = client
     self.informers = informers
-    self.coordinator = coordinator
+    self.core = core
     self.events = BGPEventRecorder(announcementRecorder: events, services: informers.services.store)
     self.pod = pod
-    viewStore = view
+
     time = manager.time
     queue = manager.makeQueue()
     frrK8sTakeover = FRRK8sTakeover(
@@ -120,38 +108,33 @@ final class BGPReconciler: Advertiser, ServiceLifecycle.Service {
       statusInformers = [sessionCache.informer, serviceCache.informer]
     }
 
-    var policy = BGPAnnouncementPolicy(
-      node: options.nodeName, ignoresExclusionLabel: options.ignoresExclusionLabel)
-    policy.localNetworks = Self.readConnectedSubnets()
-    state = Mutex(
-      State(
-        announcements: BGPAnnouncementTracker(policy: policy),
-        advertisedPeers: AdvertisedPeerTracker(start: time.now)))
+    state = Mutex(State(advertisedPeers: AdvertisedPeerTracker(start: time.now)))
+    core.effects.subscribe { [self] effect in
+      switch effect {
+      case .bgpChanged(let service, let change): apply(change, of: service)
+      case .completeInitialRoutes: didCompleteInitialSync()
+      case .nodesChanged(affectsCandidates: true):
+        guard let view = core.view else { return }
+        updatePeers(from: view)
+        peersLoaded.open()
+      default: break
+      }
+    }
   }
 
   var backgroundServices: [any ServiceLifecycle.Service] {
     backend.backgroundServices + [self] + statusInformers
   }
-  var configurationProblems: [ConfigurationProblem] { backend.configurationProblems }
-
-  static func key(for service: NamespacedName) -> Key { .service(service) }
-
   func reconcile(_ key: Key) async -> ReconcileResult {
     switch key {
-    case .service(let name): coordinator.reconcile(name, with: self)
+
     case .sessions: reconcileSessions()
     case .advertisedPeers: await reconcileAdvertisedPeers()
     }
     return .done
   }
 
-  func apply(_ view: SpeakerView) {
-    updatePeers(from: view)
-    peersLoaded.open()
-    updateConnectedSubnets(from: view)
-  }
-
-  func didCompleteInitialSync() {
+  private func didCompleteInitialSync() {
     backend.completeInitialRoutes()
     serviceStatusWriter.start(source: ServiceStatusSource(reconciler: self))
     sessionStateWriter?.start(source: SessionStateSource(reconciler: self))

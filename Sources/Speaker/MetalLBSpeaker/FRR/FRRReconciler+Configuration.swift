@@ -136,7 +136,7 @@ extension FRRReconciler {
           consequence: .excluded, affectsPools: false))
     }
     if state.withLock({ exchange(&$0.problems, with: problems) }) != problems {
-      viewStore.scheduleConfigurationCheck()
+      core.configurationChecks.send(())
     }
   }
 }

@@ -69,7 +69,7 @@ final class FRRReconciler: Reconciler, BGPBackend {
   let frr: any FRRInstance
   let options: SpeakerOptions
   let informers: ConfigurationInformers
-  let viewStore: SpeakerViewStore
+  let core: SpeakerCore
   let events: BGPEventRecorder
   let time: TimeSource
   /// Opens when FRR has applied the final configuration at shutdown.
@@ -77,13 +77,13 @@ final class FRRReconciler: Reconciler, BGPBackend {
 
   init(
     manager: Manager, frr: any FRRInstance, options: SpeakerOptions, informers: SpeakerInformers,
-    view: SpeakerViewStore, events: AnnouncementEventRecorder
+    core: SpeakerCore, events: AnnouncementEventRecorder
   ) {
     self.frr = frr
     self.options = options
     self.informers = informers.configuration
     self.events = BGPEventRecorder(announcementRecorder: events, services: informers.services.store)
-    viewStore = view
+    self.core = core
     time = manager.time
     (peerReports, reportContinuation) = AsyncStream.makeStream(
       bufferingPolicy: .bufferingNewest(1024))

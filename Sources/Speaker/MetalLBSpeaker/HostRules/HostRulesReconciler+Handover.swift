@@ -74,7 +74,7 @@ extension HostRulesReconciler {
   }
 
   func reconcileHandoverTables() async -> ReconcileResult {
-    guard let view = viewStore.current else { return .done }
+    guard let view = core.view else { return .done }
     var rules = state.withLock(\.handover.rules)
     let isFirstPass = rules.lastView == nil
     let limitation = await updateHandoverRules(&rules, view: view)
@@ -107,7 +107,7 @@ extension HostRulesReconciler {
       ($0.proxySupport, $0.handover.hasReadConnections, $0.handover.links, $0.handover.failure)
     }
     if rules.lastView == nil { rules.peers = HandoverPeers(awaiting: expectedPeers(in: view)) }
-    let limitation = updatePeers(&rules.peers)
+    let limitation = updatePeers(&rules.peers, view: view)
     updateServices(&rules, view: view)
     if case .unsupported(let failure) = proxy {
       return await disableHandover(&rules, dueTo: failure)
@@ -153,29 +153,28 @@ extension HostRulesReconciler {
 
   private func publishHandoverStatus(_ status: HandoverStatus?, rules: inout HandoverRules) {
     guard exchange(&rules.publishedStatus, with: status) != status else { return }
-    gossip.updateMetadata { $0.handover = status }
+    core.submit(.handoverStatus(status))
   }
 
   /// Returns the other nodes whose speaker is running or about to start.
   private func expectedPeers(in view: SpeakerView) -> Set<String> {
-    let startup = StartupGracePeriod(
-      nodes: informers.nodes.store.values, speakers: informers.speakerPods?.all ?? [], now: time.now
-    )
-    return view.cluster.members.union(startup.startingNodes).subtracting([view.node])
+    let starting = (informers.speakerPods?.all ?? []).filter { !$0.isReady }
+      .compactMap { $0.spec?.nodeName }.filter { view.cluster.nodes[$0]?.isReady == true }
+    return view.cluster.members.union(starting).subtracting([view.node])
   }
 
   /// Updates the peers from gossip. Returns the reason handover is unavailable cluster-wide, or nil if it is available.
-  private func updatePeers(_ peers: inout HandoverPeers) -> HandoverLimitation? {
-    guard case .members(let members, let absentMembers, _, _) = gossip.membership else {
-      return .noGossip
+  private func updatePeers(_ peers: inout HandoverPeers, view: SpeakerView) -> HandoverLimitation? {
+    guard gossip.members != nil else { return .noGossip }
+    let others = view.cluster.nodes.filter { name, node in
+      name != view.node && [.alive, .suspected, .speakerDown].contains(node.gossip)
     }
-    let others = members.filter { $0.key != options.nodeName }
-    let metadata = others.compactMapValues { SpeakerMetadata(decoding: $0) }
+    let metadata = others.compactMapValues(\.metadata)
     peers.update(
       members: metadata.compactMapValues(\.handover),
       nonparticipants: Set(metadata.filter { $0.value.handover == nil }.keys),
-      absentMembers: absentMembers,
-      hasSuspects: !gossip.suspects.isEmpty, now: time.now)
+      absentMembers: Set(others.filter { $0.value.gossip == .speakerDown }.keys),
+      hasSuspects: others.values.contains { $0.gossip == .suspected }, now: time.now)
     return metadata.count == others.count ? nil : .upstreamSpeakers
   }
 
@@ -187,8 +186,8 @@ extension HostRulesReconciler {
     }
     var hasChanges = view != rules.lastView
     for key in keys {
-      let service = try? informers.snapshot(of: key, in: view).eligibility.get()
-      let isAnnounced = service != nil && coordinator.isAnnounced(key)
+      let service = try? core.snapshot(of: key).eligibility.get()
+      let isAnnounced = service != nil && core.isAnnounced(key)
       guard rules.services[key] != service || rules.announcedServices.contains(key) != isAnnounced
       else {
         continue
@@ -268,7 +267,7 @@ extension HostRulesReconciler {
     guard state.withLock({ exchange(&$0.handover.failure, with: failure) }) != failure else {
       return
     }
-    viewStore.scheduleConfigurationCheck()
+    core.configurationChecks.send(())
   }
 
   /// Returns the connection handover details for a user's query, or nil if connection handover is disabled.

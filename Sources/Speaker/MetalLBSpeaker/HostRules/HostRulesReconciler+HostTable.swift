@@ -22,25 +22,24 @@ extension HostRulesReconciler {
     var failure: HostRulesFailure?
   }
 
-  /// The timeout for the advertisers' initial sync. It prevents one stuck advertiser from blocking the rules for
-  /// the other protocols.
+  /// The timeout for the initial sync, after which the rules are written for the Services that are known.
   private static let initialSyncTimeout = Duration.seconds(20)
 
   func updateHostRules(for key: NamespacedName) {
-    guard let view = viewStore.current else { return }
+    guard core.view != nil else { return }
     let service = informers.services.store[key].flatMap { service in
       HostedService(
-        service, informers.snapshot(of: key, in: view), isAnnounced: coordinator.isAnnounced(key),
+        service, core.snapshot(of: key), isAnnounced: core.isAnnounced(key),
         node: options.nodeName)
     }
     state.withLock { $0.hostTable.rules.update(service, of: key, now: time.now) }
-    if coordinator.hasSynced { queue.add(.hostTable) }
+    if core.hasSynced { queue.add(.hostTable) }
   }
 
   func reconcileHostTable() async throws -> ReconcileResult {
     if !state.withLock(\.hostTable.isLoaded) {
-      _ = try await time.withTimeout(Self.initialSyncTimeout) { [coordinator] in
-        try await cancelWhenGracefulShutdown { try await coordinator.waitForInitialSync() }
+      _ = try await time.withTimeout(Self.initialSyncTimeout) { [core] in
+        try await cancelWhenGracefulShutdown { try await core.waitForInitialSync() }
       }
       for key in informers.services.store.keys { updateHostRules(for: key) }
       state.withLock { $0.hostTable.isLoaded = true }
@@ -142,7 +141,7 @@ extension HostRulesReconciler {
         "host rules are active: announced addresses respond to ping and reject connections to closed ports"
       )
     }
-    viewStore.scheduleConfigurationCheck()
+    core.configurationChecks.send(())
   }
 }
 

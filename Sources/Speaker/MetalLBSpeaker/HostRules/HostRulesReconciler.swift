@@ -53,8 +53,7 @@ final class HostRulesReconciler: Reconciler {
   let options: SpeakerOptions
   let informers: SpeakerInformers
   let gossip: SpeakerGossip
-  let viewStore: SpeakerViewStore
-  let coordinator: AnnouncementCoordinator
+  let core: SpeakerCore
   let time: TimeSource
   let logger: Logger
   let state = Mutex(State())
@@ -68,8 +67,7 @@ final class HostRulesReconciler: Reconciler {
 
   init(
     manager: Manager, options: SpeakerOptions, informers: SpeakerInformers, gossip: SpeakerGossip,
-    viewStore: SpeakerViewStore,
-    coordinator: AnnouncementCoordinator, recorder: EventRecorder,
+    core: SpeakerCore, recorder: EventRecorder,
     shutdownInspector: ShutdownInspector,
     metrics factory: any MetricsFactory
   ) {
@@ -79,19 +77,17 @@ final class HostRulesReconciler: Reconciler {
     self.options = options
     self.informers = informers
     self.gossip = gossip
-    self.viewStore = viewStore
-    self.coordinator = coordinator
+    self.core = core
     self.recorder = recorder
     self.shutdownInspector = shutdownInspector
     startTime = time.now
     handoverMetrics = options.hasConnectionHandover ? HandoverMetrics(factory: factory) : nil
-    if options.hasHostRules { coordinator.onChange { [self] in updateHostRules(for: $0) } }
+    if options.hasHostRules { core.serviceChanges.subscribe { [self] in updateHostRules(for: $0) } }
     guard options.hasConnectionHandover else { return }
     // Publish an empty status, so that other nodes keep using the previous speaker's status until this speaker has
     // published its addresses.
-    gossip.updateMetadata { $0.handover = HandoverStatus() }
-    coordinator.onChange { [self] in scheduleHandoverUpdate(for: $0) }
-    gossip.onChange { [queue] in queue.add(.handoverTables) }
+    core.serviceChanges.subscribe { [self] in scheduleHandoverUpdate(for: $0) }
+    core.onNodesChange { [queue] _ in queue.add(.handoverTables) }
   }
 
   /// Each key has its own worker, so that a slow request does not delay the rules.
@@ -190,7 +186,7 @@ final class HostRulesReconciler: Reconciler {
     let hasHostTable = options.hasHostRules && state.withLock(\.hostTable.tableMayExist)
     let hasHandoverTables = options.hasConnectionHandover && rules.tablesMayExist
     guard hasHostTable || hasHandoverTables else { return }
-    let cause = await shutdownInspector.determineCause(viewStore.current)
+    let cause = await shutdownInspector.determineCause(core.view)
     func shouldKeepTable(enabledBy variable: String, onDeparture: Bool) async -> Bool {
       switch cause {
       case .uninstalled: false

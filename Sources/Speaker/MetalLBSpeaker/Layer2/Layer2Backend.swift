@@ -1,4 +1,5 @@
 import Announcement
+import ClusterConfiguration
 import Layer2
 import Layer2Transport
 import NetworkAddresses
@@ -11,7 +12,7 @@ protocol Layer2Backend: Sendable {
   var interfaces: [InterfaceStatus] { get }
   /// The addresses assigned to this node, as read from the kernel. A change also triggers ``interfaceChanges``.
   var kernelAddresses: KernelAddresses { get }
-  /// Events about addresses, such as claims by other hosts and completed handovers. Supports a single consumer.
+  /// Events about addresses, such as claims by other hosts and completed transfers. Supports a single consumer.
   var events: AsyncStream<AddressEvent> { get }
   /// Starts replying to ARP or NDP requests for the address. Also sends gratuitous ARP or unsolicited neighbor
   /// advertisements on each interface where the address is newly announced.
@@ -19,11 +20,12 @@ protocol Layer2Backend: Sendable {
   /// Stops answering for the address. When this returns, no further reply is sent.
   func withdraw(_ address: IPAddress)
   /// Keeps answering until the next owner announces the address or the timeout expires.
-  func handOver(_ address: IPAddress, within duration: Duration)
+  func transfer(_ address: IPAddress, within duration: Duration)
   /// Stops answering for the address, and periodically probes it to report which host answers.
   func watch(_ address: IPAddress, interfaces: NameSelection)
-  /// Resends gratuitous ARP or unsolicited neighbor advertisements for an announced address.
-  func defend(_ address: IPAddress)
+  /// Resends gratuitous ARP or unsolicited neighbor advertisements for an announced address, at most every ten
+  /// seconds if `isLimited` is true.
+  func defend(_ address: IPAddress, isLimited: Bool)
   /// Answers on behalf of a node whose speaker is temporarily down, using that node's MAC addresses.
   func respond(
     for address: IPAddress, interfaces: NameSelection, onBehalfOf owner: NodeMACAddresses)
@@ -31,6 +33,8 @@ protocol Layer2Backend: Sendable {
   func stopRespondingForOwner(of address: IPAddress, within duration: Duration)
   /// Sets the other nodes, which may legitimately answer for the same addresses.
   func setPeers(_ peers: Layer2Peers)
+  /// Sets the interfaces that advertisements list by name, which are used even if they look like Pod interfaces.
+  func setNamedInterfaces(_ names: Set<String>)
   /// Probes this node's links to find the hosts that answer for the requested addresses. Also checks whether these
   /// hosts accept connections on the requested ports.
   func probeLinks(_ request: LinkProbeRequest) async -> LinkProbeResult
@@ -45,21 +49,19 @@ protocol Layer2Backend: Sendable {
 extension Layer2Daemon: Layer2Backend {}
 
 extension Layer2Backend {
-  /// Performs the commands in order.
-  func perform(_ commands: [Layer2Ownership.Command]) {
-    for command in commands {
-      switch command {
-      case .announce(let address, let interfaces, let options):
-        announce(address, interfaces: interfaces, options: options)
-      case .withdraw(let address): withdraw(address)
-      case .handOver(let address, let duration): handOver(address, within: duration)
-      case .watch(let address, let interfaces): watch(address, interfaces: interfaces)
-      case .defend(let address): defend(address)
-      case .respond(let address, let interfaces, let owner):
-        respond(for: address, interfaces: interfaces, onBehalfOf: owner)
-      case .stopRespondingForOwner(let address, let duration):
-        stopRespondingForOwner(of: address, within: duration)
-      }
+  func perform(_ command: Layer2Ownership.Command) {
+    switch command {
+    case .announce(let address, let interfaces, let options):
+      announce(address, interfaces: interfaces, options: options)
+    case .withdraw(let address): withdraw(address)
+    case .transfer(let address, let duration): transfer(address, within: duration)
+    case .watch(let address, let interfaces): watch(address, interfaces: interfaces)
+    case .defend(let address): defend(address, isLimited: true)
+    case .reannounce(let address): defend(address, isLimited: false)
+    case .respond(let address, let interfaces, let owner):
+      respond(for: address, interfaces: interfaces, onBehalfOf: owner)
+    case .stopRespondingForOwner(let address, let duration):
+      stopRespondingForOwner(of: address, within: duration)
     }
   }
 
@@ -72,8 +74,13 @@ extension Layer2Backend {
   }
 }
 
+extension ValidatedConfiguration {
+  /// The interfaces that layer 2 advertisements list by name.
+  var namedInterfaces: Set<String> { Set(pools.flatMap(\.l2Advertisements).flatMap(\.interfaces)) }
+}
+
 extension LocalInterfaces {
-  init(_ statuses: [InterfaceStatus]) {
+  init(_ statuses: [InterfaceStatus], kernel: KernelAddresses) {
     let supportByName = statuses.map { status -> (String, FamilySupport) in
       switch status.usability {
       case .usable(let interface): (status.name, .usable(interface.families))
@@ -83,21 +90,18 @@ extension LocalInterfaces {
     self.init(Dictionary(supportByName) { first, _ in first })
     explicitOnlyNames = Set(
       statuses.filter { $0.responderInterface?.requiresExplicitSelection == true }.map(\.name))
-  }
-}
-
-extension SpeakerMetadata {
-  /// Sets this node's MAC addresses and the interfaces that have carrier.
-  mutating func setInterfaces(_ statuses: [InterfaceStatus]) {
-    let usable = statuses.compactMap(\.responderInterface)
-    interfaces = Dictionary(usable.filter(\.hasCarrier).map { ($0.name, $0.families) }) {
-      first, _ in first
+    subnets = kernel.networks.sorted { $0.key < $1.key }.flatMap(\.value)
+    kernelAnswersARP = kernel.repliesToARPForServices
+    published = statuses.compactMap(\.responderInterface).map { interface in
+      // The addresses of a VRRP interface move between hosts, so they do not identify this node.
+      let addresses =
+        interface.requiresExplicitSelection ? nil : kernel.primaryAddresses[interface.name]
+      return SpeakerMetadata.Interface(
+        name: interface.name, macAddress: interface.macAddress,
+        families: interface.hasCarrier ? interface.families : [],
+        links: (addresses ?? [:]).sorted { $0.key < $1.key }.compactMap {
+          LinkAddress($0, prefixLength: $1)
+        })
     }
-    macAddresses = Set(usable.map(\.macAddress).filter { !$0.isVirtualRouter })
-    interfaceMACAddresses = NodeMACAddresses(
-      Dictionary(
-        usable.filter { $0.hasCarrier && $0.macAddress != .zero }
-          .map { ($0.name, $0.macAddress) }
-      ) { first, _ in first })
   }
 }

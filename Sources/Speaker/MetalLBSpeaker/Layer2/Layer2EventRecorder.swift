@@ -35,20 +35,9 @@ struct Layer2EventRecorder: Sendable {
 
   // MARK: Services
 
-  /// Reports a change in this node's announcement of a Service. Also logs a warning if replies sent on behalf of a
-  /// restarting speaker were lost.
+  /// Reports a change in this node's announcement of a Service.
   func record(_ change: Layer2Ownership.Change, of key: NamespacedName) {
-    if change.hasChanged { recordTransition(change, of: key, services[key]) }
-    if change.didReplyVerificationTimeOut {
-      announcementRecorder.logger.warning(
-        "replies sent on behalf of a restarting speaker are not being delivered, possibly because of dynamic ARP inspection; for the next 10 minutes, addresses will move when a speaker restarts. If your switches inspect ARP, set onRestart to 'Move' in the L2Advertisement",
-        metadata: [LogKey.service: "\(key)"])
-    }
-  }
-
-  private func recordTransition(
-    _ change: Layer2Ownership.Change, of key: NamespacedName, _ service: KubernetesAPI.Service?
-  ) {
+    let service = services[key]
     announcementRecorder.updateAnnouncedMetric(
       for: key, from: change.previousAddresses, to: change.addresses)
     switch change.outcome {
@@ -134,7 +123,7 @@ struct Layer2EventRecorder: Sendable {
 
   // MARK: Links
 
-  /// Counts a claim by another host, or logs the completion of a handover.
+  /// Counts a claim by another host, or logs the completion of a transfer.
   func record(_ addressEvent: AddressEvent) {
     switch addressEvent {
     case .claimed(let claim):
@@ -143,11 +132,11 @@ struct Layer2EventRecorder: Sendable {
         dimensions: [
           ("ip", "\(claim.address)"), ("claimant", claim.peer == nil ? "other" : "node"),
         ])
-    case .handedOver(let address, let owner):
+    case .transferred(let address, let owner):
       announcementRecorder.logger.debug(
-        "address handed over",
+        "address transferred",
         metadata: [
-          LogKey.event: "handedOver", LogKey.ips: "\(address)",
+          LogKey.event: "transferred", LogKey.ips: "\(address)",
           LogKey.mac: "\(owner?.description ?? "none")",
         ])
     case .announcedAfterProbing: break
@@ -190,16 +179,21 @@ struct Layer2EventRecorder: Sendable {
     incrementCounter("metallb_layer2_unanswered_total", dimensions: [("ip", "\(address)")])
   }
 
-  /// Reports that a node whose speaker is down has stopped serving traffic.
-  func recordNodeNotServing(_ target: ServingProbePolicy.Target, on owner: Node?) {
+  /// Reports that this speaker's probes show that a node does not serve traffic.
+  func recordNodeNotServing(_ name: String, _ object: Node?) {
     announcementRecorder.logger.warning(
-      "a node whose speaker is down no longer serves traffic; moving its addresses",
-      metadata: [LogKey.node: "\(target.owner)", LogKey.service: "\(target.service)"])
-    guard let owner else { return }
+      "a node no longer serves traffic", metadata: [LogKey.node: "\(name)"])
+    guard let object else { return }
     announcementRecorder.recorder.record(
       .warning, reason: EventReason.nodeNotServing.rawValue,
-      "the speaker on node \"\(target.owner)\" is down and Service \(target.service) no longer responds through that node, so other nodes take over its addresses",
-      on: owner)
+      "Services do not respond through node \"\(name)\", so other nodes take over its addresses where possible: check the node's service proxy and network",
+      on: object)
+  }
+
+  func logOmittedInterfaces() {
+    announcementRecorder.logger.warning(
+      "this node has too many interfaces for the gossip metadata, which degrades layer 2 failover; add unused interfaces to spec.extensions.excludedInterfaces of the MetalLB resource"
+    )
   }
 
   /// Reports that this node's kernel answers ARP requests for the address of a Service.
@@ -221,11 +215,11 @@ struct Layer2EventRecorder: Sendable {
 
   // MARK: Shutdown
 
-  /// Logs how many addresses this speaker is handing over to other speakers.
-  func logHandover(addressCount count: Int) {
+  /// Logs how many addresses this speaker is transferring to other speakers.
+  func logTransfer(addressCount count: Int) {
     announcementRecorder.logger.info(
-      "handing over addresses to other nodes",
-      metadata: [LogKey.event: "handingOver", LogKey.count: "\(count)"])
+      "transferring addresses to other nodes",
+      metadata: [LogKey.event: "transferring", LogKey.count: "\(count)"])
   }
 
   /// Reports that the speaker has withdrawn its remaining announcements.

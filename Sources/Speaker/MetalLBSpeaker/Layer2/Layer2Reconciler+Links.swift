@@ -1,13 +1,10 @@
+import Timekeeping
 import Announcement
 import ClusterConfiguration
 import ControllerRuntime
-import KubernetesAPI
 import Layer2
 import Layer2Transport
-import NetworkAddresses
 import ServiceLifecycle
-import Synchronization
-import Timekeeping
 
 extension Layer2Reconciler {
   /// Runs the backend and passes its events to the reconciler.
@@ -36,71 +33,27 @@ extension Layer2Reconciler {
   }
 
   private func handle(_ addressEvent: AddressEvent) {
-    let now = time.now
-    let (reaction, isHandoverComplete) = state.withLock { state in
-      let reaction = state.ownership.handle(addressEvent, now: now)
-      backend.perform(reaction.commands)
-      return (reaction, state.ownership.isHandoverComplete)
-    }
-    enqueueReconcileAndStatusUpdate(reaction.services, after: .zero)
-    if let (services, delay) = reaction.requeue {
-      enqueueReconcileAndStatusUpdate(services, after: delay)
-    }
-    if isHandoverComplete { handoverComplete.open() }
+    core.handle(.address(addressEvent))
+    if core.read({ $0.layer2.isTransferComplete }) { transferComplete.open() }
     events.record(addressEvent)
-    if let event = reaction.event { events.record(event, on: reaction.services) }
-  }
-
-  private func enqueueReconcileAndStatusUpdate(_ services: [NamespacedName], after delay: Duration)
-  {
-    for name in services {
-      queue.add(.service(name), after: delay)
-      statusWriter.schedule(name, after: delay)
-    }
   }
 
   private func handleInterfaceChange() {
-    viewStore.setKernelAddresses(backend.kernelAddresses)
+    core.handle(.interfaces(LocalInterfaces(backend.interfaces, kernel: backend.kernelAddresses)))
     interfacesLoaded.open()
-    publishInterfaces()
-    for (name, outcome) in state.withLock({ Array($0.ownership.outcomes) }) {
-      switch outcome {
-      case .announced(let announcement):
-        queue.add(.service(name))
-        // If the advertisement selects interfaces by name, the status lists them and may need an update.
-        if announcement.settings.interfaces != .all { statusWriter.schedule(name) }
-      case .interfacesMissing: queue.add(.service(name))
-      case .withheld, .yielded: break
-      }
-    }
-  }
-
-  /// Publishes the interfaces in gossip, unless ``CarrierLossDebouncer`` postpones the update.
-  func publishInterfaces() {
-    // Hold the lock so that changes are published in order.
-    state.withLock { state in
-      let interfaces = backend.interfaces
-      if let delay = state.carrierLossDebouncer.delay(
-        for: interfaces, gossipAddress: gossipAddress, kernel: backend.kernelAddresses,
-        now: time.now)
-      {
-        schedule(.publishInterfaces, after: delay)
-      } else {
-        gossip.updateMetadata { $0.setInterfaces(interfaces) }
-      }
-    }
+    core.configurationChecks.send(())
   }
 
   /// Returns warnings if advertisements name interfaces that are missing or unusable on this node.
   func warnings(
     about configuration: ValidatedConfiguration, labels: [String: String]
   ) -> [ConfigurationWarning] {
-    let interfaces = LocalInterfaces(backend.interfaces)
+    let interfaces = LocalInterfaces(backend.interfaces, kernel: backend.kernelAddresses)
     let unusable = interfaces.supportByName.keys.compactMap { name in
       interfaces.problem(with: name).map { (name, "\($0)") }
     }
     return configuration.interfaceWarnings(
-      node: policy.node, labels: labels, interfaces: Set(interfaces.supportByName.keys),
+      node: node, labels: labels, interfaces: Set(interfaces.supportByName.keys),
       unusable: Dictionary(unusable) { first, _ in first })
   }
 }

@@ -40,11 +40,11 @@ extension Layer2Reconciler {
         networks: networks[link.name, default: []].map(\.description))
     }
     let outcome = target.flatMap { target in
-      state.withLock { $0.ownership[target.service.info.key] }
+      core.read { $0.layer2[target.service.info.key] }
     }
     // A node keeps its addresses during a partition or while its speaker is down, but gossip cannot reach it.
-    let members = view.cluster.members.subtracting(view.cluster.restartingMembers.keys)
-      .subtracting(view.cluster.partitionedMembers)
+    let members = view.cluster.nodes.filter { [.starting, .running].contains($0.value.speaker) }
+      .keys
     var status = SpeakerResponse.State(
       outcome: outcome?.apiValue, reason: outcome?.reason?.code, links: links,
       members: members.count)
@@ -60,7 +60,7 @@ extension Layer2Reconciler {
 
   /// Returns the recorded moves of a Service, or of all Services if `service` is nil.
   private func moves(of service: NamespacedName?) -> SpeakerResponse.RecordedMoves {
-    let history = state.withLock(\.moveHistory)
+    let history = moveHistory.withLock { $0 }
     return SpeakerResponse.RecordedMoves(
       since: history.startTime,
       moves: history.moves.filter { service == nil || $0.service == service }.map { move in

@@ -1,6 +1,6 @@
 import Announcement
 import KubernetesAPI
-import Synchronization
+import ControllerRuntime
 import Timekeeping
 
 extension Layer2Reconciler {
@@ -9,31 +9,22 @@ extension Layer2Reconciler {
   private static let restartOverlap = Duration.milliseconds(300)
   private static let statusCleanupTimeout = Duration.seconds(2)
 
-  /// Starts handing over the addresses. This node keeps answering for each address until the next owner announces
+  /// Starts transferring the addresses. This node keeps answering for each address until the next owner announces
   /// it or the timeout expires.
   func beginShutdown(within timeout: Duration, cause: ShutdownCause) {
-    let isRestarting = isGracefulRestart(cause)
-    let count = state.withLock { state in
-      let commands = state.ownership.beginShutdown(within: timeout, isRestarting: isRestarting)
-      backend.perform(commands)
-      return commands.count
-    }
-    if count == 0 { handoverComplete.open() } else { events.logHandover(addressCount: count) }
+    core.handle(.leave(isRestarting: cause == .departure(.restart), within: timeout))
+    let count = core.read { $0.layer2.isTransferComplete ? 0 : $0.layer2.announcedAddresses.count }
+    if count == 0 { transferComplete.open() } else { events.logTransfer(addressCount: count) }
   }
 
-  /// Waits for the handovers, withdraws all remaining addresses and updates their status objects.
+  /// Waits for the transfers, withdraws all remaining addresses and updates their status objects.
   func finishShutdown(within timeout: Duration, cause: ShutdownCause) async {
     if isGracefulRestart(cause) { try? await time.sleep(for: Self.restartOverlap) }
     _ = try? await time.withTimeout(timeout + .seconds(1)) {
-      try await self.handoverComplete.wait()
+      try await self.transferComplete.wait()
     }
-    let announced = state.withLock { state in
-      let (commands, announced) = state.ownership.stop()
-      backend.perform(commands)
-      return announced
-    }
-    events.recordShutdown(
-      withdrawing: announced, isLastSpeaker: viewStore.current?.hasOtherMembers != true)
+    let announced = core.read { $0.layer2.outcomes.compactMapValues(\.announcement) }
+    core.handle(.stop)
     _ = try? await time.withTimeout(Self.statusCleanupTimeout) {
       for name in announced.keys.sorted() {
         _ = try await self.statusWriter.reconcile(name, source: self)
@@ -43,7 +34,7 @@ extension Layer2Reconciler {
 
   /// Whether this node keeps its addresses while its speaker restarts.
   private func isGracefulRestart(_ cause: ShutdownCause) -> Bool {
-    guard cause == .departure(.restart), let view = viewStore.current else { return false }
+    guard cause == .departure(.restart), let view = core.view else { return false }
     return view.hasOtherMembers && view.cluster.extensions.contains(.gracefulRestart)
   }
 }

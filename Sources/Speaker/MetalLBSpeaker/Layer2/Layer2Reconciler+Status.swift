@@ -9,37 +9,32 @@ import Timekeeping
 extension Layer2Reconciler: NodeStatusSource {
   /// Handles a change to any node's status object.
   func handleStatusChange(_ change: Change<ServiceL2Status>) {
-    if let name = change.new?.subject ?? change.old?.subject,
-      state.withLock({ $0.ownership.owners.isOwnerRecordingConfigured(for: name) })
-    {
-      queue.add(.service(name))
-    }
-    if let new = change.new, new.status != change.old?.status, let node = new.node {
-      viewStore.recordStatusWrite(nodeLabel: node)
-    }
+    guard let name = change.new?.subject ?? change.old?.subject else { return }
+    let writer = change.new?.status == change.old?.status ? nil : change.new?.status?.node
+    core.submit(.statuses(name, statusCache.objects(for: name), writer: writer))
   }
 
   func desiredStatus(of service: NamespacedName) -> NodeStatusWriter<ServiceL2Status>.DesiredStatus
   {
     let now = time.now
     let exists = informers.services.store[service] != nil
-    let (status, conflicts, addresses) = state.withLock { state in
+    let (status, conflicts, addresses) = core.read { machine in
       (
-        state.ownership.desiredStatus(of: service, exists: exists, now: now),
-        state.ownership.conflicts(of: service, now: now), state.ownership.addresses(of: service)
+        machine.layer2.desiredStatus(of: service, exists: exists, now: now),
+        machine.layer2.conflicts(of: service, now: now), machine.layer2.addresses(of: service)
       )
     }
     switch status {
     case .announced(let announcement, let terms):
       return .present(
         ServiceL2Status.makeStatus(
-          of: announcement, for: service, node: policy.node,
+          of: announcement, for: service, node: node,
           usableInterfaces: backend.usableInterfaces(for: announcement.addresses),
           conflicts: conflicts.map { ServiceL2Status.Conflict($0.address, $0.conflict) },
           previous: previousOwner(of: service, addresses), terms: terms))
     case .standby(let terms):
       return .present(
-        ServiceL2Status.makeStandbyStatus(for: service, node: policy.node, terms: terms))
+        ServiceL2Status.makeStandbyStatus(for: service, node: node, terms: terms))
     case .absent: return .absent
     case .unchanged: return .unknown
     }
@@ -51,10 +46,10 @@ extension Layer2Reconciler: NodeStatusSource {
     of service: NamespacedName, _ addresses: [IPAddress]
   ) -> ServiceL2Status.PreviousOwner? {
     let otherNode = statusCache.otherNodes(for: service).first
-    let (isNew, move) = state.withLock {
+    let (isNew, move) = moveHistory.withLock {
       (
-        $0.moveHistory.recordInitialOwner(of: service, addresses: addresses, previous: otherNode)
-          != nil, $0.moveHistory[service]
+        $0.recordInitialOwner(of: service, addresses: addresses, previous: otherNode)
+          != nil, $0[service]
       )
     }
     guard let move else { return nil }
@@ -66,15 +61,16 @@ extension Layer2Reconciler: NodeStatusSource {
 
   /// Returns whether the Service's status objects hold ownership records, which must outlive the speaker Pods.
   func outlivesPod(_ service: NamespacedName) -> Bool {
-    state.withLock { $0.ownership.owners.recordsOwners(for: service) }
+    let now = time.now
+    return core.read { $0.layer2.hasPersistentStatus(service, now: now) }
   }
 
   func cleanupAction(
     for object: ServiceL2Status, subject service: NamespacedName
   ) -> NodeStatusWriter<ServiceL2Status>.CleanupAction {
-    guard outlivesPod(service) else { return .delete }
+    guard core.read({ $0.layer2.owners.recordsOwners(for: service) }) else { return .delete }
     guard let record = AddressOwners.Record(object) else { return .checkLater }
-    guard state.withLock({ $0.ownership.owners.isOutdated(record, for: service) }) else {
+    guard core.read({ $0.layer2.owners.isOutdated(record, for: service) }) else {
       return .keep
     }
     // Do not delete the status object of a ready node. Normally, that node deletes the object itself. If the node
@@ -83,11 +79,9 @@ extension Layer2Reconciler: NodeStatusSource {
     return node?.isReady == true ? .checkLater : .delete
   }
 
-  /// Disables balanced ownership. Owners cannot be recorded without status objects, so all speakers must follow
-  /// upstream's election order.
-  func didLoseAccess() { gossip.updateMetadata { $0.capabilities.remove(.balancedOwnership) } }
+  func didLoseAccess() { core.submit(.statusAccess(false)) }
 
-  func didGainAccess() { gossip.updateMetadata { $0.capabilities.formUnion(.balancedOwnership) } }
+  func didGainAccess() { core.submit(.statusAccess(true)) }
 }
 
 extension Layer2Move {

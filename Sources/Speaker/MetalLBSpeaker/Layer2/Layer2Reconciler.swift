@@ -3,168 +3,154 @@ import ControllerRuntime
 import CoreMetrics
 import KubernetesAPI
 import KubernetesClient
-import Layer2Transport
 import MetalLBAPI
-import NetworkAddresses
 import ServiceLifecycle
 import Synchronization
 import Timekeeping
 
-/// Announces the addresses of Services with ARP and NDP.
+/// Performs the state machine's effects on the links: announcements with ARP and NDP, and probes of other nodes.
 ///
 /// ```
-///  Service ─▶ Layer2Reconciler ─▶ Layer2Ownership ─▶ commands ─▶ Layer2Backend ─▶ Layer2Responder ─▶ ARP reply
-///               │ │ │   ▲                                             │
-///               │ │ │   └─────────── interfaces, address events ──────┘
-///               │ │ └─▶ NodeStatusWriter ────▶ ServiceL2Status
-///               │ └───▶ Layer2EventRecorder ─▶ logs, events, metrics
-///               └─────▶ Layer2Prober ────────▶ probes of other nodes
+///  SpeakerCore ─▶ effects ─▶ Layer2Reconciler ─┬─▶ Layer2Backend ───────▶ ARP, NDP, probes
+///       ▲                                      ├─▶ NodeStatusWriter ────▶ ServiceL2Status
+///       └─ interfaces, claims, probe results ──┴─▶ Layer2EventRecorder ─▶ logs, events, metrics
 /// ```
 ///
-/// This reconciler never blocks. Decisions read only caches, commands update a table that the packet thread reads, and
-/// API requests and probes run on other workers. A slow API server therefore does not delay a failover.
-final class Layer2Reconciler: Advertiser {
+/// Commands update a table that the packet thread reads, and API requests and probes run on other workers. A slow API
+/// server therefore does not delay a failover.
+final class Layer2Reconciler: Reconciler {
+  typealias Probe = Announcement.Probe
+
   enum Key: Hashable, Sendable {
-    case service(NamespacedName)
-    /// Choose owners for the addresses that have none.
-    case assignOwners
-    /// Resend gratuitous ARP or unsolicited neighbor advertisements for all addresses, because another node may have
-    /// announced these addresses for a while.
-    case reannounce
-    /// Publish an interface update that was delayed because of a carrier loss.
-    case publishInterfaces
-    /// Advertise the graceful restart capability again after ``pauseGracefulRestart()``.
-    case resumeGracefulRestart
+    case probe(Probe)
+    /// Report a split brain if this node still yields the Service.
+    case yielded(NamespacedName)
+    /// Check whether the kernel answers ARP requests for Service addresses.
+    case strictARP
   }
 
-  struct State {
-    var ownership: Layer2Ownership
-    var moveHistory: Layer2MoveHistory
-    var carrierLossDebouncer = CarrierLossDebouncer()
-    /// The Services that this node stopped announcing because of a split brain, with the start time and whether the
-    /// split brain has been reported.
-    var yieldedServices: [NamespacedName: (since: ContinuousClock.Instant, isReported: Bool)] = [:]
-    /// The backend's interfaces, with a cached `LocalInterfaces` value that is reused for every Service.
-    var interfaces = (statuses: [InterfaceStatus](), local: LocalInterfaces([:]))
-  }
-
-  /// The delay before reannouncing this node's addresses after a possible split brain. It gives members time to
-  /// agree on owners.
-  private static let reannounceDelay = Duration.seconds(1)
-  private static let gracefulRestartPauseDuration = Duration.seconds(600)
+  private static let splitBrainReportDelay = Duration.seconds(3)
 
   let queue: WorkQueue<Key>
-  let coordinator: AnnouncementCoordinator
-  /// The reconciler that runs the probes. The caller must add it to the manager separately.
-  let prober: Layer2Prober
+  /// Enough workers for the probes of several nodes that fail together.
+  let concurrency = ReconcileConcurrency(workers: 16)
+  let core: SpeakerCore
   let backend: any Layer2Backend
-  let policy: Layer2Policy
+  let node: String
   let informers: SpeakerInformers
-  let gossip: SpeakerGossip
-  let gossipAddress: IPAddress?
-  let viewStore: SpeakerViewStore
   /// The status objects of all nodes, which contain the recorded owners.
   let statusCache: NodeStatusCache<ServiceL2Status>
   let statusWriter: NodeStatusWriter<ServiceL2Status>
   let events: Layer2EventRecorder
   let time: TimeSource
+  let runProbe: TCPProbe.Runner
   /// Opens once the backend has read the interfaces.
   let interfacesLoaded = Latch()
-  /// Opens during shutdown, once no address handovers are pending.
-  let handoverComplete = Latch()
-  let state: Mutex<State>
+  /// Opens during shutdown, once no address transfers are pending.
+  let transferComplete = Latch()
+  let moveHistory: Mutex<Layer2MoveHistory>
+  private let gossip: SpeakerGossip
 
   init(
     manager: Manager, backend: any Layer2Backend, options: SpeakerOptions, client: APIClient,
-    informers: SpeakerInformers, gossip: SpeakerGossip, viewStore: SpeakerViewStore,
-    coordinator: AnnouncementCoordinator, statuses: StatusReconciler,
-    events: AnnouncementEventRecorder,
-    metrics: any MetricsFactory, runProbe: @escaping TCPProbe.Runner
+    informers: SpeakerInformers, gossip: SpeakerGossip, core: SpeakerCore,
+    statuses: StatusReconciler, events: AnnouncementEventRecorder, metrics: any MetricsFactory,
+    runProbe: @escaping TCPProbe.Runner
   ) {
     self.backend = backend
     self.informers = informers
     self.gossip = gossip
-    self.viewStore = viewStore
-    self.coordinator = coordinator
+    self.core = core
+    self.runProbe = runProbe
     self.events = Layer2EventRecorder(events, informers: informers, metrics: metrics)
-    queue = manager.makeQueue()
-    time = manager.time
-    gossipAddress = options.gossip?.bindAddress
-    policy = Layer2Policy(
-      node: options.nodeName, ignoresExclusionLabel: options.ignoresExclusionLabel,
-      refreshInterval: options.gratuitousARPInterval)
+    (node, queue, time) = (options.nodeName, manager.makeQueue(), manager.time)
     statusCache = NodeStatusCache(
       of: .allNodes, options: options, client: client, time: time, logger: manager.logger)
     statusWriter = statuses.makeWriter(for: statusCache)
-    prober = Layer2Prober(
-      manager: manager, backend: backend, interfacesLoaded: interfacesLoaded, options: options,
-      informers: informers, gossip: gossip, viewStore: viewStore, events: self.events,
-      runProbe: runProbe)
-    state = Mutex(
-      State(
-        ownership: Layer2Ownership(policy: policy),
-        moveHistory: Layer2MoveHistory(startTime: time.wallClock)))
+    moveHistory = Mutex(Layer2MoveHistory(startTime: time.wallClock))
+    core.effects.subscribe { [self] in perform($0) }
+    statusCache.informer.onChange { [self] in handleStatusChange($0) }
   }
-
-  static func key(for service: NamespacedName) -> Key { .service(service) }
-
-  var protocolName: String { events.announcementRecorder.protocolName }
 
   var backgroundServices: [any ServiceLifecycle.Service] {
     [statusCache.informer, BackendRunner(reconciler: self)]
   }
 
-  var watches: [Watch<Key>] {
-    [
-      .handling(statusCache.informer, waitsForSync: false) { self.handleStatusChange($0) },
-      .handling(gossip.possibleSplitBrains) {
-        self.schedule(.reannounce, after: Self.reannounceDelay)
-      },
-    ]
-  }
-
+  /// Returns once addresses can be announced. Throws `CancellationError`.
   func waitUntilBackendIsReady() async throws {
     try await interfacesLoaded.wait()
     try await statusCache.informer.waitForSync()
     if statusCache.informer.unavailableError != nil { didLoseAccess() }
   }
 
-  func apply(_ view: SpeakerView) {
-    prober.queue.add(.linkAddresses)
-    // Assign owners before the Services are queued, so that each Service is reconciled only once.
-    assignOwners(in: view.cluster)
-    let nodes = view.nodeAddresses.filter { !view.nodesWithoutSpeaker.contains($0.key) }
-    backend.setPeers(view.peerMetadata.peers(of: view.node, nodes: nodes))
+  func didCompleteInitialSync() {
+    statusWriter.start(source: self)
+    queue.add(.strictARP)
   }
 
-  func reconcile(_ key: Key) -> ReconcileResult {
+  func reconcile(_ key: Key) async -> ReconcileResult {
     switch key {
-    case .service(let name):
-      coordinator.reconcile(name, with: self)
-    case .assignOwners:
-      if let cluster = viewStore.current?.cluster { assignOwners(in: cluster) }
-    case .reannounce:
-      for address in state.withLock(\.ownership.announcedAddresses) { backend.defend(address) }
-    case .publishInterfaces:
-      publishInterfaces()
-    case .resumeGracefulRestart:
-      gossip.updateMetadata { $0.capabilities.insert(.gracefulRestart) }
+    case .probe(let probe): core.submit(.probeResult(probe, await send(probe)))
+    case .yielded(let service):
+      if case .yielded(_, let winner) = core.read({ $0.layer2[service] }) {
+        events.recordYield(of: service, to: winner)
+      }
+    case .strictARP: return checkStrictARP()
     }
     return .done
   }
 
-  /// Queues a key ahead of all Services, so that a backlog of Services does not delay timers.
-  func schedule(_ key: Key, after delay: Duration = .zero) {
-    queue.add(key, after: delay, priority: 1)
+  private func perform(_ effect: SpeakerStateMachine.Effect) {
+    switch effect {
+    case .layer2(let command): backend.perform(command)
+    case .setPeers(let peers): backend.setPeers(peers)
+    case .layer2Changed(let service, let change): record(change, of: service)
+    case .updateStatus(let service): statusWriter.schedule(service)
+    case .probe(let probe): queue.add(.probe(probe))
+    case .nodesChanged(affectsCandidates: true):
+      backend.setNamedInterfaces(core.read { $0.configuration.namedInterfaces })
+    case .nodeFailed(let name): events.recordNodeNotServing(name, informers.node(named: name))
+    case .addressUnanswered(let address): events.recordUnansweredProbe(address)
+    case .conflict(let event, let services): events.record(event, on: services)
+    case .interfacesOmitted: events.logOmittedInterfaces()
+    case .stopped(let announced):
+      events.recordShutdown(
+        withdrawing: announced, isLastSpeaker: core.view?.hasOtherMembers != true)
+    default: break
+    }
   }
 
-  /// Temporarily disables graceful restart in the whole cluster. Called when replies sent on behalf of a restarting
-  /// speaker are lost.
-  ///
-  /// Switches with dynamic ARP inspection always drop such replies. The pause is only temporary because a briefly
-  /// overloaded node causes the same symptom.
-  func pauseGracefulRestart() {
-    gossip.updateMetadata { $0.capabilities.remove(.gracefulRestart) }
-    schedule(.resumeGracefulRestart, after: Self.gracefulRestartPauseDuration)
+  /// Updates the move history and reports the change in logs, events and metrics.
+  private func record(_ change: Layer2Ownership.Change, of service: NamespacedName) {
+    let now = (time.now, time.wallClock)
+    let move = moveHistory.withLock { history in
+      history.record(change, of: service, now: now, departure: departure) { previous in
+        core.read {
+          let eligibility = try? $0.layer2.policy.eligibility(
+            of: $0.snapshot(of: service), cluster: $0.cluster)
+          return eligibility?.rejections[previous] == .draining
+        }
+      }
+    }
+    if let move { events.recordMove(move) }
+    events.record(change, of: service)
+    // Objects from before this process started may have to be removed.
+    if change.previousOutcome == nil, !statusCache.objects(for: service).isEmpty {
+      statusWriter.schedule(service)
+    }
+    // A returning node answers on the link shortly before it rejoins gossip, so only a lasting split brain is reported.
+    if case .yielded = change.outcome {
+      queue.add(.yielded(service), after: Self.splitBrainReportDelay)
+    }
+  }
+
+  /// Returns how a previous owner left, or nil if it is still a working member.
+  private func departure(of name: String) -> Layer2Move.Departure? {
+    let node = core.read { $0.cluster.nodes[name] }
+    // A restarting member counts as departed, because its addresses move if `onRestart` is `Move`.
+    guard node?.speaker == .running || node?.speaker == .starting else {
+      return gossip.departure(of: name)
+    }
+    return node?.traffic == .failing ? Layer2Move.Departure() : nil
   }
 }

@@ -1,0 +1,334 @@
+#!/usr/bin/env python3
+"""Measures what MetalLB costs at rest, while Pods come and go, and when another speaker restarts or crashes.
+
+Each speaker runs in its own network namespace, and all of them gossip on one bridge. There are no kubelets and no kube-proxy. The
+results are averages per speaker, and the table shows the median of all rounds. Run this script as root, with hack/isolate.
+"""
+import argparse
+import contextlib
+import json
+import os
+import pathlib
+import socket
+import struct
+import sys
+import time
+
+sys.dont_write_bytecode = True
+from comparison import (
+    API, MERGE_PATCH, NAMESPACE, SERVER, Comparison, component_command, component_environment, cpu_seconds, create_pod, create_resource,
+    enter_work_directory, install_metallb, private_megabytes, shell, spawn, start_control_plane)
+
+CLIENT_ADDRESS, ETHERTYPE_ARP, SO_RCVBUFFORCE = "198.18.0.1", 0x0806, 33
+# Upstream's default list.
+EXCLUDED_INTERFACES = [f"^{name}.*" for name in "docker cbr dummy virbr lxcbr veth cali tunl flannel kube-ipvs cni nodelocaldns lxc".split()] + ["^lo$"]
+SETTLE_TIMEOUT, SETTLE_WINDOW, FAILOVER_TIMEOUT = 240, 5, 60
+
+
+class NotSettled(Exception):
+    pass
+
+
+def node_address(node):
+    return f"198.18.1.{node}"
+
+
+def service_addresses():
+    return [f"198.18.{16 + i // 250}.{i % 250 + 1}" for i in range(options.services)]
+
+
+# The cluster
+
+def create_network():
+    """Creates the bridge, and gives the speakers their list of excluded interfaces without changing this machine's /etc."""
+    shell(f"""ip link add name lan address 02:00:00:00:01:00 up type bridge
+        ip address add {SERVER}/24 dev lan
+        ip address add {CLIENT_ADDRESS}/16 dev lan
+        mkdir overlay
+        mount -t tmpfs tmpfs overlay
+        mkdir overlay/upper overlay/work
+        mount -t overlay -o lowerdir=/etc,upperdir=overlay/upper,workdir=overlay/work overlay /etc
+        umount --lazy overlay
+        mkdir -p /etc/metallb""")
+    pathlib.Path("/etc/metallb/excludel2.yaml").write_text(json.dumps({"announcedInterfacesToExclude": EXCLUDED_INTERFACES}))
+
+
+def create_nodes(api, nodes):
+    """Creates a network namespace, a Node and a speaker Pod for each number. The number is the last byte of the MAC address."""
+    for node in nodes:
+        name, address = f"n{node}", node_address(node)
+        shell(f"""ip netns add {name}
+            ip link add name port{node} master lan up type veth peer name eth0 address 02:00:00:00:00:{node:02x} netns {name}
+            ip -n {name} address add {address}/16 dev eth0
+            ip -n {name} link set lo up
+            ip -n {name} link set eth0 up
+            ip -n {name} route add default via {CLIENT_ADDRESS}""")
+        api("POST", "/api/v1/nodes", {
+            "metadata": {"name": name, "labels": {"kubernetes.io/hostname": name}},
+            "status": {"addresses": [{"type": "InternalIP", "address": address}], "conditions": [{"type": "Ready", "status": "True"}]}})
+        create_pod(api, f"speaker-{node}", "speaker", name, address)
+
+
+def create_services(api):
+    services = "/api/v1/namespaces/default/services"
+    for i, address in enumerate(service_addresses()):
+        name = f"s{i}"
+        api("POST", services, {"metadata": {"name": name, "annotations": {"metallb.io/ip-allocated-from-pool": "pool"}},
+                               "spec": {"type": "LoadBalancer", "allocateLoadBalancerNodePorts": False, "ports": [{"port": 80}]}})
+        api("PATCH", f"{services}/{name}/status", {"status": {"loadBalancer": {"ingress": [{"ip": address}]}}}, MERGE_PATCH)
+        api("POST", "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices", {
+            "metadata": {"name": name, "labels": {"kubernetes.io/service-name": name}}, "addressType": "IPv4", "ports": [{"name": "", "port": 80}],
+            "endpoints": [{"addresses": [f"10.64.{i // 250}.{i % 250 + 1}"], "nodeName": "n1", "conditions": {"ready": True}}]})
+
+
+def find_owners(addresses, wait=1.0):
+    """Sends an ARP request for each address, and returns the numbers of the nodes that the replies name."""
+    owners = {address: set() for address in addresses}
+    with socket.socket(socket.AF_PACKET, socket.SOCK_RAW) as link:
+        link.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, 1 << 24)
+        link.bind(("lan", ETHERTYPE_ARP))
+        link.settimeout(0.02)
+        mac = link.getsockname()[4]
+        header = b"\xff" * 6 + mac + struct.pack("!HHHBBH", ETHERTYPE_ARP, 1, 0x0800, 6, 4, 1) + mac + socket.inet_aton(CLIENT_ADDRESS)
+        for address in addresses:
+            link.send(header + bytes(6) + socket.inet_aton(address))
+            time.sleep(0.002)  # The bridge copies each request to every node, and drops what does not fit in its queue.
+        end = time.monotonic() + wait
+        while time.monotonic() < end:
+            with contextlib.suppress(TimeoutError):
+                destination, operation, sender_mac, sender = struct.unpack_from("!6s14xH6s4s", link.recv(100))
+                if destination == mac and operation == 2:
+                    owners.get(socket.inet_ntoa(sender), set()).add(sender_mac[-1])
+    return owners
+
+
+# Processes
+
+def start(path, component, node, arguments=(), environment=None):
+    return spawn(["ip", "netns", "exec", f"n{node}", *component_command(path, component), "--kubeconfig", "kubeconfig", *arguments],
+                 f"n{node}.log", environment)
+
+
+def start_speaker(path, node):
+    environment = component_environment(f"speaker-{node}", node_address(node), has_gossip=True) | {"METALLB_NODE_NAME": f"n{node}"}
+    return start(path, "speaker", node, ["--port", "7472"], environment)
+
+
+@contextlib.contextmanager
+def stopping(processes):
+    """Stops the processes at the end. The argument maps node numbers to processes, and may change in the meantime."""
+    try:
+        yield processes
+    finally:
+        for process in processes.values():
+            process.terminate()
+        for process in processes.values():
+            process.wait()
+
+
+def settle(processes, is_ready=lambda: True):
+    """Waits until `is_ready` holds and the CPU usage has stopped changing."""
+    deadline, usage = time.monotonic() + SETTLE_TIMEOUT, []
+    while len(usage) < 3 or max(usage[-3:]) > 1.5 * min(usage[-3:]) + 0.01 * len(processes):
+        if time.monotonic() > deadline:
+            raise NotSettled
+        if not usage and not is_ready():
+            time.sleep(1)
+        else:
+            before = cpu_seconds(*processes.values())
+            time.sleep(SETTLE_WINDOW)
+            usage.append(cpu_seconds(*processes.values()) - before)
+        for node, process in processes.items():
+            if process.poll() is not None:
+                sys.exit("error: a process has exited:\n" + shell(f"tail -n 5 n{node}.log"))
+
+
+def settle_speakers(speakers):
+    settle(speakers, lambda: all(len(owners) == 1 for owners in find_owners(service_addresses()).values()))
+
+
+class Usage:
+    """The resources that processes have used since this object was created, as averages per process."""
+
+    def __init__(self, processes):
+        self.processes, self.start = list(processes), time.monotonic()
+        self.initial = self.totals()
+
+    def totals(self):
+        wakeups = received = 0
+        for process in self.processes:
+            for file in pathlib.Path(f"/proc/{process.pid}/task").glob("*/schedstat"):
+                with contextlib.suppress(OSError):  # The thread has exited.
+                    wakeups += int(file.read_text().split()[2])
+            received += int(pathlib.Path(f"/proc/{process.pid}/net/dev").read_text().split(" eth0:")[1].split()[0])
+        return {"CPU time (ms)": cpu_seconds(*self.processes) * 1000, "wakeups": wakeups, "data received (KB)": received / 1000}
+
+    def rows(self, title, seconds, names=("CPU time (ms)",)):
+        """Waits until `seconds` have passed since the start, and returns the rows with the given names."""
+        time.sleep(max(0, self.start + seconds - time.monotonic()))
+        totals = self.totals()
+        return {f"{title}: {name}": (totals[name] - self.initial[name]) / len(self.processes) for name in names}
+
+
+# Phases
+
+def idle(speakers):
+    title = f"{len(speakers)} speakers, {options.seconds} idle seconds"
+    rows = Usage(speakers.values()).rows(title, options.seconds, ("CPU time (ms)", "wakeups"))
+    connections = shell("ss -Htn state established sport = :6443 dst 198.18.1.0/24").splitlines()
+    return rows | {f"{len(speakers)} speakers: private memory (MB)": sum(map(private_megabytes, speakers.values())) / len(speakers),
+                   f"{len(speakers)} speakers: connections to the API server": len(connections) / len(speakers)}
+
+
+def replace_pods(speakers, prefix, description):
+    """Replaces two fifths of the first node's Pods, whose interface names start with `prefix`."""
+    def add(i):
+        shell(f"ip -n n1 link add name {prefix}{i:08x} up type veth peer name pod{i} netns pods; ip -n pods link set pod{i} up")
+
+    count, seconds = options.pods * 2 // 5, options.seconds * 0.75
+    shell("ip netns add pods")
+    try:
+        for i in range(options.pods):
+            add(i)
+        settle(speakers)
+        own, others = Usage([speakers[1]]), Usage(speakers[node] for node in speakers if node != 1)
+        for i in range(count):
+            shell(f"ip -n pods link delete pod{i}")
+            add(options.pods + i)
+            time.sleep(max(0, own.start + seconds * 0.9 * (i + 1) / count - time.monotonic()))
+        title = f"{count} of {options.pods} Pods with {description} are replaced in {seconds:g} s"
+        return own.rows(title, seconds) | others.rows(f"The same with {description}, on the other nodes", seconds)
+    finally:
+        shell("ip netns delete pods")
+
+
+def idle_with_bgp_peer(speakers):
+    pathlib.Path("bird.conf").write_text(f"""router id {CLIENT_ADDRESS}; protocol device {{}}
+        protocol bgp {{ local as 64501; neighbor {node_address(1)} as 64500; passive; ipv4 {{ import all; export none; }}; }}""")
+    peer = {"myASN": 64500, "peerASN": 64501, "peerAddress": CLIENT_ADDRESS, "nodeSelectors": [{"matchLabels": {"kubernetes.io/hostname": "n1"}}]}
+    resources = [create_resource(API(), "BGPPeer", "router", peer, "v1beta2"), create_resource(API(), "BGPAdvertisement", "pool", {})]
+    try:
+        with stopping({0: spawn(["bird", "-f", "-c", "bird.conf", "-s", "bird.socket"], "bird.log")}):
+            settle(speakers, lambda: f" {options.services} imported" in shell("birdc -s bird.socket show protocols all 2>&1 || true"))
+            return Usage([speakers[1]]).rows(f"Speaker with one BGP peer, {options.seconds} idle seconds", options.seconds)
+    finally:
+        for resource in resources:
+            API()("DELETE", resource)
+
+
+def restart(path, speakers):
+    victim, seconds = len(speakers), options.seconds / 2
+    usage = Usage(speakers[node] for node in speakers if node != victim)
+    speakers[victim].terminate()
+    speakers[victim].wait()
+    time.sleep(3)  # A kubelet takes about this long to replace a Pod.
+    speakers[victim] = start_speaker(path, victim)
+    return usage.rows(f"{len(speakers)} speakers, {seconds:g} s in which another speaker restarts", seconds)
+
+
+def crash(speakers):
+    """Disconnects the node that has the most addresses."""
+    settle_speakers(speakers)
+    owners, seconds = find_owners(service_addresses()), options.seconds / 2
+    victim = max(speakers, key=lambda node: sum(node in nodes for nodes in owners.values()))
+    lost = [address for address, nodes in owners.items() if victim in nodes][:10]
+    usage = Usage(speakers[node] for node in speakers if node != victim)
+    shell(f"ip link set port{victim} nomaster")
+    speakers[victim].kill()
+    while lost and time.monotonic() < usage.start + FAILOVER_TIMEOUT:
+        lost = [address for address, nodes in find_owners(lost, 0.1).items() if not nodes - {victim}]
+    rows = {f"{len(speakers)} speakers, another node crashes: failover (s)": time.monotonic() - usage.start}
+    rows |= usage.rows(f"{len(speakers)} speakers, {seconds:g} s in which another node crashes", seconds, ("CPU time (ms)", "data received (KB)"))
+    shell(f"ip link set port{victim} master lan")
+    return rows
+
+
+def measure_speakers(path, count, phases):
+    """Runs each phase with the same speakers. Returns only the earlier results if the speakers do not settle."""
+    rows = {}
+    with stopping({}) as speakers:
+        for node in range(1, count + 1):
+            speakers[node] = start_speaker(path, node)
+            time.sleep(0.5)  # The speakers share this machine's cores.
+        try:
+            settle_speakers(speakers)
+            for phase in phases:
+                rows |= phase(speakers)
+        except NotSettled:
+            print(f"warning: {count} speakers of {path} did not settle within {SETTLE_TIMEOUT} s", file=sys.stderr)
+    return rows
+
+
+def measure_few(path):
+    return measure_speakers(path, 3, [
+        idle, lambda speakers: replace_pods(speakers, "veth", "excluded interfaces"),
+        lambda speakers: replace_pods(speakers, "eni", "other interfaces"), idle_with_bgp_peer])
+
+
+def measure_many(path):
+    return measure_speakers(path, options.speakers, [idle, lambda speakers: restart(path, speakers), crash])
+
+
+def mark_workloads_ready():
+    """Reports the operator's workloads as running, as kube-controller-manager would. Returns whether they exist yet."""
+    api, base = API(), f"/apis/apps/v1/namespaces/{NAMESPACE}"
+    fields = {"deployments/controller": ("replicas", "readyReplicas", "availableReplicas", "updatedReplicas"),
+              "daemonsets/speaker": ("desiredNumberScheduled", "currentNumberScheduled", "numberReady", "numberAvailable", "updatedNumberScheduled")}
+    try:
+        for workload, names in fields.items():
+            status = dict.fromkeys(names, 1) | {"observedGeneration": api("GET", f"{base}/{workload}")["metadata"]["generation"]}
+            api("PATCH", f"{base}/{workload}/status", {"status": status}, MERGE_PATCH)
+    except OSError:
+        return False
+    return True
+
+
+def measure_others(path):
+    """Measures the components that run once per cluster. Upstream's operator is not included."""
+    certificate = ["--disable-cert-rotation", "--cert-dir", os.getcwd()]
+    environment = component_environment("controller", node_address(1), has_gossip=False)
+    with stopping({1: start(path, "controller", 1, ["--webhook-mode", "disabled"], environment),
+                   2: start(path, "controller", 2, ["--webhook-mode", "onlywebhook", *certificate], environment)}) as processes:
+        is_upstream = os.path.isdir(path)
+        if not is_upstream:
+            processes[3] = start(path, "operator", 3, ["--enable-leader-election", *certificate], {
+                "POD_NAME": "operator", "OPERATOR_NAMESPACE": NAMESPACE, "CONTROLLER_IMAGE": "example.org/metallb:v1", "SPEAKER_IMAGE": "example.org/metallb:v1"})
+        settle(processes, lambda: is_upstream or mark_workloads_ready())
+        usages = zip(("Controller", "Webhook server", "Operator"), [Usage([process]) for process in processes.values()])
+        return {row: value for name, usage in usages for row, value in usage.rows(f"{name}, {options.seconds} idle seconds", options.seconds).items()}
+
+
+def parse_options():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("builds", nargs="+", metavar="NAME=PATH", help="a metallb binary, or a directory with upstream's controller and speaker")
+    parser.add_argument("--rounds", type=int, default=3, help="the number of runs of each build (default: %(default)s)")
+    parser.add_argument("--speakers", type=int, default=50, help="the size of the large cluster, from 3 to 250 (default: %(default)s)")
+    parser.add_argument("--services", type=int, default=200, help="the number of load balancers (default: %(default)s)")
+    parser.add_argument("--pods", type=int, default=250, help="the number of Pods on the first node (default: %(default)s)")
+    parser.add_argument("--seconds", type=int, default=60, help="the length of an idle phase; the others are shorter (default: %(default)s)")
+    result = parser.parse_args()
+    if not 3 <= result.speakers <= 250 or not all("=" in build for build in result.builds):
+        parser.error("--speakers must be from 3 to 250, and each build must be given as NAME=PATH")
+    return result
+
+
+def main():
+    comparison = Comparison(options.builds)
+    enter_work_directory()
+    create_network()
+    start_control_plane()
+    shell("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=webhook -keyout tls.key -out tls.crt 2>/dev/null")
+    install_metallb(API(), "198.18.16.0/20")
+    create_services(API())
+    create_nodes(API(), range(1, 4))
+    comparison.alternate(measure_few, options.rounds)
+    create_nodes(API(), range(4, options.speakers + 1))
+    comparison.alternate(measure_many, options.rounds)
+    create_pod(API(), "controller", "controller", "n1", node_address(1))
+    create_resource(API(), "MetalLB", "metallb", {})
+    comparison.alternate(measure_others, options.rounds)
+    comparison.print_table(f"{options.services} load balancers")
+
+
+options = parse_options()
+main()

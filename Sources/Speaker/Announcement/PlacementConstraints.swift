@@ -1,0 +1,34 @@
+import ClusterConfiguration
+import NetworkAddresses
+
+/// The properties of a Service that determine which nodes may announce it on layer 2. Services with equal constraints
+/// share one set of candidates.
+struct PlacementConstraints: Hashable {
+  let pool: String
+  let families: Set<AddressFamily>
+  /// The nodes that host an endpoint, or nil unless `externalTrafficPolicy` is `Local`.
+  let endpointNodes: Set<String>?
+  /// The pool's advertisements that select the Service, regardless of which nodes they select.
+  let advertisements: [ConfiguredL2Advertisement]
+  /// The node that has one of the addresses as its own.
+  let holder: String?
+  /// The nodes' subnets that contain one of the addresses.
+  let subnets: Set<CIDRBlock>
+
+  init(_ service: EligibleService, _ endpoints: UsableEndpoints, _ cluster: ClusterView) {
+    pool = service.pool.name
+    families = Set(service.addresses.map(\.family))
+    endpointNodes = service.info.hasLocalTrafficPolicy ? endpoints.nodes : nil
+    advertisements = service.l2Advertisements
+    holder = cluster.holder(of: service)
+    subnets = cluster.subnets(containing: service.addresses)
+  }
+
+  /// Hashes the constraints except for the advertisements, which are expensive to hash.
+  func hash(into hasher: inout Hasher) {
+    hasher.combine(pool)
+    hasher.combine(families.count)
+    hasher.combine(endpointNodes)
+    hasher.combine(holder)
+  }
+}

@@ -1,0 +1,58 @@
+package import KubernetesAPI
+package import NetworkAddresses
+
+/// A test of whether another node serves a Service.
+package struct Probe: Sendable, Hashable {
+  package enum Kind: Sendable, Hashable {
+    /// A SYN for the Service, sent to the node's MAC address as a client would send it.
+    case connection
+    /// An ordinary connection from this node, which shows whether the Service works at all.
+    case control
+    /// An HTTP request to the node's `healthCheckNodePort`, which shows whether processes on the node still run.
+    case healthCheck
+    /// An ARP request or neighbor solicitation for an address that the node owns.
+    case neighbor
+  }
+
+  /// A subnet that this node shares with the probed node.
+  package struct Path: Sendable, Hashable {
+    /// The name of the local interface.
+    package var interface: String
+    var subnet: CIDRBlock
+    /// The probed node's own address in the subnet.
+    package var nodeAddress: IPAddress
+    /// The probed node's MAC address, or nil if its speaker has not published one.
+    package var macAddress: MACAddress?
+  }
+
+  package var kind: Kind
+  package var node: String
+  package var service: NamespacedName
+  /// The Service's address, or the node's address for a health check.
+  package var address: IPAddress
+  package var port: UInt16 = 0
+  package var path: Path
+  /// The interfaces on which the Service is announced.
+  package var interfaces = NameSelection.all
+  var hasLocalTrafficPolicy = false
+}
+
+/// The result of a ``Probe``.
+package enum ProbeResult: Sendable, Hashable {
+  /// The connection was accepted. For an HTTP probe, a response with any status arrived.
+  case success
+  case refused
+  /// The kernel accepted the connection, but no process responded to the HTTP request.
+  case stalled
+  case timedOut
+  /// The node did not reply for its own address, so the SYN was not sent.
+  case unreachable
+  /// This node could not send the probe, so the state of the destination is unknown.
+  case notSent
+
+  /// The time to wait for a connection.
+  package static let connectTimeout = Duration.milliseconds(500)
+  /// The timeout for an HTTP response. Gossip also takes at least 0.8 seconds to suspect a node, so a node can hang
+  /// for up to 3 seconds without losing its addresses.
+  package static let responseTimeout = Duration.milliseconds(2500)
+}

@@ -1,0 +1,136 @@
+import ClusterConfiguration
+package import KubernetesAPI
+import Layer2
+import NetworkAddresses
+
+/// Keeps the Services, and reconciles them for both protocols.
+extension SpeakerStateMachine {
+  /// The delay before address owners are assigned, so that changes that arrive together are handled in one pass.
+  private static let assignmentDelay = Duration.milliseconds(20)
+
+  /// The names of all Services.
+  package var serviceNames: some Collection<NamespacedName> { services.keys }
+
+  /// Returns a Service as the policies see it.
+  package func snapshot(of key: NamespacedName) -> ServiceSnapshot {
+    func servicesWithAddress(_ address: IPAddress) -> [ServiceInfo] {
+      servicesByAddress[address, default: []].compactMap { services[$0]?.info }
+    }
+    let record = services[key]
+    var snapshot = ServiceSnapshot(
+      key, record?.info, endpoints: record?.endpoints ?? .none,
+      configuration: formerConfigurations.configuration(
+        for: record?.info.addresses ?? [], current: configuration),
+      loadBalancerClass: settings.loadBalancerClass, servicesWithAddress: servicesWithAddress)
+    snapshot.drainTerminatingEndpoints(cluster: cluster, servicesWithAddress: servicesWithAddress)
+    return snapshot
+  }
+
+  /// Returns whether this node announces a Service over any protocol.
+  package func isAnnounced(_ key: NamespacedName) -> Bool {
+    if case .announced = bgp[key] { true } else { layer2[key]?.announcement != nil }
+  }
+
+  /// Returns why no node announces a Service, or nil if one does or this installation does not handle it.
+  package func unannouncedReason(of key: NamespacedName) -> UnannouncedReason? {
+    if case .withheld(let reason) = layer2[key], reason.owner != nil { return nil }
+    guard !isAnnounced(key) else { return nil }
+    var cache = ElectionCache()
+    return UnannouncedReason(
+      snapshot(of: key), cluster: cluster,
+      ignoresExclusionLabel: settings.policy.ignoresExclusionLabel, cache: &cache)
+  }
+
+  mutating func setService(
+    _ key: NamespacedName, _ info: ServiceInfo?, _ endpoints: UsableEndpoints,
+    now: ContinuousClock.Instant
+  ) {
+    let old = services[key]
+    guard old?.info != info || old?.endpoints != endpoints else { return }
+    services[key] = info.map { ServiceRecord(info: $0, endpoints: endpoints) }
+    for address in old?.info.addresses ?? [] {
+      servicesByAddress[address]?.removeAll { $0 == key }
+      if servicesByAddress[address] == [] { servicesByAddress[address] = nil }
+    }
+    for address in info?.addresses ?? [] { servicesByAddress[address, default: []].append(key) }
+
+    // Another load balancer may use the same addresses on a different network.
+    func handledAddresses(_ info: ServiceInfo?) -> [IPAddress] {
+      info?.loadBalancerClass == settings.loadBalancerClass ? info?.addresses ?? [] : []
+    }
+    layer2.updateAddresses(
+      from: hasStarted ? handledAddresses(old?.info) : handledAddresses(old?.info).nilIfEmpty,
+      to: handledAddresses(info), now: now)
+    guard hasStarted else { return }
+    dirtyServices.insert(key)
+    // A Service of another class is announced only while no other Service has its address.
+    for address in (old?.info.addresses ?? []) + (info?.addresses ?? []) {
+      dirtyServices.formUnion(
+        servicesByAddress[address, default: []].filter {
+          services[$0]?.info.loadBalancerClass != settings.loadBalancerClass
+        })
+    }
+    if old?.info.ports != info?.ports { prober.removeBaselines(of: key) }
+    // A probe of an outdated Service is expected to fail, so it must stop immediately.
+    setTimer(.sample, at: prober.isProbing(key) ? now : now + .seconds(1))
+  }
+
+  /// Records a Service that existed before this process started, so that it does not wait for kube-proxy.
+  mutating func registerInitialService(_ key: NamespacedName, now: ContinuousClock.Instant) {
+    let snapshot = snapshot(of: key)
+    _ = syncGate.pendingAddresses(of: snapshot, isPreexisting: true, now: now)
+    layer2.owners.update(snapshot, cluster: cluster)
+  }
+
+  /// Reconciles the Services that have changed, and those that the changes to nodes affect.
+  mutating func reconcile(
+    after changes: NodeTable.Changes, isFullPass: Bool, now: ContinuousClock.Instant
+  ) {
+    if isFullPass {
+      layer2.resetElections(cluster)
+      dirtyServices.formUnion(services.keys)
+    } else if !changes.speakers.isEmpty {
+      dirtyServices.formUnion(layer2.services(dependingOn: changes.speakers))
+    }
+    for key in exchange(&dirtyServices, with: []).sorted() { reconcile(key, now: now) }
+    if layer2.owners.needsAssignment { setTimer(.assignOwners, at: now + Self.assignmentDelay) }
+  }
+
+  private mutating func reconcile(_ key: NamespacedName, now: ContinuousClock.Instant) {
+    var snapshot = snapshot(of: key)
+    snapshot.pendingAddresses = syncGate.pendingAddresses(
+      of: snapshot, isPreexisting: false, now: now)
+    if !snapshot.pendingAddresses.isEmpty, !isReadingProxyStatus { setTimer(.proxy, at: now) }
+    let pool = try? snapshot.eligibility.get().pool
+    services[key]?.isAdvertised =
+      pool.map { !$0.l2Advertisements.isEmpty || !$0.bgpAdvertisements.isEmpty } ?? false
+
+    let interfaces = localNode.interfaces ?? LocalInterfaces([:])
+    if let change = layer2.reconcile(snapshot, cluster: cluster, interfaces: interfaces, now: now) {
+      effects += change.commands.map(Effect.layer2)
+      if change.hasChanged { effects.append(.layer2Changed(key, change)) }
+      if change.affectsStatus { effects.append(.updateStatus(key)) }
+      if case .yielded = change.outcome {
+        setTimer(.service(key), at: now + SplitBrainResolver.recheckDelay)
+      }
+      for (_, conflict) in layer2.conflicts(of: key, now: now) {
+        setTimer(.service(key), at: conflict.lastSeen + DuplicateAddressDetector.conflictLifetime)
+      }
+    }
+
+    let change = bgp.reconcile(snapshot, cluster: cluster, now: now)
+    if change.outcome != change.previousOutcome { effects.append(.bgpChanged(key, change)) }
+    if case .draining(_, _, let deadline) = change.outcome { setTimer(.service(key), at: deadline) }
+  }
+
+  mutating func handle(_ event: AddressEvent, now: ContinuousClock.Instant) {
+    let reaction = layer2.handle(event, now: now)
+    effects += reaction.commands.map(Effect.layer2) + reaction.services.map(Effect.updateStatus)
+    if let event = reaction.event { effects.append(.conflict(event, services: reaction.services)) }
+    dirtyServices.formUnion(reaction.services)
+  }
+}
+
+extension Array {
+  fileprivate var nilIfEmpty: Self? { isEmpty ? nil : self }
+}

@@ -1,0 +1,86 @@
+import ClusterConfiguration
+import ConfigurationWatch
+import ControllerRuntime
+import KubernetesAPI
+import Logging
+import Timekeeping
+
+extension ConfigurationReconciler {
+  /// The inputs and the state of ``Key/configurationCheck``.
+  struct ConfigurationCheck {
+    let layer2: Layer2Reconciler
+    let bgp: BGPReconciler?
+    /// Returns the warnings from other components, which log their warnings themselves.
+    let otherWarnings: @Sendable () -> [ConfigurationWarning]
+    /// Writes the result of each configuration check to the `ConfigurationState`, including problems specific to this
+    /// node.
+    let stateWriter: ConfigurationStateWriter
+    var isEnabled = false
+    var delayedWarnings = DelayedWarnings()
+    /// The BGP problems that were last reported.
+    var reportedProblems: [ConfigurationProblem] = []
+  }
+
+  /// Starts checking the configuration. Call this once the layer 2 backend has read this node's interfaces.
+  func enableConfigurationCheck() {
+    configurationCheck.isEnabled = true
+    queue.add(.configurationCheck)
+  }
+
+  /// Updates the speaker's `ConfigurationState` with the parts of the configuration that this node cannot satisfy.
+  ///
+  /// This method also emits an event in these cases:
+  /// - The node has none of an advertisement's interfaces. Missing only some of them is not an error, because nodes
+  ///   can have different interfaces.
+  /// - Another process uses the port that a peer needs.
+  /// - A peer's password Secret is empty.
+  ///
+  /// The controller reports other likely mistakes once for the whole cluster.
+  func checkConfiguration() {
+    guard configurationCheck.isEnabled, var assessment = configuration.current else { return }
+    let (layer2, bgp, valid) = (
+      configurationCheck.layer2, configurationCheck.bgp, assessment.configuration
+    )
+    let warnings =
+      informers.node(named: options.nodeName).map { node in
+        layer2.warnings(about: valid, labels: node.metadata.labels)
+          + (bgp?.warnings(about: valid, labels: node.metadata.labels) ?? [])
+      } ?? []
+    let problems = bgp?.backend.configurationProblems ?? []
+    assessment.warnings = warnings + configurationCheck.otherWarnings()
+    assessment.problems += problems
+    configurationCheck.stateWriter.report(assessment)
+    for problem in problems where !configurationCheck.reportedProblems.contains(problem) {
+      record(problem)
+    }
+    configurationCheck.reportedProblems = problems
+    for warning in configurationCheck.delayedWarnings.takeDueReports(from: warnings, now: time.now)
+    {
+      record(warning)
+    }
+    if configurationCheck.delayedWarnings.hasPendingReports {
+      queue.add(.configurationCheck, after: DelayedWarnings.delay)
+    }
+  }
+
+  private func record(_ warning: ConfigurationWarning) {
+    let message: Logger.Message =
+      switch warning.reason {
+      case .portTaken: "another process is using a port required by a BGPPeer"
+      case .emptyPassword: "the password Secret of a BGPPeer is empty"
+      default: "an advertisement lists interfaces that this node cannot announce on"
+      }
+    logger.warning(message, metadata: [LogKey.problem: "\(warning)"])
+    guard [.noInterface, .portTaken, .emptyPassword].contains(warning.reason) else { return }
+    recorder.record(
+      .warning, reason: warning.reason.rawValue, "\(warning)", on: warning.object.reference)
+  }
+
+  private func record(_ problem: ConfigurationProblem) {
+    logger.error(
+      "part of the configuration was not applied", metadata: [LogKey.problem: "\(problem)"])
+    recorder.record(
+      .warning, reason: problem.error.reason.rawValue, "node \"\(options.nodeName)\": \(problem)",
+      on: problem.object.reference)
+  }
+}

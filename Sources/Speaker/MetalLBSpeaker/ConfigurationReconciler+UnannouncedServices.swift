@@ -1,0 +1,70 @@
+import Announcement
+import ControllerRuntime
+import KubernetesAPI
+import Logging
+import MetalLBAPI
+import Timekeeping
+
+extension ConfigurationReconciler {
+  /// The state of ``Key/deferredChecks(_:)``.
+  struct DeferredCheckState {
+
+    fileprivate var statesByService: [NamespacedName: ServiceAnnouncementState] = [:]
+    fileprivate var countsByState: [ServiceAnnouncementState: Int] = [:]
+    /// The Services that no node announces, each with the reason and the time when its next report is due.
+    fileprivate var unannouncedServices:
+      [NamespacedName: (reason: UnannouncedReason, due: ContinuousClock.Instant)] = [:]
+  }
+
+  /// The grace period before an unannounced Service is reported. It avoids false alarms while related objects are
+  /// still being created.
+  private static let unannouncedReportDelay = Duration.seconds(5)
+  /// How often an unannounced Service is reported again. Kubernetes events expire after an hour.
+  private static let unannouncedReportInterval = Duration.seconds(2700)
+
+  /// Does the low-priority work for a Service shortly after a change. It counts the cluster's Services by state,
+  /// and reports those that no node announces.
+  func performDeferredChecks(for service: NamespacedName) {
+    guard core.view != nil else { return }
+    let (snapshot, reason) = core.read {
+      ($0.snapshot(of: service), $0.unannouncedReason(of: service))
+    }
+    let announcementState = snapshot.announcementState(reason: reason)
+    let old = exchange(&deferredCheckState.statesByService[service], with: announcementState)
+    if old != announcementState {
+      if let old { deferredCheckState.countsByState[old, default: 0] -= 1 }
+      if let announcementState {
+        deferredCheckState.countsByState[announcementState, default: 0] += 1
+      }
+      metrics.recordServiceCounts(deferredCheckState.countsByState)
+    }
+    // To avoid duplicate events, only the alphabetically first member reports unannounced Services.
+    if let reason, core.view?.cluster.members.min() == options.nodeName {
+      reportUnannouncedIfDue(reason, for: service)
+    } else {
+      deferredCheckState.unannouncedServices[service] = nil
+    }
+  }
+
+  /// If a report is due, reports why no node announces the Service. Then schedules the next check.
+  private func reportUnannouncedIfDue(_ reason: UnannouncedReason, for key: NamespacedName) {
+    let now = time.now
+    let scheduled = deferredCheckState.unannouncedServices[key].flatMap {
+      $0.reason == reason ? $0.due : nil
+    }
+    var due = scheduled ?? now + Self.unannouncedReportDelay
+    if due <= now {
+      due = now + Self.unannouncedReportInterval
+      if let service = informers.services.store[key] {
+        logger.warning(
+          "no node is announcing the Service",
+          metadata: [LogKey.service: "\(key)", LogKey.reason: "\(reason)"])
+        recorder.record(
+          .warning, reason: EventReason.notAnnounced.rawValue,
+          "no node is announcing the Service: \(reason)", on: service)
+      }
+    }
+    deferredCheckState.unannouncedServices[key] = (reason, due)
+    scheduleDeferredChecks(for: key, after: due - now)
+  }
+}

@@ -1,0 +1,116 @@
+import Announcement
+import ClusterConfiguration
+import ConfigurationWatch
+import ControllerRuntime
+import CoreMetrics
+import KubernetesAPI
+import Logging
+import MetalLBAPI
+import Timekeeping
+
+/// Passes the configuration to the ``SpeakerCore``, and reports what cannot be announced.
+actor ConfigurationReconciler: Reconciler {
+  enum Key: Hashable, Sendable {
+    /// Rebuilds the configuration.
+    case configuration
+    /// Reports the parts of the configuration that this node cannot satisfy.
+    case configurationCheck
+    /// Updates the Service count metrics, and reports the Service if no node announces it.
+    case deferredChecks(NamespacedName)
+  }
+
+  /// The delay before a Service's deferred checks. It gives the controller time to assign an address, and other nodes
+  /// time to take over.
+  static let deferredCheckDelay = Duration.seconds(2)
+
+  nonisolated let queue: WorkQueue<Key>
+  nonisolated let core: SpeakerCore
+  nonisolated let informers: SpeakerInformers
+  let options: SpeakerOptions
+  let configuration: ConfigurationTracker
+  let recorder: EventRecorder
+  let metrics: SpeakerMetrics
+  let time: TimeSource
+  let logger: Logger
+  var configurationCheck: ConfigurationCheck
+  var deferredCheckState = DeferredCheckState()
+
+  init(
+    manager: Manager, options: SpeakerOptions, core: SpeakerCore, informers: SpeakerInformers,
+    configurationCheck: ConfigurationCheck, recorder: EventRecorder, metrics: SpeakerMetrics
+  ) {
+    self.options = options
+    self.core = core
+    self.informers = informers
+    self.configurationCheck = configurationCheck
+    self.recorder = recorder
+    self.metrics = metrics
+    (queue, time, logger) = (manager.makeQueue(), manager.time, manager.logger)
+    configuration = ConfigurationTracker(
+      informers.configuration, nodes: { informers.nodes.store.values.map(\.metadata.labels) },
+      bgpType: options.bgpType.rawValue, time: manager.time)
+    core.configurationChecks.subscribe { [queue] in queue.add(.configurationCheck) }
+    core.serviceChanges.subscribe { [self] in scheduleDeferredChecks(for: $0) }
+    core.onNodesChange { [self] affectsAllServices in
+      guard affectsAllServices else { return }
+      for service in informers.services.store.keys { scheduleDeferredChecks(for: service) }
+    }
+  }
+
+  nonisolated var watches: [Watch<Key>] {
+    [
+      // Validation uses node labels to determine whether two configuration objects select the same node.
+      Watch(informers.nodes) {
+        $0.old?.metadata.labels != $0.new?.metadata.labels ? .configuration : nil
+      },
+      Watch(waitForSync: informers.waitForSync) { [informers] enqueue in
+        informers.configuration.onChange { enqueue(.configuration) }
+      },
+    ]
+  }
+
+  func reconcile(_ key: Key) -> ReconcileResult {
+    switch key {
+    case .configuration: loadConfiguration()
+    case .configurationCheck: checkConfiguration()
+    case .deferredChecks(let service): performDeferredChecks(for: service)
+    }
+    return .done
+  }
+
+  /// Schedules the deferred checks for a Service. They have low priority, so that they never delay the configuration.
+  nonisolated func scheduleDeferredChecks(
+    for service: NamespacedName, after delay: Duration = deferredCheckDelay
+  ) {
+    queue.add(.deferredChecks(service), after: delay, priority: -1)
+  }
+
+  /// Reloads the configuration and reports its problems. The informers must have completed their initial sync.
+  func loadConfiguration() {
+    metrics.reconcileCounter.increment()
+    let labels = informers.node(named: options.nodeName)?.metadata.labels
+
+    let update = configuration.update(for: .speaker(nodeLabels: labels ?? [:]))
+    let assessment = update.assessment
+    metrics.recordConfiguration(isStale: !assessment.isValid)
+    queue.add(.configurationCheck)
+    // Most problems are only logged here, because the controller emits their events once for the whole cluster.
+    for problem in update.newProblems {
+      // Keep this exact message, because MetalLB's documentation quotes it.
+      logger.error(
+        "failed to parse the configuration", metadata: [LogKey.problem: "\(problem)"])
+      // The controller does not read passwords, so the speaker reports problems with Secrets.
+      guard [.secretNotFound, .invalidSecret].contains(problem.error.reason) else { continue }
+      recorder.record(
+        .warning, reason: problem.error.reason.rawValue, "\(problem)", on: problem.object.reference)
+    }
+    if update.hasChanged {
+
+      logger.info(
+        "configuration applied",
+        metadata: [LogKey.pools: "\(assessment.configuration.pools.map(\.name))"])
+    }
+    if update.hasPendingReports { queue.add(.configuration, after: DelayedProblems.delay) }
+    core.handle(.configuration(assessment.configuration))
+  }
+}

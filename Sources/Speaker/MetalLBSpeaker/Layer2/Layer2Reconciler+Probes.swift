@@ -1,0 +1,61 @@
+import Announcement
+import ControllerRuntime
+import KubernetesAPI
+import Layer2
+import Layer2Transport
+import NetworkAddresses
+
+extension Layer2Reconciler {
+  /// The polling interval for the kernel's addresses. Polling is needed because some address changes trigger no
+  /// event.
+  private static let kernelPollInterval = Duration.seconds(60)
+
+  func send(_ probe: Probe) async -> ProbeResult {
+    var request: LinkProbeRequest
+    switch probe.kind {
+    case .control: return await runProbe(TCPProbe(address: probe.address, port: probe.port))
+    case .healthCheck:
+      return await runProbe(TCPProbe(address: probe.address, port: probe.port, path: "/healthz"))
+    case .neighbor:
+      request = LinkProbeRequest(
+        addresses: [probe.address], ports: [], interfaces: probe.interfaces)
+    case .connection:
+      request = LinkProbeRequest(
+        addresses: [probe.path.nodeAddress], ports: [probe.port],
+        interfaces: .named([probe.path.interface]))
+      request.destination = probe.address
+    }
+    request.stopsAtFirstReply = true
+    request.knownMACAddresses[request.addresses[0]] = probe.path.macAddress
+    let result = await backend.probeLinks(request)
+    guard !result.interfaces.isEmpty else { return .notSent }
+    guard probe.kind == .connection else { return result.replies.isEmpty ? .timedOut : .success }
+    return switch result.connections.first?.outcome {
+    case .open: .success
+    case .refused: .refused
+    case .timedOut: .timedOut
+    case nil: result.replies.isEmpty ? .unreachable : .notSent
+    }
+  }
+
+  /// Records a one-time warning if this node's kernel answers ARP requests for Service addresses. Its replies compete
+  /// with those of the announcing node, and clients reach whichever node replies first. The check does not change any
+  /// settings.
+  func checkStrictARP() -> ReconcileResult {
+    guard let object = informers.node(named: node) else {
+      return .requeue(after: Self.kernelPollInterval)
+    }
+    let kernel = backend.kernelAddresses
+    for service in informers.services.store.values
+    where service.spec?.type == .loadBalancer
+      && service.spec?.loadBalancerClass == informers.handledLoadBalancerClass
+    {
+      for address in service.ingressIPs.compactMap({ IPAddress($0)?.unmapped }) {
+        guard let exposure = kernel.arpExposure(of: address) else { continue }
+        events.record(exposure, of: address, service: service.namespacedName, on: object)
+        return .done
+      }
+    }
+    return .requeue(after: Self.kernelPollInterval)
+  }
+}

@@ -1,0 +1,92 @@
+import KubernetesAPI
+import NetworkAddresses
+import Testing
+
+@testable import Announcement
+
+/// Tests the table of node `a`, in a cluster where `b` and `c` are running.
+@Suite struct NodeTableTests {
+  private var table = NodeTable(localNode: "a")
+
+  private static func metadata(_ host: Int, _ flags: SpeakerMetadata.Flags = []) -> SpeakerMetadata
+  {
+    var metadata = SpeakerMetadata(interfaces: [.ethernet("10.0.0.\(host)")])
+    metadata.flags = flags
+    return metadata
+  }
+
+  private static func node(_ name: String, message: String? = nil) -> Node {
+    var node = Node(metadata: ObjectMeta(name: name), status: .init())
+    var ready = NodeCondition(type: "Ready", status: "True")
+    ready.message = message
+    node.status?.conditions = [ready]
+    return node
+  }
+
+  init() {
+    table.usesGossip = true
+    table.setNodes(["a", "b", "c"].map { Self.node($0) }, isEquivalent: ==)
+    table.setLocalMetadata(Self.metadata(1))
+    table.setMember("b", to: GossipMember(.alive, metadata: Self.metadata(2).encoded))
+    table.setMember("c", to: GossipMember(.alive, metadata: Self.metadata(3).encoded))
+    _ = table.takeChanges()
+  }
+
+  @Test(
+    arguments: [
+      (.alive, [], .running), (.suspected, [], .running), (.alive, .awaitingProbes, .starting),
+      (.speakerDown, [], .restarting), (.speakerDown, .leaving, .absent), (.departed, [], .absent),
+      (.lost, [], .absent), (.dead, [], .absent), (.otherFamily, [], .running),
+    ] as [(GossipMember.Status, SpeakerMetadata.Flags, NodeState.Speaker)])
+  mutating func `Only a change of membership affects the candidates`(
+    status: GossipMember.Status, flags: SpeakerMetadata.Flags, expected: NodeState.Speaker
+  ) {
+    table.setMember("b", to: GossipMember(status, metadata: Self.metadata(2, flags).encoded))
+    let changes = table.takeChanges()
+    #expect(table.view.nodes["b"]?.speaker == expected)
+    #expect(changes.affectsCandidates == (expected == .absent))
+    #expect(table.ring == (expected == .absent ? ["c"] : ["b", "c"]))
+  }
+
+  @Test
+  mutating func `A restarting member is removed if it has no MAC addresses or is shutting down`() {
+    table.setMember("b", to: GossipMember(.speakerDown, metadata: SpeakerMetadata().encoded))
+    table.setMember("c", to: GossipMember(.speakerDown, metadata: Self.metadata(3).encoded))
+    #expect(table.view.members == ["a", "c"])
+    table.setNodes(
+      [Self.node("a"), Self.node("b"), Self.node("c", message: NodeState.shutdownMessage)],
+      isEquivalent: ==)
+    #expect(table.view.members == ["a"])
+  }
+
+  @Test mutating func `An upstream speaker disables all extensions while it is a member`() {
+    #expect(table.view.extensions == .supported)
+    table.setMember("b", to: GossipMember(.alive))
+    _ = table.takeChanges()
+    #expect(table.view.extensions == [])
+    table.setMember("b", to: GossipMember(.speakerDown))
+    _ = table.takeChanges()
+    #expect(table.view.extensions == .supported && table.view.members == ["a", "c"])
+  }
+
+  @Test mutating func `A missing node keeps its metadata, and is a member only while it serves`() {
+    table.setMember("b", to: nil)
+    #expect(table.view.nodes["b"]?.metadata == Self.metadata(2))
+    #expect(table.silentNodes == ["b"] && table.view.nodes["b"]?.isPartitioned == false)
+    table.confirmRunning("b")
+    #expect(table.view.nodes["b"]?.isPartitioned == true && table.view.members == ["a", "c"])
+    table.setServing("b", true)
+    #expect(table.view.nodes["b"]?.speaker == .unreachable)
+    table.setServing("b", false)
+    #expect(table.view.nodes["b"]?.speaker == .absent)
+  }
+
+  @Test mutating func `A report of a failing node counts only while the reporter is connected`() {
+    var reporter = Self.metadata(2)
+    reporter.failingNodes = [SpeakerMetadata.hash(ofNode: "c")]
+    table.setMember("b", to: GossipMember(.alive, metadata: reporter.encoded))
+    #expect(table.view.failingNodes == ["c"])
+    table.setMember("b", to: GossipMember(.dead, metadata: reporter.encoded))
+    #expect(table.view.failingNodes == [])
+  }
+}

@@ -1,0 +1,19 @@
+import SeededRandomness
+import SpeakerSimulation
+import Testing
+
+@Suite struct NamedScenarioTests {
+  /// The seed also determines the number of nodes, from three to five.
+  @Test(arguments: NamedScenario.allCases, 0..<sampleSize(of: 3 as UInt64))
+  func `Speakers handle each named scenario`(scenario: NamedScenario, seed: UInt64) throws {
+    try scenario.run(seed: seed)
+  }
+
+  @Test(arguments: Mechanism.allCases)
+  func `Turning off a mechanism fails its scenario`(mechanism: Mechanism) throws {
+    try mechanism.scenario.run(seed: 0)
+    #expect(throws: FaultScenario.Violation.self) {
+      try mechanism.scenario.run(seed: 0, without: mechanism)
+    }
+  }
+}

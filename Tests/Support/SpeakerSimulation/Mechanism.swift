@@ -1,0 +1,88 @@
+import Announcement
+import Layer2
+
+/// A mechanism that speakers have in addition to upstream's election. The simulator turns one off by withholding its
+/// inputs or effects.
+package enum Mechanism: String, Sendable, CaseIterable {
+  case connectionProbes, controlProbes, healthCheckProbes, neighborProbes, kernelProbes
+  case networkUnavailableTolerance, probeWindow, awaitingSpeakers
+  case repliesForOwners, transfer, reannouncement, yielding
+  case duplicateDetection, blockedAddresses, interfaceRanking, draining, proxySyncGate
+  case sessionReports, staleRoutes
+
+  /// A scenario that fails without the mechanism.
+  package var scenario: NamedScenario {
+    switch self {
+    case .connectionProbes: .lostProxyRules
+    case .controlProbes: .brokenService
+    case .healthCheckProbes: .hungNode
+    case .neighborProbes: .filteredReplies
+    case .kernelProbes, .repliesForOwners: .speakerCrash
+    case .networkUnavailableTolerance: .briefNetworkUnavailable
+    case .probeWindow: .slowProxyAfterReboot
+    case .awaitingSpeakers: .simultaneousRestart
+    case .transfer, .draining: .cordon
+    case .reannouncement: .silenceWithoutAPIServer
+    case .yielding: .gossipPartition
+    case .duplicateDetection, .blockedAddresses: .restartWhileAddressIsInUse
+    case .interfaceRanking: .lostNetwork
+    case .proxySyncGate: .newService
+    case .sessionReports: .nextHopWithoutSession
+    case .staleRoutes: .bgpSpeakerRestart
+    }
+  }
+
+  /// Returns the input that a speaker without the mechanism receives, if any.
+  func filter(_ input: SpeakerStateMachine.Input) -> SpeakerStateMachine.Input? {
+    switch (self, input) {
+    case (.blockedAddresses, .statuses),
+      (.sessionReports, .bgpSessionsDown):
+      return nil
+    case (.yielding, .address(.claimed(let claim))) where claim.peer != nil: return nil
+    case (.awaitingSpeakers, .speakerPods): return .speakerPods(nil)
+    case (.proxySyncGate, .proxyStatus(_, let time)): return .proxyStatus(nil, wallTime: time)
+    case (.probeWindow, .members(let members?)):
+      // A speaker does not wait for probes if all other speakers have just started too.
+      return .members(
+        members.mapValues { $0?.updatingMetadata { $0.flags.insert(.recentlyStarted) } })
+    case (.networkUnavailableTolerance, .members(let members?)):
+      return .members(
+        members.mapValues { $0?.updatingMetadata { $0.flags.insert(.networkUnavailable) } })
+    case (.interfaceRanking, .members(let members?)):
+      return .members(
+        members.mapValues { $0?.updatingMetadata { $0.flags.insert(.unknownInterfaces) } })
+    default: return input
+    }
+  }
+
+  /// Returns the effect that a speaker without the mechanism performs, if any.
+  func filter(_ effect: SpeakerStateMachine.Effect) -> SpeakerStateMachine.Effect? {
+    switch (self, effect) {
+    case (.reannouncement, .layer2(.reannounce)): nil
+    case (.kernelProbes, .setKernelProbes), (.repliesForOwners, .layer2(.respond)): nil
+    case (.transfer, .layer2(.transfer(let address, _))): .layer2(.withdraw(address))
+    case (.duplicateDetection, .layer2(.announce(let address, let interfaces, _))):
+      .layer2(.announce(address, interfaces, AddressOptions()))
+    default: effect
+    }
+  }
+
+  /// Returns the result that makes a probe meaningless, or nil if the probe does not belong to the mechanism.
+  func result(of probe: Announcement.Probe) -> ProbeResult? {
+    switch (self, probe.kind) {
+    case (.connectionProbes, .connection), (.healthCheckProbes, .healthCheck),
+      (.neighborProbes, .neighbor):
+      .notSent
+    case (.controlProbes, .control): .success
+    default: nil
+    }
+  }
+}
+
+extension GossipMember {
+  fileprivate func updatingMetadata(_ change: (inout SpeakerMetadata) -> Void) -> Self {
+    guard var decoded = SpeakerMetadata(decoding: metadata) else { return self }
+    change(&decoded)
+    return GossipMember(status, metadata: decoded.encoded)
+  }
+}

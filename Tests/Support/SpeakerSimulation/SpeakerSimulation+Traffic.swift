@@ -1,0 +1,137 @@
+import Announcement
+import KubernetesAPI
+import NetworkAddresses
+
+/// The state of the Pods and of the service proxy on the simulated nodes.
+package struct SimulatedWorkloads: Sendable {
+  /// The nodes whose Pods have exited, although their endpoints are still ready.
+  package var nodesWithStoppedPods: Set<Int> = []
+  /// The nodes on which all processes hang, while the kernel still accepts connections.
+  package var hungNodes: Set<Int> = []
+  /// The nodes on which the service proxy has no rules.
+  package var nodesWithoutProxyRules: Set<Int> = []
+  /// Whether a firewall rejects probes between nodes.
+  package var rejectsProbes = false
+  /// The Services whose application does not work, with the result of connecting to them.
+  var brokenServices: [NamespacedName: ProbeResult] = [:]
+  /// How long kube-proxy takes to write the rules of a new Service, or nil if the proxy is not kube-proxy.
+  var proxySyncDelay: Duration?
+}
+
+/// Models the traffic of clients and probes.
+extension SpeakerSimulation {
+  /// Stops all containers of a node, including the speaker. The kernel keeps running.
+  package mutating func stopContainers(_ index: Int, gracefully: Bool) {
+    workloads.nodesWithStoppedPods.insert(index)
+    if gracefully { terminate(index, after: .milliseconds(300)) } else { kill(index) }
+  }
+
+  /// Freezes or thaws all processes of a node.
+  package mutating func setHung(_ index: Int, _ isHung: Bool) {
+    if isHung {
+      workloads.hungNodes.insert(index)
+      pause(index)
+    } else {
+      workloads.hungNodes.remove(index)
+      resume(index)
+    }
+  }
+
+  // MARK: Clients
+
+  /// Whether the client sends the traffic of every Service to a node that serves it.
+  package var isEverythingServed: Bool {
+    services.values.allSatisfy { nodeCachedByClient(for: $0.address).map(serves) ?? false }
+  }
+
+  /// Returns whether the traffic that is sent to a node reaches a working Pod.
+  func serves(_ node: Int) -> Bool {
+    forwards(node)
+      && !(hasLocalTrafficPolicy
+        && (workloads.nodesWithStoppedPods.contains(node) || workloads.hungNodes.contains(node)))
+  }
+
+  private func forwards(_ node: Int) -> Bool {
+    isReachable(node) && !workloads.nodesWithoutProxyRules.contains(node)
+  }
+
+  private func isReachable(_ node: Int) -> Bool {
+    speakers[node].runState != .off && network.canSend(node) && network.canReceive(node)
+  }
+
+  /// Returns whether every new connection to a Service succeeds. On layer 2, that includes the clients that resolve the
+  /// address now, and those that follow only gratuitous announcements.
+  func isReachable(_ key: NamespacedName, _ service: SimulatedService) -> Bool {
+    let nodes = usesBGP ? router.nextHops(of: key, now: now) : nodesInReplies(for: service.address)
+    return !nodes.isEmpty && nodes.allSatisfy(serves)
+      && (usesBGP || lastAnnouncers[service.address].map(serves) == true)
+  }
+
+  /// Runs the simulation, and adds the time for which each Service is unreachable to ``downtimes``.
+  mutating func measure(for duration: Duration) {
+    let end = now + duration
+    while now < end {
+      let step = min(.milliseconds(50), end - now)
+      run(for: step)
+      for (key, service) in services where service.hasEndpoint && !isReachable(key, service) {
+        downtimes[key, default: .zero] += step
+      }
+    }
+  }
+
+  /// The longest of the ``downtimes``.
+  var downtime: Duration { downtimes.values.max() ?? .zero }
+
+  /// Redirects the clients of an address. Their connections break, because the new node does not know them.
+  mutating func recordAnnouncement(of address: IPAddress, by node: Int) {
+    if let old = lastAnnouncers.updateValue(node, forKey: address), old != node { resetCount += 1 }
+  }
+
+  // MARK: Probes
+
+  mutating func result(of probe: Announcement.Probe, from index: Int) -> ProbeResult {
+    if let result = disabledMechanism?.result(of: probe) { return result }
+    guard
+      let target = probe.kind == .control
+        ? index : speakers.firstIndex(where: { $0.name == probe.node })
+    else { return .timedOut }
+    guard network.isOnLink(index) else { return .notSent }
+    let isLost = shouldDropPacket()
+    let isConnected =
+      target == index
+      || isReachable(index) && isReachable(target)
+        && !isLost
+    switch probe.kind {
+    case .neighbor:
+      return isReachable(index) && !nodesInReplies(for: probe.address, except: index).isEmpty
+        ? .success : .timedOut
+    case .healthCheck:
+      guard speakers[target].runState != .off, !network.isGossipBlocked(between: index, and: target)
+      else { return .timedOut }
+      if workloads.rejectsProbes { return .refused }
+      return workloads.hungNodes.contains(target) ? .stalled : .success
+    case .connection, .control:
+      guard isConnected else { return probe.path.macAddress == nil ? .unreachable : .timedOut }
+      if workloads.rejectsProbes { return .refused }
+      guard !workloads.nodesWithoutProxyRules.contains(target),
+        let service = services[probe.service], service.programmingTime <= now
+      else { return .timedOut }
+      if let result = workloads.brokenServices[probe.service] { return result }
+      return hasLocalTrafficPolicy && workloads.nodesWithStoppedPods.contains(target)
+        ? .refused : .success
+    }
+  }
+
+  // MARK: kube-proxy
+
+  func wallTime(of time: ContinuousClock.Instant) -> Duration { .seconds(1000) + (time - start) }
+
+  /// The state that kube-proxy reports.
+  var proxyStatus: KubeProxySyncStatus? {
+    guard workloads.proxySyncDelay != nil else { return nil }
+    let lastSync = services.values.map(\.programmingTime).filter { $0 <= now }.max() ?? start
+    let page =
+      "kubeproxy_sync_proxy_rules_last_timestamp_seconds \(wallTime(of: lastSync) / .seconds(1))"
+    return KubeProxySyncStatus(metrics: Array(page.utf8))
+  }
+}
