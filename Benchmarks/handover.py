@@ -5,12 +5,14 @@ Run it with `hack/bench handover`. It starts a three-node lab for each kube-prox
 if a result with handover exceeds its threshold.
 """
 import argparse
+import collections
 import concurrent.futures
 import contextlib
 import ctypes
 import functools
 import ipaddress
 import itertools
+import json
 import math
 import os
 import pathlib
@@ -147,6 +149,86 @@ def silence(installation):
         installation.settle()
         for name, text, is_good in lost_connections(installation, f"the owner is silent for {seconds} s", requests):
             yield name, text + (", moved" if has_moved else ", did not move"), is_good and has_moved
+
+
+def streams(installation, rounds=5, count=50):
+    """Repeats a 2 s outage with connections that send all the time, so that packets arrive while the nodes disagree."""
+    def send(requests, data):
+        for _, connection in requests.connections:
+            with contextlib.suppress(OSError):
+                connection.send(data)
+
+    def stream(requests, seconds):
+        for _ in range(seconds * 20):
+            send(requests, b"x")
+            time.sleep(0.05)
+
+    failures = collections.Counter()
+    for _ in range(rounds):
+        node, requests = lab.owner(installation.layer2), lab.Requests(installation.layer2, count)
+        send(requests, b"Padding: ")
+        with disconnected(node):
+            stream(requests, 2)
+        stream(requests, 3)
+        send(requests, b"\r\n")
+        failures.update(requests.finish(patience=10))
+        installation.settle()
+    for address, failed in failures.items():
+        yield f"{installation.name(address)}: streams, the owner is silent for 2 s", f"{failed} of {rounds * count} lost", failed == 0
+
+
+def reuse(installation, count=300, first_port=20000):
+    """Moves connections to a node that has TIME_WAIT entries with the same source ports."""
+    layer2, routed = installation.layer2, installation.routed
+    node = lab.owner(layer2)
+    for address, port in itertools.product(layer2, range(first_port, first_port + count)):
+        # The server closes first, so that the client can reuse the port.
+        with lab.Requests.start(address, port) as connection:
+            connection.sendall(b"Connection: close\r\n\r\n")
+            while connection.recv(4096):
+                pass
+    lab.exclude(node, layer2, routed)
+    time.sleep(3)
+    requests = lab.Requests(layer2, count, first_port)
+    lab.include(node, layer2, routed)
+    time.sleep(3)
+    yield from lost_connections(installation, "the new owner has TIME_WAIT entries", requests)
+
+
+def stop(installation, seconds=70):
+    """Stops the speaker of a working node for longer than its nftables rules last."""
+    node = lab.owner(installation.layer2)
+    requests = lab.Requests(installation.layer2 + installation.routed, options.connections)
+    run(f"""kubectl taint node {node} benchmark:NoSchedule
+        kubectl -n metallb-system delete pods -l component=speaker --field-selector spec.nodeName={node}""")
+    time.sleep(seconds)
+    has_moved = node not in lab.owners(installation.layer2)
+    for name, text, is_good in lost_connections(installation, f"a speaker stops for {seconds} s", requests):
+        yield name, text + ("" if has_moved else ", did not move"), is_good and has_moved
+    run(f"kubectl taint node {node} benchmark-")
+
+
+def bypass(installation):
+    """Rewrites Service traffic at a node's interface, as Cilium does, and checks what the command reports."""
+    def report(arguments):
+        result = subprocess.run([f"{options.binaries}/metallb", *arguments.split(), "-o", "json"], text=True, stdout=subprocess.PIPE)
+        return json.loads(result.stdout)
+
+    def claims():
+        checks = report("explain web-layer2-cluster")["checks"]
+        is_covered = any(check["check"] == "handover" and check["state"] == "ok" for check in checks)
+        return is_covered, report(f"plan --drain {node}").get("heldConnections") is not None
+
+    node = min(set(NODES) - {lab.owner(installation.layer2)})
+    before = claims()
+    rules = "".join(f"{ip} daddr {address} {ip} daddr set {lab.lan_address('client', lab.family(address))};"
+                    for address in installation.layer2 + installation.routed for ip in ["ip6" if ":" in address else "ip"])
+    on(node, "nft -f -", input=f"table netdev bypass {{ chain ingress {{ type filter hook ingress device eth0 priority 0; {rules} }}; }}\n")
+    time.sleep(20)
+    during = claims()
+    on(node, "nft delete table netdev bypass")
+    text = ", then ".join(f"{'' if is_covered else 'not '}covered and {'' if is_counted else 'not '}counted" for is_covered, is_counted in (before, during))
+    yield "Reports before and while netfilter is bypassed", text, all(before) and not any(during)
 
 
 def crash(installation):
@@ -289,7 +371,7 @@ def overhead(installation):
         yield name, "Enabled", f"{enabled} ({mean:+.1f}%, standard error {error:.1f}%, {len(changes)} pairs)", mean <= 3 * error
 
 
-SCENARIOS = {scenario.__name__: scenario for scenario in (exclusion, mtu, rollout, silence, crash)}
+SCENARIOS = {scenario.__name__: scenario for scenario in (exclusion, mtu, rollout, silence, streams, reuse, stop, bypass, crash)}
 
 
 def measure(proxy):

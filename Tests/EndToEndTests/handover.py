@@ -185,14 +185,14 @@ def tracked_connections(node, address):
 class Requests:
     """Open connections that have sent the first part of an HTTP request, and that send a TCP keepalive every second."""
 
-    def __init__(self, addresses, count):
+    def __init__(self, addresses, count, first_port=0):
         resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
         self.addresses, self.count = addresses, count
-        self.connections = [(address, self.start(address)) for _ in range(count) for address in addresses]
+        self.connections = [(address, self.start(address, first_port and first_port + index)) for index in range(count) for address in addresses]
 
     @staticmethod
-    def start(address):
-        connection = socket.create_connection((address, 80), 30)
+    def start(address, port=0):
+        connection = socket.create_connection((address, 80), 30, ("", port) if port else None)
         for option, value in (socket.TCP_KEEPIDLE, 1), (socket.TCP_KEEPINTVL, 1), (socket.TCP_KEEPCNT, 127):
             connection.setsockopt(socket.IPPROTO_TCP, option, value)
         connection.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)

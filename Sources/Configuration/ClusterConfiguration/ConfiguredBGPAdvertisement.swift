@@ -22,7 +22,7 @@ package struct ConfiguredBGPAdvertisement: Sendable, Hashable {
   package var serviceSelectors: [LabelSelector]
   /// The maximum number of nodes that announce a Service, or nil for no limit.
   package var maxNextHops: Int?
-  /// The node states that trigger a drain. A draining node hands its Services over to other nodes.
+  /// The node states that trigger a drain. A draining node transfers its Services to other nodes.
   package var drainTriggers: Set<DrainTrigger> = []
 
   package init(

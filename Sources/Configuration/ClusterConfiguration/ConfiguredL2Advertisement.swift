@@ -16,7 +16,7 @@ package struct ConfiguredL2Advertisement: Sendable, Hashable {
   package var detectsDuplicateAddresses = true
   /// The interval between gratuitous announcements, or nil if they are not repeated.
   package var refreshInterval: Duration?
-  /// The node states that trigger a drain. A draining node hands its addresses over to other nodes.
+  /// The node states that trigger a drain. A draining node transfers its addresses to other nodes.
   package var drainTriggers: Set<DrainTrigger> = []
   /// Whether address ownership is evenly balanced and sticky, instead of following upstream's election order.
   package var isBalanced = false

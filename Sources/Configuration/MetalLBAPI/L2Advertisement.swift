@@ -31,7 +31,7 @@ package struct L2Advertisement: KubernetesResource {
     /// omitted, they are not repeated.
     package var gratuitousRefreshSeconds: Int32?
     /// The states that mark a node as draining: `Cordoned`, `OutOfService`, or a Node condition such as
-    /// `DrainInProgress`. A draining node hands its addresses over to other nodes. Takes effect once all speakers
+    /// `DrainInProgress`. A draining node transfers its addresses to other nodes. Takes effect once all speakers
     /// support this field.
     package var drainOn: [String]?
     /// `Upstream` (the default) or `Balanced`. With `Balanced`, addresses are spread evenly across the nodes and move

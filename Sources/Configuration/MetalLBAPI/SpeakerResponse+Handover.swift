@@ -9,7 +9,7 @@ extension SpeakerResponse {
     package var coverage: Coverage?
     /// The number of open TCP connections through this node, across all Services. Counts only connections from
     /// external clients to load balancer addresses. Absent if the query names a Service or the conntrack table cannot
-    /// be read.
+    /// be read, and if no probe has shown that Service traffic passes through conntrack.
     package var connections: Int?
 
     package init(coverage: Coverage? = nil, connections: Int? = nil) {
@@ -47,6 +47,9 @@ package enum HandoverLimitation: String, Error, Codable, Sendable, Hashable, Cas
   /// In at least one of the Service's address families, the nodes that may announce the Service have no subnet in
   /// common.
   case differentSubnets = "DifferentSubnets"
+  /// Forwarded packets are not known to reach the nftables rules of a node that may announce the Service, or strict
+  /// reverse path filtering would drop them there.
+  case unverifiedPath = "UnverifiedPath"
   /// More than 64 nodes announce the Service or hold its connections.
   case tooManyNodes = "TooManyNodes"
   /// The Service has a UDP or SCTP port. Only the connections to its TCP ports are handed over.

@@ -154,12 +154,12 @@ package final class WorkQueue<Key: Hashable & Sendable>: Sendable {
   }
 
   private func dispatchToWaiters() {
-    var handovers: [(CheckedContinuation<Key?, Never>, Key)] = []
+    var deliveries: [(CheckedContinuation<Key?, Never>, Key)] = []
     state.withLock { state in
       while !state.waiters.isEmpty, let key = state.core.next() {
-        handovers.append((state.waiters.removeFirst().continuation, key))
+        deliveries.append((state.waiters.removeFirst().continuation, key))
       }
     }
-    for (continuation, key) in handovers { continuation.resume(returning: key) }
+    for (continuation, key) in deliveries { continuation.resume(returning: key) }
   }
 }

@@ -1,4 +1,4 @@
-import NetworkAddresses
+package import NetworkAddresses
 
 /// A TCP segment without data (RFC 9293 §3.1), with its IP and Ethernet headers. It is used to check whether a port is
 /// open.
@@ -108,5 +108,20 @@ extension TCPSegment {
     bytes.set(checksum, at: segment + 16)
     let padding = EthernetHeader.minimumFrameLength - (bytes.count - packet + EthernetHeader.length)
     if padding > 0 { bytes.append(contentsOf: repeatElement(0, count: padding)) }
+  }
+}
+
+extension [UInt8] {
+  /// Returns an IP packet with a TCP reset.
+  package static func tcpReset(
+    from source: (IPAddress, UInt16), to destination: (IPAddress, UInt16)
+  ) -> Self {
+    var frame = Self()
+    TCPSegment(
+      source: source.0, destination: destination.0, sourcePort: source.1,
+      destinationPort: destination.1, sequence: 0, flags: .rst
+    ).encodeFrame(from: .zero, to: .zero, into: &frame)
+    // Remove the Ethernet header and the padding.
+    return Self(frame.dropFirst(EthernetHeader.length).prefix(source.0.family == .ipv4 ? 40 : 60))
   }
 }

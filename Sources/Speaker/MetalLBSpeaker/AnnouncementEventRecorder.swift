@@ -70,9 +70,9 @@ struct AnnouncementEventRecorder: Sendable {
   }
 
   /// Logs that other nodes are taking over the Service while this node briefly keeps announcing it.
-  func logHandover(_ key: NamespacedName, _ addresses: [IPAddress], reason: String) {
+  func logTransfer(_ key: NamespacedName, _ addresses: [IPAddress], reason: String) {
     logger.info(
-      "handing over the Service to other nodes",
+      "transferring the Service to other nodes",
       metadata: [
         LogKey.event: "serviceLeaving", LogKey.service: "\(key)", LogKey.reason: "\(reason)",
         LogKey.ips: "\(addresses)", LogKey.protocolName: "\(protocolName)",

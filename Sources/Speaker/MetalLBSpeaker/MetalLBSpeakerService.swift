@@ -105,12 +105,18 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
       client: client, pod: pod, podName: options.podName, namespace: options.namespace,
       speakerPods: informers.speakerPods, time: time)
 
+    let nftables = NftablesSupport(
+      manager: manager, node: options.nodeName, informers: informers, recorder: recorder)
     let hostRules =
-      options.hasHostRules || options.hasConnectionHandover
+      options.hasHostRules
       ? HostRulesReconciler(
-        manager: manager, options: options, informers: informers, gossip: gossip, core: core,
-        recorder: recorder, shutdownInspector: shutdown,
-        metrics: metricsFactory) : nil
+        manager: manager, node: options.nodeName, nftables: nftables, core: core)
+      : nil
+    let handover =
+      options.hasConnectionHandover
+      ? HandoverReconciler(
+        manager: manager, nftables: nftables, gossip: gossip, core: core, metrics: metricsFactory)
+      : nil
     let statuses = StatusReconciler(
       queue: manager.makeQueue(), client: client, pod: pod, core: core, time: time,
       logger: logger)
@@ -124,22 +130,28 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
       recorder: recorder, pod: pod)
     let nodeState = NodeStateReconciler(
       manager: manager, options: options, client: client,
-      informers: informers, core: core, layer2: layer2, bgp: bgp, hostRules: hostRules,
+      informers: informers, core: core, layer2: layer2, bgp: bgp, handover: handover,
       stateWriter: stateWriter)
     let configuration = ConfigurationReconciler(
       manager: manager, options: options, core: core, informers: informers,
       configurationCheck: .init(
-        layer2: layer2, bgp: bgp, otherWarnings: { hostRules?.warnings ?? [] },
+        layer2: layer2, bgp: bgp,
+        otherWarnings: { [hostRules?.warning, handover?.warning].compactMap(\.self) },
         stateWriter: stateWriter), recorder: recorder, metrics: metrics)
     // The first input makes the state machine publish its metadata, which gossip needs before it joins.
     core.handle(.handoverStatus(options.hasConnectionHandover ? HandoverStatus() : nil))
 
     manager.add(services: layer2.backgroundServices + (bgp?.backgroundServices ?? []))
     manager.add(statuses, name: "status")
-    if let hostRules {
-      manager.add(services: [HostRulesReconciler.Cleanup(reconciler: hostRules)])
-      manager.add(hostRules, name: "hostRules")
+    if hostRules != nil || handover != nil {
+      manager.add(services: [
+        NftablesSupport.Cleanup(
+          hostRules: hostRules, handover: handover, core: core, inspector: shutdown)
+      ])
+      manager.add(nftables, name: "proxyMode")
     }
+    if let hostRules { manager.add(hostRules, name: "hostRules") }
+    if let handover { manager.add(handover, name: "handover") }
     manager.add(nodeState, name: "nodeState")
     manager.add(configuration, name: "configuration")
     manager.add(layer2, name: "layer2")
@@ -148,7 +160,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     manager.add(services: [
       SpeakerLifecycle(
         core: core, configuration: configuration, layer2: layer2, bgp: bgp, informers: informers,
-        gossip: gossip, hostRules: hostRules, shutdownInspector: shutdown, onReady: onReady)
+        gossip: gossip, handover: handover, shutdownInspector: shutdown, onReady: onReady)
     ])
     return manager
   }

@@ -47,7 +47,7 @@ actor NodeStateReconciler: Reconciler {
   init(
     manager: Manager, options: SpeakerOptions, client: APIClient, informers: SpeakerInformers,
     core: SpeakerCore, layer2: Layer2Reconciler, bgp: BGPReconciler?,
-    hostRules: HostRulesReconciler?, stateWriter: ConfigurationStateWriter
+    handover: HandoverReconciler?, stateWriter: ConfigurationStateWriter
   ) {
     self.options = options
     self.client = client
@@ -57,7 +57,7 @@ actor NodeStateReconciler: Reconciler {
     self.stateWriter = stateWriter
     (queue, logger) = (manager.makeQueue(), manager.logger)
     queryResponder = QueryResponder(
-      options: options, client: client, layer2: layer2, bgp: bgp, hostRules: hostRules,
+      options: options, client: client, layer2: layer2, bgp: bgp, handover: handover,
       time: manager.time, logger: manager.logger)
   }
 

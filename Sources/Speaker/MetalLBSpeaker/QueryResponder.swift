@@ -18,21 +18,21 @@ actor QueryResponder {
   private let client: APIClient
   private let layer2: Layer2Reconciler
   private let bgp: BGPReconciler?
-  private let hostRules: HostRulesReconciler?
+  private let handover: HandoverReconciler?
   private let time: TimeSource
   private let logger: Logger
   private var rateLimiter = QueryRateLimiter()
 
   init(
     options: SpeakerOptions, client: APIClient, layer2: Layer2Reconciler, bgp: BGPReconciler?,
-    hostRules: HostRulesReconciler?, time: TimeSource,
+    handover: HandoverReconciler?, time: TimeSource,
     logger: Logger
   ) {
     self.options = options
     self.client = client
     self.layer2 = layer2
     self.bgp = bgp
-    self.hostRules = hostRules
+    self.handover = handover
     self.time = time
     self.logger = logger
   }
@@ -95,7 +95,7 @@ actor QueryResponder {
     }
     if query.includes(.rules) { response.rules = await ThirdPartyFilters.allRules() }
     if query.includes(.handover) {
-      response.handover = await hostRules?.handoverResponse(for: target?.service, in: view)
+      response.handover = await handover?.response(for: target?.service, in: view)
     }
     if query.includes(.nodes) { response.nodes = view.cluster.response }
     await layer2.respond(to: query, about: target, in: view, into: &response)

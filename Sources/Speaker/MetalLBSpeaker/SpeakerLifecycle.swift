@@ -15,7 +15,7 @@ struct SpeakerLifecycle: ServiceLifecycle.Service {
   let bgp: BGPReconciler?
   let informers: SpeakerInformers
   let gossip: SpeakerGossip
-  let hostRules: HostRulesReconciler?
+  let handover: HandoverReconciler?
   let shutdownInspector: ShutdownInspector
   let onReady: @Sendable (MetalLBSpeakerService.ReadinessCheck) -> Void
 
@@ -37,7 +37,7 @@ struct SpeakerLifecycle: ServiceLifecycle.Service {
     try await gossip.waitForMembership()
     core.load()
     onReady(.configuration)
-    try await hostRules?.waitForHandoverRules()
+    try await handover?.waitForRules()
     try await layer2.waitUntilBackendIsReady()
     core.start()
     layer2.didCompleteInitialSync()

@@ -66,7 +66,7 @@ import Testing
         counter(
           "layer2_takeovers_total", "ip", "cause",
           note:
-            "The cause is `death`, `handover`, `drain`, `configuration`, `rebalance`, or `start`."),
+            "The cause is `death`, `shutdown`, `drain`, `configuration`, `rebalance`, or `start`."),
         Metric(name: "metallb_layer2_failover_seconds", type: "histogram", labels: [], note: ""),
         counter("layer2_conflicts_total", "ip", "claimant"),
         counter("layer2_unanswered_total", "ip"),

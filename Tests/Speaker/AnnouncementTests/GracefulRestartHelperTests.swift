@@ -127,7 +127,7 @@ import Testing
       ])
   }
 
-  @Test func `A restarting speaker hands over addresses only if an advertisement requests it`()
+  @Test func `A restarting speaker transfers addresses only if an advertisement requests it`()
     throws
   {
     for stays in [true, false] {

@@ -19,6 +19,13 @@ import Testing
     HandoverChain(hosts.map { member($0) } + silent.map { member($0, isSilent: true) })
   }
 
+  private func action(of policy: HandoverPolicy, for tag: UInt8?) -> HandoverPolicy.Action {
+    guard let tag else { return policy.untaggedAction }
+    if HandoverPolicy.expiredTags.contains(tag) { return .accept }
+    return tag == HandoverPolicy.noResetTag
+      ? policy.noResetAction : policy.actionsByTag[tag] ?? policy.taggedAction
+  }
+
   /// Traces a packet from node to node, applying each node's policy as the nftables rules would.
   ///
   /// - Parameter tag: A tag that the client has chosen as its TTL.
@@ -27,13 +34,12 @@ import Testing
   {
     var (nodes, tag) = ([origin], tag)
     while nodes.count < 100, let policy = policy(nodes[nodes.count - 1]) {
-      let action =
-        tag.map { policy.actionsByTag[$0] ?? policy.taggedAction } ?? policy.untaggedAction
-      guard case .forward(let address) = action else {
+      let action = action(of: policy, for: tag)
+      guard case .forward(let address, let newTag) = action else {
         return PacketPath(nodes: nodes, finalAction: action)
       }
       nodes.append(Int(address.number & 0xffff))
-      tag = tag ?? policy.tag
+      tag = newTag ?? tag ?? policy.tag
     }
     return PacketPath(nodes: nodes, finalAction: .accept)
   }
@@ -82,9 +88,30 @@ import Testing
     #expect(chain([1, 4], silent: [2]).nodes == ["node1001", "node1004", "node1002"])
   }
 
+  @Test func `The last node does not reset a packet that skipped a node which it considers alive`()
+  {
+    let path = tracePacket(from: 2) { host in
+      (host == 2 ? chain([2, 3], silent: [1]) : chain([1, 2, 3])).policy(of: member(host))
+    }
+    #expect(path == PacketPath(nodes: [2, 3], finalAction: .drop))
+  }
+
+  @Test func `A node without a speaker receives a packet after all members`() {
+    let chain = HandoverChain([member(2), member(3)], fallback: member(1))
+    #expect(chain.nodes == ["node1002", "node1003", "node1001"])
+    // The node still has the rules from before its speaker stopped.
+    let path = tracePacket(from: 3) {
+      ($0 == 1 ? self.chain([1, 2, 3]) : chain).policy(of: member($0))
+    }
+    #expect(path == PacketPath(nodes: [3, 2, 1], finalAction: .accept))
+    #expect(
+      tracePacket(from: 2, in: HandoverChain([member(2)], fallback: member(1))).nodes == [2, 1])
+    #expect(tracePacket(from: 3, tag: HandoverPolicy.noResetTag, in: chain).finalAction == .drop)
+  }
+
   @Test func `A packet whose client sets a tag as its TTL visits no node twice`() {
     let chain = chain([1, 2, 3, 4])
-    for tag in HandoverPolicy.tags {
+    for tag in Array(HandoverPolicy.tags) + [HandoverPolicy.noResetTag] {
       for origin in 1...4 {
         let nodes = tracePacket(from: origin, tag: tag, in: chain).nodes
         #expect(nodes == Set(nodes).sorted())
@@ -94,7 +121,9 @@ import Testing
 
   /// A node may consider any node to be alive, silent or not in the chain. The test tries every such view at each hop.
   @Test(arguments: 1...4)
-  func `No node is visited twice even if the nodes disagree`(origin: Int) {
+  func `If the nodes disagree, only the origin of a packet that skipped a node is visited twice`(
+    origin: Int
+  ) {
     let hosts = Array(1...4)
     let views = (0..<81).map { code in
       let states = [1, 3, 9, 27].map { code / $0 % 3 }
@@ -103,20 +132,18 @@ import Testing
     }
     let policies = hosts.map { host in Set(views.compactMap { $0.policy(of: member(host)) }) }
     let tags = Set(policies[origin - 1].map(\.tag))
-    func follow(_ path: [Int], _ actions: Set<HandoverPolicy.Action>) {
-      for case .forward(let address) in actions {
-        let next = Int(address.number & 0xff)
-        guard !path.contains(next) else {
+    func follow(_ path: [Int], tag: UInt8?) {
+      for action in Set(policies[path[path.count - 1] - 1].map { self.action(of: $0, for: tag) }) {
+        guard case .forward(let address, let newTag) = action else { continue }
+        let (next, tag) = (Int(address.number & 0xff), newTag ?? tag ?? tags.first)
+        guard !path.dropFirst(tag == HandoverPolicy.noResetTag ? 1 : 0).contains(next) else {
           Issue.record("\(path) returns to \(next)")
           continue
         }
-        let onward = policies[next - 1].flatMap { policy in
-          tags.map { policy.actionsByTag[$0] ?? policy.taggedAction }
-        }
-        follow(path + [next], Set(onward))
+        follow(path + [next], tag: tag)
       }
     }
     #expect(tags.count == 1)
-    follow([origin], Set(policies[origin - 1].map(\.untaggedAction)))
+    follow([origin], tag: nil)
   }
 }

@@ -22,11 +22,19 @@ import Testing
     HandoverStatus(links: links(link), addresses: AddressBitmap(holdsAddress ? [address] : []))
   }
 
+  private func node(_ status: HandoverStatus?, _ gossip: GossipMember.Status = .alive) -> NodeState
+  {
+    var node = NodeState()
+    (node.gossip, node.metadata) = (gossip, SpeakerMetadata())
+    node.metadata?.handover = status
+    return node
+  }
+
   private func planner(holdsAddress: Bool, peers members: [String: HandoverStatus])
     -> HandoverPlanner
   {
     var peers = HandoverPeers()
-    peers.update(members: members, now: start)
+    peers.update(members.mapValues { node($0) }, now: start)
     return HandoverPlanner(
       localNode: "node1", localLinks: links("10.0.0.1"),
       held: AddressBitmap(holdsAddress ? [address] : []),
@@ -82,8 +90,9 @@ import Testing
 
   @Test func `The status round-trips even if the metadata has many interfaces`() throws {
     var metadata = SpeakerMetadata()
-    let status = HandoverStatus(
+    var status = HandoverStatus(
       links: links("10.0.0.1", "fd00::1"), addresses: AddressBitmap([address]))
+    status.unverifiedLinks = Set(links("fd00::1"))
     metadata.handover = status
     #expect(SpeakerMetadata(decoding: metadata.encoded) == metadata)
     #expect(SpeakerMetadata(decoding: metadata.encoded.dropLast()) == nil)
@@ -105,41 +114,53 @@ import Testing
   @Test func `Each lost node stays in the chain as silent until its own timeout`() {
     var peers = HandoverPeers()
     let (first, second) = (status("10.0.0.2"), status("10.0.0.3"))
-    peers.update(members: ["a": first, "b": second], hasSuspects: true, now: start)
+    peers.update(["a": node(first, .suspected), "b": node(second)], now: start)
     #expect(peers.all.mapValues(\.isSilent) == ["a": false, "b": false])
-    peers.update(members: ["b": second], now: start)
-    peers.update(members: [:], now: start + .seconds(1))
+    peers.update(["a": node(first, .dead), "b": node(second)], now: start)
+    peers.update([:], now: start + .seconds(1))
     #expect(peers.all.mapValues(\.isSilent) == ["a": true, "b": true])
-    peers.update(members: [:], now: start + HandoverPeers.silenceTimeout)
+    peers.update([:], now: start + HandoverPeers.silenceTimeout)
     #expect(peers.all.mapValues(\.isSilent) == ["b": true])
-    peers.update(members: ["b": second], now: start + HandoverPeers.silenceTimeout)
+    peers.update(["b": node(second)], now: start + HandoverPeers.silenceTimeout)
     #expect(peers.all.mapValues(\.isSilent) == ["b": false])
     #expect(peers.rejoinCount == 1)
   }
 
-  @Test func `A node keeps its place while its speaker restarts, but not forever`() {
+  @Test func `A working node stays in the chain after its speaker stops`() {
     var peers = HandoverPeers()
-    let running = ["a": status("10.0.0.2")]
-    peers.update(members: running, now: start)
-    let before = peers.all
-    peers.update(members: running, absentMembers: ["a"], now: start)
-    peers.update(members: ["a": HandoverStatus()], now: start + .seconds(20))
-    #expect(peers.all == before)
-    let timeout = start + HandoverPeers.restartTimeout
-    peers.update(members: running, absentMembers: ["a"], now: timeout)
-    #expect(peers.all["a"]?.isSilent == true)
-    peers.update(
-      members: running, absentMembers: ["a"], now: timeout + HandoverPeers.silenceTimeout)
-    #expect(peers.all.isEmpty)
+    let running = status("10.0.0.2")
+    func chain(_ state: NodeState, after seconds: Int) -> HandoverChain {
+      peers.update(["a": state], now: start + .seconds(seconds))
+      return HandoverPlanner(
+        localNode: "b", localLinks: links("10.0.0.1"), held: AddressBitmap([address]), peers: peers
+      ).chain(for: address)
+    }
+    #expect(chain(node(running), after: 0).fallback == nil)
+    #expect(chain(node(running, .speakerDown), after: 0).nodes == ["a", "b"])
+    #expect(chain(node(HandoverStatus()), after: 20).nodes == ["a", "b"])
+    #expect(chain(node(running, .speakerDown), after: 30).nodes == ["b", "a"])
+    #expect(chain(node(running, .departed), after: 3600).fallback?.node == "a")
+
+    // After the speaker returns, the node remains the fallback until all nodes have learned of that.
+    let returned = chain(node(running), after: 3601)
+    #expect(returned.nodes == ["a", "b"] && returned.fallback?.node == "a")
+    #expect(chain(node(running), after: 3605).fallback == nil)
+
+    var departed = node(running, .departed)
+    #expect(chain(departed, after: 4000).nodes == ["a", "b"])
+    #expect(chain(departed, after: 4002).nodes == ["b", "a"])
+    departed.isReady = false
+    #expect(chain(departed, after: 4003).nodes == ["b"])
+    #expect(chain(departed, after: 4013).nodes == ["b"] && peers.all.isEmpty)
   }
 
   @Test func `A new speaker waits for the status of the other nodes, but not forever`() {
     var peers = HandoverPeers(awaiting: ["a", "b"])
-    peers.update(members: ["a": HandoverStatus()], nonparticipants: ["b"], now: start)
+    peers.update(["a": node(HandoverStatus()), "b": node(nil)], now: start)
     #expect(peers.isAwaitingPeers)
     var abandoned = peers
-    peers.update(members: ["a": status("10.0.0.2")], now: start)
-    abandoned.update(members: [:], now: start + HandoverPeers.restartTimeout)
+    peers.update(["a": node(status("10.0.0.2"))], now: start)
+    abandoned.update([:], now: start + HandoverPeers.restartTimeout)
     #expect(!peers.isAwaitingPeers && !abandoned.isAwaitingPeers)
   }
 
@@ -175,7 +196,7 @@ import Testing
     var peers = HandoverPeers()
     func chain(hasSuspects: Bool, after delay: Duration) -> [String] {
       peers.update(
-        members: ["node2": status("10.0.0.2", holdsAddress: false)], hasSuspects: hasSuspects,
+        ["node2": node(status("10.0.0.2", holdsAddress: false), hasSuspects ? .suspected : .alive)],
         now: start + delay)
       return HandoverPlanner(
         localNode: "node1", localLinks: links("10.0.0.1"), held: AddressBitmap([address]),
@@ -219,6 +240,54 @@ import Testing
     #expect(!flat.handoverCoversLayer2([web, dns]))
     #expect(!routed.handoverCoversLayer2([pinned, web]))
     #expect(!cluster(own, nil).handoverCoversLayer2([pinned]))
+  }
+
+  @Test func `A Service is covered only if probes arrive on the link that its packets use`() throws
+  {
+    let web = try snapshot().eligibility.get()
+    let own = HandoverStatus(
+      links: links("10.0.0.1", "192.168.1.201"), addresses: AddressBitmap([]))
+    var other = HandoverStatus(
+      links: links("10.0.0.2", "192.168.1.202"), addresses: AddressBitmap([]))
+    other.unverifiedLinks = Set(links("10.0.0.2"))
+    #expect(cluster(own, other).handoverCoversLayer2([web]))
+    other.unverifiedLinks = Set(links("192.168.1.202"))
+    #expect(!cluster(own, other).handoverCoversLayer2([web]))
+    #expect(
+      planner(holdsAddress: true, peers: [:]).coverage(of: web, cluster: cluster(own, other))
+        == .notCovered(reason: .unverifiedPath))
+  }
+
+  @Test func `A node probes the next node that has a speaker`() throws {
+    var peers = HandoverPeers()
+    var nodes = ["a": node(status("10.0.0.1")), "c": node(status("10.0.0.3"))]
+    let higher = try #require(IPAddress("203.0.113.1"))
+    let ports: [IPAddress: UInt16] = [address: 80, higher: 443]
+    func nextHops() -> [String] {
+      peers.update(nodes, now: start)
+      let probes = HandoverPlanner(
+        localNode: "b", localLinks: links("10.0.0.2"), held: AddressBitmap([]), peers: peers
+      ).probes(for: ports)
+      #expect(probes.received == [links("10.0.0.2")[0]: address])
+      return probes.sent.map { "\($0.nextHop)" }
+    }
+    #expect(nextHops() == ["10.0.0.3"])
+    nodes["c"]?.gossip = .speakerDown
+    #expect(nextHops() == ["10.0.0.1"])
+    nodes["a"]?.gossip = .dead
+    #expect(nextHops() == [])
+  }
+
+  @Test func `A link is verified only while its probe counter grows`() {
+    var probed = ProbedLinks()
+    let link = links("10.0.0.1")[0]
+    // The first value was inherited from the previous speaker, and the second follows a reset.
+    for count: UInt64 in [7, 0] { probed.record([link: count], now: start) }
+    #expect(probed.all(now: start).isEmpty)
+    probed.record([link: 1], now: start)
+    probed.record([link: 1], now: start + .seconds(10))
+    #expect(probed.all(now: start + .seconds(10)) == [link])
+    #expect(probed.all(now: start + ProbedLinks.lifetime).isEmpty)
   }
 
   @Test func `A node with only terminating Pods is drained if another node can take over`() throws {

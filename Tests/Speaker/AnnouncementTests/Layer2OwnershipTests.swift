@@ -112,11 +112,11 @@ import Testing
     }
   }
 
-  @Test func `Finishes leaving only after all its addresses are handed over to new owners`() throws
+  @Test func `Finishes leaving only after all its addresses are transferred to new owners`() throws
   {
     var ownership = ownership()
     _ = reconcile(&ownership, members: ["node1"], after: .zero)
-    // The handover of an address that this node owned earlier completes.
+    // The transfer of an address that this node owned earlier completes.
     _ = ownership.handle(.transferred(otherAddress, to: peerMACAddress), now: start)
     #expect(!ownership.isTransferComplete)
     let commands = ownership.beginShutdown(within: .seconds(2))
@@ -127,7 +127,8 @@ import Testing
     #expect(reconcile(&ownership, members: ["node1"], after: .seconds(1)) == nil)
   }
 
-  @Test func `Hands over when the node is no longer selected and another node is the leader`()
+  @Test
+  func `Transfers an address when the node is no longer selected and another node is the leader`()
     throws
   {
     var ownership = ownership()

@@ -505,9 +505,9 @@ import Testing
     #expect(responder.takeDueRounds(now: start + .seconds(10)).count == 1)
   }
 
-  // MARK: Handing over
+  // MARK: Transfers
 
-  @Test func `A handover keeps replying until the next owner announces the address`() throws {
+  @Test func `A transfer keeps replying until the next owner announces the address`() throws {
     var responder = try responder()
     let text = "10.98.0.150"
     responder.announce(try address(text), on: .all, now: start)
@@ -521,11 +521,11 @@ import Testing
     #expect(try !respondsTo(text, responder))
   }
 
-  @Test func `A claim by an unknown host completes a handover after one second`() throws {
+  @Test func `A claim by an unknown host completes a transfer after one second`() throws {
     var responder = try responder()
     let text = "10.98.0.150"
     responder.announce(try address(text), on: .all, now: start)
-    // The unknown host was already claiming the address before the handover.
+    // The unknown host was already claiming the address before the transfer.
     _ = receive(try claimFrame(for: text, by: Self.conflictingMAC), &responder)
     _ = run(&responder, until: .seconds(5))
     _ = receive(try claimFrame(for: text, by: Self.conflictingMAC), &responder, at: .seconds(5))
@@ -554,7 +554,7 @@ import Testing
     #expect(requests < 100)
   }
 
-  @Test func `A handover completes immediately if the next owner has already announced`() throws {
+  @Test func `A transfer completes immediately if the next owner has already announced`() throws {
     var responder = try responder()
     let text = "10.98.0.150"
     responder.announce(try address(text), on: .all, now: start)
@@ -567,7 +567,7 @@ import Testing
     #expect(try !respondsTo(text, responder))
   }
 
-  @Test func `A handover needs a new claim after this node defended the address`() throws {
+  @Test func `A transfer needs a new claim after this node defended the address`() throws {
     var responder = try responder()
     let text = "10.98.0.150"
     responder.announce(try address(text), on: .all, now: start)
@@ -584,14 +584,14 @@ import Testing
     #expect(reports == [.transferred(try address(text), to: Self.knownPeerMAC)])
   }
 
-  @Test(arguments: ["announced", "handing over", "watched"])
+  @Test(arguments: ["announced", "transferring", "watched"])
   func `A request to probe an address that the cluster already uses ends at once`(stage: String)
     throws
   {
     var responder = try responder()
     let address = try address("10.98.0.150")
     responder.announce(address, on: .all, now: start)
-    if stage == "handing over" {
+    if stage == "transferring" {
       responder.transfer(address, until: start + .seconds(3), now: start)
     }
     if stage == "watched" { responder.watch(address, on: .all, now: start) }
@@ -600,7 +600,7 @@ import Testing
     #expect(try respondsTo("10.98.0.150", responder))
   }
 
-  @Test func `A handover without a next owner times out`() throws {
+  @Test func `A transfer without a next owner times out`() throws {
     var responder = try responder()
     responder.announce(try address("fd98::1000"), on: .all, now: start)
     responder.transfer(try address("fd98::1000"), until: start + .seconds(1), now: start)
@@ -612,7 +612,7 @@ import Testing
     #expect(responder.takeGroupChanges().count == 2)
   }
 
-  @Test func `An address that is announced again during its handover gets a new burst`() throws {
+  @Test func `An address that is announced again during its transfer gets a new burst`() throws {
     var responder = try responder()
     let address = try address("10.98.0.150")
     responder.announce(address, on: .all, now: start)

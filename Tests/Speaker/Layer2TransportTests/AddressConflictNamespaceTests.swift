@@ -161,7 +161,7 @@ struct AddressConflictNamespaceTests {
     }
   }
 
-  @Test func `A handover completes when another host announces the address`() async throws {
+  @Test func `A transfer completes when another host announces the address`() async throws {
     try await Layer2Link.with { link in
       link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
       link.daemon.transfer(try address("10.98.0.150"), within: .seconds(60))

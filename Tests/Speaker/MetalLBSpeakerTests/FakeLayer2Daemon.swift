@@ -14,7 +14,7 @@ final class FakeLayer2Daemon: Layer2Backend {
     var withdrawalCounts: [IPAddress: Int] = [:]
     /// The options with which each address was last announced.
     var options: [IPAddress: AddressOptions] = [:]
-    var handoverCounts: [IPAddress: Int] = [:]
+    var transferCounts: [IPAddress: Int] = [:]
     var watchedAddresses: Set<IPAddress> = []
     /// The addresses that this node answers for while their owner's speaker is down, mapped to the owner's MAC
     /// addresses.
@@ -50,7 +50,7 @@ final class FakeLayer2Daemon: Layer2Backend {
   private let shutdownSignal = AsyncStream<Void>.makeStream()
   let events: AsyncStream<AddressEvent>
   private let eventContinuation: AsyncStream<AddressEvent>.Continuation
-  /// Whether probes and handovers complete immediately, as on a link without other hosts.
+  /// Whether probes and transfers complete immediately, as on a link without other hosts.
   private let completesImmediately: Bool
   private let interfaceStatuses: Mutex<[InterfaceStatus]>
   private let storedKernelAddresses = Mutex(KernelAddresses())
@@ -107,7 +107,7 @@ final class FakeLayer2Daemon: Layer2Backend {
   func transfer(_ address: IPAddress, within duration: Duration) {
     updateState {
       $0.announcedAddresses[address] = nil
-      $0.handoverCounts[address, default: 0] += 1
+      $0.transferCounts[address, default: 0] += 1
     }
     if completesImmediately { report(.transferred(address, to: nil)) }
   }

@@ -132,7 +132,7 @@ final class HandoverNetwork {
   /// Installs the handover rules for a chain of `members` on each node in `targets`, and returns the update results.
   @discardableResult
   func installRules(
-    _ members: [Int], silent: [Int] = [], on targets: [Int] = [1, 2, 3],
+    _ members: [Int], silent: [Int] = [], fallback: Int? = nil, on targets: [Int] = [1, 2, 3],
     now: ContinuousClock.Instant = .now
   ) async throws -> [HandoverTable.UpdateResult] {
     func member(_ node: Int) throws -> HandoverChain.Member {
@@ -140,7 +140,8 @@ final class HandoverNetwork {
         node: "node\(node)", address: try #require(IPAddress(address(of: node))),
         isSilent: silent.contains(node))
     }
-    let chain = HandoverChain(try (members + silent).map(member))
+    let chain = HandoverChain(
+      try (members + silent).map(member), fallback: try fallback.map(member))
     var reports: [HandoverTable.UpdateResult] = []
     for node in targets {
       let policies = chain.policy(of: try member(node)).map { [serviceAddress: $0] } ?? [:]
@@ -158,14 +159,41 @@ final class HandoverNetwork {
     return reports
   }
 
+  /// Returns a node's link.
+  func link(of node: Int) throws -> LinkAddress {
+    let address = try #require(IPAddress(address(of: node)))
+    return try #require(LinkAddress(address, prefixLength: family == .ipv4 ? 24 : 64))
+  }
+
+  /// Makes a node count the probes for the Service, once ``installRules(_:silent:fallback:on:now:)`` is called.
+  func expectProbes(on node: Int) throws {
+    tables[node - 1].probeDestinations = [try link(of: node): serviceAddress]
+  }
+
+  func sendProbe(from sender: Int, to receiver: Int) async throws {
+    let probe = HandoverProbe(
+      from: try link(of: sender).address, via: try link(of: receiver).address, to: serviceAddress,
+      port: 80)
+    try await NetworkThread.run(name: "probe", in: self[sender].networkNamespace) { probe.send() }
+  }
+
+  func probeCount(on node: Int) async throws -> UInt64? {
+    try await NetworkThread.run(name: "table", in: self[node].networkNamespace) {
+      [table = tables[node - 1]] in
+      try table.probeCounts(NetfilterSocket()).values.first
+    }
+  }
+
   // MARK: Connections
 
   /// Opens a connection to the Service through a node.
-  func connect(through node: Int) async throws -> Connection {
+  func connect(through node: Int, from clientPort: UInt16? = nil) async throws -> Connection {
     try await route(to: node)
     let (descriptor, listener) = (try await makeSocket(in: client), listeners[node - 1])
-    let port = UInt16(20_000 + descriptors.count)
+    let port = clientPort ?? UInt16(20_000 + descriptors.count)
     descriptors.append(descriptor)
+    var isOn: Int32 = 1
+    setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &isOn, socklen_t(MemoryLayout<Int32>.size))
     try #require(withSocketAddress(address(of: 9), port: port) { bind(descriptor, $0, $1) } == 0)
     _ = withSocketAddress("\(serviceAddress)", port: 80) { Glibc.connect(descriptor, $0, $1) }
     let server = try await NetworkThread.run(name: "accept") {

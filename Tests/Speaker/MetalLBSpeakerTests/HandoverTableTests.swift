@@ -14,7 +14,8 @@ import Testing
 struct HandoverTableTests {
   /// A script that sends crafted packets. `CLIENT SERVICE ack TTL…` sends a stray ACK with each TTL and waits for its
   /// reset. `CLIENT SERVICE closed` sends a stray ACK to a port without a DNAT rule. `CLIENT SERVICE icmp PORT` reports
-  /// that a packet to the client's port was too big.
+  /// that a packet to the client's port was too big. `CLIENT SERVICE window PORT` sends an ACK from that port whose
+  /// sequence number is beyond the window.
   private static let injectionScript = """
     import socket, struct, sys
     client, service, kind, *numbers = sys.argv[1:]
@@ -34,6 +35,12 @@ struct HandoverTableTests {
       sys.exit()
     raw = socket.socket(family, socket.SOCK_RAW, 6)
     raw.settimeout(30)
+    if kind == "window":
+      # One of the two is ahead of the window. The acknowledgment numbers are arbitrary.
+      for sequence in 1, 1 << 31:
+        segment = struct.pack("!HHIIHHHH", int(numbers[0]), 80, sequence, 1, 0x5010, 1000, 0, 0)
+        raw.sendto(segment[:16] + checksum(source + target + b"\\0\\6\\0\\24" + segment) + segment[18:], (service, 0))
+      sys.exit()
     for ttl in map(int, numbers or [64]):
       raw.setsockopt(*((41, socket.IPV6_UNICAST_HOPS) if six else (0, socket.IP_TTL)), ttl)
       segment = ack(30000 + ttl, 80 if numbers else 81)
@@ -167,6 +174,144 @@ struct HandoverTableTests {
       // new MAC address.
       try await network[1].run("bash", "-c", "echo >/dev/udp/\(network.address(of: 2))/7946")
       #expect(try await network.isDelivered(on: connection))
+    }
+  }
+
+  @Test(arguments: AddressFamily.allCases)
+  func `A connection is not reset while the nodes disagree whether its node is silent`(
+    family: AddressFamily
+  ) async throws {
+    try await HandoverNetwork.with(family) { network in
+      let connection = try await network.connect(through: 1)
+      try await network.installRules([1, 2, 3], on: [1, 3])
+      try await network.installRules([2, 3], silent: [1], on: [2])
+      try await network.route(to: 2)
+      try network.send(on: connection)
+      while try await network.packetCounts(of: "visits")[2] == 0 { try Task.checkCancellation() }
+      try await network.installRules([1, 2, 3])
+      #expect(try await network.isDelivered(on: connection))
+    }
+  }
+
+  @Test(arguments: AddressFamily.allCases, [2, 3])
+  func `A connection survives if another node has a TIME_WAIT entry for its port`(
+    family: AddressFamily, origin: Int
+  ) async throws {
+    try await HandoverNetwork.with(family) { network in
+      // The server closes first, so that the client can reuse the port.
+      let closed = try await network.connect(through: origin == 2 ? 2 : 1)
+      shutdown(closed.serverSocket, Int32(SHUT_WR))
+      while try await !network.client.run("ss", "-tn").contains("CLOSE-WAIT") {}
+      shutdown(closed.clientSocket, Int32(SHUT_WR))
+      while try await network.client.run("ss", "-tan").contains(":\(closed.clientPort)") {}
+      // The initial sequence number grows with time, and has to be beyond the window of the closed connection.
+      try await Task.sleep(for: .milliseconds(100))
+
+      // With origin 3, the entry is on a node in the middle of the packet's path.
+      let connection = try await network.connect(
+        through: origin == 2 ? 1 : 2, from: closed.clientPort)
+      try await network.installRules([1, 2, 3])
+      try await network.route(to: origin)
+      #expect(try await network.isAlive(connection))
+    }
+  }
+
+  @Test(arguments: AddressFamily.allCases, [1, 2])
+  func `No node resets a connection for a segment that is out of its window`(
+    family: AddressFamily, origin: Int
+  ) async throws {
+    try await HandoverNetwork.with(family) { network in
+      let connection = try await network.connect(through: 1)
+      try await network.installRules([1, 2, 3])
+      try await network.route(to: origin)
+      try await inject(["window", "\(connection.clientPort)"], into: network)
+      while try await network.packetCounts(of: "visits")[2] == 0 { try Task.checkCancellation() }
+      // A node that accepted the segment would have created an entry, and its listener would have sent a reset.
+      for node in [2, 3] {
+        let entries = try await network[node].run(
+          "cat", "/proc/sys/net/netfilter/nf_conntrack_count")
+        #expect(entries == "0\n")
+      }
+      #expect(try await network.isAlive(connection))
+    }
+  }
+
+  @Test(arguments: AddressFamily.allCases, [false, true])
+  func `Connections survive on a node without a speaker`(family: AddressFamily, hasRules: Bool)
+    async throws
+  {
+    try await HandoverNetwork.with(family) { network in
+      var connections: [HandoverNetwork.Connection] = []
+      for node in 1...3 { connections.append(try await network.connect(through: node)) }
+      if hasRules { try await network.installRules([1, 2, 3], on: [1]) }
+      try await network.installRules([2, 3], fallback: 1, on: [2, 3])
+      for node in 2...3 {
+        try await network.route(to: node)
+        for connection in connections { #expect(try await network.isAlive(connection)) }
+      }
+      try await inject(["ack", "64"], into: network)
+      shutdown(connections[0].clientSocket, Int32(SHUT_WR))
+      #expect(try await network.isDelivered(on: connections[0]))
+    }
+  }
+
+  @Test(arguments: AddressFamily.allCases)
+  func `A probe is counted unless a service proxy translates it before netfilter`(
+    family: AddressFamily
+  ) async throws {
+    try await HandoverNetwork.with(family) { network in
+      try network.expectProbes(on: 2)
+      try await network.installRules([])
+      try await network.sendProbe(from: 1, to: 2)
+      while try await network.probeCount(on: 2) != 1 { try Task.checkCancellation() }
+      #expect(try await network.packetCounts(of: "visits") == [0, 1, 0])
+      #expect(try await network.packetCounts(of: "routed") == [0, 0, 0])
+
+      // Like Cilium, this chain rewrites the destination at the interface.
+      let ip = family == .ipv4 ? "ip" : "ip6"
+      try await network[2].run(
+        "nft",
+        """
+        table netdev proxy { chain ingress { type filter hook ingress device eth0 priority 0
+          \(ip) daddr \(network.serviceAddress) \(ip) daddr set \(network.address(of: 2)) counter; }; }
+        """)
+      try await network.sendProbe(from: 1, to: 2)
+      while try await !network[2].run("nft", "list table netdev proxy").contains("packets 1") {}
+      #expect(try await network.probeCount(on: 2) == 1)
+    }
+  }
+
+  @Test func `Strict reverse path filtering is detected if clients use another interface`()
+    async throws
+  {
+    try await HandoverNetwork.with(.ipv4) { network in
+      let (link, service) = (try network.link(of: 1), network.serviceAddress)
+      let client = try #require(IPAddress("198.51.100.7"))
+      typealias Links = [LinkAddress: ConnectionCounter.AddressPair]
+      func filteredLinks(hasConnection: Bool = true, previous: Links = [:]) async throws -> Links {
+        try await NetworkThread.run(name: "routes", in: network[1].networkNamespace) {
+          var counter = ConnectionCounter()
+          if hasConnection { counter.add(from: client, to: service) }
+          return try counter.filteredLinks([link], previous: previous)
+        }
+      }
+      try await network[1].run(
+        "sysctl", "-qw", "net.ipv4.conf.all.rp_filter=1", "net.ipv4.conf.eth0.rp_filter=0")
+      #expect(try await filteredLinks().isEmpty)
+
+      try await network[1].run(
+        "sh", "-ec",
+        """
+        ip link add eth1 up type veth peer name router; ip link set router up
+        ip address add 10.0.1.1/24 dev eth1
+        ip route add 198.51.100.0/24 via 10.0.1.9
+        """)
+      let filtered = try await filteredLinks()
+      #expect(Array(filtered.keys) == [link])
+      #expect(try await filteredLinks(hasConnection: false, previous: filtered) == filtered)
+
+      try await network[1].run("sysctl", "-qw", "net.ipv4.conf.eth0.rp_filter=2")
+      #expect(try await filteredLinks(previous: filtered).isEmpty)
     }
   }
 

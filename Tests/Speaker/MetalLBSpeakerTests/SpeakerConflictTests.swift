@@ -193,12 +193,12 @@ import Timekeeping
     }
   }
 
-  @Test func `Hands over an address to the new leader instead of withdrawing it`() async throws {
+  @Test func `Transfers an address to the new leader instead of withdrawing it`() async throws {
     try await SpeakerFixture.with { fixture in
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
         try await speaker.waitUntilAnnouncing([fixture.address])
         try await fixture.setNode(fixture.nodes[0], ready: false)
-        try await speaker.announcer.eventually { $0.handoverCounts[fixture.address] == 1 }
+        try await speaker.announcer.eventually { $0.transferCounts[fixture.address] == 1 }
         #expect(speaker.announcer.current.withdrawalCounts.isEmpty)
       }
     }
@@ -209,7 +209,7 @@ import Timekeeping
       let announcer = FakeLayer2Daemon(completesImmediately: false)
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask {
-          try await announcer.eventually { $0.handoverCounts[fixture.address] == 1 }
+          try await announcer.eventually { $0.transferCounts[fixture.address] == 1 }
           #expect(announcer.current.withdrawalCounts.isEmpty && !announcer.current.isStopped)
           announcer.report(.transferred(fixture.address, to: Self.conflictingMAC))
         }

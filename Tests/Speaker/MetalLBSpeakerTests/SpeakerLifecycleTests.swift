@@ -28,7 +28,7 @@ import Testing
       try await fixture.withSpeaker(on: fixture.nodes[0], announcer: announcer) { speaker in
         try await speaker.waitUntilAnnouncing([fixture.address])
       }
-      #expect(announcer.current.handoverCounts == [fixture.address: 1])
+      #expect(announcer.current.transferCounts == [fixture.address: 1])
       #expect(announcer.current.announcedAddresses.isEmpty)
       #expect(announcer.current.isStopped)
     }

@@ -40,7 +40,7 @@ import Testing
   }
 
   /// Runs `body` while a speaker announces an address from the ConfigMap's pool, and then checks that the address was
-  /// never withdrawn or handed over.
+  /// never withdrawn or transferred.
   private func expectUninterruptedAnnouncement(during body: (SpeakerFixture) async throws -> Void)
     async throws
   {
@@ -55,7 +55,7 @@ import Testing
         let state = speaker.announcer.current
         #expect(Set(state.announcedAddresses.keys) == [address])
         #expect(state.withdrawalCounts == [:])
-        #expect(state.handoverCounts == [:])
+        #expect(state.transferCounts == [:])
       }
     }
   }

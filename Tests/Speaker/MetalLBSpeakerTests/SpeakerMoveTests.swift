@@ -129,7 +129,7 @@ struct SpeakerMoveTests {
     }
   }
 
-  @Test func `A node that loses carrier hands over through gossip`() async throws {
+  @Test func `A node that loses carrier gives up its addresses through gossip`() async throws {
     let macs = macs
     try await withTopology { topology in
       try await withSpeakers(topology) {

@@ -51,11 +51,9 @@ struct SpeakerHarness: Sendable {
 
     let (layer2, cluster) = (machine.layer2, machine.cluster)
     _ = layer2.owners.rebalancingMoves(cluster, policy: layer2.policy)
-    let statuses = cluster.nodes.filter(\.value.isMember).compactMapValues { $0.metadata?.handover }
-    let restarting = cluster.nodes.filter { $0.value.speaker == .restarting }
-    handoverPeers.update(members: statuses, absentMembers: Set(restarting.keys), now: now)
+    handoverPeers.update(cluster.nodes, now: now)
     let planner = HandoverPlanner(
-      localNode: "node1", localLinks: statuses["node1"]?.links ?? [],
+      localNode: "node1", localLinks: cluster.nodes["node1"]?.metadata?.handover?.links ?? [],
       held: AddressBitmap(layer2.announcedAddresses), peers: handoverPeers)
     _ = planner.policies(
       for: machine.serviceNames.flatMap { machine.snapshot(of: $0).info?.addresses ?? [] })

@@ -85,6 +85,12 @@ extension ServiceChecker {
       notCoveredCheck(
         "the nodes that can announce the Service are in different subnets",
         .nextStep("use nodeSelectors in the advertisement to select the nodes of one subnet"))
+    case .unverifiedPath:
+      notCoveredCheck(
+        "forwarded packets are not known to reach every node that can announce the Service",
+        .nextStep(
+          "check that no other service proxy, such as Cilium, bypasses kube-proxy, and set rp_filter to 2 on nodes with several interfaces"
+        ))
     case .tooManyNodes:
       notCoveredCheck("too many nodes announce the Service", Self.limitNextHopsAdvice)
     case .unsupportedProtocol:

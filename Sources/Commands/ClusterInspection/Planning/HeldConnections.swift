@@ -20,7 +20,10 @@ package enum HeldConnections: Sendable, Hashable {
     } else if response?.handover == nil {
       self = .unknown(reason: "connection handover is not active in the speaker")
     } else {
-      self = .unknown(reason: "the speaker is starting or cannot read the conntrack table")
+      self = .unknown(
+        reason:
+          "the speaker is starting, cannot read the conntrack table, or cannot confirm that Service traffic uses that table"
+      )
     }
   }
 

@@ -48,7 +48,7 @@ package struct RebalancePlan: Sendable {
     }
   }
 
-  /// Requests that the owners hand over the addresses. An owner keeps responding for an address until it sees the next
+  /// Requests that the owners transfer the addresses. An owner keeps responding for an address until it sees the next
   /// owner's announcement on the link.
   ///
   /// - Parameter namespace: MetalLB's namespace.

@@ -3,13 +3,19 @@
 /// | State of the peer's speaker | Position in the handover chains |
 /// |---|---|
 /// | Gossip member, even if suspected | Sorted by name |
-/// | Down or starting while its node is up | Sorted by name for 30 s, then treated as departed |
-/// | Departed or dead | Last for 10 s, then removed |
+/// | Down or starting while its node is up | Sorted by name for 30 s, and ``HandoverChain/fallback`` |
+/// | Departed while its Node is ready | Sorted by name for 2 s, and ``HandoverChain/fallback`` |
+/// | Any other | Last for 10 s, then removed |
 package struct HandoverPeers: Sendable, Hashable {
   package struct Peer: Sendable, Hashable {
     package var links: [LinkAddress]
     package var addresses: AddressBitmap
     package var isSilent = false
+    package var hasSpeaker = true
+    /// Whether the node's rules are current enough to pass packets on.
+    package var forwardsPackets = true
+    /// The time at which the node's speaker went down, or nil unless the node can be a ``HandoverChain/fallback``.
+    package var fallbackSince: ContinuousClock.Instant?
   }
 
   private struct Record: Hashable {
@@ -17,13 +23,16 @@ package struct HandoverPeers: Sendable, Hashable {
     /// The time at which the node's speaker went down and stopped renewing its rules.
     var speakerDownSince: ContinuousClock.Instant?
     var lostSince: ContinuousClock.Instant?
+    /// The last time at which the node was up without a speaker.
+    var lastFallbackTime: ContinuousClock.Instant?
   }
 
   /// How long to keep a node at the end of each ``HandoverChain`` after it disappears from gossip.
   package static let silenceTimeout = Duration.seconds(10)
-  /// How long to keep a node in the chains while its speaker is down. The node's nftables rules outlast this
-  /// timeout.
+  /// How long a node passes packets on while its speaker is down. The node's nftables rules outlast this timeout.
   package static let restartTimeout = Duration.seconds(30)
+  /// The time allowed for all speakers to learn that a speaker has left.
+  package static let departureTimeout = Duration.seconds(2)
   /// The time allowed for gossip to converge after an outage.
   package static let recoveryTime = Duration.seconds(5)
 
@@ -52,39 +61,51 @@ package struct HandoverPeers: Sendable, Hashable {
 
   /// Applies the current gossip state. Call this periodically, too, so that lost nodes expire.
   ///
-  /// - Parameters:
-  ///   - members: The status of each other member that has connection handover enabled.
-  ///   - nonparticipants: The members that have connection handover disabled.
-  ///   - absentMembers: The members whose speaker is down while the node is up.
-  ///   - hasSuspects: Whether any member has missed a gossip probe.
-  package mutating func update(
-    members: [String: HandoverStatus], nonparticipants: Set<String> = [],
-    absentMembers: Set<String> = [], hasSuspects: Bool = false,
-    now: ContinuousClock.Instant
-  ) {
-    var updated: [String: Record] = [:]
-    for (node, status) in members where !absentMembers.contains(node) {
-      guard let addresses = status.addresses else { continue }
-      updated[node] = Record(peer: Peer(links: status.links, addresses: addresses))
-      if recordsByNode[node]?.lostSince != nil { rejoinCount &+= 1 }
+  /// - Parameter nodes: The state of all other nodes.
+  package mutating func update(_ nodes: [String: NodeState], now: ContinuousClock.Instant) {
+    for name in Set(nodes.keys).union(recordsByNode.keys) {
+      recordsByNode[name] = updatedRecord(recordsByNode[name], of: nodes[name], now: now)
     }
-    for (node, var record) in recordsByNode where updated[node] == nil {
-      let speakerDownSince = record.speakerDownSince ?? now
-      record.speakerDownSince = speakerDownSince
-      if members[node] == nil || now - speakerDownSince >= Self.restartTimeout {
-        record.lostSince = record.lostSince ?? now
-      }
-      if let lostSince = record.lostSince, now - lostSince >= Self.silenceTimeout { continue }
-      record.peer.isSilent = record.lostSince != nil
-      updated[node] = record
-    }
-    recordsByNode = updated
     let start = firstUpdateTime ?? now
     firstUpdateTime = start
-    awaitedNodes = awaitedNodes.filter {
-      recordsByNode[$0] == nil && !nonparticipants.contains($0) && now - start < Self.restartTimeout
+    awaitedNodes = awaitedNodes.filter { name in
+      let isDisabled = nodes[name]?.metadata.map { $0.handover == nil } ?? false
+      return recordsByNode[name] == nil && !isDisabled && now - start < Self.restartTimeout
     }
+    let hasSuspects = nodes.values.contains { $0.gossip == .suspected }
     if hasSuspects || recordsByNode.values.contains(where: \.peer.isSilent) { lastOutageTime = now }
     if let time = lastOutageTime, now - time >= Self.recoveryTime { lastOutageTime = nil }
+  }
+
+  private mutating func updatedRecord(
+    _ old: Record?, of node: NodeState?, now: ContinuousClock.Instant
+  ) -> Record? {
+    let (status, isConnected) = (node?.metadata?.handover, node?.gossip?.isConnected == true)
+    if isConnected, let status, let addresses = status.addresses {
+      if old?.lostSince != nil { rejoinCount &+= 1 }
+      var record = Record(peer: Peer(links: status.allLinks, addresses: addresses))
+      // Other nodes skip this node until they have learned of its return.
+      if let time = old?.lastFallbackTime, now - time < Self.recoveryTime {
+        (record.lastFallbackTime, record.peer.fallbackSince) = (time, old?.peer.fallbackSince)
+      }
+      return record
+    }
+    guard var record = old else { return nil }
+    let downSince = record.speakerDownSince ?? now
+    (record.speakerDownSince, record.peer.hasSpeaker) = (downSince, false)
+    let isRestarting = status != nil && (isConnected || node?.gossip == .speakerDown)
+    let hasDeparted =
+      node?.gossip == .departed && node?.isReady == true && node?.isShuttingDown == false
+    if record.lostSince == nil, isRestarting || hasDeparted {
+      // Nothing probes a departed node, so it must not block the nodes after it if it goes down.
+      if now - downSince >= (isRestarting ? Self.restartTimeout : Self.departureTimeout) {
+        record.peer.forwardsPackets = false
+      }
+      (record.lastFallbackTime, record.peer.fallbackSince) = (now, downSince)
+      return record
+    }
+    let lostSince = record.lostSince ?? now
+    (record.lostSince, record.peer.isSilent, record.peer.fallbackSince) = (lostSince, true, nil)
+    return now - lostSince < Self.silenceTimeout ? record : nil
   }
 }

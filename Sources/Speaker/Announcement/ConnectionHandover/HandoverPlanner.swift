@@ -14,7 +14,7 @@ package import NetworkAddresses
 /// rules are therefore in place before an address moves or a router rehashes. They disappear once the node is the only
 /// one that holds the address.
 package struct HandoverPlanner: Sendable, Hashable {
-  private typealias Candidate = (member: HandoverChain.Member, addresses: AddressBitmap)
+  private typealias Candidate = (member: HandoverChain.Member, peer: HandoverPeers.Peer)
 
   private let localNode: String
   private let localLinks: [LinkAddress]
@@ -41,7 +41,7 @@ package struct HandoverPlanner: Sendable, Hashable {
   package func chain(for address: IPAddress) -> HandoverChain {
     guard let subnet = localLinks.link(for: address)?.subnet else { return HandoverChain([]) }
     let bit = AddressBitmap.bit(of: address)
-    return HandoverChain(candidates(in: subnet).filter { isInChain($0, bit: bit) }.map(\.member))
+    return Self.chain(of: candidates(in: subnet).filter { isInChain($0, bit: bit) })
   }
 
   /// Returns the local node's policy for each address whose packets it may have to forward.
@@ -57,7 +57,7 @@ package struct HandoverPlanner: Sendable, Hashable {
       for (bit, addresses) in Dictionary(grouping: addresses, by: AddressBitmap.bit(of:)) {
         let indices = candidates.indices.filter { isInChain(candidates[$0], bit: bit) }
         let policy: HandoverPolicy? =
-          cache[indices] ?? HandoverChain(indices.map { candidates[$0].member }).policy(of: local)
+          cache[indices] ?? Self.chain(of: indices.map { candidates[$0] }).policy(of: local)
         cache.updateValue(policy, forKey: indices)
         for address in addresses { policies[address] = policy }
       }
@@ -65,16 +65,59 @@ package struct HandoverPlanner: Sendable, Hashable {
     return policies
   }
 
+  /// Returns the probes that the local node sends, and the destination of those that it receives on each link.
+  ///
+  /// On each subnet, a node probes the next node in name order that has a running speaker. The destination is the
+  /// lowest Service address whose packets the receiver expects on that subnet.
+  ///
+  /// - Parameter ports: A TCP port of each Service address.
+  package func probes(for ports: [IPAddress: UInt16]) -> (
+    sent: [HandoverProbe], received: [LinkAddress: IPAddress]
+  ) {
+    func destination(in subnet: CIDRBlock, of links: [LinkAddress]) -> (
+      key: IPAddress, value: UInt16
+    )? {
+      ports.filter { links.link(for: $0.key)?.subnet == subnet }.min {
+        $0.key.number < $1.key.number
+      }
+    }
+    var (sent, received) = ([HandoverProbe](), [LinkAddress: IPAddress]())
+    for link in localLinks {
+      received[link] = destination(in: link.subnet, of: localLinks)?.key
+      let others = candidates(in: link.subnet)
+        .filter { $0.member.node != localNode && $0.peer.hasSpeaker }
+        .sorted { $0.member.node < $1.member.node }
+      guard let next = others.first(where: { $0.member.node > localNode }) ?? others.first,
+        let (service, port) = destination(in: link.subnet, of: next.peer.links)
+      else { continue }
+      sent.append(
+        HandoverProbe(from: link.address, via: next.member.address, to: service, port: port))
+    }
+    return (sent, received)
+  }
+
   private func candidates(in subnet: CIDRBlock) -> [Candidate] {
     participants.compactMap { name, peer -> Candidate? in
       guard let link = peer.links.first(where: { $0.subnet == subnet }) else { return nil }
       let member = HandoverChain.Member(node: name, address: link.address, isSilent: peer.isSilent)
-      return (member, peer.addresses)
+      return (member, peer)
     }
   }
 
   private func isInChain(_ candidate: Candidate, bit: Int) -> Bool {
-    candidate.addresses.contains(bit: bit) || contestedAddresses?.contains(bit: bit) == true
+    candidate.peer.addresses.contains(bit: bit)
+      || candidate.peer.fallbackSince == nil && contestedAddresses?.contains(bit: bit) == true
+  }
+
+  private static func chain(of candidates: [Candidate]) -> HandoverChain {
+    // Prefer a node that packets reach in no other way, and then the node whose connections are the most recent.
+    let fallback = candidates.compactMap { member, peer in
+      peer.fallbackSince.map {
+        (rank: (peer.forwardsPackets ? 0 : 1, $0, member.node), member: member)
+      }
+    }.max { $0.rank < $1.rank }
+    return HandoverChain(
+      candidates.filter(\.peer.forwardsPackets).map(\.member), fallback: fallback?.member)
   }
 
   /// Returns whether the connections of a Service survive a move between any two nodes that may announce it.
@@ -93,7 +136,7 @@ package struct HandoverPlanner: Sendable, Hashable {
 extension NodeState {
   /// The addresses that receive forwarded packets, or nil unless connection handover is active on the node.
   var handoverLinks: [LinkAddress]? {
-    isMember && metadata?.handover?.addresses != nil ? metadata?.handover?.links : nil
+    isMember && metadata?.handover?.addresses != nil ? metadata?.handover?.allLinks : nil
   }
 }
 
@@ -110,6 +153,11 @@ extension ClusterView {
       let subnets = Set(links.map { $0.link(for: address)?.subnet })
       guard subnets.count <= 1, !subnets.contains(nil) else { return .differentSubnets }
     }
+    let isVerified = candidates.compactMap { nodes[$0]?.metadata?.handover }.allSatisfy { status in
+      status.unverifiedLinks.isDisjoint(
+        with: service.addresses.compactMap { status.allLinks.link(for: $0) })
+    }
+    guard isVerified else { return .unverifiedPath }
     return service.info.hasOnlyTCPPorts ? nil : .unsupportedProtocol
   }
 

@@ -3,14 +3,17 @@ package import NetworkAddresses
 /// The connection handover section of a speaker's gossip metadata. Peers use it to forward packets to that node.
 ///
 /// ```
-/// number of links | each: address length, address, prefix length | length of the bitmap (0 or 128) | bitmap | revision
+/// number of links | each: address length, address, prefix length | length of the bitmap (0 or 128) | bitmap | revision |
+/// one bit for each unverified link
 /// ```
 package struct HandoverStatus: Sendable, Hashable {
   /// The maximum number of links that are published.
   package static let linkLimit = 6
 
   /// The addresses at which the node receives forwarded packets. The primary interface's addresses come first.
-  package var links: [LinkAddress]
+  package var allLinks: [LinkAddress]
+  /// The links on which forwarded packets are not known to arrive. See ``HandoverProbe``.
+  package var unverifiedLinks: Set<LinkAddress> = []
   /// The addresses that the node announces or holds connections for. Nil while the speaker is starting.
   package var addresses: AddressBitmap?
   /// A counter that is changed only to force gossip to broadcast the status again.
@@ -18,34 +21,29 @@ package struct HandoverStatus: Sendable, Hashable {
 
   package init(links: [LinkAddress] = [], addresses: AddressBitmap? = nil, revision: UInt8 = 0) {
     self.revision = revision
-    self.links = links
+    allLinks = links
     self.addresses = addresses
   }
 
+  /// The links on which forwarded packets are known to arrive.
+  package var links: [LinkAddress] { allLinks.filter { !unverifiedLinks.contains($0) } }
+
   var encoded: [UInt8] {
-    let links = links.prefix(Self.linkLimit)
-    var bytes = [UInt8(links.count)]
-    for link in links {
-      bytes += link.address.bytes.lengthPrefixed + [UInt8(link.subnet.prefixLength)]
+    let links = allLinks.prefix(Self.linkLimit)
+    let unverified = links.reversed().reduce(UInt8(0)) {
+      $0 << 1 | (unverifiedLinks.contains($1) ? 1 : 0)
     }
-    return bytes + (addresses?.bytes ?? []).lengthPrefixed + [revision]
+    let bitmap = (addresses?.bytes ?? []).lengthPrefixed
+    return [UInt8(links.count)] + links.flatMap(\.encoded) + bitmap + [revision, unverified]
   }
 
   /// Decodes the status and removes it from `bytes`. Returns nil if it is malformed.
   init?(consuming bytes: inout ArraySlice<UInt8>) {
-    guard let count = bytes.popFirst() else { return nil }
-    var links: [LinkAddress] = []
-    for _ in 0..<count {
-      guard let address = bytes.popLengthPrefixed().flatMap({ IPAddress(bytes: $0) }),
-        let length = bytes.popFirst(),
-        let link = LinkAddress(address, prefixLength: Int(length))
-      else { return nil }
-      links.append(link)
-    }
-    guard let bitmap = bytes.popLengthPrefixed(), let revision = bytes.popFirst() else {
-      return nil
-    }
+    guard let links = bytes.popLinks(), let bitmap = bytes.popLengthPrefixed(),
+      let revision = bytes.popFirst(), let unverified = bytes.popFirst()
+    else { return nil }
     self.init(links: links, addresses: AddressBitmap(bytes: Array(bitmap)), revision: revision)
+    unverifiedLinks = Set(links.indices.filter { unverified >> $0 & 1 != 0 }.map { links[$0] })
   }
 }
 

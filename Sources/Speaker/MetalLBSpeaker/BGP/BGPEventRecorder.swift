@@ -31,7 +31,7 @@ struct BGPEventRecorder: Sendable {
       if old != new { announcementRecorder.logAnnounced(name, new, pool: announcement.pool) }
     case .draining(_, let reason, _):
       if case .announced = change.previousOutcome {
-        announcementRecorder.logHandover(name, new, reason: "\(reason)")
+        announcementRecorder.logTransfer(name, new, reason: "\(reason)")
       }
     case .withheld(.kubeProxyPending) where !old.isEmpty:
       announcementRecorder.logWithdrawal(

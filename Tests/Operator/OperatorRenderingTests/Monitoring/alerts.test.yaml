@@ -115,7 +115,7 @@ tests:
   interval: 1m
   input_series:
   - {series: 'metallb_layer2_takeovers_total{ip="192.0.2.10",cause="death",pod="s1"}', values: '0+1x40'}
-  - {series: 'metallb_layer2_takeovers_total{ip="192.0.2.11",cause="handover",pod="s1"}', values: '1x10 2x30'}
+  - {series: 'metallb_layer2_takeovers_total{ip="192.0.2.11",cause="shutdown",pod="s1"}', values: '1x10 2x30'}
   alert_rule_test:
   - alertname: MetalLBAddressFlapping
     eval_time: 35m

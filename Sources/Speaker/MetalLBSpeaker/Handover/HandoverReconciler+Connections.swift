@@ -9,19 +9,7 @@ import Synchronization
 import Timekeeping
 
 /// Reads this node's links and open connections for `connectionHandover`.
-extension HostRulesReconciler {
-  struct HandoverMetrics: Sendable {
-    let forwardedPackets: Counter
-    let openConnections: Gauge
-
-    init(factory: any MetricsFactory) {
-      forwardedPackets = Counter(
-        label: "metallb_handover_forwarded_packets_total", factory: factory)
-      openConnections = Gauge(label: "metallb_handover_connections", factory: factory)
-      forwardedPackets.increment(by: 0)
-    }
-  }
-
+extension HandoverReconciler {
   /// The interval between conntrack scans while the node is draining connections to an address that it no longer
   /// announces.
   static let drainingScanInterval = Duration.seconds(2)
@@ -31,61 +19,67 @@ extension HostRulesReconciler {
 
   func reconcileConnections() async -> ReconcileResult {
     // Wait until the Services are loaded. Otherwise, the scan would find no connections to Service addresses.
-    guard
-      let view = state.withLock({ $0.proxySupport == .supported ? $0.handover.rules.lastView : nil }
-      )
-    else { return .done }
+    guard nftables.proxySupport == .supported, let view = state.withLock(\.rules.lastView) else {
+      return .done
+    }
     let start = time.now
     var counts: [IPAddress: Int]?
     do {
-      let interfaces = try await onNetfilterThread { try NetworkInterface.all() }
-      let addresses = state.withLock(\.handover.rules.services).values.flatMap(\.addresses)
+      let interfaces = try await nftables.run { try NetworkInterface.all() }
+      let addresses = state.withLock(\.rules.services).values.flatMap(\.addresses)
       let links = [LinkAddress](
         interfaces: interfaces, nodeAddresses: view.cluster.nodes[view.node]?.addresses ?? [],
         serviceAddresses: addresses)
       state.withLock { state in
-        state.handover.links = links
-        state.handover.bridges = interfaces.bridgeMACAddresses
+        state.links = links
+        state.bridges = interfaces.bridgeMACAddresses
       }
       // Update the handover tables now, because they need only the links and not the slow conntrack scan.
-      queue.add(.handoverTables)
+      queue.add(.tables)
       counts = try await countConnections()
     } catch {
       logger.debug("cannot read the conntrack table", metadata: [LogKey.reason: "\(error)"])
     }
     let pause = (time.now - start) * Self.scanPauseFactor
     let (isDraining, hasChanged) = state.withLock { state in
-      state.handover.minimumScanInterval = pause
-      let old = state.handover.heldAddresses
+      state.minimumScanInterval = pause
+      let old = state.heldAddresses
       if let counts {
-        state.handover.heldAddresses.setAddressesWithConnections(Set(counts.keys), at: start)
+        state.heldAddresses.setAddressesWithConnections(Set(counts.keys), at: start)
       }
-      let isFirst = !exchange(&state.handover.hasReadConnections, with: true)
+      let isFirst = !exchange(&state.hasReadConnections, with: true)
       return (
-        state.handover.heldAddresses.isDraining, isFirst || state.handover.heldAddresses != old
+        state.heldAddresses.isDraining, isFirst || state.heldAddresses != old
       )
     }
-    if let counts { handoverMetrics?.openConnections.record(counts.values.reduce(0, +)) }
-    if hasChanged { queue.add(.handoverTables) }
+    if let counts { openConnections.record(counts.values.reduce(0, +)) }
+    if hasChanged { queue.add(.tables) }
     let interval = isDraining ? Self.drainingScanInterval : Self.scanInterval
     return .requeue(after: max(interval, pause))
   }
 
   /// Returns the number of open connections from external clients to each Service address, omitting addresses without
   /// connections. Returns nil if the service proxy does not keep connections in the conntrack table.
+  ///
+  /// This also updates ``State/filteredLinks``, which depends on the clients.
   func countConnections() async throws -> [IPAddress: Int]? {
-    let (proxy, services, links) = state.withLock {
-      ($0.proxySupport, $0.handover.rules.services, $0.handover.links)
+    let (services, links, previous) = state.withLock {
+      ($0.rules.services, $0.links, $0.filteredLinks)
     }
-    guard proxy == .supported, let links else { return nil }
-    return try await onNetfilterThread {
+    guard nftables.proxySupport == .supported, let links else { return nil }
+    let (counts, filtered) = try await nftables.run {
       let addresses = Set(services.values.flatMap(\.addresses))
       var counter = ConnectionCounter()
       try NetfilterSocket().forEachTranslatedConnection {
         if addresses.contains($0.destination) { counter.add(from: $0.source, to: $0.destination) }
       }
-      return try counter.externalConnectionCounts(links: links)
+      return (
+        try counter.externalConnectionCounts(links: links),
+        try counter.filteredLinks(links, previous: previous)
+      )
     }
+    state.withLock { $0.filteredLinks = filtered }
+    return counts
   }
 }
 

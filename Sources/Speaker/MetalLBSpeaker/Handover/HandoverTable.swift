@@ -1,4 +1,5 @@
 import Announcement
+import Glibc
 import LinuxNetwork
 import NetworkAddresses
 
@@ -25,6 +26,7 @@ struct HandoverTable: Sendable {
   private static let policyMapName = "policies"
   private static let keepTagChain = "keep-tag"
   private static let dropFloodedChain = "drop-flooded"
+  private static let (fin, syn, rst): (UInt8, UInt8, UInt8) = (0x01, 0x02, 0x04)
 
   private typealias Rule = [NetfilterExpression]
 
@@ -52,9 +54,9 @@ struct HandoverTable: Sendable {
   var bridges: [Int32: MACAddress] = [:] {
     didSet { if bridges != oldValue { contents = nil } }
   }
-  /// Whether conntrack picks up connections midstream (`nf_conntrack_tcp_loose`).
-  private var picksUpConnections = true {
-    didSet { if picksUpConnections != oldValue { contents = nil } }
+  /// The destination of the probes that arrive on each link of this family. See `HandoverProbe`.
+  var probeDestinations: [LinkAddress: IPAddress] = [:] {
+    didSet { if probeDestinations != oldValue { contents = nil } }
   }
   private let elementLifetime: Duration
   /// The table's contents, or nil if the table has to be written from scratch.
@@ -86,8 +88,6 @@ struct HandoverTable: Sendable {
     now: ContinuousClock.Instant
   ) throws(LinuxError) -> UpdateResult {
     var result = UpdateResult()
-    picksUpConnections =
-      (try? KernelParameter.readInteger("net/netfilter/nf_conntrack_tcp_loose")) != 0
     let generation = try socket.generation()
     let count = try socket.packetCount(of: Self.counterName, in: Self.name, family: netfilterFamily)
     if let count, let lastPacketCount, count > lastPacketCount {
@@ -100,7 +100,7 @@ struct HandoverTable: Sendable {
       (self.contents, result.wasRestored) = (nil, true)
     }
     contents?.generation = generation
-    if contents == nil, count == nil, policies.isEmpty { return result }
+    if contents == nil, count == nil, policies.isEmpty, probeDestinations.isEmpty { return result }
     let isNew = contents == nil
     do {
       try socket.commit(makeTransaction(for: policies, now: now))
@@ -112,6 +112,21 @@ struct HandoverTable: Sendable {
     }
     if isNew { lastPacketCount = 0 }
     return result
+  }
+
+  /// Returns the number of probes that the kernel's table has counted on each link.
+  func probeCounts(_ socket: borrowing NetfilterSocket) throws(LinuxError) -> [LinkAddress: UInt64]
+  {
+    var counts: [LinkAddress: UInt64] = [:]
+    for (link, address) in probeDestinations {
+      counts[link] = try socket.packetCount(
+        of: Self.probeCounterName(address), in: Self.name, family: netfilterFamily)
+    }
+    return counts
+  }
+
+  private static func probeCounterName(_ destination: IPAddress) -> String {
+    "probes-\(String(destination.number, radix: 16))"
   }
 
   /// The transaction that removes the table, whether or not it exists.
@@ -187,6 +202,17 @@ struct HandoverTable: Sendable {
     let keepTag = HandoverPolicy.tags.map {
       matchTag($0) + [.setHopLimit($0 + 1, family), .verdict(.return)]
     }
+    var countProbes: [Rule] = []
+    for address in probeDestinations.values {
+      transaction.addCounter(Self.probeCounterName(address))
+      let port = withUnsafeBytes(of: HandoverProbe.sourcePort.bigEndian) { Array($0) }
+      countProbes.append(
+        NetfilterExpression.isInvalidConnection + matchClearTCPFlags(Self.syn) + [
+          destination, .compare(address.bytes), .load(.transportHeader(offset: 0, length: 2)),
+          .compare(port),
+          .incrementCounter(Self.probeCounterName(address)), .verdict(.drop),
+        ])
+    }
     let prerouting = matches.map { $0 + [destination, .dispatch(map: Self.policyMapName)] }
     // Drop packets that were neither forwarded nor translated. If they were routed, the router would send them
     // back. That loop would last longer than usual, because the tag has raised their TTL.
@@ -205,7 +231,7 @@ struct HandoverTable: Sendable {
       + transaction.add(NetfilterChain(name: Self.dropFloodedChain), rules: dropFlooded)
       + transaction.add(
         NetfilterChain(name: "prerouting", hook: .init(.filter, .prerouting, priority: -150)),
-        rules: prerouting)
+        rules: countProbes + prerouting)
       + transaction.add(
         NetfilterChain(name: "forward", hook: .init(.filter, .forward, priority: 0)), rules: forward
       )
@@ -213,27 +239,22 @@ struct HandoverTable: Sendable {
 
   // MARK: Rules
 
-  /// The expressions that match packets whose connection has no conntrack entry on this node.
+  private func matchClearTCPFlags(_ mask: UInt8) -> Rule {
+    [
+      .load(.transportProtocol), .compare([6]), .load(.transportHeader(offset: 13, length: 1)),
+      .mask([mask]), .compare([0]),
+    ]
+  }
+
+  /// The expressions that match packets whose connection may have no conntrack entry on this node.
   ///
-  /// Conntrack picks up a plain ACK as a new connection, and classifies FIN, RST and ICMP errors as invalid. An
-  /// invalid ACK is normally an out-of-window segment of a known connection. It is not forwarded, because another
-  /// node would respond with a reset. However, if `nf_conntrack_tcp_loose` is off, conntrack does not pick up
-  /// connections midstream, so invalid ACKs are forwarded too.
+  /// Conntrack picks up a plain ACK as a new connection, and classifies FIN, RST and ICMP errors as invalid.
   private var unknownConnectionMatches: [Rule] {
-    let (fin, syn, rst): (UInt8, UInt8, UInt8) = (0x01, 0x02, 0x04)
-    func matchTCPFlags(_ mask: UInt8, areClear: Bool) -> Rule {
-      [
-        .load(.transportProtocol), .compare([6]), .load(.transportHeader(offset: 13, length: 1)),
-        .mask([mask]), .compare([0], isEqual: areClear),
-      ]
-    }
     // "Fragmentation needed" (RFC 1191) or "packet too big" (RFC 4443 section 3.2).
     let (icmp, type): (UInt8, [UInt8]) = family == .ipv4 ? (1, [3, 4]) : (58, [2])
     return [
-      NetfilterExpression.isNewConnection + matchTCPFlags(syn, areClear: true),
-      NetfilterExpression.isInvalidConnection
-        + (picksUpConnections
-          ? matchTCPFlags(fin | rst, areClear: false) : matchTCPFlags(syn, areClear: true)),
+      NetfilterExpression.isNewConnection + matchClearTCPFlags(Self.syn),
+      NetfilterExpression.isInvalidConnection + matchClearTCPFlags(Self.syn),
       NetfilterExpression.isInvalidConnection + [
         .load(.transportProtocol), .compare([icmp]),
         .load(.transportHeader(offset: 0, length: UInt32(type.count))), .compare(type),
@@ -243,17 +264,24 @@ struct HandoverTable: Sendable {
 
   private func rules(of policy: HandoverPolicy) -> [Rule] {
     let hopLimit = NetfilterExpression.load(.hopLimit(family))
-    let tagged = HandoverPolicy.expiredTags.lowerBound...HandoverPolicy.tags.upperBound
+    let tagged = HandoverPolicy.expiredTags.lowerBound...HandoverPolicy.noResetTag
+    let isUntagged = [hopLimit, .range(tagged, isContained: false)]
+    // An invalid ACK does not fit this node's conntrack entry. Either the entry is left over from a closed connection
+    // with the same ports, or the segment is a stray one of an open connection, which other nodes must not reset.
+    let isOutOfWindow =
+      NetfilterExpression.isInvalidConnection + matchClearTCPFlags(Self.fin | Self.rst)
     var rules: [Rule] = [
       [.verdict(.jump(chain: Self.dropFloodedChain))],
-      [hopLimit, .range(tagged, isContained: false)]
-        + rule(for: policy.untaggedAction, tag: policy.tag),
+      isUntagged + isOutOfWindow + rule(for: policy.outOfWindowAction, tag: nil),
+      isUntagged + rule(for: policy.untaggedAction, tag: policy.tag),
       [hopLimit, .range(HandoverPolicy.expiredTags), .verdict(.return)],
+      isOutOfWindow + rule(for: policy.noResetAction, tag: nil),
+      matchTag(HandoverPolicy.noResetTag) + rule(for: policy.noResetAction, tag: nil),
     ]
     for (tag, action) in policy.actionsByTag.sorted(by: { $0.key < $1.key }) {
       rules.append(matchTag(tag) + rule(for: action, tag: tag))
     }
-    if case .forward = policy.taggedAction {
+    if case .forward(_, nil) = policy.taggedAction {
       rules.append([.verdict(.jump(chain: Self.keepTagChain))])
     }
     return rules + [rule(for: policy.taggedAction, tag: nil)]
@@ -261,17 +289,29 @@ struct HandoverTable: Sendable {
 
   private func matchTag(_ tag: UInt8) -> Rule { [.load(.hopLimit(family)), .compare([tag])] }
 
-  /// - Parameter tag: The outgoing TTL of a forwarded packet, or nil if an earlier rule has already set the TTL.
+  /// - Parameter tag: The outgoing TTL of a forwarded packet, or nil if the action or an earlier rule sets the TTL.
   private func rule(for action: HandoverPolicy.Action, tag: UInt8?) -> Rule {
     switch action {
     case .accept: return [.verdict(.return)]
     case .drop: return [.verdict(.drop)]
-    case .forward(let address):
-      let setTag: Rule = tag.map { [.setHopLimit($0 + 1, family)] } ?? []
+    case .forward(let address, let newTag):
+      let setTag: Rule = (newTag ?? tag).map { [.setHopLimit($0 + 1, family)] } ?? []
       return setTag + [
         .incrementCounter(Self.counterName), .duplicate(to: address), .verdict(.drop),
       ]
     }
+  }
+}
+
+extension HandoverProbe {
+  /// Sends the probe. Like `dup`, a raw socket looks up the route to the next hop instead of the packet's destination.
+  /// Errors are ignored, because the receiver reports that no probe arrives.
+  func send() {
+    let type = CInt(SOCK_RAW.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue)
+    let descriptor = socket(nextHop.family == .ipv4 ? AF_INET : AF_INET6, type, CInt(IPPROTO_RAW))
+    guard descriptor >= 0 else { return }
+    defer { close(descriptor) }
+    try? DatagramSocket.send(packet, to: TransportAddress(nextHop, port: 0), from: descriptor)
   }
 }
 

@@ -11,8 +11,15 @@ import Synchronization
 import Timekeeping
 
 /// Performs the I/O for `connectionHandover`. `HandoverPlanner` makes the decisions.
-extension HostRulesReconciler {
-  struct HandoverState {
+final class HandoverReconciler: Reconciler {
+  enum Key: Hashable, Sendable {
+    /// Updates the ``HandoverTable`` of each family, probes the paths, and publishes this node's `HandoverStatus`.
+    case tables
+    /// Reads this node's links and open connections.
+    case connections
+  }
+
+  struct State {
     var changedServices: Set<NamespacedName> = []
     var heldAddresses = HeldAddresses()
     /// Whether ``heldAddresses`` includes the connections from before this process started.
@@ -23,18 +30,21 @@ extension HostRulesReconciler {
     var bridges: [Int32: MACAddress] = [:]
     /// This node's addresses on the subnets used for forwarding, or nil until the addresses have been read.
     var links: [LinkAddress]?
+    /// The links on which the kernel would drop forwarded packets.
+    var filteredLinks: [LinkAddress: ConnectionCounter.AddressPair] = [:]
     /// The reason handover forwarding is disabled on this node, or nil if it is active.
     var limitation: HandoverLimitation? = .starting
     var failure: HostRulesFailure?
-    var rules = HandoverRules()
+    var rules = Rules()
   }
 
-  /// State owned by the ``Key/handoverTables`` worker, which modifies a copy without holding the lock.
-  struct HandoverRules {
+  /// State owned by the ``Key/tables`` worker, which modifies a copy without holding the lock.
+  struct Rules {
     /// The Services that this installation may announce from any node.
     var services: [NamespacedName: EligibleService] = [:]
     var announcedServices: Set<NamespacedName> = []
     var peers = HandoverPeers()
+    var probedLinks = ProbedLinks()
     var tables = AddressFamily.allCases.map { HandoverTable(family: $0) }
     /// Whether this process or its predecessor may have created the tables.
     var tablesMayExist = true
@@ -44,50 +54,92 @@ extension HostRulesReconciler {
     var lastView: SpeakerView?
     var lastPlanner: HandoverPlanner?
     var serviceAddresses: Set<IPAddress> = []
+    var tcpPorts: [IPAddress: UInt16] = [:]
     var heldAddresses = HeldAddresses()
     // The results of the last pass.
     var policies: [AddressFamily: [IPAddress: HandoverPolicy]] = [:]
+    var probes: (sent: [HandoverProbe], received: [LinkAddress: IPAddress]) = ([], [:])
     var coversLayer2Services = false
     var heldAddressBitmap = AddressBitmap([])
     var publishedStatus: HandoverStatus? = HandoverStatus()
   }
 
-  private static let handoverCheckInterval = Duration.milliseconds(500)
+  private static let checkInterval = Duration.milliseconds(500)
   /// The debounce interval for Service changes.
   private static let debounceInterval = Duration.milliseconds(50)
   /// How long the first announcement may wait for the handover rules to be installed.
   private static let startupTimeout = Duration.seconds(1)
 
-  /// Waits up to one second until the handover rules are installed. These rules forward connections that belong to
-  /// other nodes.
-  func waitForHandoverRules() async throws {
-    guard options.hasConnectionHandover else { return }
-    queue.add(.handoverTables)
-    _ = try await time.withTimeout(Self.startupTimeout) { [handoverStarted] in
-      try await handoverStarted.wait()
+  let queue: WorkQueue<Key>
+  /// Each key has its own worker, so that a slow conntrack scan does not delay the rules.
+  let concurrency = ReconcileConcurrency(workers: 2)
+  let nftables: NftablesSupport
+  let time: TimeSource
+  let logger: Logger
+  let state = Mutex(State())
+  let openConnections: Gauge
+  private let forwardedPackets: Counter
+  private let gossip: SpeakerGossip
+  private let core: SpeakerCore
+  /// Opens once the first rules have been installed, or once installing them has proved impossible.
+  private let started = Latch()
+
+  init(
+    manager: Manager, nftables: NftablesSupport, gossip: SpeakerGossip, core: SpeakerCore,
+    metrics factory: any MetricsFactory
+  ) {
+    (self.nftables, self.gossip, self.core) = (nftables, gossip, core)
+    (queue, time, logger) = (manager.makeQueue(), manager.time, manager.logger)
+    openConnections = Gauge(label: "metallb_handover_connections", factory: factory)
+    forwardedPackets = Counter(label: "metallb_handover_forwarded_packets_total", factory: factory)
+    forwardedPackets.increment(by: 0)
+    core.serviceChanges.subscribe { [self] service in
+      state.withLock { _ = $0.changedServices.insert(service) }
+      queue.add(.tables, after: Self.debounceInterval)
+    }
+    core.onNodesChange { [queue] _ in queue.add(.tables) }
+    nftables.proxyChanges.subscribe { [queue] in
+      queue.add(.connections)
+      queue.add(.tables)
     }
   }
 
-  func scheduleHandoverUpdate(for service: NamespacedName) {
-    state.withLock { _ = $0.handover.changedServices.insert(service) }
-    queue.add(.handoverTables, after: Self.debounceInterval)
+  var tablesMayExist: Bool { state.withLock(\.rules.tablesMayExist) }
+
+  var warning: ConfigurationWarning? {
+    state.withLock(\.failure).map {
+      nftables.warning($0.handoverDescription, about: "connectionHandover")
+    }
   }
 
-  func reconcileHandoverTables() async -> ReconcileResult {
+  func reconcile(_ key: Key) async -> ReconcileResult {
+    key == .tables ? await reconcileTables() : await reconcileConnections()
+  }
+
+  /// Waits up to one second until the handover rules are installed. These rules forward connections that belong to
+  /// other nodes.
+  func waitForRules() async throws {
+    queue.add(.tables)
+    _ = try await time.withTimeout(Self.startupTimeout) { [started] in
+      try await started.wait()
+    }
+  }
+
+  private func reconcileTables() async -> ReconcileResult {
     guard let view = core.view else { return .done }
-    var rules = state.withLock(\.handover.rules)
+    var rules = state.withLock(\.rules)
     let isFirstPass = rules.lastView == nil
-    let limitation = await updateHandoverRules(&rules, view: view)
+    let limitation = await updateRules(&rules, view: view)
     let previous = state.withLock { [rules] state in
-      state.handover.rules = rules
-      return exchange(&state.handover.limitation, with: limitation)
+      state.rules = rules
+      return exchange(&state.limitation, with: limitation)
     }
     if isFirstPass { queue.add(.connections) }
     gossip.setFastFailoverEnabled(limitation == nil && rules.coversLayer2Services)
     // After a short outage, a node must rejoin gossip before it is removed from the handover chains. Otherwise, its
     // connections are reset.
     gossip.setFastRejoinEnabled(limitation == nil)
-    if limitation != .starting { handoverStarted.open() }
+    if limitation != .starting { started.open() }
     if limitation != previous {
       logger.log(
         level: limitation == nil ? .info : .warning,
@@ -95,22 +147,23 @@ extension HostRulesReconciler {
           ? "connection handover is active" : "connection handover is not active on this node",
         metadata: limitation.map { [LogKey.reason: "\($0.rawValue)"] })
     }
-    return .requeue(after: Self.handoverCheckInterval)
+    return .requeue(after: Self.checkInterval)
   }
 
   /// Updates the tables and this node's gossip metadata. Returns the reason forwarding is disabled, or nil if it is
   /// active.
-  private func updateHandoverRules(_ rules: inout HandoverRules, view: SpeakerView) async
+  private func updateRules(_ rules: inout Rules, view: SpeakerView) async
     -> HandoverLimitation?
   {
-    let (proxy, hasReadConnections, links, failure) = state.withLock {
-      ($0.proxySupport, $0.handover.hasReadConnections, $0.handover.links, $0.handover.failure)
+    let proxy = nftables.proxySupport
+    let (hasReadConnections, links, failure) = state.withLock {
+      ($0.hasReadConnections, $0.links, $0.failure)
     }
     if rules.lastView == nil { rules.peers = HandoverPeers(awaiting: expectedPeers(in: view)) }
     let limitation = updatePeers(&rules.peers, view: view)
     updateServices(&rules, view: view)
     if case .unsupported(let failure) = proxy {
-      return await disableHandover(&rules, dueTo: failure)
+      return await disable(&rules, dueTo: failure)
     }
     if let failure, let retryTime = rules.retryTime, time.now < retryTime {
       return failure.handoverLimitation
@@ -119,11 +172,11 @@ extension HostRulesReconciler {
     if let limitation {
       // Keep this node's handover status published, so that handover starts on all nodes as soon as the last upstream
       // speaker has been replaced.
-      await removeHandoverTables(&rules)
+      await removeTables(&rules)
       return limitation
     }
 
-    let held = state.withLock(\.handover.heldAddresses)
+    let held = state.withLock(\.heldAddresses)
     if held != rules.heldAddresses {
       (rules.heldAddresses, rules.heldAddressBitmap) = (held, AddressBitmap(held.all))
     }
@@ -133,32 +186,35 @@ extension HostRulesReconciler {
       rules.lastPlanner = planner
       rules.policies = Dictionary(grouping: rules.serviceAddresses, by: \.family)
         .mapValues { planner.policies(for: $0) }
+      rules.probes = planner.probes(for: rules.tcpPorts)
     }
     do {
-      try await writeHandoverTables(&rules)
+      try await writeTables(&rules)
     } catch {
-      rules.retryTime = time.now + Self.retryInterval
-      return await disableHandover(
+      rules.retryTime = time.now + NftablesSupport.retryInterval
+      return await disable(
         &rules, dueTo: (error as? LinuxError).map { HostRulesFailure($0) })
     }
-    setHandoverFailure(nil)
-    handoverStarted.open()
+    setFailure(nil)
+    started.open()
     guard hasReadConnections else { return .starting }
     // Other nodes may forward packets through this node from now on.
-    let status = HandoverStatus(
+    var status = HandoverStatus(
       links: links, addresses: rules.heldAddressBitmap, revision: rules.peers.rejoinCount)
-    publishHandoverStatus(status, rules: &rules)
+    status.unverifiedLinks = Set(links).subtracting(rules.probedLinks.all(now: time.now))
+      .union(state.withLock { Set($0.filteredLinks.keys) })
+    publish(status, rules: &rules)
     return nil
   }
 
-  private func publishHandoverStatus(_ status: HandoverStatus?, rules: inout HandoverRules) {
+  private func publish(_ status: HandoverStatus?, rules: inout Rules) {
     guard exchange(&rules.publishedStatus, with: status) != status else { return }
     core.submit(.handoverStatus(status))
   }
 
   /// Returns the other nodes whose speaker is running or about to start.
   private func expectedPeers(in view: SpeakerView) -> Set<String> {
-    let starting = (informers.speakerPods?.all ?? []).filter { !$0.isReady }
+    let starting = (nftables.informers.speakerPods?.all ?? []).filter { !$0.isReady }
       .compactMap { $0.spec?.nodeName }.filter { view.cluster.nodes[$0]?.isReady == true }
     return view.cluster.members.union(starting).subtracting([view.node])
   }
@@ -166,23 +222,19 @@ extension HostRulesReconciler {
   /// Updates the peers from gossip. Returns the reason handover is unavailable cluster-wide, or nil if it is available.
   private func updatePeers(_ peers: inout HandoverPeers, view: SpeakerView) -> HandoverLimitation? {
     guard gossip.members != nil else { return .noGossip }
-    let others = view.cluster.nodes.filter { name, node in
-      name != view.node && [.alive, .suspected, .speakerDown].contains(node.gossip)
+    let others = view.cluster.nodes.filter { $0.key != view.node }
+    peers.update(others, now: time.now)
+    let hasUpstreamSpeakers = others.values.contains {
+      $0.metadata == nil && [.alive, .suspected, .speakerDown].contains($0.gossip)
     }
-    let metadata = others.compactMapValues(\.metadata)
-    peers.update(
-      members: metadata.compactMapValues(\.handover),
-      nonparticipants: Set(metadata.filter { $0.value.handover == nil }.keys),
-      absentMembers: Set(others.filter { $0.value.gossip == .speakerDown }.keys),
-      hasSuspects: others.values.contains { $0.gossip == .suspected }, now: time.now)
-    return metadata.count == others.count ? nil : .upstreamSpeakers
+    return hasUpstreamSpeakers ? .upstreamSpeakers : nil
   }
 
   /// Updates `rules` with the changed Services and the current view.
-  private func updateServices(_ rules: inout HandoverRules, view: SpeakerView) {
-    var keys = state.withLock { exchange(&$0.handover.changedServices, with: []) }
+  private func updateServices(_ rules: inout Rules, view: SpeakerView) {
+    var keys = state.withLock { exchange(&$0.changedServices, with: []) }
     if view.configuration != rules.lastView?.configuration {
-      keys.formUnion(informers.services.store.keys)
+      keys.formUnion(nftables.informers.services.store.keys)
     }
     var hasChanges = view != rules.lastView
     for key in keys {
@@ -207,23 +259,34 @@ extension HostRulesReconciler {
     // Exclude node addresses, because they never move and also receive non-Service traffic.
     rules.serviceAddresses = Set(services.values.flatMap(\.addresses))
       .filter { view.cluster.nodeAddresses[$0] == nil }
+    rules.tcpPorts = [:]
+    for service in services.values {
+      for address in service.addresses where rules.serviceAddresses.contains(address) {
+        if let port = service.info.ports.tcp { rules.tcpPorts[address] = port }
+      }
+    }
     rules.coversLayer2Services = view.cluster.handoverCoversLayer2(services.values)
     let addresses = Set(rules.announcedServices.flatMap { services[$0]?.addresses ?? [] })
     let (isDraining, pause) = state.withLock { state in
-      state.handover.heldAddresses.setAnnounced(addresses, now: time.now)
-      return (state.handover.heldAddresses.isDraining, state.handover.minimumScanInterval)
+      state.heldAddresses.setAnnounced(addresses, now: time.now)
+      return (state.heldAddresses.isDraining, state.minimumScanInterval)
     }
     if isDraining { queue.add(.connections, after: max(Self.drainingScanInterval, pause)) }
   }
 
-  private func writeHandoverTables(_ rules: inout HandoverRules) async throws {
+  private func writeTables(_ rules: inout Rules) async throws {
     rules.tablesMayExist = true
     let (now, policies, awaitsPeers) = (time.now, rules.policies, rules.peers.isAwaitingPeers)
-    let bridges = state.withLock(\.handover.bridges)
-    let (tables, results) = try await onNetfilterThread { [old = rules.tables] in
+    let (bridges, probes) = (state.withLock(\.bridges), rules.probes)
+    let (tables, results, probeCounts) = try await nftables.run { [old = rules.tables] in
       let socket = try NetfilterSocket()
       var (tables, results) = (old, [HandoverTable.UpdateResult]())
+      var probeCounts: [LinkAddress: UInt64] = [:]
+      for probe in probes.sent { probe.send() }
       for index in tables.indices {
+        let family = tables[index].family
+        tables[index].probeDestinations = probes.received.filter { $0.value.family == family }
+        probeCounts.merge(try tables[index].probeCounts(socket)) { $1 }
         // Keep the previous speaker's rules while other speakers are restarting, because new rules would omit their
         // nodes.
         if awaitsPeers, tables[index].hasInheritedRules(socket) {
@@ -231,52 +294,58 @@ extension HostRulesReconciler {
           continue
         }
         tables[index].bridges = bridges
-        let policies = policies[tables[index].family] ?? [:]
+        let policies = policies[family] ?? [:]
         results.append(try tables[index].update(policies, through: socket, now: now))
       }
-      return (tables, results)
+      return (tables, results, probeCounts)
     }
     rules.tables = tables
+    rules.probedLinks.record(probeCounts, now: now)
     for (table, result) in zip(tables, results) {
-      handoverMetrics?.forwardedPackets.increment(by: result.forwardedPackets)
+      forwardedPackets.increment(by: result.forwardedPackets)
       if result.wasRestored {
-        recordRuleRemoval(inTable: "\(table.netfilterFamily) \(HandoverTable.name)")
+        nftables.recordRuleRemoval(inTable: "\(table.netfilterFamily) \(HandoverTable.name)")
       }
     }
   }
 
   /// Withdraws this node's handover status, so that other nodes stop forwarding to it, and removes its rules.
-  private func disableHandover(
-    _ rules: inout HandoverRules, dueTo failure: HostRulesFailure?
+  private func disable(
+    _ rules: inout Rules, dueTo failure: HostRulesFailure?
   ) async -> HandoverLimitation {
-    publishHandoverStatus(nil, rules: &rules)
-    await removeHandoverTables(&rules)
-    setHandoverFailure(failure)
+    publish(nil, rules: &rules)
+    await removeTables(&rules)
+    setFailure(failure)
     return failure?.handoverLimitation ?? .kernelUnsupported
   }
 
-  func removeHandoverTables(_ rules: inout HandoverRules) async {
+  /// Removes the tables. Call this only after the reconciler has stopped.
+  func removeTables() async {
+    var rules = state.withLock(\.rules)
+    await removeTables(&rules)
+  }
+
+  private func removeTables(_ rules: inout Rules) async {
     guard exchange(&rules.tablesMayExist, with: false) else { return }
-    rules.tables = HandoverRules().tables
+    rules.tables = Rules().tables
     for table in rules.tables {
-      try? await onNetfilterThread { try NetfilterSocket().commit(table.removalTransaction) }
+      try? await nftables.run { try NetfilterSocket().commit(table.removalTransaction) }
     }
   }
 
-  private func setHandoverFailure(_ failure: HostRulesFailure?) {
-    guard state.withLock({ exchange(&$0.handover.failure, with: failure) }) != failure else {
+  private func setFailure(_ failure: HostRulesFailure?) {
+    guard state.withLock({ exchange(&$0.failure, with: failure) }) != failure else {
       return
     }
     core.configurationChecks.send(())
   }
 
-  /// Returns the connection handover details for a user's query, or nil if connection handover is disabled.
-  func handoverResponse(for service: EligibleService?, in view: SpeakerView) async
-    -> SpeakerResponse.Handover?
+  /// Returns the connection handover details for a user's query.
+  func response(for service: EligibleService?, in view: SpeakerView) async
+    -> SpeakerResponse.Handover
   {
-    guard options.hasConnectionHandover else { return nil }
     let (limitation, planner) = state.withLock {
-      ($0.handover.limitation, $0.handover.rules.lastPlanner)
+      ($0.limitation, $0.rules.lastPlanner)
     }
     let coverage = service.map { service -> SpeakerResponse.Coverage in
       guard limitation == nil, let planner else {
@@ -285,9 +354,13 @@ extension HostRulesReconciler {
       return planner.coverage(of: service, cluster: view.cluster)
     }
     // Do not count connections during startup, because the Services are not loaded yet. Also skip the count if
-    // the query is about a single Service, because a conntrack scan can take seconds.
+    // the query is about a single Service, because a conntrack scan can take seconds. Without a probe, the service
+    // proxy may be bypassing conntrack.
+    let isProbed = state.withLock {
+      $0.rules.tcpPorts.isEmpty || !$0.rules.probedLinks.all(now: time.now).isEmpty
+    }
     let connections =
-      limitation == .starting || service != nil ? nil : try? await countConnections()
+      limitation == .starting || service != nil || !isProbed ? nil : try? await countConnections()
     return SpeakerResponse.Handover(
       coverage: coverage, connections: connections?.values.reduce(0, +))
   }

@@ -1,0 +1,96 @@
+import Announcement
+import LinuxNetwork
+import NetworkAddresses
+
+/// Counts the connections to each Service address, using a bounded amount of memory.
+struct ConnectionCounter {
+  struct AddressPair: Hashable {
+    var client: IPAddress
+    var service: IPAddress
+  }
+
+  /// The maximum number of client and Service address pairs that are counted separately. Any further clients count as
+  /// external.
+  static let pairLimit = 16_384
+  /// The maximum number of clients whose route is looked up. The clients with the most connections are chosen.
+  private static let routeLookupLimit = 256
+
+  private var countsByAddress: [IPAddress: Int] = [:]
+  private var countsByPair: [AddressPair: Int] = [:]
+
+  mutating func add(from client: IPAddress, to service: IPAddress) {
+    countsByAddress[service, default: 0] += 1
+    let pair = AddressPair(client: client, service: service)
+    if countsByPair.count < Self.pairLimit || countsByPair[pair] != nil {
+      countsByPair[pair, default: 0] += 1
+    }
+  }
+
+  /// Returns the number of external connections to each address. Connections from this node and its Pods are
+  /// excluded, because their packets never arrive at another node.
+  func externalConnectionCounts(links: [LinkAddress]) throws(LinuxError) -> [IPAddress: Int] {
+    guard !countsByAddress.isEmpty else { return [:] }
+    let interfaces = try NetworkInterface.all()
+    return connectionCounts { client in
+      (try? RouteLookup(to: client))?.isInternal(interfaces, links: links) ?? false
+    }
+  }
+
+  /// Returns the links on which strict reverse path filtering (RFC 3704 §2.2) would drop forwarded packets, each with a
+  /// client that shows it. The route to such a client uses another interface than the link.
+  ///
+  /// - Parameter previous: The last result. Its clients are checked again, even if their connections have closed.
+  func filteredLinks(_ links: [LinkAddress], previous: [LinkAddress: AddressPair] = [:])
+    throws(LinuxError) -> [LinkAddress: AddressPair]
+  {
+    let interfaces = try NetworkInterface.all()
+    var filtered: [LinkAddress: AddressPair] = [:]
+    for link in links where link.address.family == .ipv4 {
+      guard let interface = interfaces.first(where: { $0.has(link) }),
+        ["all", interface.name].compactMap({
+          try? KernelParameter.readInteger("net/ipv4/conf/\($0)/rp_filter")
+        }).max() == 1
+      else { continue }
+      let pairs = (Array(previous.values) + countsByPair.keys).filter {
+        links.link(for: $0.service) == link
+      }
+      filtered[link] = pairs.prefix(Self.routeLookupLimit).first { pair in
+        guard let route = try? RouteLookup(to: pair.client) else { return false }
+        return route.interfaceIndex != interface.index
+          && !route.isInternal(interfaces, links: links)
+      }
+    }
+    return filtered
+  }
+
+  /// Returns the connection count for each address, excluding local clients. Addresses without connections are omitted.
+  func connectionCounts(excluding isLocal: (IPAddress) -> Bool) -> [IPAddress: Int] {
+    let clients = countsByPair.reduce(into: [IPAddress: Int]()) {
+      $0[$1.key.client, default: 0] += $1.value
+    }
+    let busiest = clients.sorted { $0.value > $1.value }.prefix(Self.routeLookupLimit).map(\.key)
+    let local = Set(busiest.filter(isLocal))
+    var counts = countsByAddress
+    for (pair, count) in countsByPair where local.contains(pair.client) {
+      counts[pair.service, default: 0] -= count
+    }
+    return counts.filter { $0.value > 0 }
+  }
+}
+
+extension RouteLookup {
+  /// Returns whether the destination is this node or one of its Pods. A Pod is directly reachable through a veth device
+  /// or bridge that is not in `links`.
+  fileprivate func isInternal(_ interfaces: [NetworkInterface], links: [LinkAddress]) -> Bool {
+    guard !hasGateway, let interface = interfaces.first(where: { $0.index == interfaceIndex })
+    else { return isLocal }
+    return isLocal
+      || ["veth", "bridge"].contains(interface.kind) && !links.contains(where: interface.has)
+  }
+}
+
+extension NetworkInterface {
+  fileprivate func has(_ link: LinkAddress) -> Bool {
+    addresses.contains { $0.address == link.address }
+  }
+}

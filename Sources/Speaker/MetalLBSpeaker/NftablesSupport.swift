@@ -1,0 +1,146 @@
+import Announcement
+import ClusterConfiguration
+import ControllerRuntime
+import KubernetesAPI
+import LinuxNetwork
+import Logging
+import MetalLBAPI
+import ServiceLifecycle
+import Synchronization
+import Timekeeping
+
+/// What ``HostRulesReconciler`` and ``HandoverReconciler`` share: kube-proxy's mode, reporting, and the cleanup.
+///
+/// Both reconcilers check their tables twice a second. They do not use the kernel's change notifications, because those
+/// would include everything that kube-proxy writes.
+final class NftablesSupport: Reconciler {
+  enum Key: Hashable, Sendable { case proxyMode }
+
+  /// Whether the rules are compatible with the node's service proxy.
+  enum ProxySupport: Hashable {
+    /// The proxy mode has not been determined, because kube-proxy may still be starting.
+    case unknown
+    case supported
+    case unsupported(HostRulesFailure)
+  }
+
+  static let retryInterval = Duration.seconds(10)
+  private static let proxyModePollInterval = Duration.seconds(10)
+  /// The timeout for the first response from kube-proxy. After a boot, kube-proxy and the speaker start at the same
+  /// time.
+  private static let proxyModeTimeout = Duration.seconds(30)
+
+  let queue: WorkQueue<Key>
+  /// Fires when ``proxySupport`` has changed.
+  let proxyChanges = EventSource<Void>()
+  let informers: SpeakerInformers
+  private let node: String
+  private let recorder: EventRecorder
+  private let time: TimeSource
+  private let logger: Logger
+  private let startTime: ContinuousClock.Instant
+  private let state = Mutex(ProxySupport.unknown)
+
+  init(manager: Manager, node: String, informers: SpeakerInformers, recorder: EventRecorder) {
+    (self.node, self.informers, self.recorder) = (node, informers, recorder)
+    (queue, time, logger) = (manager.makeQueue(), manager.time, manager.logger)
+    startTime = manager.time.now
+  }
+
+  var proxySupport: ProxySupport { state.withLock { $0 } }
+
+  func waitUntilReady() async throws {
+    try await informers.waitForSync()
+    queue.add(.proxyMode)
+  }
+
+  /// Polls kube-proxy for its mode. If kube-proxy stops responding, the last known mode stays in effect.
+  func reconcile(_ key: Key) async -> ReconcileResult {
+    let previous = proxySupport
+    let support: ProxySupport
+    switch await KubeProxyClient().mode() {
+    case "nftables", "iptables": support = .supported
+    case "ipvs": support = .unsupported(.ipvs)
+    case nil where previous != .unknown: support = previous
+    case nil where time.now - startTime < Self.proxyModeTimeout: return .requeue(after: .seconds(1))
+    default: support = .unsupported(.unknownProxy)
+    }
+    state.withLock { $0 = support }
+    if support != previous { proxyChanges.send(()) }
+    return .requeue(after: Self.proxyModePollInterval)
+  }
+
+  /// Runs nftables requests on a thread where blocking is safe. A transaction can be slow, because it can have tens
+  /// of thousands of elements.
+  func run<Value: Sendable>(
+    _ body: @escaping @Sendable () throws -> Value
+  ) async throws -> Value {
+    try await NetworkThread.run(name: "nftables", body)
+  }
+
+  /// Returns the warning that a feature in `spec.extensions` is unavailable on this node.
+  func warning(_ message: String, about field: String) -> ConfigurationWarning {
+    let object = ObjectReference(apiVersion: "metallb.io/v1beta1", kind: "MetalLB", name: "metallb")
+    return ConfigurationWarning(
+      object: ConfigurationObject(reference: object, entry: "spec.extensions.\(field)"),
+      reason: .noHostRules, message)
+  }
+
+  /// Reports that another process has deleted rules.
+  ///
+  /// - Parameter table: The family and name of the table, such as `inet metallb`.
+  func recordRuleRemoval(inTable table: String) {
+    logger.warning("another process removed the host rules; restoring them")
+    guard let object = informers.node(named: node) else { return }
+    recorder.record(
+      .warning, reason: EventReason.hostRulesRemoved.rawValue,
+      "another process on node \"\(node)\" removed rules from the nftables table \"\(table)\"; the speaker restored them",
+      on: object)
+  }
+
+  /// Removes the tables that are no longer needed when the process exits.
+  ///
+  /// A table stays in place for the next speaker, unless this speaker is shutting down permanently or its successor
+  /// has the feature disabled. Add this service to the manager before the reconcilers, so that they stop first.
+  struct Cleanup: ServiceLifecycle.Service {
+    let hostRules: HostRulesReconciler?
+    let handover: HandoverReconciler?
+    let core: SpeakerCore
+    let inspector: ShutdownInspector
+
+    func run() async throws {
+      try await gracefulShutdown()
+      guard hostRules?.tableMayExist == true || handover?.tablesMayExist == true else { return }
+      let cause = await inspector.determineCause(core.view)
+      func keepsTable(enabledBy variable: String, onDeparture: Bool) async -> Bool {
+        switch cause {
+        case .uninstalled: false
+        case .departure(.restart): await inspector.replacementPodHas(environmentVariable: variable)
+        case .departure: onDeparture
+        }
+      }
+      if let hostRules,
+        await !keepsTable(enabledBy: SpeakerOptions.hostRulesVariable, onDeparture: false)
+      {
+        await hostRules.removeTable()
+      }
+      // Other nodes forward packets through a departing node for a while, so its rules are left to expire.
+      if let handover,
+        await !keepsTable(enabledBy: SpeakerOptions.connectionHandoverVariable, onDeparture: true)
+      {
+        await handover.removeTables()
+      }
+    }
+  }
+}
+
+extension KubeProxyClient {
+  /// Returns `nftables`, `iptables` or `ipvs`, or nil if no kube-proxy responds.
+  func mode() async -> String? {
+    for url in metricsURLs {
+      let url = url.replacing("/metrics", with: "/proxyMode")
+      if let body = await Self.get(url) { return String(decoding: body, as: UTF8.self) }
+    }
+    return nil
+  }
+}
