@@ -78,6 +78,9 @@ nav:
   - configuration/bfd.md
   - configuration/backends.md
   - configuration/routers.md
+  - configuration/host-firewalls.md
+  - configuration/cilium-and-calico.md
+  - configuration/home-networks.md
 - Operations:
   - operations/cli-tools.md
   - operations/monitoring.md

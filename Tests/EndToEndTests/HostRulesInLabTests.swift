@@ -33,7 +33,7 @@ extension SharedLabTests {
           kubectl -n metallb-system patch ipaddresspool default --type=json \
             -p '[{"op": "add", "path": "/spec/addresses/-", "value": "'$ADDRESSES6'"}]'
           kubectl patch deployment web -p '{"spec": {"template": {"spec": {"containers": [{"name": "web",
-            "args": ["--host", "::"], "readinessProbe": {"timeoutSeconds": 10}}]}}}}'
+            "readinessProbe": {"timeoutSeconds": 10}}]}}}}'
           kubectl rollout status deployment web --timeout=2m
           kubectl -n metallb-system rollout status daemonset/speaker --timeout=2m
           kubectl apply -f - <<END

@@ -3,6 +3,7 @@ internal import HTTPTypes
 internal import HummingbirdCore
 package import Logging
 internal import NIOCore
+internal import NetworkAddresses
 internal import ServiceLifecycle
 
 /// The backend of the lab's Services. It responds to every request with one line that names the Pod, the node and the
@@ -36,7 +37,9 @@ package struct EchoServer: ServiceLifecycle.Service {
       guard request.uri.path != "/large" else {
         return .text(.ok, String(repeating: "x", count: 1_000_000), type: "text/plain")
       }
-      let echo = EchoResponse(pod: pod, node: node, client: client?.ipAddress ?? "unknown")
+      // A dual-stack socket reports an IPv4 client as an IPv4-mapped IPv6 address.
+      let address = client?.ipAddress.flatMap { IPAddress($0) }?.unmapped
+      let echo = EchoResponse(pod: pod, node: node, client: address?.description ?? "unknown")
       var response = Response.text(.ok, "\(echo)\n", type: "text/plain")
       // Use one connection per request, so that every request is load balanced.
       response.headers[.connection] = "close"

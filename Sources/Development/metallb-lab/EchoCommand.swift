@@ -16,8 +16,10 @@ struct EchoCommand: AsyncParsableCommand {
       the address of the client.
       """)
 
-  @Option(help: .init("The address to listen on. Use :: for IPv4 and IPv6.", valueName: "address"))
-  var host = "0.0.0.0"
+  @Option(
+    help: .init(
+      "The address to listen on. The default accepts IPv4 and IPv6.", valueName: "address"))
+  var host = "::"
 
   @Option(help: .init("The TCP port to listen on.", valueName: "number"))
   var port = 8080
