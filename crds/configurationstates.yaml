@@ -151,6 +151,15 @@ spec:
                     maxItems: 1024
                     items:
                       type: string
+                  nodeSubnets:
+                    type: array
+                    description: >-
+                      IPv4 subnets of the network interfaces on which this speaker can announce, such as 192.0.2.0/24.
+                      For layer 2 pools, the controller assigns the network and broadcast addresses of these subnets
+                      only to Services that request them. Reported by speakers only.
+                    maxItems: 1024
+                    items:
+                      type: string
                   deadNodes:
                     type: array
                     description: >-

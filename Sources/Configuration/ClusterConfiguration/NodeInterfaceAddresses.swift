@@ -13,6 +13,8 @@ package import NetworkAddresses
 package struct NodeInterfaceAddresses: Sendable, Hashable {
   /// The nodes that have each address.
   package private(set) var nodesByAddress: [IPAddress: Set<String>] = [:]
+  /// The network and broadcast addresses of the nodes' IPv4 subnets, or nil if no speaker has reported its subnets.
+  package private(set) var subnetBoundaries: Set<IPAddress>?
   private var reportingNodes: Set<String> = []
   /// The names of all Nodes. Empty if they are unknown.
   private var nodes: Set<String> = []
@@ -31,6 +33,11 @@ package struct NodeInterfaceAddresses: Sendable, Hashable {
       for address in addresses.compactMap({ IPAddress($0) }) {
         nodesByAddress[address, default: []].insert(node)
       }
+      guard let subnets = state.status?.extensions?.nodeSubnets else { continue }
+      // Every address of a /31 or /32 is a host address (RFC 3021), and IPv6 has no broadcast.
+      let boundaries = subnets.compactMap { CIDRBlock($0) }
+        .filter { $0.family == .ipv4 && $0.prefixLength <= 30 }.flatMap { [$0.first, $0.last] }
+      subnetBoundaries = (subnetBoundaries.take() ?? []).union(boundaries)
     }
   }
 

@@ -193,6 +193,8 @@ package struct ConfigurationState: KubernetesResource {
     package var failingNodes: [String]?
     /// The IP addresses that are configured on the speaker's node. Absent until the speaker has reported them.
     package var nodeAddresses: [String]?
+    /// The IPv4 subnets of the interfaces on which the speaker can announce, in CIDR notation.
+    package var nodeSubnets: [String]?
 
     package init(quarantined: [Quarantine]? = nil, deadNodes: [String]? = nil) {
       self.quarantined = quarantined

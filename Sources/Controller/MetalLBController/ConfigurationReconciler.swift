@@ -48,6 +48,7 @@ final class ConfigurationReconciler: SingletonReconciler {
       .changes(of: informers.services) { [weak self] in self?.affectsClusterIPInPool($0) ?? false },
       .changes(of: informers.speakerStates, waitsForSync: false) {
         $0.old?.status?.extensions?.nodeAddresses != $0.new?.status?.extensions?.nodeAddresses
+          || $0.old?.status?.extensions?.nodeSubnets != $0.new?.status?.extensions?.nodeSubnets
       },
       .changes(of: informers.nodes, waitsForSync: false) {
         $0.old?.status != $0.new?.status || $0.old?.spec != $0.new?.spec

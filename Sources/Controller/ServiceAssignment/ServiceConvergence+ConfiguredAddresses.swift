@@ -7,7 +7,9 @@ extension ServiceConvergence {
   /// Applies the interface addresses that speakers report. Returns the addresses that are now configured on a different
   /// set of nodes.
   mutating func updateInterfaceAddresses(_ configured: NodeInterfaceAddresses) -> [IPAddress] {
-    Set(nodesByConfiguredAddress.keys).union(configured.nodesByAddress.keys).filter { address in
+    subnetBoundaries = configured.subnetBoundaries ?? subnetBoundaries
+    return Set(nodesByConfiguredAddress.keys).union(configured.nodesByAddress.keys).filter {
+      address in
       let previous = nodesByConfiguredAddress[address] ?? []
       let nodes = configured.nodeNames(with: address, previous: previous)
       nodesByConfiguredAddress[address] = nodes.isEmpty ? nil : nodes
@@ -30,7 +32,18 @@ extension ServiceConvergence {
         reserved.subtract(addresses)
       }
     }
+    reserved.formUnion(
+      subnetBoundaries.filter { configuration.pool(containing: $0)?.mayUseARP == true })
     allocator.reserve(
       reserved.union(occupiedAddresses.clusterIPs), networks: occupiedAddresses.serviceNetworks)
+  }
+}
+
+extension ConfiguredPool {
+  /// Whether clients may have to resolve the pool's addresses with ARP. This includes a pool without advertisements,
+  /// because a pool is usually created before its L2Advertisement.
+  fileprivate var mayUseARP: Bool {
+    l2Advertisements.isEmpty
+      ? bgpAdvertisements.isEmpty : l2Advertisements.contains(where: \.respondsToAddressResolution)
   }
 }

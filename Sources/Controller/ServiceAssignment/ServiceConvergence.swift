@@ -46,6 +46,8 @@ package struct ServiceConvergence: Sendable {
   private(set) var occupiedAddresses = OccupiedAddresses()
   /// The nodes on which each address is configured, including nodes whose speaker is restarting.
   var nodesByConfiguredAddress: [IPAddress: Set<String>] = [:]
+  /// The network and broadcast addresses of the nodes' subnets. They are kept while no speaker reports any.
+  var subnetBoundaries: Set<IPAddress> = []
 
   /// The per-Service state that is kept between decisions.
   struct Record {

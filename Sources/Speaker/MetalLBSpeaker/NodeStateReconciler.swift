@@ -3,6 +3,7 @@ import ConfigurationWatch
 import ControllerRuntime
 import KubernetesAPI
 import KubernetesClient
+import Layer2
 import Layer2Transport
 import Logging
 import MetalLBAPI
@@ -19,7 +20,7 @@ actor NodeStateReconciler: Reconciler {
     case configurationStatus
     /// Writes `status.extensions.deadNodes`.
     case deadNodes
-    /// Writes `status.extensions.nodeAddresses`.
+    /// Writes `status.extensions.nodeAddresses` and `status.extensions.nodeSubnets`.
     case nodeAddresses
     /// Writes `status.extensions.failingNodes`.
     case failingNodes
@@ -27,7 +28,7 @@ actor NodeStateReconciler: Reconciler {
     case query
   }
 
-  /// The maximum number of node addresses that the CRD accepts.
+  /// The maximum number of node addresses or subnets that the CRD accepts.
   private static let maximumNodeAddresses = 1024
   /// The request timeout for reporting a failure. It is short because the same failure may also have broken the
   /// connection to the API server.
@@ -130,8 +131,8 @@ actor NodeStateReconciler: Reconciler {
   private func write(_ nodes: [String], to field: String, replacing old: [String]?) async throws {
     guard configurationState != nil, nodes != old ?? [] else { return }
     do {
-      try await patchExtension(
-        field, to: nodes.isEmpty ? .null : .strings(nodes),
+      try await patchExtensions(
+        [field: nodes.isEmpty ? .null : .strings(nodes)],
         using: client.withTimeout(Self.reportTimeout))
     } catch let error as KubernetesError where error.isNotFound {
       return
@@ -141,30 +142,33 @@ actor NodeStateReconciler: Reconciler {
       metadata: ["field": "\(field)", "nodes": "\(nodes.joined(separator: ","))"])
   }
 
-  /// Writes the addresses that are configured on this node, so that the controller does not assign them automatically.
+  /// Writes this node's addresses and subnets, so that the controller does not automatically assign an address that is
+  /// configured on the node, or the network or broadcast address of a subnet.
   ///
   /// Addresses outside all pools are included, because the controller allocates from a new pool immediately.
   private func writeNodeAddresses() async throws {
     guard layer2.interfacesLoaded.isOpen, let configurationState else { return }
     let configured = layer2.backend.kernelAddresses.configuredAddresses
     let addresses = configured.sorted().prefix(Self.maximumNodeAddresses).map(\.description)
-    guard addresses != configurationState.status?.extensions?.nodeAddresses else { return }
+    let attached = layer2.backend.interfaces.flatMap { $0.responderInterface?.ipv4Subnets ?? [] }
+    let subnets = Set(attached).sorted().prefix(Self.maximumNodeAddresses).map(\.description)
+    let old = configurationState.status?.extensions
+    guard addresses != old?.nodeAddresses || subnets != old?.nodeSubnets else { return }
     do {
-      try await patchExtension("nodeAddresses", to: .strings(addresses), using: client)
+      try await patchExtensions(
+        ["nodeAddresses": .strings(addresses), "nodeSubnets": .strings(subnets)], using: client)
     } catch let error as KubernetesError where error.isNotFound {
       // `ConfigurationStateWriter` recreates a missing object.
     }
   }
 
-  /// Sets one field under `status.extensions`, or removes it if the value is null. With upstream's schema, the API
+  /// Sets fields under `status.extensions`, and removes those whose value is null. With upstream's schema, the API
   /// server prunes these fields.
-  private func patchExtension(
-    _ field: String, to value: JSONValue, using client: APIClient
-  ) async throws {
+  private func patchExtensions(_ fields: JSONValue, using client: APIClient) async throws {
     _ = try await client.patch(
       ConfigurationState.resource, options.configurationStateName.name,
       namespace: options.namespace,
-      .merge(["status": ["extensions": [field: value]]]), subresource: "status")
+      .merge(["status": ["extensions": fields]]), subresource: "status")
   }
 
 }

@@ -54,6 +54,21 @@ import Timekeeping
     }
   }
 
+  @Test func `Reports the subnets of its interfaces`() async throws {
+    try await SpeakerFixture.with(nodes: 1) { fixture in
+      try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
+        var interface = ResponderInterface(index: 1, name: "eth0", macAddress: .zero)
+        interface.ipv4Subnets = [try #require(CIDRBlock("203.0.113.0/24"))]
+        speaker.announcer.setInterfaces([
+          InterfaceStatus(index: 1, name: "eth0", usability: .usable(interface))
+        ])
+        _ = try await fixture.waitForConfigurationState(of: fixture.nodes[0]) {
+          $0?.status?.extensions?.nodeSubnets == ["203.0.113.0/24"]
+        }
+      }
+    }
+  }
+
   @Test func `Reports whether the current configuration is valid`() async throws {
     try await SpeakerFixture.with(nodes: 1) { fixture in
       let node = fixture.nodes[0]

@@ -869,6 +869,9 @@ spec:
       - path: extensions.nodeAddresses
         displayName: Node Addresses
         description: IP addresses that are configured on the network interfaces of this speaker's node, including virtual IPs of keepalived or kube-vip. The controller assigns these addresses only to Services that request them. Reported by speakers only.
+      - path: extensions.nodeSubnets
+        displayName: Node Subnets
+        description: IPv4 subnets of the network interfaces on which this speaker can announce, such as 192.0.2.0/24. For layer 2 pools, the controller assigns the network and broadcast addresses of these subnets only to Services that request them. Reported by speakers only.
       - path: extensions.deadNodes
         displayName: Dead Nodes
         description: Names of the nodes that this speaker has detected as failed. Reported by speakers only, and only if spec.extensions.nodeFailure is set to "Fast" in the MetalLB resource.
