@@ -199,6 +199,15 @@ spec:
                       Name of an IPAddressPool that this pool takes the place of. Use it to rename a pool. The old pool is
                       ignored, so the two may overlap, and advertisements and Services that name the old pool use this
                       pool instead.
+                  localSharing:
+                    type: string
+                    description: >-
+                      Whether Services with externalTrafficPolicy Local and the same metallb.io/allow-shared-ip
+                      annotation can share an address although they select different Pods: "Enabled" or "Disabled" (the
+                      default). The address is announced from the nodes that have ready Pods for the most Services, and
+                      a Service without a Pod on these nodes is unreachable. Cannot be enabled while upstream MetalLB
+                      speakers are present.
+                    enum: [Enabled, Disabled]
           status:
             type: object
             description: Number of assigned and available addresses, as reported by the controller.

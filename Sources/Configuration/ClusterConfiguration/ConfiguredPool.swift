@@ -30,6 +30,8 @@ package struct ConfiguredPool: Sendable, Hashable {
     package var externalIPs = IPAddressPool.ExternalIPsPolicy.ignore
     /// Additional load balancer classes to announce. Other controllers assign the addresses for these classes.
     package var announceForClasses: Set<String> = []
+    /// Whether `Local` Services with different selectors may share an address.
+    package var allowsLocalSharing = false
   }
 
   /// The Services that a pool is restricted to.

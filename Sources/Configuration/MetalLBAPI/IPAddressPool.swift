@@ -42,6 +42,8 @@ package struct IPAddressPool: KubernetesResource {
     package var announceForClasses: [String]?
     /// The name of the IPAddressPool that this pool replaces.
     package var replaces: String?
+    /// Whether `Local` Services with different selectors may share an address. Defaults to `Disabled`.
+    package var localSharing: FeatureState?
   }
 
   /// The values of `spec.extensions.externalIPs`.

@@ -31,6 +31,18 @@ struct AddressHolders: Sendable {
   private var exclusiveHolders = AddressMap<ServiceKey>()
   private var sharedAddresses = AddressMap<SharedAddress>()
   private var sharingGroups: [SharingIdentity: [PoolFamily: SharingGroup]] = [:]
+  /// The pools that enable `localSharing`.
+  private let localSharingPools: Set<Int>
+
+  /// - Parameter pools: The pools, in the order of the pool table.
+  init(pools: [Pool] = []) {
+    localSharingPools = Set(pools.indices.filter { pools[$0].allowsLocalSharing })
+  }
+
+  /// Returns the identity under which a Service holds addresses in a pool.
+  private func identity(_ sharing: SharingIdentity, in pool: Int) -> SharingIdentity {
+    localSharingPools.contains(pool) ? sharing.ignoringSelector : sharing
+  }
 }
 
 // MARK: - Queries
@@ -42,7 +54,9 @@ extension AddressHolders {
   }
 
   /// Checks that the Service may hold the address: either it is free, or the Service can share it with all its holders.
-  func check(_ address: IPAddress, for request: ServiceRequest) throws(AllocationError) {
+  func check(_ address: IPAddress, in pool: Int, for request: ServiceRequest)
+    throws(AllocationError)
+  {
     if let holder = exclusiveHolders[address] {
       guard holder != request.service else { return }
       throw .held(address, by: holder, .holderDoesNotShare)
@@ -56,8 +70,9 @@ extension AddressHolders {
     guard sharing.key == existing.sharing.key else {
       throw .held(address, by: holder, .keyDiffers)
     }
-    guard sharing.backendKey == existing.sharing.backendKey else {
-      throw .held(address, by: holder, .backendDiffers)
+    guard identity(sharing, in: pool) == existing.sharing else {
+      let isSamePolicy = sharing.ignoringSelector == existing.sharing.ignoringSelector
+      throw .held(address, by: holder, isSamePolicy ? .selectorDiffers : .backendDiffers)
     }
     for port in request.ports {
       if let holder = existing.ports[port], holder != request.service {
@@ -68,14 +83,17 @@ extension AddressHolders {
 
   /// Returns the pools that contain addresses of `family` held under this sharing identity, in order of preference.
   func pools(sharedBy sharing: SharingIdentity, _ family: AddressFamily) -> [Int] {
-    sharingGroups[sharing]?.keys.filter { $0.family == family }.map(\.pool).sorted() ?? []
+    Set([sharing, sharing.ignoringSelector]).flatMap {
+      sharingGroups[$0].map { Array($0.keys) } ?? []
+    }
+    .filter { $0.family == family }.map(\.pool).sorted()
   }
 
   /// Returns the most preferred address that a sharing identity holds in a pool.
   func firstSlot(
     sharedBy sharing: SharingIdentity, in pool: Int, _ family: AddressFamily
   ) -> PoolSlot? {
-    sharingGroups[sharing]?[PoolFamily(pool: pool, family: family)]?.slots.first
+    sharingGroups[identity(sharing, in: pool)]?[PoolFamily(pool: pool, family: family)]?.slots.first
   }
 
   /// Returns the pool's first address, in order of preference, that the Service can share with its current holders.
@@ -83,7 +101,8 @@ extension AddressHolders {
     in pool: Int, _ family: AddressFamily, for request: ServiceRequest, table: PoolTable
   ) -> PoolSlot? {
     guard let sharing = request.sharing,
-      let group = sharingGroups[sharing]?[PoolFamily(pool: pool, family: family)],
+      let group = sharingGroups[identity(sharing, in: pool)]?[
+        PoolFamily(pool: pool, family: family)],
       // When a port is in use on every address, there is no need to search.
       !request.ports.contains(where: { group.portCounts[$0] == group.slots.count })
     else { return nil }
@@ -101,7 +120,7 @@ extension AddressHolders {
   mutating func add(
     _ service: ServiceKey, _ claim: Claim, to address: IPAddress, at slot: PoolSlot, pool: Int
   ) {
-    guard let sharing = claim.sharing else {
+    guard let sharing = claim.sharing.map({ identity($0, in: pool) }) else {
       exclusiveHolders[address] = service
       return
     }
@@ -121,7 +140,7 @@ extension AddressHolders {
   mutating func remove(
     _ service: ServiceKey, _ claim: Claim, from address: IPAddress, at slot: PoolSlot, pool: Int
   ) -> Bool {
-    guard let sharing = claim.sharing else {
+    guard let sharing = claim.sharing.map({ identity($0, in: pool) }) else {
       exclusiveHolders[address] = nil
       return true
     }

@@ -40,8 +40,10 @@ package enum SharingConflict: Hashable, Sendable {
   case requesterDoesNotShare
   /// The sharing keys differ.
   case keyDiffers
-  /// The keys match, but the traffic policies differ, or both are `Local` and the selectors differ.
+  /// The keys match, but the traffic policies differ.
   case backendDiffers
+  /// Both Services are `Local` and have different selectors, and the pool does not enable `localSharing`.
+  case selectorDiffers
   /// The holder listens on the same port.
   case portConflict(ServicePort)
 }
@@ -161,6 +163,8 @@ extension SharingConflict: CustomStringConvertible {
     case .requesterDoesNotShare: "which shares it only with Services that have the same sharing key"
     case .keyDiffers: "which has a different sharing key"
     case .backendDiffers: "which has a different externalTrafficPolicy or selector"
+    case .selectorDiffers:
+      "which has a different selector; with externalTrafficPolicy Local, this requires spec.extensions.localSharing: Enabled in the pool"
     case .portConflict(let port): "which also uses port \(port)"
     }
   }

@@ -199,7 +199,7 @@ extension Allocator {
       else { continue }
       if quarantinedAddresses.contains(address) { return .quarantined(address) }
       do {
-        try holders.check(address, for: request)
+        try holders.check(address, in: pool, for: request)
       } catch {
         return error
       }

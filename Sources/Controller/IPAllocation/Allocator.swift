@@ -79,28 +79,51 @@ package struct Allocator: Sendable {
   /// Replaces the pools and keeps all claims that a pool still covers.
   ///
   /// - Returns: The dropped claims, sorted by Service name. A claim is dropped if its address is no longer in a pool or
-  ///   is now excluded, or if its addresses now belong to different pools.
+  ///   is now excluded, or if its addresses now belong to different pools. If a pool no longer allows the holders of an
+  ///   address to share it, all of their claims are dropped, so that the caller can choose which to assign again.
   package mutating func setPools(_ pools: [Pool]) -> [LostClaim] {
     replacePoolTable(with: PoolTable(pools, reservedNetworks: table.reservedNetworks))
   }
 
   private mutating func replacePoolTable(with new: PoolTable) -> [LostClaim] {
+    let conflicts = selectorConflicts(in: new)
     table = new
-    holders = AddressHolders()
+    holders = AddressHolders(pools: new.pools)
     availabilityGeneration += 1
     externalUsers = AddressIndex()
     for address in excludedAddresses { block(address) }
     for (service, use) in externalUses { indexExternalUse(use, by: service) }
     var lostClaims: [LostClaim] = []
     for (service, claim) in claims {
-      do {
-        record(service, claim, at: try placement(of: claim.addresses))
+      do throws(AllocationError) {
+        let slots = try placement(of: claim.addresses)
+        if let conflict = conflicts[service] { throw conflict }
+        record(service, claim, at: slots)
       } catch {
         claims[service] = nil
         lostClaims.append(LostClaim(service: service, addresses: claim.addresses, cause: error))
       }
     }
     return lostClaims.sorted { $0.service < $1.service }
+  }
+
+  /// Returns the Services whose address is shared with a different selector, but is in a pool of `new` that does not
+  /// enable `localSharing`.
+  private func selectorConflicts(in new: PoolTable) -> [ServiceKey: AllocationError] {
+    var conflicts: [ServiceKey: AllocationError] = [:]
+    for address in Set(claims.values.lazy.filter { $0.sharing != nil }.flatMap(\.addresses)) {
+      guard let slot = new.slot(of: address), !new.pool(new.pool(of: slot)).allowsLocalSharing
+      else { continue }
+      let services = self.services(on: address)
+      guard let first = services.first,
+        let other = services.first(where: { claims[$0]?.sharing != claims[first]?.sharing })
+      else { continue }
+      for service in services {
+        let holder = claims[service]?.sharing == claims[first]?.sharing ? other : first
+        conflicts[service] = .held(address, by: holder, .selectorDiffers)
+      }
+    }
+    return conflicts
   }
 
   /// Claims exactly these addresses, in this order. Use this to adopt a Service's existing addresses, or to check that
@@ -382,7 +405,7 @@ extension Allocator {
   func checkCanHold(_ request: ServiceRequest, at placement: Placement) throws(AllocationError) {
     try checkServiceAllocation(request, pool: table.pool(of: placement.first))
     for slot in placement.all where !table.isFree(slot) {
-      try holders.check(table.address(at: slot), for: request)
+      try holders.check(table.address(at: slot), in: table.pool(of: slot), for: request)
     }
   }
 

@@ -14,11 +14,15 @@ package struct Pool: Sendable, Hashable {
   package var serviceAllocation: ServiceAllocation?
   /// The retention period for the addresses of a deleted Service, or `nil` to release them immediately.
   package var retainFor: Duration?
+  /// Whether `Local` Services with different selectors may share an address.
+  package var allowsLocalSharing: Bool
 
   package init(
     name: String, blocks: [CIDRBlock], autoAssign: Bool = true, avoidBuggyIPs: Bool = false,
-    serviceAllocation: ServiceAllocation? = nil, retainFor: Duration? = nil
+    serviceAllocation: ServiceAllocation? = nil, retainFor: Duration? = nil,
+    allowsLocalSharing: Bool = false
   ) {
+    self.allowsLocalSharing = allowsLocalSharing
     self.retainFor = retainFor
     self.name = name
     self.blocks = blocks

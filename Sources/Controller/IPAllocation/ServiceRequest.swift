@@ -56,6 +56,14 @@ package struct SharingIdentity: Sendable, Hashable {
     self.key = key
     self.backendKey = backendKey
   }
+
+  /// The identity in a pool with `localSharing`, where only the traffic policy must match and not the selector.
+  var ignoringSelector: SharingIdentity {
+    var copy = self
+    // Every canonical selector contains an equals sign, so this value is not a selector.
+    if !backendKey.isEmpty { copy.backendKey = "*" }
+    return copy
+  }
 }
 
 /// The address families that a Service requests.

@@ -78,6 +78,12 @@ package struct ConfigurationWebhooks: Sendable {
         before: before, after: after, object: ConfigurationObject(object),
         isNew: request.operation == .create)
       if let denial = admission.denial { return .denied(denial, warnings: admission.warnings) }
+      if !after.poolsEnablingLocalSharing(since: before).isEmpty,
+        let pods = try await client.listIfReadable(Pod.self, namespace: options.namespace),
+        let denial = ConfigurationSources.localSharingDenial(pods: pods)
+      {
+        return .denied(denial, warnings: admission.warnings)
+      }
       guard request.operation == .update else { return .allowed(warnings: admission.warnings) }
       let disruptions = try await disruptionWarnings(from: before, to: after)
       return .allowed(warnings: disruptions + admission.warnings)

@@ -13,7 +13,7 @@ extension ConfiguredPool {
         IPAllocation.ServiceAllocation(
           priority: $0.priority, namespaces: $0.namespaces,
           serviceSelectors: $0.serviceSelectors.map { ServiceSelector($0) })
-      }, retainFor: extensions.retainFor)
+      }, retainFor: extensions.retainFor, allowsLocalSharing: extensions.allowsLocalSharing)
   }
 }
 

@@ -166,7 +166,8 @@ package struct ServiceIntent: Sendable, Hashable {
   }
 
   /// Returns the backend part of the sharing identity. Services with `externalTrafficPolicy: Local` may share an
-  /// address only if they select the same Pods, because the Pods determine which nodes can receive traffic.
+  /// address only if they select the same Pods, because the Pods determine which nodes can receive traffic. A
+  /// pool with `localSharing` lifts this restriction.
   private static func backendKey(of spec: Service.Spec) -> String {
     guard spec.externalTrafficPolicy == .local else { return "" }
     return (spec.selector ?? [:]).sorted { $0.key < $1.key }

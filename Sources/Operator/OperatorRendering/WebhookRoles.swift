@@ -31,7 +31,8 @@ extension Roles {
           .allow(
             ["list"], "addresspools", "bfdprofiles", "bgpadvertisements", "bgppeers",
             "communities", "ipaddresspools", "l2advertisements", "metallbs", group: metalLBGroup),
-          .allow(["list"], "configmaps"),
+          // The Pods show whether upstream speakers are present, in which case `localSharing` is rejected.
+          .allow(["list"], "configmaps", "pods"),
           // If the MetalLB resource does not specify a backend, the webhook uses the backend of the running speakers.
           .allow(["get"], "daemonsets", group: "apps", named: [ComponentName.speaker]),
         ])

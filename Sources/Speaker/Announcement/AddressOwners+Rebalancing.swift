@@ -42,12 +42,11 @@ extension AddressOwners {
     init(_ owners: AddressOwners, _ cluster: ClusterView, _ policy: Layer2Policy) {
       var eligibleByConstraints: [PlacementConstraints: EligibleNodes] = [:]
       for (address, names) in owners.servicesByAddress {
-        guard let entry = names.first.flatMap({ owners.entries[$0] }) else { continue }
-        let eligible =
-          eligibleByConstraints[entry.constraints]
-          ?? EligibleNodes(entry.constraints, cluster, policy)
-        eligibleByConstraints[entry.constraints] = eligible
-        guard let owner = owners.owner(of: address, among: eligible.all) else { continue }
+        guard
+          let (_, entry, eligible) = owners.firstPlaceable(
+            of: names, cluster, policy, cache: &eligibleByConstraints),
+          let owner = owners.owner(of: address, among: eligible.all)
+        else { continue }
         constraintsByAddress[address] = entry.constraints
         currentOwners[address] = owner
         addressesByNode[owner, default: []].insert(address)

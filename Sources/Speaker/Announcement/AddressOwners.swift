@@ -264,10 +264,10 @@ package struct AddressOwners: Sendable {
     // The nodes that own at least one address of each multi-address Service.
     var siblingOwners: [NamespacedName: Set<String>] = [:]
     for (address, names) in servicesByAddress {
-      guard let name = names.first, let entry = entries[name] else { continue }
-      let eligible =
-        eligibleNodes[entry.constraints] ?? EligibleNodes(entry.constraints, cluster, policy)
-      eligibleNodes[entry.constraints] = eligible
+      guard
+        let (name, entry, eligible) = firstPlaceable(
+          of: names, cluster, policy, cache: &eligibleNodes)
+      else { continue }
       if let holder = recordedOwner(of: address, among: eligible.all) {
         loads[holder, default: 0] += 1
         if entry.addressGroups.count > 1 { siblingOwners[name, default: []].insert(holder) }
@@ -302,6 +302,21 @@ package struct AddressOwners: Sendable {
         }
       }
     }
+  }
+
+  /// Returns the first of an address's Services that has eligible nodes. It determines where the address can be placed,
+  /// so that a Service without Pods does not block the others.
+  func firstPlaceable(
+    of names: [NamespacedName], _ cluster: ClusterView, _ policy: Layer2Policy,
+    cache: inout [PlacementConstraints: EligibleNodes]
+  ) -> (name: NamespacedName, entry: ServiceEntry, eligible: EligibleNodes)? {
+    for name in names {
+      guard let entry = entries[name] else { continue }
+      let eligible = cache[entry.constraints] ?? EligibleNodes(entry.constraints, cluster, policy)
+      cache[entry.constraints] = eligible
+      if !eligible.all.isEmpty { return (name, entry, eligible) }
+    }
+    return nil
   }
 
   /// Returns the addresses that should move because they share a node with another address of the same Service.

@@ -6,6 +6,7 @@ package import NetworkAddresses
 ///
 /// Every eligible node announces the Service, and routers spread the traffic across them. A node defers to the others
 /// if they are known to be better: it is being drained, it does not serve traffic, or its speaker has just started.
+/// For an address that is shared with `localSharing`, it also defers to nodes with better ``SharingRanks``.
 /// `maxNextHops` then keeps the first nodes in the layer 2 election order, which is the same on all speakers. A node
 /// without a BGP session replaces no other node.
 package struct BGPAnnouncementPolicy: Sendable, Hashable {
@@ -148,7 +149,8 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
   ) -> BGPWithholdReason? {
     let (own, holder) = (cluster.nodes[node], cluster.holder(of: service))
     guard
-      advertisement.maxNextHops != nil || holder != nil || own?.traffic == .failing
+      advertisement.maxNextHops != nil || holder != nil || service.sharingRanks != nil
+        || own?.traffic == .failing
         || own?.speaker == .starting || cluster.isDraining(node, on: advertisement.drainTriggers),
       !service.lacksPeer(for: advertisement, on: own)
     else { return nil }
@@ -157,19 +159,25 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
         name == node
           || state.isMember
             && state.rejections(ignoresExclusionLabel: ignoresExclusionLabel).isEmpty
-            && (!service.info.hasLocalTrafficPolicy || endpoints.count(on: name) > 0)
+            && (service.sharingRanks?.contains(name)
+              ?? (!service.info.hasLocalTrafficPolicy || endpoints.count(on: name) > 0))
             && advertisement.selectsNode(labels: state.labels)
             && canReplace(name, advertisement, service, cluster)
       }.map(\.key))
     let preferences: [(NodeRejection, (String) -> Bool)] = [
       (.addressOfOtherNode, { $0 == holder }),
       (.notServing, { cluster.nodes[$0]?.traffic != .failing }),
-      (.draining, { !cluster.isDraining($0, on: advertisement.drainTriggers) }),
     ]
     for (rejection, condition) in preferences
     where candidates.keepPreferred(condition).contains(node) {
       return .node(rejection)
     }
+    candidates = service.sharingRanks?.best(among: candidates) ?? candidates
+    guard candidates.contains(node) else { return .node(.sharedAddressElsewhere) }
+    let draining = candidates.keepPreferred {
+      !cluster.isDraining($0, on: advertisement.drainTriggers)
+    }
+    guard !draining.contains(node) else { return .node(.draining) }
     // Routers still have the routes of a node that restarted gracefully, so a starting node keeps its position.
     if own?.speaker == .starting,
       candidates.contains(where: { cluster.nodes[$0]?.speaker == .running })

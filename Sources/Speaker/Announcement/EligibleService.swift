@@ -18,6 +18,8 @@ package struct EligibleService: Sendable, Hashable {
   package var ignoredEntries: [String] = []
   /// All BGP peers of the configuration.
   var peers: [ConfiguredPeer]
+  /// The ranks of the nodes if the Service shares its address with `Local` Services whose Pods are on other nodes.
+  package internal(set) var sharingRanks: SharingRanks?
 
   /// Checks that a Service is eligible, and throws the reason if it is not.
   ///
@@ -99,7 +101,7 @@ extension ServiceInfo {
     (creationTimestamp?.microseconds ?? .max, key)
   }
 
-  fileprivate func isOlder(than other: ServiceInfo) -> Bool { creationOrder < other.creationOrder }
+  func isOlder(than other: ServiceInfo) -> Bool { creationOrder < other.creationOrder }
 }
 
 /// The reason why a Service cannot be announced over any protocol. The cases are listed in evaluation order.

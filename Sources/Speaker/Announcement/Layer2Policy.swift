@@ -106,6 +106,16 @@ package struct Layer2Policy: Sendable, Hashable {
       let others = names.keepPreferred(condition)
       for name in others { rejections?[name] = rejection }
     }
+    // Services that share an address reach the same nodes here. Each Service keeps either all of them or none.
+    func applySharingRanks() {
+      guard let best = constraints.sharingRanks?.best(among: names) else { return }
+      for name in names {
+        let hasEndpoint = constraints.endpointNodes?.contains(name) == true
+        guard !hasEndpoint || !best.contains(name) else { continue }
+        names.remove(name)
+        rejections?[name] = hasEndpoint ? .sharedAddressElsewhere : .noLocalEndpoint
+      }
+    }
     if cluster.extensions.contains(.ranking) {
       if let holder = constraints.holder { prefer(over: .addressOfOtherNode) { $0 == holder } }
       let reach = Dictionary(
@@ -113,9 +123,12 @@ package struct Layer2Policy: Sendable, Hashable {
       prefer(over: .noInterface) { reach[$0]?.families.isEmpty == false }
       prefer(over: .otherNetwork) { reach[$0]?.isOnSubnet == true }
       prefer(over: .notServing) { cluster.nodes[$0]?.traffic != .failing }
+      applySharingRanks()
       prefer(over: .someFamiliesOnly) { reach[$0]?.families == constraints.families }
       let triggers = Set(advertisements.flatMap(\.drainTriggers))
       prefer(over: .draining) { !cluster.isDraining($0, on: triggers) }
+    } else {
+      applySharingRanks()
     }
     return names.map { .init(node: $0, score: score(of: $0, advertisements, cluster)) }
   }
@@ -158,7 +171,7 @@ package struct Layer2Policy: Sendable, Hashable {
       return .networkUnavailable
     }
     return node.rejections(ignoresExclusionLabel: ignoresExclusionLabel).first
-      ?? (constraints.endpointNodes?.contains(name) ?? true ? nil : .noLocalEndpoint)
+      ?? (constraints.allowsAddress(on: name) ? nil : .noLocalEndpoint)
   }
 
   /// Returns which of the Service's address families a node can announce, and whether it is attached to the Service's

@@ -26,6 +26,8 @@ package enum NodeRejection: Sendable, Hashable, CaseIterable {
   case draining
   /// One of the addresses belongs to another node. That node can announce the Service.
   case addressOfOtherNode
+  /// The address is shared with other `Local` Services, and another node ranks higher. See ``SharingRanks``.
+  case sharedAddressElsewhere
 
   package var descriptor: ReasonDescriptor {
     switch self {
@@ -63,8 +65,16 @@ package enum NodeRejection: Sendable, Hashable, CaseIterable {
       ReasonDescriptor("draining", bgp: "nodeDraining", "the node is being drained", .repairNode)
     case .addressOfOtherNode:
       ReasonDescriptor("addressOfOtherNode", "the address belongs to another node", .editPool)
+    case .sharedAddressElsewhere:
+      ReasonDescriptor(
+        "sharedAddressElsewhere",
+        "another node has ready Pods for more or older Services that share the address")
     }
   }
+
+  /// The fix for a Service that is unannounced because of ``sharedAddressElsewhere``.
+  package static let podAffinityAdvice =
+    "use Pod affinity to run the Pods of all Services that share the address on the same nodes"
 
   /// The name of the Node condition or label that causes the rejection, if any.
   package var nodeMarker: String? {

@@ -8,6 +8,8 @@ struct PlacementConstraints: Hashable {
   let families: Set<AddressFamily>
   /// The nodes that host an endpoint, or nil unless `externalTrafficPolicy` is `Local`.
   let endpointNodes: Set<String>?
+  /// The ranks of the nodes for an address that is shared with `localSharing`.
+  let sharingRanks: SharingRanks?
   /// The pool's advertisements that select the Service, regardless of which nodes they select.
   let advertisements: [ConfiguredL2Advertisement]
   /// The node that has one of the addresses as its own.
@@ -19,9 +21,16 @@ struct PlacementConstraints: Hashable {
     pool = service.pool.name
     families = Set(service.addresses.map(\.family))
     endpointNodes = service.info.hasLocalTrafficPolicy ? endpoints.nodes : nil
+    sharingRanks = service.sharingRanks
     advertisements = service.l2Advertisements
     holder = cluster.holder(of: service)
     subnets = cluster.subnets(containing: service.addresses)
+  }
+
+  /// Returns whether the traffic policy allows a node to announce the address, for this Service or for one that shares
+  /// the address.
+  func allowsAddress(on node: String) -> Bool {
+    sharingRanks?.contains(node) ?? endpointNodes?.contains(node) ?? true
   }
 
   /// Hashes the constraints except for the advertisements, which are expensive to hash.

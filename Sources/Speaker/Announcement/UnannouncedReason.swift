@@ -48,11 +48,20 @@ package struct UnannouncedReason: Sendable, Hashable, CustomStringConvertible {
     if !bgp.isEmpty {
       for (node, state) in cluster.nodes where state.isMember {
         let policy = BGPAnnouncementPolicy(node: node, ignoresExclusionLabel: ignoresExclusionLabel)
-        guard case .withhold(let reason) = policy.decide(snapshot, cluster: cluster) else {
-          return nil
+        switch policy.decide(snapshot, cluster: cluster) {
+        case .announce: return nil
+        // A node normally defers to another node that announces the Service. With a shared address, that node may
+        // announce only the other Services.
+        case .drain where service.sharingRanks == nil: return nil
+        case .withhold(let reason), .drain(_, let reason):
+          reasons[node] = reasons[node] ?? reason.descriptor.message
         }
-        reasons[node] = reasons[node] ?? reason.descriptor.message
       }
+    }
+    guard !reasons.values.contains(NodeRejection.sharedAddressElsewhere.descriptor.message) else {
+      description =
+        "the nodes that announce the shared address \(service.primaryAddress) have no ready Pod of this Service, and externalTrafficPolicy is Local: \(NodeRejection.podAffinityAdvice)"
+      return
     }
     description = Self.summary(of: reasons)
   }

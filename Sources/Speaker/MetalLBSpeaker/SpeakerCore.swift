@@ -176,8 +176,13 @@ final class SpeakerCore: Reconciler {
     metrics.reconcileCounter.increment()
     switch key {
     case .service(let name):
+      // Another Service of a shared address can lose or gain its announcers without any change on this node.
+      let before = read { $0.servicesRanked(with: name) }
       handle { informers.input(for: name) }
-      if loaded.isOpen { serviceChanges.send(name) }
+      guard loaded.isOpen else { return }
+      for key in Set([name] + before + read { $0.servicesRanked(with: name) }) {
+        serviceChanges.send(key)
+      }
     case .nodes: handle { .nodes(informers.nodes.store.values) }
     case .speakerPods:
       handle {

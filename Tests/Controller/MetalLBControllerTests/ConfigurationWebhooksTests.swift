@@ -74,6 +74,34 @@ import WebhookTesting
     }
   }
 
+  @Test func `localSharing cannot be turned on while an upstream speaker is present`() async throws
+  {
+    try await withWebhooks { harness in
+      let enabled: JSONValue = ["extensions": ["localSharing": "Enabled"]]
+      try await Self.create(.ipAddressPool, "early", ["addresses": ["192.0.2.1/32"]], in: harness)
+      try await Self.create(.ipAddressPool, "late", ["addresses": ["192.0.2.2/32"]], in: harness)
+      func createSpeaker(on node: String, image: String) async throws {
+        var spec = PodSpec()
+        spec.nodeName = node
+        spec.containers = [Container(name: "speaker", image: image)]
+        let metadata = ObjectMeta(
+          name: node, namespace: harness.cluster.namespace, labels: ["component": "speaker"])
+        _ = try await harness.client.create(Pod(metadata: metadata, spec: spec))
+      }
+      try await createSpeaker(on: "new", image: "example.com/metallb:v1.1.0")
+      #expect(
+        try await Self.rejectionOfUpdate(.ipAddressPool, "early", enabled, in: harness) == nil)
+
+      try await createSpeaker(on: "old", image: "quay.io/metallb/speaker:v0.15.2")
+      let rejection = try await Self.rejectionOfUpdate(.ipAddressPool, "late", enabled, in: harness)
+      #expect(rejection.map { "\($0)" }?.contains("node old runs an upstream") == true)
+      // A pool that already has the setting can still be changed.
+      #expect(
+        try await Self.rejectionOfUpdate(
+          .ipAddressPool, "early", ["autoAssign": false], in: harness) == nil)
+    }
+  }
+
   struct InvalidCase: CustomTestStringConvertible, Sendable {
     var kind: ValidatingWebhookDescriptor
     var spec: JSONValue

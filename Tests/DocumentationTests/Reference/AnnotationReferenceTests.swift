@@ -11,7 +11,7 @@ import Testing
     case .loadBalancerIPs:
       "Requests a specific address, such as `192.0.2.10`. For a dual-stack Service, list one IPv4 and one IPv6 address, separated by a comma. With `PreferDualStack`, one address is enough. The addresses must belong to a pool that the Service can use. Do not combine this annotation with `spec.loadBalancerIP`."
     case .allowSharedIP:
-      "Allows Services with the same value to share an address. The value is a sharing key of your choice. The Services must use different ports, and must either all have `externalTrafficPolicy: Cluster` or select the same Pods."
+      "Allows Services with the same value to share an address. The value is a sharing key of your choice. The Services must use different ports, and must either all have `externalTrafficPolicy: Cluster` or select the same Pods. In a pool with `localSharing: Enabled`, `Local` Services can also select different Pods."
     case .allocatedFromPool:
       "Names the pool that the addresses of the Service come from. The controller sets this annotation. Do not edit it."
     case .lastAddresses:

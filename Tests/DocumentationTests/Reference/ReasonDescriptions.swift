@@ -82,7 +82,7 @@ enum ReasonDescriptions {
     case .notAnnounced:
       (
         .service, "Warning",
-        "The Service has an address, but no node announces it. The message names the cause, such as a pool that no advertisement selects."
+        "The Service has an address, but no node announces it. The message names the cause, such as a pool that no advertisement selects, or a shared address whose announcing nodes have no Pod of the Service."
       )
     case .notAggregated:
       (

@@ -97,6 +97,8 @@ import Testing
       "Configuration/ConfigurationWatch/ConfigurationSources+Reading.swift", "ServiceCIDR.self"),
     "webhook-server endpointslices.discovery.k8s.io": .source(
       "Configuration/ConfigurationWatch/ConfigurationSources+Reading.swift", "EndpointSlice.self"),
+    "webhook-server pods": .source(
+      "Controller/MetalLBController/ConfigurationWebhooks.swift", "Pod.self"),
     "webhook-server daemonsets.apps": .source(
       "Configuration/ConfigurationWatch/ConfigurationSources+Reading.swift", "DaemonSet.self"),
     "controller services": .source(

@@ -1020,6 +1020,7 @@ rules:
   - ""
   resources:
   - configmaps
+  - pods
   verbs:
   - list
 - apiGroups:

@@ -20,6 +20,7 @@ rules:
   - ""
   resources:
   - configmaps
+  - pods
   verbs:
   - list
 - apiGroups:

@@ -971,6 +971,12 @@ spec:
         description: Name of an IPAddressPool that this pool takes the place of. Use it to rename a pool. The old pool is ignored, so the two may overlap, and advertisements and Services that name the old pool use this pool instead.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
+      - path: extensions.localSharing
+        displayName: Local Sharing
+        description: 'Whether Services with externalTrafficPolicy Local and the same metallb.io/allow-shared-ip annotation can share an address although they select different Pods: "Enabled" or "Disabled" (the default). The address is announced from the nodes that have ready Pods for the most Services, and a Service without a Pod on these nodes is unreachable. Cannot be enabled while upstream MetalLB speakers are present.'
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:select:Enabled
+        - urn:alm:descriptor:com.tectonic.ui:select:Disabled
       statusDescriptors:
       - path: assignedIPv4
         displayName: Assigned I Pv4

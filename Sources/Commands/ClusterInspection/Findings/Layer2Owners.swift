@@ -1,4 +1,5 @@
 package import Announcement
+import ClusterConfiguration
 package import KubernetesAPI
 package import MetalLBAPI
 import NetworkAddresses
@@ -108,9 +109,38 @@ extension ClusterSnapshot {
     // If the endpoints are unreadable, ignore the Local policy, which would otherwise make every node ineligible.
     if endpoints == nil { info.hasLocalTrafficPolicy = false }
     // Assume that MetalLB handles the Service's load balancer class. A separate check reports a mismatch.
-    return ServiceSnapshot(
+    var snapshot = ServiceSnapshot(
       info.key, info, endpoints: endpoints ?? .none, configuration: configuration,
       loadBalancerClass: info.loadBalancerClass)
+    snapshot.applySharingRanks(sharingRanks)
+    return snapshot
+  }
+
+  /// Returns whether the nodes that announce a Service can depend on other Services that share its address.
+  func usesLocalSharing(_ service: Service) -> Bool {
+    let info = ServiceInfo(service)
+    return info.usesLocalSharing
+      && info.addresses.contains {
+        configuration.pool(containing: $0)?.extensions.allowsLocalSharing == true
+      }
+  }
+
+  /// Computes ``sharingRanks`` as the speakers do.
+  mutating func rankSharedAddresses(
+    of services: [Service], endpoints: [NamespacedName: UsableEndpoints]
+  ) {
+    var holders: [IPAddress: [(info: ServiceInfo, endpoints: UsableEndpoints)]] = [:]
+    for info in services.map({ ServiceInfo($0) }) where info.usesLocalSharing {
+      for address in info.addresses {
+        holders[address, default: []].append((info, endpoints[info.key] ?? .none))
+      }
+    }
+    let handledClass = loadBalancerClass.flatMap { $0.isEmpty ? nil : $0 }
+    for (address, services) in holders {
+      sharingRanks[address] = SharingRanks(
+        of: address, services: services, configuration: configuration,
+        loadBalancerClass: handledClass)
+    }
   }
 
   /// Returns the address owners recorded by the speakers. An unowned address is assigned to the node that would

@@ -46,6 +46,11 @@ extension ServiceChecker {
           )
         ], headline: headline)
     }
+    if cluster.usesLocalSharing(service.service),
+      let denial = ConfigurationSources.localSharingDenial(pods: cluster.speakers ?? [])
+    {
+      return Check(.advertised, .warning, .likelyMistake, "pool \(pool.name): \(denial)")
+    }
     return Check(
       .advertised, .ok,
       "by \(suitable.map(\.source.reference.kindAndName).formattedList()), \(nodeSelectionText(for: suitable))"

@@ -75,6 +75,12 @@ extension ServiceChecker {
     forRejections reasons: [String: ReasonDescriptor], advertisement: ConfigurationObject?,
     isAnnounced: (Service, UsableEndpoints?, ClusterView) -> Bool
   ) -> [Advice] {
+    // Changing the traffic policy is no fix here, because the Service could then no longer share its address.
+    if reasons.values.contains(where: {
+      $0.code == NodeRejection.sharedAddressElsewhere.descriptor.code
+    }) {
+      return [.nextStep(NodeRejection.podAffinityAdvice)]
+    }
     let groups = Dictionary(grouping: reasons.keys.sorted()) { reasons[$0]?.code ?? "" }
     guard
       let nodes = groups.max(by: { ($0.value.count, $0.key) < ($1.value.count, $1.key) })?.value,

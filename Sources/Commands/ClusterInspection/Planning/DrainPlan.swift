@@ -112,8 +112,11 @@ package struct DrainPlan: Sendable {
       guard announcing.contains(node) else { continue }
       let bgp = eligible.pool.bgpAdvertisements(selecting: service)
       var next = announcing.subtracting([node])
-      // If `maxNextHops` limits the number of advertising nodes, a standby node takes over.
-      if next.isEmpty, bgp.contains(where: { $0.maxNextHops != nil }) {
+      // If `maxNextHops` limits the number of advertising nodes, a standby node takes over. So does a node with a
+      // lower rank for a shared address.
+      if next.isEmpty,
+        eligible.sharingRanks != nil || bgp.contains(where: { $0.maxNextHops != nil })
+      {
         next = Set(BGPAnnouncers(of: service, endpoints[name], in: cluster, view).peersByNode.keys)
       }
       rows.append(

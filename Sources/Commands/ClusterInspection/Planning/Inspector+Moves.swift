@@ -101,6 +101,8 @@ extension Inspector {
     let services = all.filter {
       ($0.spec?.loadBalancerClass ?? "") == ownClass || cluster.announcesDespiteOtherClass($0)
     }
-    return (cluster, services, try await reader.endpoints(ofLocalPolicyServices: services))
+    let endpoints = try await reader.endpoints(ofLocalPolicyServices: services)
+    cluster.rankSharedAddresses(of: services, endpoints: endpoints)
+    return (cluster, services, endpoints)
   }
 }

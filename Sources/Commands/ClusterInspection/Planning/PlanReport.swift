@@ -32,6 +32,10 @@ package struct PlanReport: Sendable {
     }
     problems = new.problems.filter { !old.problems.contains($0) }.map(\.description)
     warnings = new.warnings.filter { !old.warnings.contains($0) }.map(\.description)
+    if let denial = ConfigurationSources.localSharingDenial(pods: state.pods) {
+      problems += after.sources.poolsEnablingLocalSharing(since: state.sources)
+        .map { "IPAddressPool \(namespace)/\($0): \(denial)" }
+    }
   }
 
   /// Whether the user should review the plan before making the change.

@@ -15,6 +15,13 @@ extension ClusterReader {
     return try await endpoints(of: local.map(\.namespacedName))
   }
 
+  /// Reads the endpoints of the Services that use `localSharing`, and ranks the nodes for their addresses.
+  func rankSharedAddresses(of services: [Service], in cluster: inout ClusterSnapshot) async throws {
+    let sharing = services.filter(cluster.usesLocalSharing)
+    let usable = try await endpoints(of: sharing.map(\.namespacedName))
+    cluster.rankSharedAddresses(of: sharing, endpoints: usable)
+  }
+
   /// Returns the endpoint nodes of each Service. A Service whose endpoints cannot be read is assumed to have endpoints.
   func endpoints(
     of services: [NamespacedName]

@@ -44,6 +44,8 @@ package struct ClusterSnapshot: Sendable {
   /// The state of the nodes according to a speaker, or nil if no speaker has reported it. Without it, predictions are
   /// unverified.
   package var reportedNodes: [SpeakerResponse.Node]?
+  /// The ranks of the nodes for the addresses that are shared with `localSharing`. Empty if they were not looked up.
+  var sharingRanks: [IPAddress: SharingRanks] = [:]
   package var now: Timestamp
 
   package init(

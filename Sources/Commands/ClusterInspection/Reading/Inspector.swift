@@ -152,6 +152,12 @@ package struct Inspector: Sendable {
       }
       throw InspectionError(try await notFoundMessage(for: name))
     }
+    if cluster.usesLocalSharing(service) {
+      let all = try await reader.loadBalancerServices(fallbackNamespace: name.namespace).services
+      try await reader.rankSharedAddresses(
+        of: all.items.filter { $0.ingressIPs.contains(where: service.ingressIPs.contains) },
+        in: &cluster)
+    }
     var objects = try await reader.objects(of: service, in: cluster)
     var address = AddressChecker(service, in: cluster, otherServices: nil)
     if address.needsOtherServices || cluster.announcesDespiteOtherClass(service),
@@ -327,6 +333,7 @@ package struct Inspector: Sendable {
     let (services, isPartial) = try await found
     var inventory: ServiceInventory?
     if let services = services.value {
+      try await reader.rankSharedAddresses(of: services, in: &cluster)
       inventory = ServiceInventory(services, in: cluster)
       // A Service of any type can occupy a pool address through `externalIPs`, which may explain why another Service is
       // pending. Listing all Services is expensive, so do it only if there is a pending Service.

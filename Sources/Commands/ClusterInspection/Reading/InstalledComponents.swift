@@ -1,3 +1,4 @@
+import ClusterConfiguration
 package import KubernetesAPI
 
 /// The workloads of an installation, and their settings.
@@ -140,16 +141,6 @@ extension ObjectMeta {
 }
 
 extension Container {
-  /// Whether the image is an upstream speaker image. Upstream has one image per component, including in third-party
-  /// builds (`metallb-speaker`), whereas this project has a single image.
-  var isUpstreamSpeaker: Bool { imageNameAndTag.first?.hasSuffix("speaker") ?? false }
-
-  /// The last path component of the image's name, followed by the tag if there is one.
-  private var imageNameAndTag: [Substring] {
-    let path = (image ?? "").split(separator: "@", maxSplits: 1).first ?? ""
-    return (path.split(separator: "/").last ?? "").split(separator: ":")
-  }
-
   /// The tag of the image, without the `v` before a version number. Falls back to the abbreviated digest.
   fileprivate var imageVersion: String? {
     guard let tag = imageNameAndTag.dropFirst().first else {

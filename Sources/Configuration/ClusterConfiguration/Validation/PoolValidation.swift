@@ -73,6 +73,7 @@ package struct ParsedPool: Sendable, Hashable {
     // The CRD rejects other values.
     extensions.externalIPs = specified.externalIPs.flatMap { .init(rawValue: $0) } ?? .ignore
     extensions.announceForClasses = Set(specified.announceForClasses ?? [])
+    extensions.allowsLocalSharing = specified.localSharing == .enabled
     return extensions
   }
 

@@ -210,7 +210,8 @@ extension ServiceSnapshot {
     let terminating = endpoints.terminatingNodes
     guard cluster.extensions.contains(.connectionHandover), !terminating.isEmpty,
       let service = try? eligibility.get(), service.info.hasLocalTrafficPolicy,
-      cluster.holder(of: service) == nil,
+      // The Services that share an address must move together.
+      service.sharingRanks == nil, cluster.holder(of: service) == nil,
       cluster.handoverLimitation(of: service) == nil,
       service.fitsInHandoverChain(nodeCount: endpoints.nodes.count),
       // Handover does not cover UDP. A UDP Service that shares the address would therefore not move, and two nodes

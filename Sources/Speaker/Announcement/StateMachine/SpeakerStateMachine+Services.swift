@@ -22,8 +22,15 @@ extension SpeakerStateMachine {
       configuration: formerConfigurations.configuration(
         for: record?.info.addresses ?? [], current: configuration),
       loadBalancerClass: settings.loadBalancerClass, servicesWithAddress: servicesWithAddress)
+    snapshot.applySharingRanks(sharingRanks)
     snapshot.drainTerminatingEndpoints(cluster: cluster, servicesWithAddress: servicesWithAddress)
     return snapshot
+  }
+
+  /// Returns the Services whose announcement depends on the endpoints of a Service, because of ``SharingRanks``.
+  package func servicesRanked(with key: NamespacedName) -> [NamespacedName] {
+    (services[key]?.info.addresses ?? []).filter { sharingRanks[$0] != nil }
+      .flatMap { servicesByAddress[$0, default: []] }
   }
 
   /// Returns whether this node announces a Service over any protocol.
@@ -69,10 +76,25 @@ extension SpeakerStateMachine {
         servicesByAddress[address, default: []].filter {
           services[$0]?.info.loadBalancerClass != settings.loadBalancerClass
         })
+      updateSharingRanks(of: address)
     }
     if old?.info.ports != info?.ports { prober.removeBaselines(of: key) }
     // A probe of an outdated Service is expected to fail, so it must stop immediately.
     setTimer(.sample, at: prober.isProbing(key) ? now : now + .seconds(1))
+  }
+
+  /// Ranks the nodes for an address again. If the ranks have changed, all of its Services are reconciled.
+  private mutating func updateSharingRanks(of address: IPAddress) {
+    let keys = servicesByAddress[address, default: []]
+    guard keys.count > 1 || sharingRanks[address] != nil else { return }
+    let ranks = SharingRanks(
+      of: address,
+      services: keys.lazy.compactMap { [services] in services[$0] }.map {
+        (info: $0.info, endpoints: $0.endpoints)
+      },
+      configuration: formerConfigurations.configuration(for: [address], current: configuration),
+      loadBalancerClass: settings.loadBalancerClass)
+    if exchange(&sharingRanks[address], with: ranks) != ranks { dirtyServices.formUnion(keys) }
   }
 
   /// Records a Service that existed before this process started, so that it does not wait for kube-proxy.
@@ -87,6 +109,7 @@ extension SpeakerStateMachine {
     after changes: NodeTable.Changes, isFullPass: Bool, now: ContinuousClock.Instant
   ) {
     if isFullPass {
+      for address in servicesByAddress.keys { updateSharingRanks(of: address) }
       layer2.resetElections(cluster)
       dirtyServices.formUnion(services.keys)
     } else if !changes.speakers.isEmpty {

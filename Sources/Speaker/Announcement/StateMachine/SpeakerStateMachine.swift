@@ -134,6 +134,7 @@ package struct SpeakerStateMachine: Sendable {
   var formerConfigurations = FormerConfigurations()
   var services: [NamespacedName: ServiceRecord] = [:]
   var servicesByAddress: [IPAddress: [NamespacedName]] = [:]
+  var sharingRanks: [IPAddress: SharingRanks] = [:]
   /// The Services to reconcile before the current input has been handled.
   var dirtyServices: Set<NamespacedName> = []
   var effects: [Effect] = []
