@@ -7,7 +7,9 @@ extension SharedLabTests {
     /// The scenario without a health port comes first, because it applies only shortly after the nodes have booted.
     private static let scenarios = [
       "no_health_port", "short_outages", "partition", "crash", "containers_stop", "hang",
-      "released_address", "speakers_deleted",
+      "released_address", "speakers_deleted", "address_on_node", "bound_addresses",
+      "pool_of_node_address", "bgp_shutdown_without_api_server", "broken_service", "slow_proxy",
+      "network_unavailable", "lost_network", "restart_while_in_use", "balanced_without_api_server",
     ]
 
     @Test(.timeLimit(.minutes(60)))

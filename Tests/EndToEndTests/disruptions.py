@@ -191,7 +191,7 @@ def short_outages():
     for seconds in (1, 2, 3):
         node = owner()
         with counting_resets(f"The switch drops the owner's frames for {seconds} s"):
-            with dropping(f"iifname {node}", f"oifname {node}"):
+            with isolated(node):
                 time.sleep(seconds - 0.02)  # Removing the rules takes the rest of the time.
 
 
@@ -207,7 +207,7 @@ def partition():
 def crash():
     node = owner()
     old = mac_address()
-    with dropping(f"iifname {node}", f"oifname {node}"):
+    with isolated(node):
         report("The owner crashes: seconds until another node has the address", wait_until(lambda: mac_address() not in (old, None)), 4)
 
 
@@ -228,12 +228,9 @@ def hang():
 
 def released_address():
     address = ipaddress.ip_address(ADDRESS) + 7
-    on("router", f"ip address add {address}/32 dev eth0")
-    try:
+    with configured(address, "router"):
         run(f"kubectl expose deployment web --name=requested --type=LoadBalancer --port=80 --target-port=http --load-balancer-ip={address}")
         time.sleep(35)  # Long enough for probes that back off to reach their longest interval.
-    finally:
-        on("router", f"ip address delete {address}/32 dev eth0")
     report("Another host releases a requested address: seconds until it is reachable", wait_until(lambda: fetch_with_arp(str(address))), 2)
     run("kubectl delete service requested")
 
@@ -244,8 +241,175 @@ def speakers_deleted():
             kubectl -n metallb-system rollout status daemonset/speaker --timeout=2m""")
 
 
+@contextlib.contextmanager
+def second_service(address, options="--target-port=http"):
+    run(f"kubectl expose deployment web --name=second --type=LoadBalancer --port=80 {options}" + (f" --load-balancer-ip={address}" if address else ""))
+    try:
+        yield
+    finally:
+        run("kubectl delete service second")
+
+
+@contextlib.contextmanager
+def configured(address, host):
+    on(host, f"ip address add {address}/32 dev eth0")
+    try:
+        yield
+    finally:
+        on(host, f"ip address delete {address}/32 dev eth0")
+
+
+def isolated(node):
+    return dropping(f"iifname {node}", f"oifname {node}")
+
+
+def without_api_server():
+    return paused(named("control", "kube-apiserver"))
+
+
+def responders(address=ADDRESS, interface="eth0"):
+    """Returns the nodes that answer an ARP request."""
+    output = run(f"arping -b -c 1 -w 1 -I {interface} {address} || true").lower()
+    return {node for node in NODES if json.loads(on(node, f"ip -json link show {interface}"))[0]["address"] in output}
+
+
+def address_on_node():
+    address, node = str(ipaddress.ip_address(ADDRESS) + 8), NODES[1]
+    with configured(address, node), second_service(address):
+        wait_until(lambda: fetch_with_arp(address))
+        time.sleep(3)
+        with isolated(node):
+            report("A node that has the address on an interface crashes: seconds until another node answers",
+                   wait_until(lambda: fetch_with_arp(address)), 5)
+
+
+def bound_addresses():
+    """Imitates kube-vip, which adds each assigned address to an interface."""
+    with second_service(None):
+        run("kubectl wait service second --for=jsonpath={.status.loadBalancer.ingress[0].ip}")
+        current = lambda: run("kubectl get service second -o jsonpath={.status.loadBalancer.ingress[0].ip}")
+        address = current()
+        with configured(address, NODES[0]):
+            time.sleep(15)
+            report("Another program binds an assigned address: address changes", int(current() != address), 0)
+
+
+def pool_of_node_address():
+    address = json.loads(on(NODES[0], "ip -4 -json address show eth0"))[0]["addr_info"][0]["local"]
+    pool = {"apiVersion": "metallb.io/v1beta1", "kind": "IPAddressPool", "metadata": {"name": "own", "namespace": "metallb-system"},
+            "spec": {"addresses": [f"{address}/32"], "serviceAllocation": {"priority": 1, "namespaces": ["default"]}}}
+    run("kubectl apply -f -", input=json.dumps(pool))
+    time.sleep(2)
+    with second_service(None):
+        report("The pool is a node's own address: seconds until a Service is reachable", wait_until(lambda: fetch(address)), 5)
+    run("kubectl -n metallb-system delete ipaddresspool own")
+
+
+def bgp_shutdown_without_api_server():
+    run('kubectl apply -f "$ROUTER_OBJECTS"')
+    annotation = json.dumps({"metadata": {"annotations": {"metallb.io/address-pool": "router"}}})
+    with second_service(None, f"--target-port=http --overrides='{annotation}'"):
+        run("kubectl wait service second --for=jsonpath={.status.loadBalancer.ingress[0].ip}")
+        address = run("kubectl get service second -o jsonpath={.status.loadBalancer.ingress[0].ip}")
+        next_hops = lambda: on("router", f"ip route show {address}").count("via")
+        wait_until(lambda: next_hops() == len(NODES))
+        # BFD would remove the route in any case.
+        run("""kubectl -n metallb-system patch $(kubectl -n metallb-system get bgppeers -o name) --type=merge -p '{"spec":{"bfdProfile":null}}'""")
+        time.sleep(15)
+        wait_until(lambda: next_hops() == len(NODES))
+        with without_api_server(), paused(named(NODES[0], "kubelet")):
+            send(signal.SIGTERM, named(NODES[0], "speaker"))
+            report("BGP, a node shuts down without the API server: seconds until its route is gone", wait_until(lambda: next_hops() < len(NODES)), 3)
+    run('kubectl delete -f "$ROUTER_OBJECTS"')
+
+
+def broken_service():
+    with counting_resets("Nothing listens on port 10256, and a Service has a wrong targetPort"):
+        with paused([pid for node in NODES for pid in named(node, "bash")]):
+            with second_service(None, "--target-port=9"):
+                time.sleep(2)
+                send(signal.SIGKILL, [pid for node in NODES for pid in named(node, "kube-proxy")])
+                time.sleep(30)
+
+
+def slow_proxy():
+    node = owner()
+    with paused(named(node, "kube-proxy")):
+        with isolated(node):
+            send(signal.SIGKILL, named(node, "speaker"))
+            on(node, "nft delete table ip kube-proxy")
+            time.sleep(8)
+        with timing_failures("A node returns 20 s before its service proxy", 0):
+            time.sleep(20)
+        send(signal.SIGKILL, named(node, "kube-proxy"))
+    report("The same: seconds until the node has the address again", wait_until(lambda: responders() == {node}), 15)
+
+
+def network_unavailable():
+    with counting_resets("Each node is NetworkUnavailable for 5 s"):
+        for node in NODES:
+            for status, seconds in (("True", 5), ("False", 1)):
+                patch = {"status": {"conditions": [{"type": "NetworkUnavailable", "status": status, "reason": "Test"}]}}
+                run(f"kubectl patch node {node} --subresource=status -p '{json.dumps(patch)}'")
+                time.sleep(seconds)
+
+
+def lost_network():
+    """The pool is in the subnet of a second interface, which the advertisement does not list."""
+    address = "198.18.0.200"
+    pool = {"apiVersion": "metallb.io/v1beta1", "kind": "IPAddressPool", "metadata": {"name": "second", "namespace": "metallb-system"},
+            "spec": {"addresses": [f"{address}/32"], "autoAssign": False}}
+    with contextlib.ExitStack() as cleanup:
+        on("switch", "ip link add name second up type bridge")
+        cleanup.callback(on, "switch", "ip link delete second")
+        for number, host in enumerate(["client", *NODES], 1):
+            on("switch", f"ip link add name second{number} master second up type veth peer name eth1 netns {NAMESPACES}{host}")
+            cleanup.callback(on, "switch", f"ip link delete second{number}")
+            on(host, f"ip address add 198.18.0.{number}/24 dev eth1")
+            on(host, "ip link set eth1 up")
+        run("kubectl apply -f -", input=json.dumps(pool))
+        cleanup.callback(run, "kubectl -n metallb-system delete ipaddresspool second")
+        with second_service(address):
+            wait_until(lambda: fetch_with_arp(address))
+            time.sleep(3)
+            [node] = responders(address, "eth1")
+            on("switch", f"ip link set second{NODES.index(node) + 2} down")
+            report("The owner loses the pool's network: seconds until the address is reachable", wait_until(lambda: fetch_with_arp(address)), 2)
+
+
+def restart_while_in_use():
+    address = str(ipaddress.ip_address(ADDRESS) + 9)
+    with configured(address, "router"), second_service(address):
+        time.sleep(5)
+        run("""kubectl -n metallb-system rollout restart daemonset/speaker
+            kubectl -n metallb-system rollout status daemonset/speaker --timeout=2m""")
+        time.sleep(5)
+        report("Speakers restart while another host has a requested address: nodes that answer", len(responders(address)), 0)
+
+
+def balanced_without_api_server():
+    def set_ownership(value):
+        patch = json.dumps({"spec": {"extensions": {"ownership": value}}})
+        run(f"kubectl -n metallb-system patch $(kubectl -n metallb-system get l2advertisements -o name) --type=merge -p '{patch}'")
+
+    set_ownership("Balanced")
+    time.sleep(3)
+    node = owner()
+    with without_api_server():
+        with isolated(node):
+            time.sleep(6)
+        time.sleep(8)
+        mac = mac_address()
+        cached = {other for other in NODES if mac in on(other, "ip link show eth0")}
+        report("Balanced, the owner is silent for 6 s without the API server: nodes that answer or that the client uses",
+               len(responders() | cached), 1)
+    set_ownership(None)
+
+
 SCENARIOS = {scenario.__name__: scenario for scenario in (
-    no_health_port, short_outages, partition, crash, containers_stop, hang, released_address, speakers_deleted)}
+    no_health_port, short_outages, partition, crash, containers_stop, hang, released_address, speakers_deleted, address_on_node,
+    bound_addresses, pool_of_node_address, bgp_shutdown_without_api_server, broken_service, slow_proxy, network_unavailable,
+    lost_network, restart_while_in_use, balanced_without_api_server)}
 if len(sys.argv) != 2 or sys.argv[1] not in SCENARIOS:
     sys.exit(f"usage: disruptions.py {'|'.join(SCENARIOS)}")
 settle()
