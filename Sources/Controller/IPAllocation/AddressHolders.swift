@@ -116,7 +116,7 @@ extension AddressHolders {
 // MARK: - Mutations
 
 extension AddressHolders {
-  /// Records a claim that ``check(_:for:)`` allows.
+  /// Records a claim that ``check(_:in:for:)`` allows.
   mutating func add(
     _ service: ServiceKey, _ claim: Claim, to address: IPAddress, at slot: PoolSlot, pool: Int
   ) {

@@ -50,8 +50,7 @@ for kind in kinds.isEmpty ? ["comparison", "faults", "restarts"] : kinds {
   let violations = await withTaskGroup(of: [String].self) { group in
     for worker in 0..<UInt64(workers) {
       group.addTask {
-        let printLine: @Sendable (String) -> Void = { print($0) }
-        return SpeakerSimulation.$trace.withValue(isTracing ? printLine : nil) {
+        SpeakerSimulation.$isTracing.withValue(isTracing) {
           var violations: [String] = []
           for seed in stride(from: first + worker, to: first + count, by: workers) {
             for scenario in selected {

@@ -56,7 +56,7 @@ package struct ComparisonScenario {
     }
     own = upstream
     upstream.upstreamNodes = Set(0..<nodes)
-    upstream.trace = nil
+    upstream.isTracing = false
     if !usesDefaults {
       own.l2Advertisement.isBalanced = chance(2)
       own.l2Advertisement.isStickyAcrossRestarts = chance(2)

@@ -100,7 +100,7 @@ extension SpeakerSimulation {
       guard member != speakers[index].members[name] else { continue }
       speakers[index].members[name] = member
       changes.updateValue(member, forKey: name)
-      if let member { trace?("\(elapsed) node\(index): \(name) is \(member.status)") }
+      if isTracing, let member { print("\(elapsed) node\(index): \(name) is \(member.status)") }
     }
     // Gossip reports no event when a suspicion is refuted.
     speakers[index].hasSuspects = speakers[index].members.values.contains {
@@ -134,7 +134,7 @@ extension SpeakerSimulation {
 
   private mutating func perform(_ effect: SpeakerStateMachine.Effect, at index: Int) {
     guard let effect = disabledMechanism.map({ $0.filter(effect) }) ?? effect else { return }
-    if let trace, let text = effect.traceText { trace("\(elapsed) node\(index): \(text)") }
+    if isTracing, let text = effect.traceText { print("\(elapsed) node\(index): \(text)") }
     switch effect {
     case .layer2(let command): perform(command, at: index)
     case .setPeers(var peers):

@@ -32,8 +32,8 @@ package struct SpeakerSimulation {
   var downtimes: [NamespacedName: Duration] = [:]
   /// The node that sent the last gratuitous announcement for each address.
   var lastAnnouncers: [IPAddress: Int] = [:]
-  /// Receives a line for each notable effect.
-  var trace: (@Sendable (String) -> Void)? = SpeakerSimulation.trace
+  /// Whether to print a line for each notable effect.
+  var isTracing = SpeakerSimulation.isTracing
   var objects = SimulatedObjects()
   var router = SimulatedRouter()
   var createdServiceCount = 0
@@ -97,8 +97,8 @@ package struct SpeakerSimulation {
     case readiness(Int)
   }
 
-  /// The receiver of the traces of new simulations.
-  @TaskLocal package static var trace: (@Sendable (String) -> Void)?
+  /// Whether new simulations print a trace.
+  @TaskLocal package static var isTracing = false
   static let interfaceName = "eth0"
   static let hostnameLabel = "kubernetes.io/hostname"
   /// How long a joining speaker waits for replies before it assumes that it is alone.

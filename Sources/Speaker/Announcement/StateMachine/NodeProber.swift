@@ -184,7 +184,9 @@ package struct NodeProber: Sendable {
       return nil
     }
     guard var history = target.histories[probe] else { return nil }
-    if history.result != result { history = History(result: result, since: now) }
+    // While SYNs get no answer either, the cause is not the speaker that should reply.
+    let isExplained = probe.kind == .neighbor && target.silentSince != nil
+    if history.result != result || isExplained { history = History(result: result, since: now) }
     history.count += 1
     target.histories[probe] = history
     let (situation, test) = (target.role.situation, Test(probe.kind, probe.service))
@@ -268,7 +270,7 @@ package struct NodeProber: Sendable {
         || target.histories.contains {
           $0.key.kind == .healthCheck && $0.value.result == .refused && isTrusted($0.key)
         }
-    case (_, .neighbor, .timedOut): return history.count >= 3 && target.silentSince == nil
+    case (_, .neighbor, .timedOut): return history.count >= 3
     default: return false
     }
   }
@@ -280,7 +282,7 @@ package struct NodeProber: Sendable {
     guard target.role.position != nil else {
       return max(.milliseconds(200), .milliseconds(20) * memberCount)
     }
-    if probe.kind == .neighbor { return situation == .healthy ? .seconds(60) : .milliseconds(500) }
+    if probe.kind == .neighbor { return situation == .healthy ? .seconds(60) : .seconds(1) }
     if situation != .healthy || target.probationEnd != nil {
       return isTrusted(probe) && !target.hasFailed ? .milliseconds(200) : routine
     }
