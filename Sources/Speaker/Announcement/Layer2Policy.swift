@@ -180,15 +180,23 @@ package struct Layer2Policy: Sendable, Hashable {
     of node: String, _ constraints: PlacementConstraints, _ cluster: ClusterView
   ) -> (families: Set<AddressFamily>, isOnSubnet: Bool) {
     guard let metadata = cluster.nodes[node]?.metadata,
-      !metadata.flags.contains(.unknownInterfaces),
       constraints.advertisements.respondsToAddressResolution
     else { return (constraints.families, true) }
     let selection = interfaces(of: constraints.advertisements, node: node, cluster)
-    let usable = metadata.interfaces.filter { selection.contains($0.name) && !$0.families.isEmpty }
+    let selected = metadata.interfaces.filter { selection.contains($0.name) }
+    func isOnSubnet(_ interface: SpeakerMetadata.Interface) -> Bool {
+      interface.links.contains { constraints.subnets.contains($0.subnet) }
+    }
+    if metadata.flags.contains(.unknownInterfaces) {
+      // An incomplete list can still show that the interfaces for this Service have failed.
+      let relevant = selected.filter { selection != .all || isOnSubnet($0) }
+      let hasFailed = !relevant.isEmpty && relevant.allSatisfy(\.families.isEmpty)
+      return hasFailed ? ([], false) : (constraints.families, true)
+    }
+    let usable = selected.filter { !$0.families.isEmpty }
     return (
       constraints.families.intersection(usable.flatMap(\.families)),
-      constraints.subnets.isEmpty
-        || usable.contains { $0.links.contains { constraints.subnets.contains($0.subnet) } }
+      constraints.subnets.isEmpty || usable.contains(where: isOnSubnet)
     )
   }
 

@@ -51,7 +51,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
     package static let networkUnavailable = Flags(rawValue: 16)
     /// The node has BGP peers, but no established session.
     package static let bgpSessionsDown = Flags(rawValue: 32)
-    /// The list of interfaces is incomplete, so the node is assumed to have any interface.
+    /// The list of interfaces is incomplete, so the node is assumed to have any interface that is not listed.
     package static let unknownInterfaces = Flags(rawValue: 64)
   }
 

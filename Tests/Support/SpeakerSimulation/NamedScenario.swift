@@ -21,6 +21,8 @@ package enum NamedScenario: String, Sendable, CaseIterable {
   case briefNetworkUnavailable
   /// A node loses or lacks the network of the pool, and no interfaces are listed.
   case lostNetwork
+  /// A node loses the network of the pool, and has more interfaces than fit in the gossip metadata.
+  case lostNetworkWithManyInterfaces
   /// A speaker restarts while it waits for an address that another host holds.
   case restartWhileAddressIsInUse
   /// With `ownership: Balanced`, a node is silent for six seconds while the API server is down.
@@ -114,11 +116,16 @@ private struct Run {
       }
       try measure(seconds: 5, downtime: .zero, resets: 0)
     case .lostNetwork:
-      cluster.publishesGossipInterface = true
+      cluster.additionalInterfaceCount = 1
       let others = nodes.filter { $0 != node }
       cluster.network.nodesWithoutInterface = [node]
       try start()
       cluster.setLink(of: cluster.leader(of: address, among: others) ?? 0, isUp: false)
+      try measure(seconds: 5, downtime: .milliseconds(500))
+    case .lostNetworkWithManyInterfaces:
+      cluster.additionalInterfaceCount = 40
+      try start()
+      cluster.setLink(of: node, isUp: false)
       try measure(seconds: 5, downtime: .milliseconds(500))
     case .restartWhileAddressIsInUse:
       cluster.reassignsAddresses = false

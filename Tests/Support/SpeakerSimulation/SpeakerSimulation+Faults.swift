@@ -208,8 +208,9 @@ extension SpeakerSimulation {
   private mutating func publishInterfaces(_ published: [SpeakerMetadata.Interface], at index: Int) {
     var interfaces = LocalInterfaces([:])
     interfaces.published = published
-    if publishesGossipInterface, let link = LinkAddress(Self.nodeAddress(index), prefixLength: 24) {
-      interfaces.published.append(.init(name: "eth1", families: [.ipv4], links: [link]))
+    let links = [LinkAddress(Self.nodeAddress(index), prefixLength: 24)].compactMap(\.self)
+    interfaces.published += (0..<additionalInterfaceCount).map {
+      .init(name: "eth\($0 + 1)", families: [.ipv4], links: links)
     }
     for interface in interfaces.published {
       interfaces.supportByName[interface.name] = .usable([.ipv4])

@@ -60,8 +60,9 @@ package struct SpeakerSimulation {
   let usesGracefulRestart: Bool
   /// Whether nodes have addresses in the subnet of the pool, so that they can probe each other.
   package var hasLinkAddresses = false
-  /// Whether speakers may also announce on the network that carries gossip, which has no clients.
-  var publishesGossipInterface = false
+  /// The number of other interfaces that speakers may announce on. They are on the network that carries gossip, which has
+  /// no clients.
+  var additionalInterfaceCount = 0
   private var eventQueue = EventQueue<ScheduledEvent>()
   var lastTimerGeneration = 0
   /// The other end of each open stream, and the time at which the last bytes in flight arrive there.

@@ -78,10 +78,11 @@ package struct LocalNode: Sendable {
     }
     carrierLossTime = isGossipLinkDown ? carrierLossTime ?? now : nil
     if carrierLossTime == nil || hasPassed(Self.carrierLossDelay, since: carrierLossTime) {
-      func rank(_ interface: SpeakerMetadata.Interface) -> (Int, String) {
+      // An interface that does not fit is assumed to work, so failed interfaces come first.
+      func rank(_ interface: SpeakerMetadata.Interface) -> (Int, Int, String) {
         (
           namedInterfaces.contains(interface.name) ? 0 : interface.links.isEmpty ? 2 : 1,
-          interface.name
+          interface.families.isEmpty ? 0 : 1, interface.name
         )
       }
       metadata.interfaces = published.sorted { rank($0) < rank($1) }
