@@ -56,7 +56,7 @@ extension SharedLabTests {
           "metallb explain web --wait 30s -o json", status: 0, output: ["\"works\""])
         try await shell.expect(
           "metallb explain web --history", status: 0,
-          output: ["HISTORY", owner, "Shutdown"])
+          output: ["HISTORY", owner, "shutdown"])
 
         try await expectServiceFixes(shell)
         try await expectConflictingHostDiagnosis(shell)

@@ -274,13 +274,13 @@ def responders(address=ADDRESS, interface="eth0"):
 
 
 def address_on_node():
-    address, node = str(ipaddress.ip_address(ADDRESS) + 8), NODES[1]
-    with configured(address, node), second_service(address):
-        wait_until(lambda: fetch_with_arp(address))
-        time.sleep(3)
+    node = owner()
+    old = mac_address()
+    with configured(ADDRESS, node):
+        time.sleep(10)
         with isolated(node):
-            report("A node that has the address on an interface crashes: seconds until another node answers",
-                   wait_until(lambda: fetch_with_arp(address)), 5)
+            report("The owner has the address on an interface, and crashes: seconds until another node has the address",
+                   wait_until(lambda: mac_address() not in (old, None)), 4)
 
 
 def bound_addresses():
@@ -306,6 +306,7 @@ def pool_of_node_address():
 
 
 def bgp_shutdown_without_api_server():
+    """The speaker waits 3 s for the API server, and gives routers 2.5 s to shift traffic. The node keeps forwarding meanwhile."""
     run('kubectl apply -f "$ROUTER_OBJECTS"')
     annotation = json.dumps({"metadata": {"annotations": {"metallb.io/address-pool": "router"}}})
     with second_service(None, f"--target-port=http --overrides='{annotation}'"):
@@ -319,7 +320,7 @@ def bgp_shutdown_without_api_server():
         wait_until(lambda: next_hops() == len(NODES))
         with without_api_server(), paused(named(NODES[0], "kubelet")):
             send(signal.SIGTERM, named(NODES[0], "speaker"))
-            report("BGP, a node shuts down without the API server: seconds until its route is gone", wait_until(lambda: next_hops() < len(NODES)), 3)
+            report("BGP, a node shuts down without the API server: seconds until its route is gone", wait_until(lambda: next_hops() < len(NODES)), 6)
     run('kubectl delete -f "$ROUTER_OBJECTS"')
 
 
@@ -367,8 +368,9 @@ def lost_network():
             cleanup.callback(on, "switch", f"ip link delete second{number}")
             on(host, f"ip address add 198.18.0.{number}/24 dev eth1")
             on(host, "ip link set eth1 up")
-        run("kubectl apply -f -", input=json.dumps(pool))
-        cleanup.callback(run, "kubectl -n metallb-system delete ipaddresspool second")
+        for resource in pool, pool | {"kind": "L2Advertisement", "spec": {"ipAddressPools": ["second"]}}:
+            run("kubectl apply -f -", input=json.dumps(resource))
+            cleanup.callback(run, "kubectl delete -f -", input=json.dumps(resource))
         with second_service(address):
             wait_until(lambda: fetch_with_arp(address))
             time.sleep(3)

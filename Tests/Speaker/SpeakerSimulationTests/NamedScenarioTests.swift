@@ -9,6 +9,13 @@ import Testing
     try scenario.run(seed: seed)
   }
 
+  /// In the first scenario, a node returns from an outage with outdated probe results. In the second, a node gives up an
+  /// address before its owner has learned that it was taken.
+  @Test(arguments: [1469, 694] as [UInt64])
+  func `Random scenarios that once failed pass`(seed: UInt64) throws {
+    try ComparisonScenario.run(seed: seed)
+  }
+
   @Test(arguments: Mechanism.allCases)
   func `Turning off a mechanism fails its scenario`(mechanism: Mechanism) throws {
     try mechanism.scenario.run(seed: 0)

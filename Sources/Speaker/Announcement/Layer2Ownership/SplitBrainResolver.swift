@@ -15,7 +15,7 @@ struct SplitBrainResolver: Sendable {
   /// The delay before reconciling a Service again to check whether the other node has stopped answering.
   static let recheckDelay = observationLifetime + .milliseconds(100)
   /// How long two nodes may both announce an address during a move. A longer overlap counts as a split brain.
-  private static let toleratedOverlap = Duration.seconds(2)
+  static let toleratedOverlap = Duration.seconds(2)
 
   /// The observations by address and node name.
   private var observations: [IPAddress: [String: Observation]] = [:]

@@ -151,6 +151,14 @@ extension SpeakerStateMachine {
     effects += reaction.commands.map(Effect.layer2) + reaction.services.map(Effect.updateStatus)
     if let event = reaction.event { effects.append(.conflict(event, services: reaction.services)) }
     dirtyServices.formUnion(reaction.services)
+    guard case .claimed(let claim) = event, claim.stage == .announcing, let peer = claim.peer else {
+      return
+    }
+    // A member can take an address and give it up again before this node learns why. Clients would then stay with it.
+    timers[.claim(claim.address)] = nil
+    if reaction.commands.isEmpty, cluster.nodes[peer]?.gossip == .alive {
+      setTimer(.claim(claim.address), at: now + SplitBrainResolver.toleratedOverlap)
+    }
   }
 }
 

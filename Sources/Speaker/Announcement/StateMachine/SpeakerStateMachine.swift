@@ -104,6 +104,7 @@ package struct SpeakerStateMachine: Sendable {
   enum Timer: Hashable {
     case service(NamespacedName)
     case silence(node: String)
+    case claim(IPAddress)
     case configuration, assignOwners, reannounce, awaitedSpeakers, metadata, sample, probes, proxy
   }
 
@@ -142,7 +143,7 @@ package struct SpeakerStateMachine: Sendable {
   private var needsFullPass = false
   private var hasMembership = false
   private var hasCompletedRoutes = false
-  private var timers: [Timer: ContinuousClock.Instant] = [:]
+  var timers: [Timer: ContinuousClock.Instant] = [:]
   private var wakeTime: ContinuousClock.Instant?
   /// The time since which each of ``NodeTable/silentNodes`` has been silent.
   private var silenceStartTimes: [String: ContinuousClock.Instant] = [:]
@@ -375,6 +376,8 @@ package struct SpeakerStateMachine: Sendable {
       // Let the other node see that both announce the same addresses.
       setTimer(.reannounce, at: now + Self.reannounceDelay)
     }
+    let claimed = due.compactMap { if case .claim(let address) = $0 { address } else { nil } }
+    effects += claimed.sorted().map { .layer2(.reannounce($0)) }
     if due.contains(.configuration) { setConfiguration(configuration, now: now) }
     if due.contains(.awaitedSpeakers) { table.stopAwaitingSpeakers() }
     if due.contains(.assignOwners) { dirtyServices.formUnion(layer2.assignOwners(cluster)) }
