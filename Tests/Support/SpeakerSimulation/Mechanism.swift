@@ -50,7 +50,11 @@ package enum Mechanism: String, Sendable, CaseIterable {
         members.mapValues { $0?.updatingMetadata { $0.flags.insert(.networkUnavailable) } })
     case (.interfaceRanking, .members(let members?)):
       return .members(
-        members.mapValues { $0?.updatingMetadata { $0.flags.insert(.unknownInterfaces) } })
+        members.mapValues {
+          $0?.updatingMetadata {
+            ($0.interfaces, $0.flags) = ([], $0.flags.union(.unknownInterfaces))
+          }
+        })
     default: return input
     }
   }
