@@ -39,6 +39,8 @@ package struct ComparisonScenario {
   private let usesDefaults: Bool
   private var steps: [Step] = []
   private var log: [String] = []
+  /// The number of steps that the model of upstream has performed, and what was wrong during the last one.
+  private var upstreamProgress: (count: Int, problem: String?) = (0, nil)
 
   private init(seed: UInt64) {
     self.seed = seed
@@ -90,18 +92,16 @@ package struct ComparisonScenario {
 
   private mutating func run() throws {
     try own.bootAndSettle()
-    try upstream.bootAndSettle()
     if let problem = own.announcementProblem { throw violation("at the start: \(problem)") }
-    for step in steps {
+    for (index, step) in steps.enumerated() {
       log.append(
         "\(own.elapsed): \(step.fault) of node\(step.node) for \(step.duration)"
           + (step.isAPIServerDown ? " without the API server" : ""))
       let (owners, moveCount) = (own.lastAnnouncers, own.moves.count)
       let ownProblem = try Self.perform(step, in: &own)
-      let upstreamProblem = try Self.perform(step, in: &upstream)
       let tradeOffs = TradeOff.allCases.filter { $0.applies(to: step.fault, in: own) }
       let limit = tradeOffs.reduce(Self.recoveryTime.own) { max($0, $1.bound) }
-      if let ownProblem, upstreamProblem == nil, step.duration > limit {
+      if let ownProblem, step.duration > limit, try runUpstream(through: index) == nil {
         throw violation("during the fault: \(ownProblem)")
       }
       if let problem = own.announcementProblem { throw violation("after the fault: \(problem)") }
@@ -117,7 +117,9 @@ package struct ComparisonScenario {
       }
       guard usesDefaults else { continue }
       let allowance = tradeOffs.reduce(Self.tolerance) { $0 + $1.bound }
-      for (key, downtime) in own.downtimes.sorted(by: { $0.key < $1.key }) {
+      for (key, downtime) in own.downtimes.sorted(by: { $0.key < $1.key })
+      where downtime > allowance {
+        try runUpstream(through: index)
         let expected = upstream.downtimes[key] ?? .zero
         guard downtime <= expected + allowance else {
           throw violation(
@@ -125,6 +127,17 @@ package struct ComparisonScenario {
         }
       }
     }
+  }
+
+  /// Runs the model of upstream up to the end of a step, and returns what was wrong during that step. The model runs only
+  /// when its result can decide a check.
+  @discardableResult
+  private mutating func runUpstream(through index: Int) throws -> String? {
+    if upstreamProgress.count == 0 { try upstream.bootAndSettle() }
+    for step in steps[upstreamProgress.count..<index + 1] {
+      upstreamProgress = (upstreamProgress.count + 1, try Self.perform(step, in: &upstream))
+    }
+    return upstreamProgress.problem
   }
 
   /// Injects a fault, ends it and waits for the recovery. Returns what was wrong just before the fault ended.

@@ -58,14 +58,14 @@ struct SimulatedSpeaker {
   var isTerminating = false
 
   /// The decision core, or nil for an upstream speaker.
-  var core: SpeakerStateMachine?
+  @Indirect var core: SpeakerStateMachine?
   var coreWakeTime: ContinuousClock.Instant?
   /// The addresses that an upstream speaker announces.
   var upstreamAddresses: Set<IPAddress> = []
   /// The eligible nodes in the last election of an upstream speaker.
   var upstreamCandidates: [Int] = []
 
-  var membership: MembershipStateMachine?
+  @Indirect var membership: MembershipStateMachine?
   var timerGenerations: [MembershipStateMachine.Timer: Int] = [:]
   /// Whether the first join attempt has finished. Nothing is announced until then.
   var hasJoined = false
@@ -78,18 +78,31 @@ struct SimulatedSpeaker {
   var isSplitBrainPossible = false
   var usesKernelProbes = false
 
-  var responder = Layer2Responder()
+  @Indirect var responder = Layer2Responder()
   var responderWakeTime: ContinuousClock.Instant?
   /// The MAC address in the replies that are sent on behalf of other nodes.
   var proxiedMACAddresses: [IPAddress: MACAddress] = [:]
 
   /// The cached objects, or nil until they have been read.
-  var objects: SimulatedObjects?
+  @Indirect var objects: SimulatedObjects?
   /// The Services whose status could not be written.
   var unwrittenStatuses: Set<NamespacedName> = []
 
   /// Whether the speaker answers for an address. Only a running speaker does.
   func owns(_ address: IPAddress) -> Bool { runState == .running && responder.owns(address) }
+}
+
+/// Stores a large value on the heap. The simulator copies a speaker for most reads, which would otherwise take half of
+/// its time.
+@propertyWrapper struct Indirect<Value> {
+  private var storage: [Value]
+
+  init(wrappedValue: Value) { storage = [wrappedValue] }
+
+  var wrappedValue: Value {
+    _read { yield storage[0] }
+    _modify { yield &storage[0] }
+  }
 }
 
 /// One end of a gossip TCP stream.

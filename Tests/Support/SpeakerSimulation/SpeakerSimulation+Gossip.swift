@@ -9,10 +9,9 @@ extension SpeakerSimulation {
       [MembershipStateMachine
       .Action]
   ) {
-    guard var membership = speakers[index].membership else { return }
-    speakers[index].membership = nil
+    guard var membership = speakers[index].membership.take() else { return }
     let actions = event(&membership, now, &generator)
-    speakers[index].membership = membership
+    speakers[index].membership = consume membership
     for action in actions { perform(action, for: index) }
   }
 
