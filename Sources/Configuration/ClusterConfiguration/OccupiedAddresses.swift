@@ -97,7 +97,7 @@ package struct OccupiedAddresses: Sendable, Hashable {
         let shown = addresses.sorted().prefix(3).joined(separator: ", ")
         return ConfigurationWarning(
           object: pool, reason: .occupiedAddresses,
-          "the pool contains \(kind), which are assigned only to Services that request them explicitly: \(shown)\(addresses.count > 3 ? ", and others" : "")"
+          "the pool contains \(kind), which are assigned only on explicit request unless the pool consists of node addresses: \(shown)\(addresses.count > 3 ? ", and others" : "")"
         )
       }
     }

@@ -33,7 +33,18 @@ extension MembershipStateMachine {
     awareness.adjustScore(by: 1)
     broadcastSelf()
     context.report(.refuted(incarnation: localMember.incarnation))
-    if failureDetector.isEnabled { sendToMembers(.alive(localMember.aliveMessage), &context) }
+    guard failureDetector.isEnabled else { return }
+    sendToMembers(.alive(localMember.aliveMessage), &context)
+    // This member may have been cut off, so let the members that it has declared dead refute that too.
+    let dead = table.randomRecords(Limits.maximumDirectRecipients, using: &context.generator) {
+      $0.member.state == .dead
+    }
+    for member in dead.map(\.member) {
+      // The `alive` message comes first, so that the member includes this one when it sends its refutation.
+      let suspicion = Accusation(incarnation: member.incarnation, node: member.name, accuser: name)
+      let messages = [Message.alive(localMember.aliveMessage), .suspect(suspicion)]
+      send(messages.map(\.encoded), to: member.address, receiver: member, &context)
+    }
   }
 
   /// Sends a correction to a peer that has recorded an impossibly high incarnation for this member.

@@ -98,6 +98,22 @@ struct NodeFailureDetectorTests {
   }
 
   @Test(arguments: [2, 3, 5], 0..<sampleSize(of: 5))
+  func `An isolated node sees the other nodes again as soon as they see it`(count: Int, seed: Int)
+    throws
+  {
+    var simulation = try makeCluster(count, seed: seed)
+    simulation.network.partition([0], from: Array(1..<count))
+    try simulation.run(
+      until: { !$0.nodes[0].presentMembers.contains("node1") }, within: .seconds(30))
+    simulation.run(for: .seconds(3))
+    simulation.network.heal()
+    try simulation.run(
+      until: { $0.nodes[1].presentMembers.contains("node0") }, within: .seconds(20))
+    simulation.run(for: .milliseconds(100))
+    #expect(simulation.nodes[0].presentMembers.count == simulation.nodes[1].presentMembers.count)
+  }
+
+  @Test(arguments: [2, 3, 5], 0..<sampleSize(of: 5))
   func `A crashed speaker is reported as down until it restarts`(count: Int, seed: Int) throws {
     var simulation = try makeCluster(count, seed: seed)
     simulation.kill(1)

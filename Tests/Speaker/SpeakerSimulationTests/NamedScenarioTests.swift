@@ -10,8 +10,8 @@ import Testing
   }
 
   /// In the first scenario, a node returns from an outage with outdated probe results. In the second, a node gives up an
-  /// address before its owner has learned that it was taken.
-  @Test(arguments: [1469, 694] as [UInt64])
+  /// address before its owner has learned that it was taken. In the others, a returning node still counts its peers as dead.
+  @Test(arguments: [1469, 694, 2803, 3615] as [UInt64])
   func `Random scenarios that once failed pass`(seed: UInt64) throws {
     try ComparisonScenario.run(seed: seed)
   }

@@ -19,6 +19,7 @@ struct SimulatedSpeaker {
   enum Event {
     case datagram([UInt8], from: MemberAddress)
     case timer(MembershipStateMachine.Timer, generation: Int)
+    case connect(StreamEnd, to: MemberAddress, attempt: Int)
     case accept(StreamEnd)
     case bytes([UInt8], StreamID)
     case closed(StreamID)
@@ -39,7 +40,7 @@ struct SimulatedSpeaker {
 
     var isGossip: Bool {
       switch self {
-      case .datagram, .timer, .accept, .bytes, .closed, .kernelProbeResult: true
+      case .datagram, .timer, .connect, .accept, .bytes, .closed, .kernelProbeResult: true
       default: false
       }
     }

@@ -26,11 +26,10 @@ extension SpeakerSimulation {
     case .openStream(let id, _, _) where network.sendRejectingNodes.contains(index):
       schedule(.closed(id), at: index, after: .microseconds(10))
     case .openStream(let id, let address, let bytes):
-      guard let target = reachableNode(at: address, from: index) else { return }
       let initiator = StreamEnd(
         node: index, processGeneration: speakers[index].processGeneration, stream: id)
       initialStreamBytes[initiator] = bytes
-      schedule(.accept(initiator), at: target)
+      connect(initiator, to: address, attempt: 0)
     case .finishStream(let id, let bytes):
       let end = StreamEnd(
         node: index, processGeneration: speakers[index].processGeneration, stream: id)
@@ -39,6 +38,7 @@ extension SpeakerSimulation {
     case .closeStream(let id):
       let end = StreamEnd(
         node: index, processGeneration: speakers[index].processGeneration, stream: id)
+      initialStreamBytes[end] = nil
       if let link = openStreams.removeValue(forKey: end) {
         schedule(.closed(link.other.stream), at: link.other)
       }
@@ -91,6 +91,18 @@ extension SpeakerSimulation {
       !network.blockedGossip.contains(SimulatedNetwork.Pair(from: index, to: target))
     else { return nil }
     return target
+  }
+
+  /// Sends a SYN. Like Linux, repeats it after 1, 2 and 4 seconds until it arrives or the stream is closed.
+  mutating func connect(_ initiator: StreamEnd, to address: MemberAddress, attempt: Int) {
+    guard initialStreamBytes[initiator] != nil else { return }
+    if let target = reachableNode(at: address, from: initiator.node) {
+      schedule(.accept(initiator), at: target)
+    } else if attempt < 3 {
+      schedule(
+        .connect(initiator, to: address, attempt: attempt + 1), at: initiator.node,
+        after: .seconds(1 << attempt))
+    }
   }
 
   mutating func accept(_ initiator: StreamEnd, at index: Int) {

@@ -23,6 +23,8 @@ extension SpeakerSimulation {
       updateMembership(index) { membership, now, generator in
         membership.timerFired(timer, now: now, using: &generator)
       }
+    case .connect(let initiator, let address, let attempt):
+      connect(initiator, to: address, attempt: attempt)
     case .accept(let initiator): accept(initiator, at: index)
     case .bytes(let bytes, let stream):
       updateMembership(index) { membership, now, generator in

@@ -350,7 +350,9 @@ package struct SpeakerStateMachine: Sendable {
     effects.append(.publish(encoded))
     // Decide on the basis of what the other speakers receive.
     guard let received = SpeakerMetadata(decoding: encoded), !isTerminating else { return }
-    if received.interfaces.count < new.interfaces.count, new.interfaces != old?.interfaces {
+    if received.interfaces.count < new.interfaces.count,
+      new.interfaces.count != old?.interfaces.count
+    {
       effects.append(.interfacesOmitted)
     }
     table.setLocalMetadata(received)
