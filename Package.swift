@@ -286,7 +286,7 @@ let groups: [[Target]] = [
           "ErrorText", "NetworkAddresses", "Timekeeping", "BGPMessages", "BGP", "LinuxNetwork",
           coreMetrics, logging, nioCore, nioPosix, serviceLifecycle,
         ]),
-      pure("HostRules", ["NetworkAddresses", "KubernetesAPI"]),
+      pure("HostRules", ["NetworkAddresses", "KubernetesAPI", "ClusterConfiguration"]),
       pure(
         "FRR", ["NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "ClusterConfiguration", "BGP"]),
       shell(
@@ -353,7 +353,7 @@ let groups: [[Target]] = [
           "NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "ClusterConfiguration", "BGP",
           "FRRTesting", "GoldenFiles", "SeededRandomness", subprocess,
         ], exclude: ["Golden"]),
-      tests("HostRules", ["NetworkAddresses", "KubernetesAPI"]),
+      tests("HostRules", ["NetworkAddresses", "KubernetesAPI", "ClusterConfiguration"]),
       tests(
         "FRRControl",
         [
@@ -437,7 +437,7 @@ let groups: [[Target]] = [
           "ErrorText", "NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI",
           "LegacyConfiguration", "OperatorRendering", "ClusterInspection", "KubectlPlugin",
           "LinuxNetwork", "Layer2Transport", "Timekeeping",
-          "KubernetesClient", "ControllerRuntime", "FRR", "FRRControl", "HTTPServing",
+          "KubernetesClient", "ControllerRuntime", "FRR", "FRRControl", "HostRules", "HTTPServing",
           "WebhookServer", "PrometheusMetrics",
           "MetalLBController", "MetalLBSpeaker", "MetalLBOperator",
           argumentParser, logging,

@@ -78,6 +78,7 @@ nav:
   - configuration/bfd.md
   - configuration/backends.md
   - configuration/routers.md
+  - configuration/several-networks.md
   - configuration/host-firewalls.md
   - configuration/cilium-and-calico.md
   - configuration/home-networks.md

@@ -940,6 +940,15 @@ spec:
                       Whether the speakers also accept connections that the router initiates. A speaker listens on TCP
                       port 179 only while this field is true for at least one of its BGPPeers. Defaults to false.
                       Supported by the native backend only.
+                  returnPath:
+                    type: string
+                    description: >-
+                      Whether replies to requests that arrive from this router are sent back through it instead of the
+                      node's default route: "Enabled" or "Disabled" (the default). Applies to the pools that are
+                      advertised to the router. The peerAddress must be in a subnet of the node, and interface, vrf,
+                      ebgpMultiHop and dualStackAddressFamily must not be set. Requires spec.extensions.hostRules in the
+                      MetalLB resource.
+                    enum: [Enabled, Disabled]
           status:
             type: object
             description: Reserved for future use. MetalLB does not write a status for this kind.
@@ -1836,6 +1845,17 @@ spec:
                       "Disabled". Use "Disabled" together with floatingIPHook in cloud networks that do not learn
                       addresses from ARP.
                     enum: [Enabled, Disabled]
+                  gateways:
+                    type: array
+                    description: >-
+                      Routers of the network that the addresses are announced on, each with the prefix length of its
+                      subnet, such as "10.50.0.1/24". At most one per IP family. Replies to requests that arrive on that
+                      network are sent through the router instead of the node's default route. If the nodes have no
+                      address in the subnet, list the interface in spec.interfaces. Requires spec.extensions.hostRules
+                      in the MetalLB resource.
+                    maxItems: 2
+                    items:
+                      type: string
                   floatingIPHook:
                     type: object
                     description: >-
@@ -3511,6 +3531,37 @@ spec:
                       to ports that no Service uses. Each speaker then maintains the nftables table "inet metallb" and
                       has the NET_ADMIN capability. Requires kube-proxy in nftables or iptables mode.
                     enum: [Enabled, Disabled]
+                  returnPathRouting:
+                    type: object
+                    description: >-
+                      Marks, routing tables and routing rules that the speakers use for the gateways of
+                      L2Advertisements and for BGPPeers with returnPath. Change them only if other software on the nodes
+                      uses the same values.
+                    nullable: true
+                    properties:
+                      firstMarkBit:
+                        type: integer
+                        description: >-
+                          Lowest of the five consecutive bits that are used in the packet mark and the conntrack mark,
+                          from 0 to 27. Defaults to 2, which is the mask 0x7c.
+                        format: int32
+                        minimum: 0
+                        maximum: 27
+                      firstTable:
+                        type: integer
+                        description: >-
+                          First of 15 consecutive routing tables, one for each gateway of an IP family. At least 256.
+                          Defaults to 20100.
+                        format: int32
+                        minimum: 256
+                      firstRulePriority:
+                        type: integer
+                        description: >-
+                          First of the two consecutive priorities of the routing rules, from 1 to 32764. The rules must
+                          come after the rule for the local table. Defaults to 300.
+                        format: int32
+                        minimum: 1
+                        maximum: 32764
                   connectionHandover:
                     type: string
                     description: >-

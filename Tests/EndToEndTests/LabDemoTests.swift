@@ -1,5 +1,6 @@
 import Foundation
 import KubernetesAPI
+import TestEnvironment
 import Testing
 
 /// Runs the end-to-end user scenario on a real, local Kubernetes cluster, using a container image of the binary and the
@@ -49,6 +50,19 @@ struct LabDemoTests {
     }
     let lost = try #require(json[path: ["summary", "termination", "lost"]]?.integerValue)
     Benchmark.record("requests lost when a speaker terminates", lost, atMost: 0)
+  }
+
+  @Test(
+    .timeLimit(.minutes(10)),
+    .enabled(if: TestEnvironment.runsAllCases, "needs METALLB_TEST_ALL=1"),
+    arguments: ["nftables", "iptables"])
+  func `Replies leave through the network that the request came from`(proxy: String) async throws {
+    try await Shell.withLab(options: ["--second-network", "--nodes", "2", "--proxy", proxy]) {
+      shell in
+      for step in ["install", "test"] {
+        try await shell("Tests/EndToEndTests/second-network.sh \(step)")
+      }
+    }
   }
 
   /// Runs a command of `metallb-lab`, and returns the report that it writes.

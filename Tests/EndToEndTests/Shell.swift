@@ -17,16 +17,21 @@ struct Shell: Sendable {
   init(variables: [String: String]) { self.variables = variables }
 
   /// Runs `body` with a cluster on this machine that has three nodes and a router (BIRD, or FRR for benchmarks).
-  static func withLab(_ body: @escaping @Sendable (Shell) async throws -> Void) async throws {
+  ///
+  /// - Parameter options: Additional arguments of `metallb-lab up`.
+  static func withLab(
+    options: [String] = [], _ body: @escaping @Sendable (Shell) async throws -> Void
+  ) async throws {
     let directory = FileManager.default.temporaryDirectory.appending(
       path: "metallb-lab-\(UUID().uuidString)")
     try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(at: directory) }
     let kubeconfig = directory.appending(path: "kubeconfig").path
-    var arguments = [
-      "up", "--dual-stack", "--kubeconfig", kubeconfig,
-      "--image", "localhost/metallb:v\(SharedLabTests.olderManifestVersion)",
-    ]
+    var arguments =
+      [
+        "up", "--dual-stack", "--kubeconfig", kubeconfig,
+        "--image", "localhost/metallb:v\(SharedLabTests.olderManifestVersion)",
+      ] + options
     // Benchmarks use the default Kubernetes timing.
     arguments +=
       Benchmark.isRunning

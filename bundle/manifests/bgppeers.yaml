@@ -196,6 +196,12 @@ spec:
                   acceptConnections:
                     type: boolean
                     description: Whether the speakers also accept connections that the router initiates. A speaker listens on TCP port 179 only while this field is true for at least one of its BGPPeers. Defaults to false. Supported by the native backend only.
+                  returnPath:
+                    type: string
+                    description: 'Whether replies to requests that arrive from this router are sent back through it instead of the node''s default route: "Enabled" or "Disabled" (the default). Applies to the pools that are advertised to the router. The peerAddress must be in a subnet of the node, and interface, vrf, ebgpMultiHop and dualStackAddressFamily must not be set. Requires spec.extensions.hostRules in the MetalLB resource.'
+                    enum:
+                    - Enabled
+                    - Disabled
           status:
             type: object
             description: Reserved for future use. MetalLB does not write a status for this kind.

@@ -672,6 +672,12 @@ spec:
         description: Whether the speakers also accept connections that the router initiates. A speaker listens on TCP port 179 only while this field is true for at least one of its BGPPeers. Defaults to false. Supported by the native backend only.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
+      - path: extensions.returnPath
+        displayName: Return Path
+        description: 'Whether replies to requests that arrive from this router are sent back through it instead of the node''s default route: "Enabled" or "Disabled" (the default). Applies to the pools that are advertised to the router. The peerAddress must be in a subnet of the node, and interface, vrf, ebgpMultiHop and dualStackAddressFamily must not be set. Requires spec.extensions.hostRules in the MetalLB resource.'
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:select:Enabled
+        - urn:alm:descriptor:com.tectonic.ui:select:Disabled
     - name: bgppeers.metallb.io
       version: v1beta1
       kind: BGPPeer
@@ -1141,6 +1147,9 @@ spec:
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Enabled
         - urn:alm:descriptor:com.tectonic.ui:select:Disabled
+      - path: extensions.gateways
+        displayName: Gateways
+        description: Routers of the network that the addresses are announced on, each with the prefix length of its subnet, such as "10.50.0.1/24". At most one per IP family. Replies to requests that arrive on that network are sent through the router instead of the node's default route. If the nodes have no address in the subnet, list the interface in spec.interfaces. Requires spec.extensions.hostRules in the MetalLB resource.
       - path: extensions.floatingIPHook
         displayName: Floating IP Hook
         description: Experimental. HTTPS endpoint that MetalLB calls whenever an address is assigned or moves to a different node. Use this in cloud networks where only the provider's API can move an address.
@@ -1377,6 +1386,29 @@ spec:
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Enabled
         - urn:alm:descriptor:com.tectonic.ui:select:Disabled
+        - urn:alm:descriptor:com.tectonic.ui:advanced
+      - path: extensions.returnPathRouting
+        displayName: Return Path Routing
+        description: Marks, routing tables and routing rules that the speakers use for the gateways of L2Advertisements and for BGPPeers with returnPath. Change them only if other software on the nodes uses the same values.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:advanced
+      - path: extensions.returnPathRouting.firstMarkBit
+        displayName: First Mark Bit
+        description: Lowest of the five consecutive bits that are used in the packet mark and the conntrack mark, from 0 to 27. Defaults to 2, which is the mask 0x7c.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:number
+        - urn:alm:descriptor:com.tectonic.ui:advanced
+      - path: extensions.returnPathRouting.firstTable
+        displayName: First Table
+        description: First of 15 consecutive routing tables, one for each gateway of an IP family. At least 256. Defaults to 20100.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:number
+        - urn:alm:descriptor:com.tectonic.ui:advanced
+      - path: extensions.returnPathRouting.firstRulePriority
+        displayName: First Rule Priority
+        description: First of the two consecutive priorities of the routing rules, from 1 to 32764. The rules must come after the rule for the local table. Defaults to 300.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:number
         - urn:alm:descriptor:com.tectonic.ui:advanced
       - path: extensions.connectionHandover
         displayName: Connection Handover

@@ -1610,6 +1610,37 @@ spec:
                       to ports that no Service uses. Each speaker then maintains the nftables table "inet metallb" and
                       has the NET_ADMIN capability. Requires kube-proxy in nftables or iptables mode.
                     enum: [Enabled, Disabled]
+                  returnPathRouting:
+                    type: object
+                    description: >-
+                      Marks, routing tables and routing rules that the speakers use for the gateways of
+                      L2Advertisements and for BGPPeers with returnPath. Change them only if other software on the nodes
+                      uses the same values.
+                    nullable: true
+                    properties:
+                      firstMarkBit:
+                        type: integer
+                        description: >-
+                          Lowest of the five consecutive bits that are used in the packet mark and the conntrack mark,
+                          from 0 to 27. Defaults to 2, which is the mask 0x7c.
+                        format: int32
+                        minimum: 0
+                        maximum: 27
+                      firstTable:
+                        type: integer
+                        description: >-
+                          First of 15 consecutive routing tables, one for each gateway of an IP family. At least 256.
+                          Defaults to 20100.
+                        format: int32
+                        minimum: 256
+                      firstRulePriority:
+                        type: integer
+                        description: >-
+                          First of the two consecutive priorities of the routing rules, from 1 to 32764. The rules must
+                          come after the rule for the local table. Defaults to 300.
+                        format: int32
+                        minimum: 1
+                        maximum: 32764
                   connectionHandover:
                     type: string
                     description: >-

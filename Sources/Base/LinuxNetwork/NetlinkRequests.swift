@@ -1,6 +1,11 @@
 import CLinuxNetwork
 
 extension [UInt8] {
+  /// Creates the bytes of an integer in host byte order.
+  package init(hostOrder value: some FixedWidthInteger) {
+    self = Swift.withUnsafeBytes(of: value) { Array($0) }
+  }
+
   mutating func append(hostOrder value: some FixedWidthInteger) {
     Swift.withUnsafeBytes(of: value) { append(contentsOf: $0) }
   }

@@ -42,8 +42,8 @@ package struct RouteLookup: Hashable, Sendable {
     if let source { add(RTA_SRC, source.bytes) }
     if let device { add(RTA_OIF, withUnsafeBytes(of: device) { Array($0) }) }
     let width = UInt8(destination.family.bitWidth)
-    // Set the family (AF_INET or AF_INET6) and the destination and source prefix lengths. The other fields are zero.
-    let fields: [UInt8] = [destination.family == .ipv4 ? 2 : 10, width, source == nil ? 0 : width]
+    // Set the family and the destination and source prefix lengths. The other fields are zero.
+    let fields: [UInt8] = [destination.family.socketFamilyByte, width, source == nil ? 0 : width]
     let payload = fields + [UInt8](repeating: 0, count: 9) + attributes
     return NetlinkHeader.encodeRequest(type: RTM_GETROUTE, flags: 0, sequence: 1, payload: payload)
   }

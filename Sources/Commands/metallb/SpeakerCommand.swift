@@ -1,5 +1,6 @@
 import ArgumentParser
 import HTTPServing
+import HostRules
 import KubernetesClient
 import LegacyConfiguration
 import MetalLBAPI
@@ -110,6 +111,7 @@ struct SpeakerCommand: AsyncParsableCommand {
       environment(SpeakerOptions.hostRulesVariable) == FeatureState.enabled.rawValue
     options.hasConnectionHandover =
       environment(SpeakerOptions.connectionHandoverVariable) == FeatureState.enabled.rawValue
+    options.returnPaths = try returnPathSettings()
     let registry = PrometheusRegistry.withHelpTexts()
     let readiness = Readiness(MetalLBSpeakerService.ReadinessCheck.allCases.map(\.rawValue))
     let speaker = try MetalLBSpeakerService(
@@ -119,5 +121,23 @@ struct SpeakerCommand: AsyncParsableCommand {
       healthAddress: .loopback(port: process.healthProbePort), readiness: readiness,
       registry: registry, client: client, logger: logger)
     try await runUntilSignaled(endpoints + [speaker], gracePeriod: .seconds(25), logger: logger)
+  }
+
+  private func returnPathSettings() throws -> ReturnPathSettings {
+    // A value that is not a number counts as out of range.
+    func number(_ name: String) -> Int? {
+      let text = environment("METALLB_RETURN_PATH_FIRST_\(name)")
+      return text.isEmpty ? nil : Int(text) ?? -1
+    }
+    guard
+      let settings = ReturnPathSettings(
+        firstMarkBit: number("MARK_BIT"), firstTable: number("TABLE"),
+        firstRulePriority: number("RULE_PRIORITY"))
+    else {
+      throw ValidationError(
+        "$METALLB_RETURN_PATH_FIRST_MARK_BIT must be from 0 to 27, $METALLB_RETURN_PATH_FIRST_TABLE at least 256, and $METALLB_RETURN_PATH_FIRST_RULE_PRIORITY from 1 to 32764."
+      )
+    }
+    return settings
   }
 }

@@ -7,7 +7,7 @@ extension ConfigurationAssembler {
     from sources: ConfigurationSources, to pools: inout [String: AcceptedPool],
     nodes: inout NodeSelection, assessment: inout ConfigurationAssessment
   ) {
-    // L2Advertisements never conflict, so the order only decides which of two equal advertisements is kept.
+    // No L2Advertisement excludes another, so the order only decides which of two equal advertisements is kept.
     let candidates = sources.l2Advertisements.sorted { $0.namespacedName < $1.namespacedName }
       .map { Candidate($0, .l2Advertisement, ParsedL2Advertisement.init(_:)) }
     let storedPools = Set(sources.ipAddressPools.map(\.metadata.name))
@@ -33,6 +33,37 @@ extension ConfigurationAssembler {
       return nil
     }
     assessment.warnings += warnings
+    assessment.problems += Self.removeConflictingGateways(
+      from: &pools, of: sources.l2Advertisements, nodes: &nodes)
+  }
+
+  /// Removes the gateways of each advertisement that conflicts with an older one. The advertisement itself stays, so
+  /// that no address moves.
+  private static func removeConflictingGateways(
+    from pools: inout [String: AcceptedPool], of advertisements: [L2Advertisement],
+    nodes: inout NodeSelection
+  ) -> [ConfigurationProblem] {
+    let order = advertisements.sortedByPrecedence.map { ConfigurationObject($0) }
+    let names = pools.filter { _, pool in
+      pool.configured.l2Advertisements.count { !$0.gateways.isEmpty } > 1
+    }.keys
+    var problems: [ConfigurationProblem] = []
+    for name in names.sorted() {
+      let attached = pools[name]?.configured.l2Advertisements ?? []
+      var accepted: [ConfiguredL2Advertisement] = []
+      for index in order.compactMap({ source in attached.firstIndex { $0.source == source } }) {
+        guard let error = attached[index].gatewayConflict(with: accepted, pool: name, nodes: &nodes)
+        else {
+          accepted.append(attached[index])
+          continue
+        }
+        pools[name]?.configured.l2Advertisements[index].gateways = []
+        problems.append(
+          ConfigurationProblem(
+            object: attached[index].source, error: error, consequence: .exceptGateways(pool: name)))
+      }
+    }
+    return problems
   }
 
   mutating func attachBGPAdvertisements(
@@ -168,6 +199,30 @@ extension ConfigurationAssembler {
       .echoWithIPv6, field: "spec.peers",
       "pool \"\(pool.name)\" has IPv6 addresses and peer \"\(peer.name)\" uses BFD echo mode, which FRR supports only for IPv4: disable echoMode, or exclude the peer from this advertisement"
     )
+  }
+}
+
+extension ConfiguredL2Advertisement {
+  /// Returns an error if another advertisement of the pool has a different gateway for the same interface and node.
+  fileprivate func gatewayConflict(with others: [Self], pool: String, nodes: inout NodeSelection)
+    -> FieldError?
+  {
+    for other in others
+    where interfaces.isEmpty || other.interfaces.isEmpty
+      || interfaces.contains(where: other.interfaces.contains)
+    {
+      for gateway in gateways {
+        guard
+          let rival = other.gateways.first(where: { $0.subnet.family == gateway.subnet.family }),
+          rival != gateway, nodes.haveCommonNode(nodeSelectors, other.nodeSelectors) == true
+        else { continue }
+        return FieldError(
+          .conflictingGateways, field: Gateway.field,
+          "\(gateway) conflicts with gateway \(rival) of \(other.source) for pool \"\(pool)\": use the same gateway, or select different interfaces or nodes"
+        )
+      }
+    }
+    return nil
   }
 }
 

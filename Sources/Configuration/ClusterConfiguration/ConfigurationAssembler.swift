@@ -83,6 +83,10 @@ package struct ConfigurationAssembler: Sendable {
     }
     assessment.warnings += warnings(about: pools, peers: peers, sources: sources)
     assessment.warnings += sources.occupiedAddresses.warnings(about: assessment.configuration)
+    if sources.hasHostRules == false {
+      assessment.warnings += assessment.configuration.returnPathWarningsWithoutHostRules(
+        nodeLabels: nil)
+    }
     assessment.retainedAddresses = sources.retainedAddresses
     assessment.occupiedAddresses = sources.occupiedAddresses.relevant(to: assessment.configuration)
     return assessment

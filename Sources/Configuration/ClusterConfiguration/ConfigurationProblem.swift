@@ -46,6 +46,8 @@ package struct FieldError: Error, Hashable {
     case conflictingLocalPref = "ConflictingLocalPref"
     /// Two advertisements set different values for a single-valued route attribute other than LOCAL_PREF.
     case conflictingAttribute = "ConflictingAttribute"
+    /// Two L2Advertisements set different gateways for the same pool, interface and node.
+    case conflictingGateways = "ConflictingGateways"
     case invalidCommunity = "InvalidCommunity"
     case unknownCommunity = "UnknownCommunity"
     case duplicateCommunity = "DuplicateCommunity"
@@ -114,6 +116,8 @@ package struct ConfigurationProblem: Sendable, Hashable {
     case exceptPool(String)
     /// The advertisement applies, but does not advertise a pool with IPv6 addresses to peers that use BFD echo mode.
     case exceptEchoModePeers
+    /// The advertisement applies to this pool without its gateways.
+    case exceptGateways(pool: String)
     /// The peer applies everywhere except on nodes where another peer already defines the session.
     case exceptSharedNodes
   }
@@ -147,6 +151,7 @@ extension ConfigurationProblem: CustomStringConvertible {
       case .excluded: "this definition is ignored"
       case .exceptPool(let pool): "this definition is not applied to pool \"\(pool)\""
       case .exceptEchoModePeers: "the pool is advertised only to the other peers"
+      case .exceptGateways(let pool): "pool \"\(pool)\" is announced without these gateways"
       case .exceptSharedNodes: "this definition is ignored on nodes that both peers select"
       }
     return "\(summary) (\(consequence))"
@@ -194,6 +199,8 @@ package struct ConfigurationWarning: Sendable, Hashable {
     case nothingMovesAddresses = "NothingMovesAddresses"
     /// `hostRules` is enabled, but its nftables rules cannot be installed on a node or would be unsafe there.
     case noHostRules = "NoHostRules"
+    /// Replies cannot be sent through a gateway or a peer with `returnPath`.
+    case noReturnPath = "NoReturnPath"
 
     /// Whether the warning is typically resolved by a later change, such as creating a referenced object.
     var mayResolveLater: Bool {
@@ -203,7 +210,7 @@ package struct ConfigurationWarning: Sendable, Hashable {
         true
       case .selfAnnouncedPool, .unknownInterface, .noInterface, .duplicateDefinition,
         .suspiciousAddresses, .occupiedAddresses, .differentOwnership, .nothingMovesAddresses,
-        .portTaken, .noHostRules, .emptyPassword:
+        .portTaken, .noHostRules, .noReturnPath, .emptyPassword:
         false
       }
     }

@@ -26,6 +26,8 @@ package struct ConfiguredL2Advertisement: Sendable, Hashable {
   package var respondsToAddressResolution = true
   /// The endpoint to call whenever an address moves to another node.
   package var floatingIPHook: L2Advertisement.FloatingIPHook?
+  /// The routers that replies are sent through, at most one per IP family.
+  package var gateways: [Gateway] = []
 
   /// A weighted preference for the nodes that match a selector.
   package struct PreferredNodes: Sendable, Hashable {
@@ -75,6 +77,6 @@ package struct ConfiguredL2Advertisement: Sendable, Hashable {
       && drainTriggers == other.drainTriggers && isBalanced == other.isBalanced
       && isStickyAcrossRestarts == other.isStickyAcrossRestarts
       && respondsToAddressResolution == other.respondsToAddressResolution
-      && floatingIPHook == other.floatingIPHook
+      && floatingIPHook == other.floatingIPHook && gateways == other.gateways
   }
 }

@@ -52,12 +52,16 @@ package struct ConfiguredPeer: Sendable, Hashable {
   package var ttlSecurityHops: Int?
   /// Whether the peer may also initiate the connection. Only the native backend listens.
   package var acceptsConnections: Bool
+  /// Whether replies to requests that arrive from the peer are sent through the peer.
+  package var isReturnPath = false
   /// The node selectors of higher-precedence peers for the same router. This peer is not used on matching nodes.
   var excludedNodeSelectors: [[LabelSelector]] = []
 
   /// The default of ``gracefulRestartTime``. It covers the kubelet's backoff after a container's second crash. A longer
   /// time would prolong the outage when a node never comes back.
   package static let defaultGracefulRestartTime = Duration.seconds(15)
+
+  static let returnPathField = "spec.extensions.returnPath"
 
   /// The restart time that the native backend advertises, or nil if graceful restart is disabled.
   package var restartTime: Duration? { gracefulRestart == false ? nil : gracefulRestartTime }

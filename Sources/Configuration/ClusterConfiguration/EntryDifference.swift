@@ -138,6 +138,7 @@ extension ConfiguredPeer {
     comparison.compare("extensions.acceptConnections", acceptsConnections, entry.acceptsConnections)
     comparison.compare(
       "extensions.gracefulRestartSeconds", gracefulRestartTime == entry.gracefulRestartTime, .unset)
+    comparison.compare("extensions.returnPath", isReturnPath == entry.isReturnPath, .unset)
     return comparison.difference
   }
 

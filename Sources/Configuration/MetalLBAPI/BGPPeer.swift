@@ -58,6 +58,8 @@ package struct BGPPeer: KubernetesResource {
     package var acceptConnections: Bool?
     /// The restart time of graceful restart, from 1 to 4095 seconds (RFC 4724 §3). Defaults to 15.
     package var gracefulRestartSeconds: Int32?
+    /// Whether replies to requests that arrive from the peer are sent through the peer. Defaults to `Disabled`.
+    package var returnPath: FeatureState?
   }
 
   package init(metadata: ObjectMeta, spec: Spec) {

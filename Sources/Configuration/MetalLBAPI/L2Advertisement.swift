@@ -45,6 +45,8 @@ package struct L2Advertisement: KubernetesResource {
     package var addressResolution: FeatureState?
     /// The endpoint to call in clouds where addresses can be moved only through an API.
     package var floatingIPHook: FloatingIPHook?
+    /// The routers that replies are sent through, such as `10.50.0.1/24`. At most one per IP family.
+    package var gateways: [String]?
 
     package init() {}
   }

@@ -63,6 +63,8 @@ package struct MetalLB: KubernetesResource {
     package var exclusionLabelPolicy: ExclusionLabelPolicy?
     /// Regular expressions for interfaces that speakers do not use in layer 2 mode, in addition to the defaults.
     package var excludedInterfaces: [String]?
+    /// The mark bits, routing tables and rule priorities that return paths use on the nodes.
+    package var returnPathRouting: ReturnPathRouting?
 
     package init(
       gossipProfile: GossipProfile? = nil,
@@ -79,6 +81,18 @@ package struct MetalLB: KubernetesResource {
 
     /// Whether any enabled feature requires the speakers to maintain nftables rules.
     package var needsNftables: Bool { hostRules == .enabled || connectionHandover == .enabled }
+  }
+
+  /// The kernel resources of return paths. The speaker provides the defaults.
+  package struct ReturnPathRouting: Codable, Sendable, Hashable {
+    /// The lowest of five consecutive bits of the packet mark and the conntrack mark.
+    package var firstMarkBit: Int32?
+    /// The first of 15 consecutive routing tables.
+    package var firstTable: Int32?
+    /// The first of two consecutive priorities of routing rules.
+    package var firstRulePriority: Int32?
+
+    package init() {}
   }
 
   /// The speakers' policy for nodes that have the label `node.kubernetes.io/exclude-from-external-load-balancers`.

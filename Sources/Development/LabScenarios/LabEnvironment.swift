@@ -23,10 +23,12 @@ package struct LabEnvironment: Sendable {
   var kubeconfig: String
   var clientNamespace: String
   var router: Router?
+  var secondNetwork: SecondNetwork?
   /// The executables to add to the PATH, by command name.
   var commands: [String: String]
 
   private var poolPath: String { "\(directory)/pool.yaml" }
+  private var secondPoolPath: String { "\(directory)/second-network.yaml" }
   private var routerObjectsPath: String { "\(directory)/router.yaml" }
 
   /// Writes the manifests, the links to the commands, and the shell script.
@@ -34,6 +36,17 @@ package struct LabEnvironment: Sendable {
     try LabFiles.makeDirectory("\(directory)/bin")
     for (name, path) in commands { try LabFiles.link("\(directory)/bin/\(name)", to: path) }
     try LabFiles.write(poolManifest, to: poolPath)
+    if let network = secondNetwork {
+      let gateways = network.gateways.map { "\"\($0)\"" }.joined(separator: ", ")
+      let manifest =
+        Self.manifest(ofPool: "second", ranges: network.loadBalancerRanges) + """
+            interfaces: [\(SecondNetwork.interface)]
+            extensions:
+              gateways: [\(gateways)]
+
+          """
+      try LabFiles.write(manifest, to: secondPoolPath)
+    }
     if router != nil {
       let objects = RoutedObjects(namespace: Installation.defaultNamespace, topology: topology)
       let documents = [
@@ -47,31 +60,36 @@ package struct LabEnvironment: Sendable {
     try LabFiles.write(script, to: "\(directory)/env")
   }
 
-  /// An address pool on the lab's network, with its layer 2 advertisement.
   private var poolManifest: String {
     let ranges = [topology.loadBalancerRange, topology.ipv6?.loadBalancerRange].compactMap(\.self)
-    return """
-      apiVersion: metallb.io/v1beta1
-      kind: IPAddressPool
-      metadata:
-        name: default
-        namespace: \(Installation.defaultNamespace)
-      spec:
-        addresses:
-      \(ranges.map { "  - \($0)" }.joined(separator: "\n"))
-      ---
-      apiVersion: metallb.io/v1beta1
-      kind: L2Advertisement
-      metadata:
-        name: default
-        namespace: \(Installation.defaultNamespace)
-      spec:
-        ipAddressPools: [default]
-
-      """
+    return Self.manifest(ofPool: "default", ranges: ranges.map(\.description))
   }
 
-  /// A POSIX shell script that exports the lab's variables and defines `on_client` and `on_router`.
+  /// Returns an address pool with its layer 2 advertisement.
+  private static func manifest(ofPool name: String, ranges: [String]) -> String {
+    """
+    apiVersion: metallb.io/v1beta1
+    kind: IPAddressPool
+    metadata:
+      name: \(name)
+      namespace: \(Installation.defaultNamespace)
+    spec:
+      addresses:
+    \(ranges.map { "  - \($0)" }.joined(separator: "\n"))
+    ---
+    apiVersion: metallb.io/v1beta1
+    kind: L2Advertisement
+    metadata:
+      name: \(name)
+      namespace: \(Installation.defaultNamespace)
+    spec:
+      ipAddressPools: [\(name)]
+
+    """
+  }
+
+  /// A POSIX shell script that exports the lab's variables and defines `on_client`, `on_remote_client` and
+  /// `on_router`.
   ///
   /// Variables that do not apply to this lab are unset, so that no values from a previous lab remain.
   var script: String {
@@ -88,6 +106,8 @@ package struct LabEnvironment: Sendable {
       "LAB_NODE_ASN": router.map { _ in "\(ClusterTopology.nodeASN)" },
       "LAB_ROUTED_ADDRESSES": router.flatMap { _ in topology.routedLoadBalancerCIDR?.description },
       "LAB_ROUTER_MANIFEST": router.map { _ in routerObjectsPath },
+      "LAB_SECOND_NETWORK_MANIFEST": secondNetwork.map { _ in secondPoolPath },
+      "LAB_REMOTE_CLIENT_NETNS": secondNetwork?.client.name,
     ]
     let sudo = #"$([ "$(id -u)" = 0 ] || echo sudo)"#
     let noRouter =
@@ -99,6 +119,7 @@ package struct LabEnvironment: Sendable {
         #"export PATH=\#(Sandbox.quoted("\(directory)/bin")):"$PATH""#,
         // Set `no_proxy`, because the client host cannot reach an HTTP proxy that is configured on this machine.
         #"on_client() { \#(sudo) nsenter --net=/run/netns/\#(clientNamespace) env no_proxy='*' "$@"; }"#,
+        #"on_remote_client() { \#(sudo) nsenter --net="/run/netns/${LAB_REMOTE_CLIENT_NETNS:?start the lab with --second-network}" env no_proxy='*' "$@"; }"#,
         "on_router() { \(router.map { #"\#(sudo) \#($0.enterCommand) "$@""# } ?? noRouter); }",
       ]
     return lines.map { "\($0)\n" }.joined()
@@ -136,6 +157,16 @@ package struct LabEnvironment: Sendable {
         \(router.software.showCommands.map { "  on_router \($0)" }.joined(separator: "\n"))
         """)
     }
+    if secondNetwork != nil {
+      sections.append(
+        """
+        To create a pool on the second network, enable hostRules in the MetalLB resource. Then apply the pool, and send a \
+        request from the client behind the firewall:
+
+          kubectl apply -f \(secondPoolPath)
+          on_remote_client curl http://ADDRESS/
+        """)
+    }
     return sections.joined(separator: "\n\n")
   }
 }
@@ -150,7 +181,7 @@ extension LabEnvironment {
     self.init(
       name: session.lab.name, directory: session.lab.directory, topology: session.topology,
       kubeconfig: try LabFiles.resolve(session.kubeconfigPath),
-      clientNamespace: session.network.client.name,
+      clientNamespace: session.network.client.name, secondNetwork: session.secondNetwork,
       commands: ["metallb": metallb, "kubectl-metallb": metallb])
     if LabFiles.exists(kubectl) { commands["kubectl"] = kubectl }
     if let running = session.router {

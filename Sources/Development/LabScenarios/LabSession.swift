@@ -11,6 +11,7 @@ package struct LabSession: Sendable {
   package let cluster: KubernetesCluster
   /// The router on the nodes' network, if one was requested.
   package let router: LabRouter?
+  package let secondNetwork: SecondNetwork?
   /// A client with cluster administrator credentials.
   package let client: APIClient
   package let kubeconfigPath: String
@@ -30,6 +31,8 @@ package struct LabSession: Sendable {
     package var cluster: KubernetesCluster.Settings
     /// The routing software to run on the lab's router, or nil for a cluster without a router.
     package var router: RouterSoftware?
+    /// Whether the nodes also have an interface on a second network.
+    package var hasSecondNetwork = false
 
     package init(cluster: KubernetesCluster.Settings) { self.cluster = cluster }
   }
@@ -52,6 +55,7 @@ package func withLabSession<Value: Sendable>(
   try await withLab { lab in
     let network = try await ClusterNetwork.build(
       in: lab, nodes: options.nodes, isDualStack: options.isDualStack)
+    let secondNetwork = options.hasSecondNetwork ? try await network.addSecondNetwork() : nil
     for node in network.nodes.values where options.disablesIPv6 {
       try await node.setSysctl("net.ipv6.conf.all.disable_ipv6", "1")
     }
@@ -65,7 +69,7 @@ package func withLabSession<Value: Sendable>(
       try await CommandRunner.run(["chown", String(cString: user), path])
     }
     let session = LabSession(
-      lab: lab, network: network, cluster: cluster, router: router,
+      lab: lab, network: network, cluster: cluster, router: router, secondNetwork: secondNetwork,
       client: APIClient(configuration: try .kubeconfig(path: path), userAgent: "metallb-lab"),
       kubeconfigPath: path, proxyMode: options.cluster.proxyMode)
     let tasks: [BackgroundTask] = [

@@ -22,9 +22,13 @@ struct UpCommand: AsyncParsableCommand {
   @OptionGroup var lab: LabOptions
   @OptionGroup var routing: RouterOptions
 
+  @Flag(help: "Connect the nodes to a second network that has a firewall with a client behind it.")
+  var secondNetwork = false
+
   func run() async throws {
     try await runUntilSignal {
-      let options = try await lab.sessionOptions(router: routing.router)
+      var options = try await lab.sessionOptions(router: routing.router)
+      options.hasSecondNetwork = secondNetwork
       try await withLabSession(options) { session in
         try await session.waitUntilReady()
         try await lab.keepRunning(session)

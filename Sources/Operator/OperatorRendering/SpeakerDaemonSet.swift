@@ -98,7 +98,7 @@ enum SpeakerDaemonSet {
       EnvVar(name: "METALLB_ML_BIND_PORT", value: String(input.environment.ports.memberlist)),
       EnvVar(name: "METALLB_ML_SECRET_KEY_PATH", value: MountPath.memberlistSecret),
     ] + gossipProfileVariables(input) + input.backendVariables + bgpVariables(input)
-      + featureVariables(input)
+      + featureVariables(input) + returnPathVariables(input)
       + (input.runsFRRInSpeaker ? frrVariables : [])
       + (input.usesFastNodeFailure ? [NodeFailure.environmentVariable] : [])
       + [EnvVar(name: "METALLB_POD_NAME", fieldPath: "metadata.name")]
@@ -128,6 +128,16 @@ enum SpeakerDaemonSet {
       ("METALLB_HOST_RULES", extensions?.hostRules),
       ("METALLB_CONNECTION_HANDOVER", extensions?.connectionHandover),
     ].filter { $1 == .enabled }.map { EnvVar(name: $0.0, value: FeatureState.enabled.rawValue) }
+  }
+
+  /// Returns an environment variable for each field of `returnPathRouting` that is set.
+  private static func returnPathVariables(_ input: RenderingInput) -> [EnvVar] {
+    let routing = input.spec.extensions?.returnPathRouting
+    return [
+      ("METALLB_RETURN_PATH_FIRST_MARK_BIT", routing?.firstMarkBit),
+      ("METALLB_RETURN_PATH_FIRST_TABLE", routing?.firstTable),
+      ("METALLB_RETURN_PATH_FIRST_RULE_PRIORITY", routing?.firstRulePriority),
+    ].compactMap { name, value in value.map { EnvVar(name: name, value: String($0)) } }
   }
 
   private static func usesRealTimeBFD(_ input: RenderingInput) -> Bool {

@@ -1,10 +1,10 @@
-import NetworkAddresses
+package import NetworkAddresses
 
 /// An ARP request or neighbor solicitation that asks which host owns an address. By default, the ARP request is a
 /// probe, which updates no neighbor cache (RFC 5227 §1.1).
-struct AddressProbeFrame {
+package struct AddressProbeFrame {
   /// The complete Ethernet frame.
-  let frame: [UInt8]
+  package let frame: [UInt8]
 
   /// Builds an ARP request or neighbor solicitation for `address`.
   ///
@@ -13,7 +13,7 @@ struct AddressProbeFrame {
   ///     (RFC 4862 §5.4.2). Upstream speakers do not reply to such probes.
   ///   - sender: The sender address of an ARP request. If nil, the frame is an ARP probe.
   ///   - host: The destination MAC address, or nil to broadcast or multicast the request.
-  init(
+  package init(
     _ address: IPAddress, from interface: ResponderInterface,
     solicitationSource source: IPv6Address?,
     sender: IPv4Address? = nil, to host: MACAddress? = nil
@@ -41,7 +41,7 @@ struct AddressProbeFrame {
   }
 
   /// Returns the IP address that an ARP packet or neighbor advertisement claims, and the claimant's MAC address.
-  static func decodeClaim(from frame: RawSpan) -> (address: IPAddress, host: MACAddress)? {
+  package static func decodeClaim(from frame: RawSpan) -> (address: IPAddress, host: MACAddress)? {
     guard let header = EthernetHeader(decoding: frame) else { return nil }
     let payload = frame.extracting(EthernetHeader.length..<frame.byteCount)
     switch header.etherType {

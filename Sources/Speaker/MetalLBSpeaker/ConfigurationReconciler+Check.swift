@@ -10,6 +10,8 @@ extension ConfigurationReconciler {
   struct ConfigurationCheck {
     let layer2: Layer2Reconciler
     let bgp: BGPReconciler?
+    /// Nil if `hostRules` is disabled.
+    let returnPaths: ReturnPathReconciler?
     /// Returns the warnings from other components, which log their warnings themselves.
     let otherWarnings: @Sendable () -> [ConfigurationWarning]
     /// Writes the result of each configuration check to the `ConfigurationState`, including problems specific to this
@@ -34,6 +36,7 @@ extension ConfigurationReconciler {
   ///   can have different interfaces.
   /// - Another process uses the port that a peer needs.
   /// - A peer's password Secret is empty.
+  /// - Replies cannot be sent through a gateway or a peer.
   ///
   /// The controller reports other likely mistakes once for the whole cluster.
   func checkConfiguration() {
@@ -42,9 +45,13 @@ extension ConfigurationReconciler {
       configurationCheck.layer2, configurationCheck.bgp, assessment.configuration
     )
     let warnings =
-      informers.node(named: options.nodeName).map { node in
-        layer2.warnings(about: valid, labels: node.metadata.labels)
-          + (bgp?.warnings(about: valid, labels: node.metadata.labels) ?? [])
+      informers.node(named: options.nodeName).map { node -> [ConfigurationWarning] in
+        let labels = node.metadata.labels
+        let returnPaths =
+          configurationCheck.returnPaths?.warnings
+          ?? valid.returnPathWarningsWithoutHostRules(nodeLabels: labels)
+        return layer2.warnings(about: valid, labels: labels)
+          + (bgp?.warnings(about: valid, labels: labels) ?? []) + returnPaths
       } ?? []
     let problems = bgp?.backend.configurationProblems ?? []
     assessment.warnings = warnings + configurationCheck.otherWarnings()
@@ -68,10 +75,13 @@ extension ConfigurationReconciler {
       switch warning.reason {
       case .portTaken: "another process is using a port required by a BGPPeer"
       case .emptyPassword: "the password Secret of a BGPPeer is empty"
+      case .noReturnPath: "a return path does not work on this node"
       default: "an advertisement lists interfaces that this node cannot announce on"
       }
     logger.warning(message, metadata: [LogKey.problem: "\(warning)"])
-    guard [.noInterface, .portTaken, .emptyPassword].contains(warning.reason) else { return }
+    guard [.noInterface, .portTaken, .emptyPassword, .noReturnPath].contains(warning.reason) else {
+      return
+    }
     recorder.record(
       .warning, reason: warning.reason.rawValue, "\(warning)", on: warning.object.reference)
   }

@@ -117,6 +117,10 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
       ? HandoverReconciler(
         manager: manager, nftables: nftables, gossip: gossip, core: core, metrics: metricsFactory)
       : nil
+    let returnPaths =
+      options.hasHostRules
+      ? ReturnPathReconciler(manager: manager, options: options, nftables: nftables, core: core)
+      : nil
     let statuses = StatusReconciler(
       queue: manager.makeQueue(), client: client, pod: pod, core: core, time: time,
       logger: logger)
@@ -135,7 +139,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     let configuration = ConfigurationReconciler(
       manager: manager, options: options, core: core, informers: informers,
       configurationCheck: .init(
-        layer2: layer2, bgp: bgp,
+        layer2: layer2, bgp: bgp, returnPaths: returnPaths,
         otherWarnings: { [hostRules?.warning, handover?.warning].compactMap(\.self) },
         stateWriter: stateWriter), recorder: recorder, metrics: metrics)
     // The first input makes the state machine publish its metadata, which gossip needs before it joins.
@@ -146,12 +150,14 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     if hostRules != nil || handover != nil {
       manager.add(services: [
         NftablesSupport.Cleanup(
-          hostRules: hostRules, handover: handover, core: core, inspector: shutdown)
+          hostRules: hostRules, handover: handover, returnPaths: returnPaths, core: core,
+          inspector: shutdown)
       ])
       manager.add(nftables, name: "proxyMode")
     }
     if let hostRules { manager.add(hostRules, name: "hostRules") }
     if let handover { manager.add(handover, name: "handover") }
+    if let returnPaths { manager.add(returnPaths, name: "returnPaths") }
     manager.add(nodeState, name: "nodeState")
     manager.add(configuration, name: "configuration")
     manager.add(layer2, name: "layer2")

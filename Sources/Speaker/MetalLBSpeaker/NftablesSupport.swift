@@ -9,10 +9,11 @@ import ServiceLifecycle
 import Synchronization
 import Timekeeping
 
-/// What ``HostRulesReconciler`` and ``HandoverReconciler`` share: kube-proxy's mode, reporting, and the cleanup.
+/// What ``HostRulesReconciler``, ``HandoverReconciler`` and ``ReturnPathReconciler`` share: kube-proxy's mode, reporting,
+/// and the cleanup.
 ///
-/// Both reconcilers check their tables twice a second. They do not use the kernel's change notifications, because those
-/// would include everything that kube-proxy writes.
+/// The reconcilers check their tables at least once a second. They do not use the kernel's change notifications, because
+/// those would include everything that kube-proxy writes.
 final class NftablesSupport: Reconciler {
   enum Key: Hashable, Sendable { case proxyMode }
 
@@ -105,12 +106,16 @@ final class NftablesSupport: Reconciler {
   struct Cleanup: ServiceLifecycle.Service {
     let hostRules: HostRulesReconciler?
     let handover: HandoverReconciler?
+    let returnPaths: ReturnPathReconciler?
     let core: SpeakerCore
     let inspector: ShutdownInspector
 
     func run() async throws {
       try await gracefulShutdown()
-      guard hostRules?.tableMayExist == true || handover?.tablesMayExist == true else { return }
+      let leftovers = [
+        hostRules?.tableMayExist, handover?.tablesMayExist, returnPaths?.pathsMayExist,
+      ]
+      guard leftovers.contains(true) else { return }
       let cause = await inspector.determineCause(core.view)
       func keepsTable(enabledBy variable: String, onDeparture: Bool) async -> Bool {
         switch cause {
@@ -129,6 +134,12 @@ final class NftablesSupport: Reconciler {
         await !keepsTable(enabledBy: SpeakerOptions.connectionHandoverVariable, onDeparture: true)
       {
         await handover.removeTables()
+      }
+      // The connections that other nodes forward to a departing node still need their return paths.
+      if let returnPaths, returnPaths.pathsMayExist,
+        await !keepsTable(enabledBy: SpeakerOptions.hostRulesVariable, onDeparture: handover != nil)
+      {
+        await returnPaths.removePaths()
       }
     }
   }

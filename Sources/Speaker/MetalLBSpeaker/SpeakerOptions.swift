@@ -1,3 +1,4 @@
+package import HostRules
 import LegacyConfiguration
 
 /// The options of `metallb speaker`, from flags and environment variables (see the command's help). The defaults match
@@ -41,6 +42,9 @@ package struct SpeakerOptions: Sendable, Hashable {
   /// `METALLB_HOST_RULES=Enabled`: announced addresses respond to ping and reject connections to closed ports. Requires
   /// NET_ADMIN.
   package var hasHostRules = false
+  /// `METALLB_RETURN_PATH_FIRST_MARK_BIT`, `METALLB_RETURN_PATH_FIRST_TABLE` and
+  /// `METALLB_RETURN_PATH_FIRST_RULE_PRIORITY`.
+  package var returnPaths = ReturnPathSettings()
   package static let connectionHandoverVariable = "METALLB_CONNECTION_HANDOVER"
   /// `METALLB_CONNECTION_HANDOVER=Enabled`: if a packet belongs to a connection on another node, forward the packet
   /// to that node. Requires NET_ADMIN.

@@ -334,6 +334,35 @@ import WebhookTesting
     }
   }
 
+  @Test(arguments: [FeatureState.enabled, .disabled])
+  func `Gateways cause a warning without hostRules`(hostRules: FeatureState) async throws {
+    try await withHarness { harness in
+      let (namespace, kind) = (
+        harness.cluster.namespace, ValidatingWebhookDescriptor.l2Advertisement
+      )
+      var spec = MetalLB.Spec()
+      spec.extensions = .init(hostRules: hostRules)
+      _ = try await harness.client.create(
+        MetalLB(metadata: ObjectMeta(name: "metallb", namespace: namespace), spec: spec))
+      try await Self.create(.ipAddressPool, "dmz", ["addresses": ["10.50.0.200/32"]], in: harness)
+      let webhooks = ConfigurationWebhooks(client: harness.client, options: harness.options())
+      guard case .admission(let validate) = try #require(webhooks.handlers[kind.path]) else {
+        Issue.record("no admission handler")
+        return
+      }
+      let response = await validate(
+        AdmissionRequest(
+          uid: "u", operation: .create, apiVersion: kind.resource.apiVersion,
+          kind: kind.resource.kind, name: "dmz", namespace: namespace,
+          object: Self.makeObject(
+            kind, "dmz", namespace, ["extensions": ["gateways": ["10.50.0.1/24"]]])))
+      #expect(response.rejection == nil)
+      #expect(
+        response.warnings.map { $0.contains("set spec.extensions.hostRules to Enabled") }
+          == (hostRules == .enabled ? [] : [true]))
+    }
+  }
+
   @Test func `A dangling reference causes a warning on an update but not on creation`() async throws
   {
     try await withHarness { harness in

@@ -196,6 +196,8 @@ enum ReasonDescriptions {
       "Two BGPAdvertisements set different local preferences on the same route to the same peer."
     case .conflictingAttribute:
       "Two BGPAdvertisements set different values for `med`, `asPathPrepend`, or `linkBandwidth` on the same route to the same peer."
+    case .conflictingGateways:
+      "Two L2Advertisements set different `gateways` for the same pool, interface and node. The gateways of the newer advertisement are ignored."
     case .invalidCommunity:
       "A BGP community is malformed."
     case .unknownCommunity:
@@ -275,6 +277,8 @@ enum ReasonDescriptions {
       "A speaker cannot open a port that BGP or BFD needs, usually because another process on the node uses it."
     case .nothingMovesAddresses:
       "An L2Advertisement has `addressResolution: Disabled` but no `floatingIPHook`, so clients cannot reach its addresses."
+    case .noReturnPath:
+      "A node cannot send replies through one of the `gateways` of an L2Advertisement, or through a BGPPeer with `returnPath`. The message names the cause and the setting to change."
     case .noHostRules:
       "`hostRules` or `connectionHandover` is enabled, but a node cannot use the nftables rules. This warning appears in the ConfigurationState of that node's speaker instead of in an event."
     }

@@ -23,7 +23,7 @@ from testbed import (BOND, BRIDGE, CLUSTER, NAMESPACE, OVS, PLAIN, POD, VLAN, VL
 EXCLUSION_LABEL = "node.kubernetes.io/exclude-from-external-load-balancers"
 
 
-def expose(network, host=100, families=2):
+def expose(network, host=100, families=2, **extensions):
     """Creates a Service that node-1 announces on a network if it can, and returns the addresses that the Service will get."""
     name, addresses = f"{network.name}-{host}", network.addresses(host)[:families]
     ports = [{"name": "http", "port": 80}, {"name": "echo", "port": 7}]
@@ -34,7 +34,7 @@ def expose(network, host=100, families=2):
     preference = {"weight": 1, "preference": {"matchLabels": {"kubernetes.io/hostname": "node-1"}}}
     apply(resource("IPAddressPool", name, spec={"addresses": [f"{address}-{address}" for address in addresses]}),
           resource("L2Advertisement", name, spec={
-              "ipAddressPools": [name], "interfaces": [network.interface], "preferredNodeSelectors": [preference]}),
+              "ipAddressPools": [name], "interfaces": [network.interface], "preferredNodeSelectors": [preference], "extensions": extensions}),
           *(resource("EndpointSlice", f"{name}-{family.lower()}", "discovery.k8s.io/v1", "default", {"kubernetes.io/service-name": name},
                      addressType=family, ports=ports, endpoints=[{"addresses": [pod], "nodeName": "node-1", "conditions": {"ready": True}}])
             for family, pod in zip(service["spec"]["ipFamilies"], POD)),
@@ -42,8 +42,8 @@ def expose(network, host=100, families=2):
     return addresses
 
 
-def fetch(address):
-    with socket.create_connection((address, 80), 5) as connection:
+def fetch(address, source=""):
+    with socket.create_connection((address, 80), 5, (source, 0) if source else None) as connection:
         connection.sendall(b"GET / HTTP/1.0\r\n\r\n")
         return connection.makefile("rb").read().endswith(b"page\n")
 
@@ -105,6 +105,30 @@ def vlan(guest):
     expect_served(addresses + VLAN.addresses(100))
     if testbed.untagged_replies:
         raise Failure(f"a request on the VLAN got a reply on the parent's network: {testbed.untagged_replies[0].hex(' ')}")
+
+
+def return_path(guest):
+    """The node has no address on the VLAN. Its router is strict about ARP, and drops replies that arrive on another network."""
+    clients = ["203.0.113.2", "2001:db8:113::2"]
+    run(f"""ip address add {clients[0]} dev lo; ip address add {clients[1]} dev lo
+        sysctl -qw net.ipv4.conf.{VLAN.switch}.arp_ignore=2
+        nft 'table inet firewall {{ chain input {{ type filter hook input priority 0; iifname != {VLAN.switch} tcp sport 80 jump client; }}
+          chain client {{ ip daddr {clients[0]} drop; ip6 daddr {clients[1]} drop; }}; }}'""")
+    guest(f"ip address flush dev {VLAN.interface} scope global")
+    try:
+        gateways = [f"{address}/{length}" for address, length in zip(VLAN.addresses(1), (24, 64))]
+        addresses = expose(VLAN, 103, gateways=gateways)
+        for address, client in zip(addresses, clients):
+            wait_until(lambda: fetch(address, client), f"the client behind the router gets a reply from {address}")
+        expect_served(addresses)
+        expose(VLAN, 103)
+        wait_until(lambda: "return-path" not in guest("nft list tables"), "the speaker removes the return paths")
+        for address, client in zip(addresses, clients):
+            with contextlib.suppress(TimeoutError):
+                fetch(address, client)
+                raise Failure(f"{address} replies without a gateway")
+    finally:
+        guest(VLAN.configure(VLAN.interface, 11))
 
 
 def bond(guest):
@@ -238,7 +262,7 @@ def ipv6_parameter(guest):
 
 
 # The scenarios of each boot, keyed by kernel parameters. A scenario may depend on not running after a later one.
-BOOTS = {"": [vlan, bond, bridge, open_vswitch, vrf, host_rules, handover, ipvs, ipv6_sysctl], "ipv6.disable=1": [ipv6_parameter]}
+BOOTS = {"": [vlan, return_path, bond, bridge, open_vswitch, vrf, host_rules, handover, ipvs, ipv6_sysctl], "ipv6.disable=1": [ipv6_parameter]}
 
 
 def run_scenarios(guest, scenarios):

@@ -92,6 +92,18 @@ import Testing
     #expect(!text.contains("METALLB_HOST_RULES"))
   }
 
+  @Test func `returnPathRouting adds a variable for each field that is set`() throws {
+    var routing = MetalLB.ReturnPathRouting()
+    (routing.firstMarkBit, routing.firstTable) = (0, 5000)
+    let text = try renderedYAML(
+      try Self.input {
+        $0.extensions = .init(hostRules: .enabled)
+        $0.extensions?.returnPathRouting = routing
+      })
+    let variables = text.matches(of: /METALLB_RETURN_PATH_(\w+)\s+value: \D?(\d+)/)
+    #expect(variables.map { "\($0.1)=\($0.2)" } == ["FIRST_MARK_BIT=0", "FIRST_TABLE=5000"])
+  }
+
   @Test func `nodeFailure stays disabled if Pod updates cannot be restricted`() throws {
     var plain = try Self.input()
     var input = try Self.input { $0.extensions = .init(nodeFailure: "Fast") }

@@ -257,6 +257,12 @@ spec:
                     enum:
                     - Enabled
                     - Disabled
+                  gateways:
+                    type: array
+                    description: Routers of the network that the addresses are announced on, each with the prefix length of its subnet, such as "10.50.0.1/24". At most one per IP family. Replies to requests that arrive on that network are sent through the router instead of the node's default route. If the nodes have no address in the subnet, list the interface in spec.interfaces. Requires spec.extensions.hostRules in the MetalLB resource.
+                    maxItems: 2
+                    items:
+                      type: string
                   floatingIPHook:
                     type: object
                     description: Experimental. HTTPS endpoint that MetalLB calls whenever an address is assigned or moves to a different node. Use this in cloud networks where only the provider's API can move an address.

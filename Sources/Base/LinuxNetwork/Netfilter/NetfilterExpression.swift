@@ -11,6 +11,8 @@ package enum NetfilterExpression: Hashable, Sendable {
   case compare([UInt8], isEqual: Bool = true)
   /// Matches if the first byte of the registers is in a range. If `isContained` is false, the match is inverted.
   case range(ClosedRange<UInt8>, isContained: Bool = true)
+  /// Matches if the registers begin with an address in the range.
+  case addressRange(AddressRange)
   /// Applies a bitwise AND with the mask to the first register.
   case mask([UInt8])
   /// Matches if a set contains the key at the start of the registers. If `isContained` is false, the match is inverted.
@@ -20,6 +22,8 @@ package enum NetfilterExpression: Hashable, Sendable {
   case verdict(Verdict)
   /// Sets the IPv4 TTL or the IPv6 hop limit.
   case setHopLimit(UInt8, AddressFamily)
+  /// Replaces the bits of a mark that are set in `mask`, and keeps the others.
+  case setMark(Mark, UInt32, mask: UInt32)
   /// Increments a named counter.
   case incrementCounter(String)
   /// Sends an untracked copy of the packet to a neighbor (`dup`). In prerouting, this decrements the copy's TTL. Valid
@@ -39,17 +43,32 @@ package enum NetfilterExpression: Hashable, Sendable {
     case inputInterface
     /// The 6-byte destination MAC address of the Ethernet frame.
     case destinationMACAddress
+    /// The 6-byte source MAC address of the Ethernet frame.
+    case sourceMACAddress
     /// Bytes of the IPv4 or IPv6 header.
     case networkHeader(offset: UInt32, length: UInt32)
     /// Bytes of the transport header.
     case transportHeader(offset: UInt32, length: UInt32)
     /// The conntrack state: 4 bytes in host order.
     case connectionState
+    /// The direction of the packet in its connection as one byte: 0 for the initiator's packets or 1 for replies.
+    case connectionDirection
+    /// A mark: 4 bytes in host order.
+    case mark(Mark)
     /// The route type of the destination address, such as RTN_LOCAL: 4 bytes in host order.
     case destinationAddressType
   }
 
+  package enum Mark: Hashable, Sendable {
+    /// The mark of the packet, which routing rules can match (`meta mark`).
+    case packet
+    /// The mark of the packet's conntrack entry (`ct mark`).
+    case connection
+  }
+
   package enum Verdict: Hashable, Sendable {
+    /// Skips the remaining rules of the base chain. Other base chains still run.
+    case accept
     case drop
     /// Returns to the calling chain (`return`). In a base chain, the packet is accepted.
     case `return`
@@ -96,12 +115,10 @@ extension NetfilterWriter {
         $0.writeData(NFTA_CMP_DATA, bytes)
       }
     case .range(let range, let isContained):
-      writeNamedExpression("range") {
-        $0.writeInteger(NFTA_RANGE_SREG, Self.register(at: 0))
-        $0.writeInteger(NFTA_RANGE_OP, isContained ? NFT_RANGE_EQ.rawValue : NFT_RANGE_NEQ.rawValue)
-        $0.writeData(NFTA_RANGE_FROM_DATA, [range.lowerBound])
-        $0.writeData(NFTA_RANGE_TO_DATA, [range.upperBound])
-      }
+      writeRange([range.lowerBound], [range.upperBound], isContained: isContained)
+    case .addressRange(let range):
+      writeRange(range.first.bytes, range.last.bytes, isContained: true)
+    case .setMark(let mark, let value, let mask): writeMarkUpdate(mark, value, mask: mask)
     case .dispatch(let map):
       writeNamedExpression("lookup") {
         $0.writeString(NFTA_LOOKUP_SET, map)
@@ -157,24 +174,58 @@ extension NetfilterWriter {
         $0.writeInteger(NFTA_PAYLOAD_LEN, length)
       }
     }
+    func connection(_ key: nft_ct_keys) {
+      writeNamedExpression("ct") {
+        $0.writeInteger(NFTA_CT_KEY, key.rawValue)
+        $0.writeInteger(NFTA_CT_DREG, register)
+      }
+    }
     switch property {
     case .networkProtocol: meta(NFT_META_NFPROTO)
     case .transportProtocol: meta(NFT_META_L4PROTO)
     case .inputInterface: meta(NFT_META_IIF)
     case .destinationMACAddress: payload(NFT_PAYLOAD_LL_HEADER, 0, 6)
+    case .sourceMACAddress: payload(NFT_PAYLOAD_LL_HEADER, 6, 6)
     case .networkHeader(let offset, let length): payload(NFT_PAYLOAD_NETWORK_HEADER, offset, length)
     case .transportHeader(let offset, let length):
       payload(NFT_PAYLOAD_TRANSPORT_HEADER, offset, length)
-    case .connectionState:
-      writeNamedExpression("ct") {
-        $0.writeInteger(NFTA_CT_KEY, NFT_CT_STATE.rawValue)
-        $0.writeInteger(NFTA_CT_DREG, register)
-      }
+    case .connectionState: connection(NFT_CT_STATE)
+    case .connectionDirection: connection(NFT_CT_DIRECTION)
+    case .mark(.connection): connection(NFT_CT_MARK)
+    case .mark(.packet): meta(NFT_META_MARK)
     case .destinationAddressType:
       writeNamedExpression("fib") {
         $0.writeInteger(NFTA_FIB_DREG, register)
         $0.writeInteger(NFTA_FIB_RESULT, NFT_FIB_RESULT_ADDRTYPE.rawValue)
         $0.writeInteger(NFTA_FIB_FLAGS, NFTA_FIB_F_DADDR.rawValue)
+      }
+    }
+  }
+
+  private mutating func writeRange(_ first: [UInt8], _ last: [UInt8], isContained: Bool) {
+    writeNamedExpression("range") {
+      $0.writeInteger(NFTA_RANGE_SREG, Self.register(at: 0))
+      $0.writeInteger(NFTA_RANGE_OP, isContained ? NFT_RANGE_EQ.rawValue : NFT_RANGE_NEQ.rawValue)
+      $0.writeData(NFTA_RANGE_FROM_DATA, first)
+      $0.writeData(NFTA_RANGE_TO_DATA, last)
+    }
+  }
+
+  private mutating func writeMarkUpdate(
+    _ mark: NetfilterExpression.Mark, _ value: UInt32, mask: UInt32
+  ) {
+    writeLoad(.mark(mark), at: 0)
+    writeBitwise(mask: [UInt8](hostOrder: ~mask), xor: [UInt8](hostOrder: value))
+    switch mark {
+    case .packet:
+      writeNamedExpression("meta") {
+        $0.writeInteger(NFTA_META_KEY, NFT_META_MARK.rawValue)
+        $0.writeInteger(NFTA_META_SREG, Self.register(at: 0))
+      }
+    case .connection:
+      writeNamedExpression("ct") {
+        $0.writeInteger(NFTA_CT_KEY, NFT_CT_MARK.rawValue)
+        $0.writeInteger(NFTA_CT_SREG, Self.register(at: 0))
       }
     }
   }
@@ -226,8 +277,9 @@ extension NetfilterWriter {
   mutating func writeVerdict(_ verdict: NetfilterExpression.Verdict) {
     let (code, chain): (Int32, String?) =
       switch verdict {
-      // NF_DROP
+      // NF_DROP and NF_ACCEPT
       case .drop: (0, nil)
+      case .accept: (1, nil)
       case .return: (NFT_RETURN.rawValue, nil)
       case .jump(let chain): (NFT_JUMP.rawValue, chain)
       case .goto(let chain): (NFT_GOTO.rawValue, chain)

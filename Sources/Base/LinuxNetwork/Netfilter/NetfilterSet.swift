@@ -71,7 +71,8 @@ package struct NetfilterElement: Hashable, Sendable {
 package struct NetfilterChain: Hashable, Sendable {
   /// The netfilter hook of a base chain. Chains without a hook are reachable only by jumps.
   package struct Hook: Hashable, Sendable {
-    package enum Kind: String, Hashable, Sendable { case filter, nat }
+    /// A `route` chain repeats the route lookup of an outgoing packet if it changes the packet's mark.
+    package enum Kind: String, Hashable, Sendable { case filter, nat, route }
 
     /// The point in the packet path at which the chain runs (`enum nf_inet_hooks`).
     package enum Point: UInt32, Hashable, Sendable {
@@ -81,6 +82,8 @@ package struct NetfilterChain: Hashable, Sendable {
       case forward = 2
       /// Packets sent by local processes.
       case output = 3
+      /// All packets that are about to leave an interface.
+      case postrouting = 4
     }
 
     package var kind: Kind

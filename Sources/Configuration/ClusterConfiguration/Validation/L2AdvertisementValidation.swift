@@ -37,6 +37,7 @@ struct ParsedL2Advertisement: Sendable, Hashable {
       configured.preferredNodes.append(
         .init(weight: Int(preferred.weight), selector: preferred.preference))
     }
+    configured.gateways = try Gateway.parse(extensions?.gateways ?? [])
     if let floatingIPHook = configured.floatingIPHook, !floatingIPHook.hasUsableURL {
       throw FieldError(
         .invalidExtension, field: "spec.extensions.floatingIPHook.url",

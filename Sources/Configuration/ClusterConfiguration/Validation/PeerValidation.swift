@@ -78,6 +78,8 @@ extension ConfiguredPeer {
     ttlSecurityHops = try Self.ttlSecurityHops(of: spec)
     acceptsConnections = spec.extensions?.acceptConnections ?? false
     try checkInterfaceVRFAndSourceAddress()
+    isReturnPath = spec.extensions?.returnPath == .enabled
+    if isReturnPath { try checkReturnPath() }
   }
 
   /// Validates an entry of the legacy ConfigMap, using the legacy default timers.
@@ -160,6 +162,25 @@ extension ConfiguredPeer {
         "source address \(sourceAddress) and peer address \(address) are in different IP families: use addresses of the same family"
       )
     }
+  }
+
+  /// Rejects peers whose address cannot serve as the next hop for everything that is advertised to them.
+  private func checkReturnPath() throws(FieldError) {
+    let conflict: String
+    if case .interface = endpoint {
+      conflict = "interface: set peerAddress instead"
+    } else if ebgpMultiHop {
+      conflict = "ebgpMultiHop: use a directly connected peer"
+    } else if !vrf.isEmpty {
+      conflict = "vrf: add the routes to the VRF's table instead"
+    } else if dualStackAddressFamily {
+      conflict = "dualStackAddressFamily: create one BGPPeer for each IP family"
+    } else {
+      return
+    }
+    throw FieldError(
+      .invalidExtension, field: Self.returnPathField,
+      "the field cannot be combined with \(conflict)")
   }
 
   private static func ttlSecurityHops(of spec: BGPPeer.Spec) throws(FieldError) -> Int? {

@@ -324,7 +324,7 @@ extension [NetworkInterface] {
 
 extension NetfilterTransaction {
   /// Adds a chain with its rules, and returns the number of rules.
-  fileprivate mutating func add(_ chain: NetfilterChain, rules: [[NetfilterExpression]]) -> Int {
+  mutating func add(_ chain: NetfilterChain, rules: [[NetfilterExpression]]) -> Int {
     add(chain)
     for rule in rules { addRule(rule, to: chain.name) }
     return rules.count

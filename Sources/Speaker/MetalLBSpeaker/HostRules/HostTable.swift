@@ -277,14 +277,14 @@ extension NetfilterExpression {
 
   private static func hasConnectionState(_ bit: UInt32) -> [Self] {
     [
-      .load(.connectionState), .mask(hostOrderBytes(of: bit)),
-      .compare(hostOrderBytes(of: 0), isEqual: false),
+      .load(.connectionState), .mask([UInt8](hostOrder: bit)),
+      .compare([UInt8](hostOrder: UInt32(0)), isEqual: false),
     ]
   }
 
   /// Matches packets whose destination is a local address (RTN_LOCAL).
   fileprivate static var isLocalDestination: [Self] {
-    [.load(.destinationAddressType), .compare(hostOrderBytes(of: 2))]
+    [.load(.destinationAddressType), .compare([UInt8](hostOrder: UInt32(2)))]
   }
 
   /// Matches TCP packets that have SYN set and ACK, RST and FIN clear. The conntrack state is not sufficient, because
@@ -294,9 +294,5 @@ extension NetfilterExpression {
       .load(.transportProtocol), .compare([6]), .load(.transportHeader(offset: 13, length: 1)),
       .mask([0x17]), .compare([0x02]),
     ]
-  }
-
-  private static func hostOrderBytes(of value: UInt32) -> [UInt8] {
-    withUnsafeBytes(of: value) { Array($0) }
   }
 }
