@@ -287,6 +287,7 @@ let groups: [[Target]] = [
           coreMetrics, logging, nioCore, nioPosix, serviceLifecycle,
         ]),
       pure("HostRules", ["NetworkAddresses", "KubernetesAPI", "ClusterConfiguration"]),
+      pure("PathTracing", ["NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "Layer2"]),
       pure(
         "FRR", ["NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "ClusterConfiguration", "BGP"]),
       shell(
@@ -304,7 +305,7 @@ let groups: [[Target]] = [
           "MetalLBAPI",
           "LegacyConfiguration", "ClusterConfiguration", "Announcement", "LinuxNetwork",
           "Layer2Transport", "Membership", "MembershipTransport", "BGP", "BGPMessages",
-          "BGPTransport", "FRR", "FRRControl", "HostRules",
+          "BGPTransport", "FRR", "FRRControl", "HostRules", "PathTracing",
           "KubernetesClient", "ControllerRuntime", "ConfigurationWatch", asyncHTTPClient,
           coreMetrics, dequeModule, logging, metrics, nioCore, nioHTTP1, serviceLifecycle,
         ]),
@@ -354,6 +355,7 @@ let groups: [[Target]] = [
           "FRRTesting", "GoldenFiles", "SeededRandomness", subprocess,
         ], exclude: ["Golden"]),
       tests("HostRules", ["NetworkAddresses", "KubernetesAPI", "ClusterConfiguration"]),
+      tests("PathTracing", ["NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "Layer2"]),
       tests(
         "FRRControl",
         [
@@ -573,7 +575,8 @@ let groups: [[Target]] = [
         "TestEnvironment", subprocess,
       ],
       exclude: [
-        "Kernels", "Releases", "chart.py", "connections.py", "disruptions.py", "handover.py",
+        "Kernels", "Releases", "chart.py", "connections.py", "diagnosis.py", "disruptions.py",
+        "handover.py",
         "host-rules.sh", "installers.py", "load.py", "release-faults.sh",
         "requirements.txt",
         "shadow.py",

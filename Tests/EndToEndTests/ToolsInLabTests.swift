@@ -59,9 +59,10 @@ extension SharedLabTests {
           output: ["HISTORY", owner, "shutdown"])
 
         try await expectServiceFixes(shell)
-        try await expectConflictingHostDiagnosis(shell)
         try await expectFirewallDiagnosis(shell)
         try await expectBlockedGossipDiagnosis(shell)
+        // The owner may notice the conflicting host, and `status` then reports it for ten minutes.
+        try await expectConflictingHostDiagnosis(shell)
         try await expectMissingPodsDiagnosis(shell)
         try await expectFailover(shell)
       }
@@ -128,7 +129,7 @@ extension SharedLabTests {
         }'
         """)
       try await shell.expect(
-        "metallb explain web", status: 2, output: ["ARP/NDP     ok", "connection  failed"])
+        "metallb explain web", status: 2, output: ["ARP/NDP     ok", "forwarding  failed"])
       try await shell("\(node) nft delete table inet closed")
       try await shell.expect(
         "metallb explain web --wait 30s -o json", status: 0, output: ["\"works\""])

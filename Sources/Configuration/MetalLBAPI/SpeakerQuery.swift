@@ -3,10 +3,14 @@ package import KubernetesAPI
 /// A query to a speaker, stored in an annotation on the speaker's `ConfigurationState`, so that RBAC controls who can
 /// send queries.
 ///
-/// A query can specify a Service but not an address. The speaker probes only that Service, so queries cannot be used to
-/// scan the network.
+/// A query can specify a Service but not an address. The speaker probes only that Service and its endpoints, so queries
+/// cannot be used to scan the network.
 package struct SpeakerQuery: Codable, Sendable, Hashable {
   package static let annotation = "metallb.io/question"
+
+  /// The TCP maximum segment size that marks the querying machine's connections, so that a speaker recognizes them
+  /// even behind NAT. It is small enough that no router clamps it.
+  package static let markedSegmentSize: UInt16 = 1021
 
   package enum Topic: String, Sendable, Hashable, CaseIterable {
     /// The speaker's decision about the Service, and its reason.
@@ -26,6 +30,11 @@ package struct SpeakerQuery: Codable, Sendable, Hashable {
     case handover
     /// The speaker's view of all nodes. Not specific to a Service.
     case nodes
+    /// Starts to trace test connections through the node, and to probe the Service's endpoints. Requires ``trace``.
+    case startTrace
+    /// Ends the trace and returns the findings. If the query does not name a Service, the speaker reports the problems
+    /// that it has already detected instead, and sends no probes.
+    case path
   }
 
   /// The query ID, which is echoed in the response.
@@ -34,8 +43,11 @@ package struct SpeakerQuery: Codable, Sendable, Hashable {
   package var about: String
   /// Raw values of ``Topic``. Unknown values are ignored.
   package var want: [String]
+  /// An identifier that links the query that starts a trace to the query that ends it.
+  package var trace: String?
 
-  package init(id: String, about: NamespacedName?, want: [Topic]) {
+  package init(id: String, about: NamespacedName?, want: [Topic], trace: String? = nil) {
+    self.trace = trace
     self.id = id
     self.about = about.map { "\($0)" } ?? ""
     self.want = want.map(\.rawValue)

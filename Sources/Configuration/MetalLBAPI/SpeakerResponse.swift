@@ -22,17 +22,13 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
   package var connection: [Connection]?
   package var peers: [Session]?
   package var moves: RecordedMoves?
-  /// The Service's UDP flows that bypass DNAT on this node. Returned along with ``state``.
-  package var untranslated: [Flow]?
-  /// Filters that may drop packets to the Service on this node. Returned along with ``state`` if `hostRules` is
-  /// enabled.
-  package var filters: [Filter]?
   /// The contents of the `inet metallb` table and the chains that drop packets, as human-readable lines.
   package var rules: [String]?
   /// The state of connection handover. Absent if the feature is disabled.
   package var handover: Handover?
   /// The state of each member. Absent if the cluster is too large for a response.
   package var nodes: [Node]?
+  package var path: Path?
 
   /// A member as the speaker sees it.
   package struct Node: Codable, Sendable, Hashable {
@@ -106,35 +102,6 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
     }
   }
 
-  /// A client's UDP flow that started before kube-proxy had rules for the Service address. The kernel does not
-  /// forward the flow to the Service, and the flow does not expire while packets keep arriving.
-  package struct Flow: Codable, Sendable, Hashable {
-    package var from: String
-    package var fromPort: Int
-    package var to: String
-    package var port: Int
-
-    package init(from: String, fromPort: Int, to: String, port: Int) {
-      self.from = from
-      self.fromPort = fromPort
-      self.to = to
-      self.port = port
-    }
-  }
-
-  /// An nftables chain that other software created.
-  package struct Filter: Codable, Sendable, Hashable {
-    /// The family, table and name of the chain, such as `ip filter FORWARD`.
-    package var chain: String
-    /// The destination address matched by a drop rule in the chain. Absent if the chain drops packets by default.
-    package var address: String?
-
-    package init(chain: String, address: String? = nil) {
-      self.chain = chain
-      self.address = address
-    }
-  }
-
   /// The host that replied to an ARP or NDP probe on one interface. If `from` is absent, no host replied.
   package struct Neighbor: Codable, Sendable, Hashable {
     package var address: String
@@ -143,6 +110,8 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
     /// The node that owns the MAC address in `from`, if known.
     package var node: String?
     package var microseconds: Int64?
+    /// Whether a subnet of the interface contains the address, which makes the link the clients' network.
+    package var isOnSubnet: Bool?
 
     package init(
       address: String, interface: String, from: String? = nil, node: String? = nil,

@@ -15,7 +15,7 @@ package struct QueryRateLimiter: Sendable {
     case cleanUp
   }
 
-  package static let maximumQueriesPerWindow = 30
+  package static let maximumQueriesPerWindow = 60
   package static let window = Duration.seconds(60)
 
   /// The timestamps of the responses in the current window. Rejected queries are tracked in `rejectionTimes`.

@@ -102,6 +102,8 @@ package struct LinkProbe: Sendable {
     var port: UInt16
     var link: Link
     var hostMACAddress: MACAddress
+    /// The sequence number of the SYN. Each check has its own, because a trace identifies connections by it.
+    var sequenceNumber: UInt32
     var synCount = 0
     var lastSendTime: ContinuousClock.Instant
     var outcome: Connection.Outcome?
@@ -184,7 +186,8 @@ package struct LinkProbe: Sendable {
       }
       portChecks[index].synCount += 1
       portChecks[index].lastSendTime = now
-      frames += makeSegment(for: portChecks[index], flags: .syn, sequence: initialSequenceNumber)
+      frames += makeSegment(
+        for: portChecks[index], flags: .syn, sequence: portChecks[index].sequenceNumber)
     }
     isFinished =
       isResolutionFinished && portChecks.allSatisfy { $0.outcome != nil }
@@ -255,8 +258,12 @@ package struct LinkProbe: Sendable {
     let address = destination ?? address
     let isChecked = portChecks.contains { $0.address == address }
     guard !isChecked, link.sourceAddress(for: address.family) != nil else { return }
-    portChecks += ports.map {
-      PortCheck(address: address, port: $0, link: link, hostMACAddress: host, lastSendTime: now)
+    for port in ports {
+      portChecks.append(
+        PortCheck(
+          address: address, port: port, link: link, hostMACAddress: host,
+          sequenceNumber: initialSequenceNumber
+            &+ UInt32(truncatingIfNeeded: portChecks.count << 8), lastSendTime: now))
     }
   }
 
@@ -266,9 +273,9 @@ package struct LinkProbe: Sendable {
     -> [Frame]
   {
     guard response.destinationPort == sourcePort,
-      response.acknowledgement == initialSequenceNumber &+ 1,
       let index = portChecks.firstIndex(where: {
         $0.address == response.source && $0.port == response.sourcePort && $0.outcome == nil
+          && $0.sequenceNumber &+ 1 == response.acknowledgement
           && $0.link.sourceAddress(for: response.source.family) == response.destination
       })
     else { return [] }
@@ -280,7 +287,7 @@ package struct LinkProbe: Sendable {
     guard response.flags.isSuperset(of: [.syn, .ack]) else { return [] }
     portChecks[index].outcome = .open(after: delay)
     // The RST avoids a half-open connection, and the application never sees the connection.
-    return makeSegment(for: portChecks[index], flags: .rst, sequence: initialSequenceNumber &+ 1)
+    return makeSegment(for: portChecks[index], flags: .rst, sequence: response.acknowledgement)
   }
 
   /// The port check results, one per address and port. Addresses that got no reply are omitted.

@@ -27,9 +27,8 @@ struct TCPSegment: Hashable, Sendable {
   var flags: Flags
 
   private static let length = 20
-  private static let protocolNumber: UInt8 = 6
+  static let protocolNumber: UInt8 = 6
   private static let ipv4HeaderLength = 20
-  private static let ipv6HeaderLength = 40
 }
 
 extension TCPSegment {
@@ -38,27 +37,17 @@ extension TCPSegment {
   /// Checksums are ignored, because checksum offload often leaves them unset in frames from the same machine.
   init?(decodingFrame frame: RawSpan) {
     guard let header = EthernetHeader(decoding: frame) else { return nil }
-    let packet = frame.extracting(EthernetHeader.length..<frame.byteCount)
-    let start: Int
-    switch header.etherType {
-    case EthernetHeader.ipv4:
-      guard let first = packet.byte(at: 0), first >> 4 == 4, first & 15 >= 5,
-        packet.byte(at: 9) == Self.protocolNumber,
-        // Only the first fragment contains the TCP ports.
-        let fragment = packet.bigEndianUInt16(at: 6), fragment & 0x1fff == 0,
-        let source = packet.ipv4Address(at: 12), let destination = packet.ipv4Address(at: 16)
-      else { return nil }
-      start = Int(first & 15) * 4
-      (self.source, self.destination) = (.v4(source), .v4(destination))
-    case EthernetHeader.ipv6:
-      guard let first = packet.byte(at: 0), first >> 4 == 6,
-        packet.byte(at: 6) == Self.protocolNumber, let source = packet.ipv6Address(at: 8),
-        let destination = packet.ipv6Address(at: 24)
-      else { return nil }
-      start = Self.ipv6HeaderLength
-      (self.source, self.destination) = (.v6(source), .v6(destination))
-    default: return nil
-    }
+    self.init(decodingPacket: frame.extracting(EthernetHeader.length..<frame.byteCount))
+    guard header.etherType == (source.family == .ipv4 ? EthernetHeader.ipv4 : EthernetHeader.ipv6)
+    else { return nil }
+  }
+
+  /// Decodes a packet that starts with its IP header, or returns nil unless it is TCP.
+  init?(decodingPacket packet: RawSpan) {
+    guard let header = IPHeader(decoding: packet), header.protocolNumber == Self.protocolNumber
+    else { return nil }
+    (source, destination) = (header.source, header.destination)
+    let start = header.length
     guard let sourcePort = packet.bigEndianUInt16(at: start),
       let destinationPort = packet.bigEndianUInt16(at: start + 2),
       let sequence = packet.bigEndianUInt32(at: start + 4),

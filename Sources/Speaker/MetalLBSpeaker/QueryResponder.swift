@@ -4,15 +4,18 @@ import KubernetesAPI
 import KubernetesClient
 import Logging
 import MetalLBAPI
+import PathTracing
 import Timekeeping
 
 /// Responds to user queries, one at a time. Queries arrive as annotations on this speaker's `ConfigurationState`.
 ///
-/// A query names a Service, never an address. The Service is fetched for each query, and only its addresses and ports
-/// are probed, so queries cannot be used to scan the network.
+/// A query names a Service, never an address. The Service is fetched for each query, and only its addresses, ports
+/// and endpoints are probed, so queries cannot be used to scan the network.
 actor QueryResponder {
   /// The maximum number of ports to probe for one Service.
   private static let maximumProbedPorts = 8
+  /// The maximum number of traces, one for each user who runs `metallb explain` at the same time.
+  private static let maximumTraces = 4
 
   private let options: SpeakerOptions
   private let client: APIClient
@@ -22,6 +25,8 @@ actor QueryResponder {
   private let time: TimeSource
   private let logger: Logger
   private var rateLimiter = QueryRateLimiter()
+  /// The traces whose findings have not been requested yet, oldest first.
+  private var traces: [(id: String, tracer: PathTracer)] = []
 
   init(
     options: SpeakerOptions, client: APIClient, layer2: Layer2Reconciler, bgp: BGPReconciler?,
@@ -88,11 +93,6 @@ actor QueryResponder {
         return SpeakerResponse(id: query.id, version: options.version, error: .notServed)
       }
     }
-    if query.includes(.state), let target {
-      let flows = UntranslatedFlows.find(to: target.service.addresses)
-      response.untranslated = flows.isEmpty ? nil : flows
-      response.filters = await ThirdPartyFilters.find(affecting: target.service.addresses)
-    }
     if query.includes(.rules) { response.rules = await ThirdPartyFilters.allRules() }
     if query.includes(.handover) {
       response.handover = await handover?.response(for: target?.service, in: view)
@@ -100,7 +100,37 @@ actor QueryResponder {
     if query.includes(.nodes) { response.nodes = view.cluster.response }
     await layer2.respond(to: query, about: target, in: view, into: &response)
     if query.includes(.peers) { response.peers = await bgp?.sessionReports() }
+    if query.includes(.startTrace), let id = query.trace, let target {
+      await startTrace(id, of: target)
+    }
+    if query.includes(.path) { response.path = await path(of: target, trace: query.trace) }
     return response
+  }
+
+  /// Starts a trace. If that fails, the path has no findings about forwarding.
+  private func startTrace(_ id: String, of target: QueryTarget) async {
+    // The informer's EndpointSlices have no addresses.
+    let (name, node) = (target.service.info.key, options.nodeName)
+    let slices = try? await client.list(
+      EndpointSlice.self, namespace: name.namespace,
+      options: ListOptions(labelSelector: "\(EndpointSlice.serviceNameLabel)=\(name.name)"))
+    let endpoints = EndpointProbe.sample(of: target.object, slices?.items ?? [], on: node)
+    guard
+      let tracer = try? PathTracer(
+        node: node, target: target, endpoints: endpoints, runProbe: layer2.runProbe)
+    else { return }
+    traces = (traces + [(id, tracer)]).suffix(Self.maximumTraces)
+  }
+
+  private func path(of target: QueryTarget?, trace id: String?) async -> SpeakerResponse.Path {
+    let routes = bgp?.unsentRouteFindings(of: target?.service.info.key) ?? []
+    guard let target else { return .init(findings: routes + layer2.knownFindings()) }
+    let tracer = traces.firstIndex { $0.id == id }.map { traces.remove(at: $0).tracer }
+    let path = await tracer?.finish()
+    let flows = UntranslatedFlows.find(to: target.service.addresses, on: options.nodeName)
+    return .init(
+      findings: routes + (path?.findings ?? []) + [flows].compactMap(\.self),
+      arrivals: path?.arrivals)
   }
 
   /// Fetches the Service that a query refers to. Returns nil if the Service does not exist or is not eligible for
@@ -116,7 +146,8 @@ actor QueryResponder {
     else { return nil }
     let ports = (service.spec?.ports ?? []).filter { $0.effectiveProtocol == .tcp }
       .compactMap { UInt16(exactly: $0.port) }
-    return QueryTarget(service: eligible, ports: Array(ports.prefix(Self.maximumProbedPorts)))
+    return QueryTarget(
+      object: service, service: eligible, ports: Array(ports.prefix(Self.maximumProbedPorts)))
   }
 
   private func write(_ response: SpeakerResponse, to object: ConfigurationState) async throws {
@@ -132,6 +163,7 @@ actor QueryResponder {
 
 /// The Service that a query refers to.
 struct QueryTarget: Sendable {
+  let object: Service
   let service: EligibleService
   /// The TCP ports to probe.
   let ports: [UInt16]

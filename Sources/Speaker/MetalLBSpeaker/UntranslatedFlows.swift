@@ -16,17 +16,31 @@ enum UntranslatedFlows {
   /// The maximum number of flows to report.
   private static let maximumFlows = 10
 
-  static func find(to addresses: [IPAddress]) -> [SpeakerResponse.Flow] {
-    guard let table = try? Data(contentsOf: URL(filePath: "/proc/net/nf_conntrack")) else {
-      return []
-    }
-    return flows(to: addresses, in: table)
+  struct Flow: Hashable {
+    var from: String
+    var fromPort: Int
+    var to: String
+    var port: Int
   }
 
-  static func flows(to addresses: [IPAddress], in table: some Collection<UInt8>)
-    -> [SpeakerResponse.Flow]
-  {
-    var flows: [SpeakerResponse.Flow] = []
+  static func find(to addresses: [IPAddress], on node: String) -> SpeakerResponse.Finding? {
+    let table = try? Data(contentsOf: URL(filePath: "/proc/net/nf_conntrack"))
+    return finding(for: flows(to: addresses, in: table ?? Data()), on: node)
+  }
+
+  static func finding(for flows: [Flow], on node: String) -> SpeakerResponse.Finding? {
+    guard let first = flows.first else { return nil }
+    let others = flows.count > 1 ? " (and \(flows.count - 1) more)" : ""
+    return SpeakerResponse.Finding(
+      .flows, .untranslatedFlow,
+      "\(node) does not forward UDP packets from \(first.from) port \(first.fromPort) to port \(first.port)\(others): the conntrack entry was created before the kube-proxy rules",
+      nextSteps: [
+        "pause the sender for 30 seconds so that the entry expires, or send from a different source port"
+      ], address: first.to)
+  }
+
+  static func flows(to addresses: [IPAddress], in table: some Collection<UInt8>) -> [Flow] {
+    var flows: [Flow] = []
     for line in table.split(separator: UInt8(ascii: "\n")) where flows.count < maximumFlows {
       let words = line.split(separator: UInt8(ascii: " "))
       guard words.contains(where: { $0.elementsEqual("udp".utf8) }) else { continue }
@@ -41,7 +55,7 @@ enum UntranslatedFlows {
         let sourcePort = values("sport").first.flatMap({ Int($0) })
       else { continue }
       flows.append(
-        SpeakerResponse.Flow(
+        Flow(
           from: String(sources[0]), fromPort: sourcePort, to: "\(address)", port: port))
     }
     return flows

@@ -389,8 +389,7 @@ extension ExplainCase {
       expectedCommands: ["kubectl -n shop describe networkpolicies deny"]),
     ExplainCase(
       "connections time out", { _ in }, probeReport: makeProbeReport(connection: .silent),
-      expectedCheck: "connection", expectedReason: .noReply, expectedMentions: ["80", "worker-2"],
-      expectedCommands: ["kubectl -n shop port-forward service/web :80"]),
+      expectedCheck: "connection", expectedReason: .noReply, expectedMentions: ["80", "worker-2"]),
     ExplainCase(
       "no container has the named target port",
       {

@@ -17,6 +17,8 @@ import Testing
     /// The outcome for each port, starting at 80, of the connections from this machine.
     var localConnectionOutcomes: [ProbeReport.ConnectionAttempt.Outcome] = [.timedOut]
     var sourceAddress: String? = "10.9.0.7"
+    /// Whether the announcing nodes traced the connections, and saw none from this machine.
+    var isTraced = true
 
     func explain() throws -> ServiceExplanation {
       let address = try #require(IPAddress("192.0.2.8"))
@@ -26,6 +28,7 @@ import Testing
           address: address, port: 80 + index, outcome: outcome,
           source: sourceAddress.flatMap { IPAddress($0) })
       }
+      probes.isTraceComplete = isTraced
       return cluster.explain(probes)
     }
   }
@@ -51,7 +54,8 @@ import Testing
       testDescription: "the pool is the unedited sample", expectedCause: .documentationAddress,
       cluster: ShopCluster { $0.assignNodeAddresses("10.1.0") }),
     Scenario(
-      testDescription: "the pool is outside the nodes' subnet", expectedCause: .outsideSubnet,
+      testDescription: "the pool is outside the nodes' subnet",
+      expectedCause: .unreachableFromLocalHost,
       probes: probeReport(adding: "worker-2") {
         let link = SpeakerResponse.Link(
           name: "eth0", macAddress: "02:00:5e:00:00:02", networks: ["10.1.0.0/24"])
@@ -68,7 +72,7 @@ import Testing
       testDescription: "only the nodes can connect", expectedCause: .unreachableFromLocalHost),
     Scenario(
       testDescription: "only one of two ports responds", expectedCause: .unreachableFromLocalHost,
-      localConnectionOutcomes: [.open(after: .zero), .timedOut]),
+      localConnectionOutcomes: [.open(after: .zero), .timedOut], isTraced: false),
     Scenario(
       testDescription: "only one of two nodes can connect", expectedCause: .noReply,
       probes: probeReport(adding: "worker-1") {
@@ -86,13 +90,15 @@ import Testing
       cluster: bgpCluster, probes: ProbeReport(queryFailure: .noSpeaker),
       localConnectionOutcomes: [.unreachable("network is unreachable")], sourceAddress: nil),
     Scenario(
-      testDescription: "a routed pool is on the clients' subnet", expectedCause: .notAdvertised,
+      testDescription: "a routed pool is on the clients' subnet", expectedCause: .routeNotAccepted,
       cluster: bgpCluster, probes: ProbeReport(queryFailure: .noSpeaker),
       sourceAddress: "192.0.2.100"),
     Scenario(
-      testDescription: "a routed Service refuses connections", expectedCause: .connectionRefused,
+      testDescription: "a routed Service refuses connections, and no speaker traces them",
+      expectedCause: .unreachableFromLocalHost,
       cluster: bgpCluster,
-      probes: ProbeReport(queryFailure: .noSpeaker), localConnectionOutcomes: [.refused]),
+      probes: ProbeReport(queryFailure: .noSpeaker), localConnectionOutcomes: [.refused],
+      isTraced: false),
     Scenario(
       testDescription: "kube-proxy ignores a routed Service", expectedCause: .otherProxy,
       cluster: ShopCluster {
@@ -102,7 +108,7 @@ import Testing
   ]
 
   @Test(arguments: scenarios)
-  func `Contradicting evidence makes the result inconclusive and names the likely cause`(
+  func `Contradicting evidence makes the result inconclusive and names the cause`(
     scenario: Scenario
   ) throws {
     let explanation = try scenario.explain()

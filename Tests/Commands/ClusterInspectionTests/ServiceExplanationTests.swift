@@ -28,6 +28,11 @@ import Testing
             links: [.init(name: "eth0", macAddress: "02:00:5e:00:00:02")], members: 3)
           $0.state?.gratuitousSent = 12
           $0.state?.requestsAnswered = 431
+          $0.path = .init(findings: [
+            .init(.forwarding, nil, "worker-2 forwarded the test connections from eth0"),
+            .init(.pods, nil, "worker-2 connected directly to 2 endpoints"),
+            .init(.reply, .returnPath, "the reply was lost", address: "192.0.2.8"),
+          ])
         },
       ],
       connectionAttempts: [
@@ -50,41 +55,50 @@ import Testing
     try expectGolden(explanation.text(), "explain-bgp.txt")
   }
 
-  @Test func `If no port responds, third-party packet filters on the owner are reported`() throws {
-    let owner = response {
-      $0.filters = [
-        .init(chain: "ip filter FORWARD"), .init(chain: "inet guard entry", address: "192.0.2.8"),
-      ]
+  @Test(
+    arguments: [
+      (.forwarding, .firewallDrops, .silent, .broken), (.forwarding, .firewallDrops, .open, .works),
+      (.pods, .endpointUnreachable, .silent, .broken),
+      (.pods, .endpointUnreachable, .open, .unclear),
+    ]
+      as [(
+        SpeakerResponse.Finding.Step, SpeakerResponse.Finding.Cause,
+        SpeakerResponse.Connection.Outcome, InspectionResult
+      )])
+  func `A node's finding is a failure only if a connection failed`(
+    step: SpeakerResponse.Finding.Step, cause: SpeakerResponse.Finding.Cause,
+    outcome: SpeakerResponse.Connection.Outcome, result: InspectionResult
+  ) {
+    var probes = ExplainCase.makeProbeReport(connection: outcome)
+    probes.responses["worker-2"] = response {
+      $0.path = .init(findings: [.init(step, cause, "lost", nextSteps: ["repair"])])
     }
-    let probeResponse = response {
-      $0.answer = [
-        .init(address: "192.0.2.8", interface: "eth0", from: "02:00:5e:00:00:02", node: "worker-2")
-      ]
-      $0.connection = [.init(address: "192.0.2.8", port: 80, outcome: .silent)]
+    let explanation = ShopCluster().explain(probes)
+    #expect(explanation.result == result)
+    guard result != .works else { return }
+    #expect(explanation.cause?.reason?.rawValue == cause.rawValue)
+    #expect(explanation.cause?.advice == [.nextStep("repair")])
+  }
+
+  @Test func `A reply on another network does not verify address resolution`() {
+    var probes = ExplainCase.makeProbeReport(connection: .open)
+    probes.responses["worker-3"]?.answer?[0].isOnSubnet = false
+    func state() -> CheckState? {
+      ShopCluster().explain(probes).checks.first { $0.step == .neighborResolution }?.state
     }
-    let explanation = ShopCluster().explain(
-      ProbeReport(
-        queryFailure: nil, responses: ["worker-2": owner, "worker-3": probeResponse],
-        connectionAttempts: []))
-    let advice = try #require(explanation.checks.first { $0.reason == .noReply }).advice
-    #expect(
-      advice.map(\.command) == [
-        "nft list chain ip filter FORWARD", "nft list chain inet guard entry",
-      ])
-    #expect(advice.map { "\($0)".contains("192.0.2.8") } == [false, true])
+    #expect(state() == .unknown)
+    probes.responses["worker-1"] = response {
+      $0.answer = [.init(address: "192.0.2.8", interface: "eth1")]
+      $0.answer?[0].isOnSubnet = true
+    }
+    #expect(state() == .failed)
   }
 
   @Test func `A UDP flow that predates the kube-proxy rules is reported`() {
-    let owner = response {
-      $0.untranslated = [
-        .init(from: "192.0.2.77", fromPort: 5000, to: "192.0.2.8", port: 514),
-        .init(from: "192.0.2.78", fromPort: 5000, to: "192.0.2.8", port: 514),
-      ]
-    }
+    let owner = response { $0.path = .init(findings: [.init(.flows, .untranslatedFlow, "lost")]) }
     let explanation = ShopCluster().explain(
       ProbeReport(queryFailure: nil, responses: ["worker-2": owner], connectionAttempts: []))
     let check = explanation.checks.first { $0.reason == .untranslatedFlow }
-    #expect(check?.message.mentions("worker-2", "192.0.2.77", "5000", "514") == true)
     #expect(check?.state == .warning)
   }
 

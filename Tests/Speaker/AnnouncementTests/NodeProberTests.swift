@@ -50,6 +50,15 @@ import Testing
     #expect(states == [false, true, true, true, false])
   }
 
+  @Test mutating func `A probe that has never succeeded is reported without blaming the node`() {
+    answer(.timedOut, times: 2)
+    #expect(prober.failingProbes.isEmpty)
+    answer(.timedOut)
+    #expect(prober.failingProbes.count == 1 && prober.failingNodes.isEmpty)
+    answer(.success)
+    #expect(prober.failingProbes.isEmpty)
+  }
+
   @Test mutating func `Timeouts do not count while this node may be cut off`() {
     answer(.success)
     prober.setRole(.init(situation: .suspected, position: nil), of: "c", now: now)

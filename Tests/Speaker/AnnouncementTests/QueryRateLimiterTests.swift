@@ -21,14 +21,14 @@ import Testing
     #expect(limiter.decide(nil, now: start + .seconds(60)) == .ignore(requeueAfter: nil))
   }
 
-  @Test func `Only the first thirty queries in a minute are answered`() {
+  @Test func `Only the first sixty queries in a minute are answered`() {
     var limiter = QueryRateLimiter()
-    for number in 0..<90 {
+    for number in 0..<180 {
       let query = query("\(number)")
       let decision = limiter.decide(query, now: start + .milliseconds(number))
       switch number {
-      case ..<30: #expect(decision == .respond(query))
-      case ..<60: #expect(decision == .reject(query))
+      case ..<60: #expect(decision == .respond(query))
+      case ..<120: #expect(decision == .reject(query))
       default: #expect(decision == .ignore(requeueAfter: QueryRateLimiter.window))
       }
     }

@@ -135,6 +135,14 @@ import Testing
     #expect(reset?.sequence == (isOpen ? segment.sequence &+ 1 : nil))
   }
 
+  @Test func `Each SYN has its own sequence number`() {
+    var linkProbe = makeLinkProbe(ports: [80, 443])
+    _ = linkProbe.takeFrames(now: start)
+    _ = linkProbe.receive(arpReply(from: ownerMAC).span.bytes, receivedOn: 2, now: start)
+    let numbers = linkProbe.takeFrames(now: start).compactMap { segment(in: $0.bytes)?.sequence }
+    #expect(Set(numbers).count == 2)
+  }
+
   @Test func `A SYN without a response is retransmitted once`() {
     var linkProbe = makeLinkProbe()
     _ = linkProbe.takeFrames(now: start)

@@ -35,11 +35,12 @@ import Testing
         #expect(response.state?.interfaces == ["eth0"])
         #expect(response.state?.gratuitousSent == 10)
         #expect(response.state?.requestsAnswered == 7)
-        #expect(response.answer == [.init(address: "\(fixture.address)", interface: "eth0")])
-        #expect(
-          response.connection == [
-            .init(address: "\(fixture.address)", port: 80, outcome: .open, microseconds: 400)
-          ])
+        var silence = SpeakerResponse.Neighbor(address: "\(fixture.address)", interface: "eth0")
+        silence.isOnSubnet = false
+        #expect(response.answer == [silence])
+        let open = SpeakerResponse.Connection(
+          address: "\(fixture.address)", port: 80, outcome: .open, microseconds: 400)
+        #expect(response.connection == Array(repeating: open, count: 8))
         #expect(
           speaker.announcer.current.probeRequests == [
             LinkProbeRequest(addresses: [fixture.address], ports: [80], interfaces: .all)
@@ -105,17 +106,17 @@ import Testing
     }
   }
 
-  @Test func `Queries are rate-limited to 30 per minute`() async throws {
+  @Test func `Queries are rate-limited to 60 per minute`() async throws {
     try await SpeakerFixture.with(nodes: 1) { fixture in
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
         try await speaker.waitUntilAnnouncing([fixture.address])
-        for _ in 0..<30 {
+        for _ in 0..<60 {
           let response = try await fixture.query(speaker.node, about: fixture.service, [.answer])
           #expect(response.error == nil)
         }
         let last = try await fixture.query(speaker.node, about: fixture.service, [.answer])
         #expect(last.error == SpeakerResponse.Failure.busy.rawValue)
-        #expect(speaker.announcer.current.probeRequests.count == 30)
+        #expect(speaker.announcer.current.probeRequests.count == 60)
       }
     }
   }

@@ -21,10 +21,12 @@ import Testing
     let flows = UntranslatedFlows.flows(to: addresses, in: Array(Self.conntrackTable.utf8))
     #expect(
       flows == [
-        SpeakerResponse.Flow(from: "192.0.2.7", fromPort: 5000, to: "192.0.2.200", port: 514),
-        SpeakerResponse.Flow(
+        UntranslatedFlows.Flow(from: "192.0.2.7", fromPort: 5000, to: "192.0.2.200", port: 514),
+        UntranslatedFlows.Flow(
           from: "2001:0db8:0000:0000:0000:0000:0000:0007", fromPort: 5000, to: "2001:db8::200",
           port: 514),
       ])
+    let message = UntranslatedFlows.finding(for: flows, on: "worker-2")?.message ?? ""
+    #expect(["worker-2", "192.0.2.7", "5000", "514"].allSatisfy(message.contains))
   }
 }

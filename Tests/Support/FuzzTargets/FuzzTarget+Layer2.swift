@@ -89,6 +89,7 @@ private struct Layer2Harness {
     _ = responder.handleFrame(frame.span.bytes, receivedOn: 1, now: now, into: &reply)
     _ = probe.receive(frame.span.bytes, receivedOn: 1, now: now)
     let payload = Array(frame.dropFirst(14))
+    _ = HandshakePacket(decoding: payload.span.bytes)
     if let packet = try? ARPPacket(decoding: payload.span.bytes) {
       _ = moves.receive(packet, now: now)
     }

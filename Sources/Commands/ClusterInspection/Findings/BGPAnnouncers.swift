@@ -82,6 +82,13 @@ struct BGPAnnouncers {
   }
 }
 
+extension [ConfiguredL2Advertisement] {
+  /// Whether the network routes the addresses to their owner, instead of resolving them with ARP or NDP.
+  var areFloating: Bool {
+    !isEmpty && allSatisfy { !$0.respondsToAddressResolution || $0.floatingIPHook != nil }
+  }
+}
+
 extension ConfiguredPool {
   /// Returns the pool's L2Advertisements that select the Service.
   func l2Advertisements(selecting service: Service) -> [ConfiguredL2Advertisement] {

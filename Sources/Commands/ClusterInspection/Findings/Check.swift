@@ -19,7 +19,7 @@ package struct Check: Sendable, Hashable {
     case traffic
     case flows = "UDP"
     case neighborResolution = "answer"
-    case connection
+    case forwarding, pods, reply, connection
     case localConnection = "from here"
     case handover, ping
     case peer, router
@@ -158,6 +158,18 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   /// The command runs on a node or in a Pod, so its connections bypass ARP, NDP and BGP.
   case insideCluster = "InsideCluster"
   case onlyTCP = "OnlyTCP"
+  /// The handshake succeeded, but the next packet was not acknowledged.
+  case stalled = "StalledAfterHandshake"
+  // The speakers' findings (`SpeakerResponse.Finding.Cause`)
+  case forwardingDisabled = "ForwardingDisabled"
+  case reversePathFilter = "ReversePathFilter"
+  case interfaceWithoutAddress = "InterfaceWithoutAddress"
+  case notTranslated = "NotTranslated"
+  case firewallDrops = "FirewallDrops"
+  case firewallRejects = "FirewallRejects"
+  case endpointUnreachable = "EndpointUnreachable"
+  case familyNotServed = "FamilyNotServed"
+  case returnPath = "ReturnPath"
   /// `hostRules` is enabled, but the rules are inactive on some nodes.
   case withoutHostRules = "WithoutHostRules"
   /// Connection handover is enabled, but does not cover all connections of the Service.

@@ -58,6 +58,8 @@ package struct ProbeReport: Sendable, Hashable {
       case open(after: Duration)
       case refused
       case timedOut
+      /// The handshake succeeded, but the next packet was not acknowledged.
+      case stalled
       /// The machine has no route to the address.
       case unreachable(String)
     }
@@ -76,8 +78,15 @@ package struct ProbeReport: Sendable, Hashable {
   /// The speakers' responses, keyed by node name.
   package var responses: [String: SpeakerResponse] = [:]
   package var connectionAttempts: [ConnectionAttempt] = []
+  /// Whether every node that announces the Service has traced the connections from this machine.
+  package var isTraceComplete = false
 
   package static let none = ProbeReport(queryFailure: .disabled)
 
   package var isEnabled: Bool { queryFailure != .disabled }
+
+  /// Returns whether a connection from this machine to the address reached a node.
+  func hasArrived(_ address: IPAddress) -> Bool {
+    responses.values.contains { $0.path?.arrivals?.contains("\(address)") == true }
+  }
 }

@@ -84,6 +84,16 @@ extension ProblemDetector {
     }
   }
 
+  /// Reports the problems that the queried speakers have already detected on the path of Service traffic.
+  func pathProblems() -> [Problem] {
+    var messages: Set<String> = []
+    return speakerResponses.sorted { $0.key < $1.key }.flatMap { node, response in
+      (response.path?.findings ?? []).filter { messages.insert($0.message).inserted }.map {
+        Problem(.warning, $0.reason, $0.address ?? "node \(node)", $0.message, advice: $0.advice)
+      }
+    }
+  }
+
   /// The grace period for a newly ready speaker to join the gossip cluster.
   private static let joinGracePeriod = Duration.seconds(10)
 

@@ -27,8 +27,7 @@ struct ProblemDetector {
       + proxyNameLabelProblems()
     all +=
       addressConflictProblems() + bgpSessionProblems() + gossipPartitionProblems()
-      + nodeNotServingProblems()
-      + platformProblems()
+      + nodeNotServingProblems() + pathProblems() + platformProblems()
     return all.filter { $0.state == .failed } + all.filter { $0.state != .failed }
   }
 

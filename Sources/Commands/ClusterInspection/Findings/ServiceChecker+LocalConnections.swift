@@ -9,28 +9,42 @@ import NetworkAddresses
 extension ServiceChecker {
   /// Returns one check for each address.
   ///
-  /// - Parameter earlier: The results of the preceding checks. They help identify why a connection failed.
+  /// - Parameter earlier: The results of the preceding checks. They may already explain a failure.
   func localConnectionChecks(after earlier: [Check]) -> [Check] {
     addressChecker.addresses.compactMap { address in
       let attempts = probeReport.connectionAttempts.filter { $0.address == address }
       guard !attempts.isEmpty else { return nil }
       let failures = attempts.filter { !$0.isOpen }
       guard let failure = failures.first else { return successfulConnectionCheck(for: attempts) }
-      let text = failures.map { "port \($0.port): \($0.outcome.text)" }.joined(separator: "; ")
+      let text = Self.portList(failures)
       // An earlier check has already found the cause.
       guard !earlier.contains(where: { $0.state == .failed || $0.isInconclusive }) else {
         return Check(.localConnection, .unknown, .unreachableFromLocalHost, text)
       }
-      let cause = likelyCause(
-        of: failure, hasOpenPort: failures.count < attempts.count, earlierChecks: earlier)
+      guard failure.outcome != .stalled else {
+        return Check(
+          .localConnection, .failed, .stalled, text,
+          advice: [
+            .nextStep(
+              "check for a stateful firewall that sees only the requests; make the replies pass through it too, or relax its state tracking"
+            )
+          ], headline: "connections from this machine hang after the handshake")
+      }
+      let cause = cause(of: failure, isRouted: !earlier.contains { $0.step == .owner })
       return Check(
         .localConnection, .warning, cause.reason, text, advice: cause.advice,
         headline: "this machine cannot connect; \(cause.text)")
     }
   }
 
+  /// Lists the outcome of the first attempt for each port.
+  private static func portList(_ attempts: [ProbeReport.ConnectionAttempt]) -> String {
+    Dictionary(attempts.map { ($0.port, $0) }) { first, _ in first }.sorted { $0.key < $1.key }
+      .map { "port \($0)\($1.isOpen ? "" : ":") \($1.outcome.text)" }.joined(separator: ", ")
+  }
+
   private func successfulConnectionCheck(for attempts: [ProbeReport.ConnectionAttempt]) -> Check {
-    let ports = attempts.map { "port \($0.port) \($0.outcome.text)" }.joined(separator: ", ")
+    let ports = Self.portList(attempts)
     guard let source = attempts.first?.source, cluster.isInsideCluster(source) else {
       return Check(.localConnection, .ok, "connected to \(ports)")
     }
@@ -39,31 +53,25 @@ extension ServiceChecker {
       "connected to \(ports), but connections from a node or Pod do not use the announcement")
   }
 
-  /// - Parameter hasOpenPort: Whether another port of the same address accepted a connection.
-  private func likelyCause(
-    of attempt: ProbeReport.ConnectionAttempt, hasOpenPort: Bool, earlierChecks earlier: [Check]
+  /// Describes a failed connection for which no node has reported a cause.
+  ///
+  /// - Parameter isRouted: Whether the Service is announced only through BGP.
+  private func cause(
+    of attempt: ProbeReport.ConnectionAttempt, isRouted: Bool
   ) -> (reason: FindingReason, text: String, advice: [Advice]) {
-    let (target, port) = (attempt.address, attempt.port)
-    let isConfirmed = earlier.contains { $0.step == .connection && $0.state == .ok }
-    let podAdvice =
-      self.targetPort(for: port).advice + networkPolicyAdvice + [testPodsAdvice(port: port)]
-    let firewall = Advice.nextStep(
-      "check the routes and firewalls between this machine and the nodes")
-    guard !hasOpenPort else {
-      return (
-        .unreachableFromLocalHost, "only some ports respond",
-        isConfirmed ? networkPolicyAdvice + [firewall] : podAdvice
-      )
+    let (target, ranges) = (attempt.address, sourceRanges.compactMap { CIDRBlock($0) })
+    if cluster.isExampleRange(AddressRange(CIDRBlock(target))), let pool = addressChecker.pool {
+      let advice = commands.replaceAddressesAdvice(for: pool)
+      return (.documentationAddress, "\(target) is reserved for documentation", [advice])
     }
-    let changePool = addressChecker.pool.map { [commands.replaceAddressesAdvice(for: $0)] } ?? []
-    if cluster.isExampleRange(AddressRange(CIDRBlock(target))) {
-      return (.documentationAddress, "\(target) is reserved for documentation", changePool)
-    }
-    let isOnLink = attempt.source?.probablySharesSubnet(with: target) ?? false
-    let ranges = sourceRanges.compactMap { CIDRBlock($0) }
-    if let source = attempt.source, !ranges.isEmpty,
-      !ranges.contains(where: { $0.contains(source) })
-    {
+    let path = Advice.nextStep(
+      isRouted
+        ? "check that the router accepts the route, and that the pool is outside this machine's subnet; FRR, for example, rejects all eBGP routes until a policy is configured"
+        : "check that the pool belongs to a network on which the node announces it, and the routes and firewalls from this machine to that network"
+    )
+    let lost: FindingReason = isRouted ? .routeNotAccepted : .unreachableFromLocalHost
+    guard let source = attempt.source else { return (lost, "it has no route to \(target)", [path]) }
+    if !ranges.isEmpty, !ranges.contains(where: { $0.contains(source) }) {
       let edit = commands.edit(service: service.name)
       return (
         .outsideSourceRanges,
@@ -71,61 +79,13 @@ extension ServiceChecker {
         [.nextStep("test from an allowed client, or extend the ranges", command: edit)]
       )
     }
-    if addressesOutsideSubnets(of: cluster.owners(of: service)).contains(target),
-      !earlier.contains(where: \.isPeerCheck)
-    {
-      return (
-        .outsideSubnet, "\(target) is outside the subnets of the announcing node",
-        changePool + [.nextStep("alternatively, route the pool to the nodes' network segment")]
-      )
+    // A node translates its own connections before they reach an interface.
+    let isTraced = probeReport.isTraceComplete && !cluster.isInsideCluster(source)
+    guard isTraced, !probeReport.hasArrived(target) else {
+      let advice = attempt.outcome == .refused ? .nextStep("check that the Pods listen") : path
+      return (.unreachableFromLocalHost, "no speaker observed why", [advice] + networkPolicyAdvice)
     }
-    if attempt.outcome == .refused, !isConfirmed {
-      return (
-        .connectionRefused, "the Pods may not be listening\(declaredPortsHint(for: port))",
-        podAdvice
-      )
-    }
-    if earlier.contains(where: \.isPeerCheck), !earlier.contains(where: { $0.step == .owner }) {
-      guard !isOnLink else {
-        return (
-          .notAdvertised,
-          "it appears to be on the subnet of \(target), where clients use ARP or NDP instead of routes",
-          [.nextStep("use a pool outside the clients' subnet, or add an L2Advertisement")]
-        )
-      }
-      let text =
-        attempt.source == nil
-        ? "it has no route to \(target): either it is outside the clients' network, or the router has not accepted the route"
-        : "the router may not have accepted the route to \(target)"
-      return (
-        .routeNotAccepted, text,
-        [
-          .nextStep(
-            "check the router's import policy; for example, FRR rejects all eBGP routes until a policy is configured"
-          )
-        ] + (attempt.source == nil ? [] : podAdvice)
-      )
-    }
-    guard attempt.source != nil else {
-      return (
-        .unreachableFromLocalHost, "it has no route to \(target)",
-        [.nextStep("run this command on a machine that has a route to \(target)")]
-      )
-    }
-    guard isConfirmed else {
-      return (
-        .unreachableFromLocalHost, "a firewall or the Pods may drop the traffic",
-        podAdvice + [firewall]
-      )
-    }
-    let flush = Advice.nextStep(
-      "flush a possibly stale ARP or NDP entry on this machine",
-      command: "ip neigh flush to \(target)")
-    return (
-      .unreachableFromLocalHost,
-      "the nodes can connect, so the cause is probably on the path to this machine",
-      (isOnLink ? [flush] : []) + networkPolicyAdvice + [firewall]
-    )
+    return (lost, "its packets to \(target) do not reach an announcing node", [path])
   }
 }
 
@@ -135,6 +95,7 @@ extension ProbeReport.ConnectionAttempt.Outcome {
     case .open(let time): "in \(time.latencyText)"
     case .refused: "connection refused"
     case .timedOut: "connection timed out"
+    case .stalled: "connected, but the next packet was not acknowledged"
     case .unreachable(let reason): reason
     }
   }

@@ -89,6 +89,11 @@ extension ServiceChecker {
     let sessions = report.sessions.filter { $0.peer == name && nodes.contains($0.node) }
     let established = sessions.filter(\.isEstablished).map(\.node).sorted()
     let up = established.filter { reportingNodes?.contains($0) ?? true }
+    let traced = up.compactMap { probeReport.responses[$0]?.path }
+    let unsent = traced.compactMap { $0.findings.first { $0.peer == name } }
+    if let first = unsent.first, unsent.count == traced.count {
+      return Check(.peer, .failed, first.reason, first.message, advice: first.advice)
+    }
     if !up.isEmpty {
       let details = [
         first.attributes.localPref.map { "local preference \($0)" },

@@ -106,41 +106,23 @@ extension ServiceChecker {
       "patch service \(service.name.name) --type=json -p '\(patch.jsonText)'", in: namespace)
   }
 
-  // MARK: Ports that have a target but do not respond
-
-  /// Returns the Pod port that a Service port maps to.
-  ///
-  /// - Parameter isRefused: Whether the Pods refused a connection on that port. If false, an undeclared target port
-  ///   is only a possible cause of the failure, because declaring container ports is optional.
-  func targetPort(
-    for port: Int, isRefused: Bool = false
-  ) -> (text: String, isDeclared: Bool, advice: [Advice]) {
+  /// Adds a fix to the check of a refused connection if the containers declare ports, but not the target port.
+  func addingTargetPortFix(to check: Check, port: Int) -> Check {
     let ports = service.service.spec?.ports ?? []
-    guard let index = ports.firstIndex(where: { $0.port == port }) else {
-      return ("port \(port)", true, [])
-    }
-    let targetPortNumber = (service.endpointSlices ?? []).flatMap { $0.ports ?? [] }
-      .first { $0.matches(ports[index]) }?.port
-    let declared = Set(containerPorts.map(\.containerPort))
-    let isDeclared = targetPortNumber.map { declared.isEmpty || declared.contains($0) } ?? true
-    let change = patchTargetPortCommand(for: ports[index], at: index).map { command in
-      Advice.command(
-        command, fixesProblem: isRefused,
-        otherwise: "if the Pods listen on the port that they declare, change targetPort")
-    }
-    return (
-      targetPortNumber.map { "port \($0)" } ?? ports[index].targetPortText, isDeclared,
-      isDeclared ? [] : [change ?? editTargetPortAdvice]
-    )
-  }
-
-  /// Returns a hint that lists the declared container ports if the target port is not among them. A mismatch is not
-  /// conclusive, because declaring ports is optional.
-  func declaredPortsHint(for port: Int) -> String {
-    guard !targetPort(for: port).isDeclared else { return "" }
-    let names = Set(containerPorts.map { "\($0.containerPort)" }).sorted()
-    return
-      " (the containers declare \(names.count == 1 ? "port" : "ports") \(names.formattedList()))"
+    let declared = Set(containerPorts.map(\.containerPort)).sorted()
+    guard let index = ports.firstIndex(where: { $0.port == port }),
+      let target = (service.endpointSlices ?? []).flatMap({ $0.ports ?? [] }).first(where: {
+        $0.matches(ports[index])
+      })?.port,
+      !declared.isEmpty, !declared.contains(target)
+    else { return check }
+    var check = check
+    check.message +=
+      " (targetPort is \(target), but the containers declare \(declared.map(\.description).formattedList()))"
+    check.advice = [
+      patchTargetPortCommand(for: ports[index], at: index).map { .fix($0) } ?? editTargetPortAdvice
+    ]
+    return check
   }
 }
 

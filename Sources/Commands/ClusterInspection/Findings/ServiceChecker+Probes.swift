@@ -10,6 +10,11 @@ extension ServiceChecker {
     owners.nodes.first.flatMap { probeReport.responses[$0.name]?.state }
   }
 
+  /// Returns the subnets of the interfaces on which the owner announces, if its speaker was queried.
+  private func networks(of owners: Layer2Owners) -> [CIDRBlock]? {
+    reportedState(of: owners)?.links?.flatMap(\.networks).compactMap { CIDRBlock($0) }
+  }
+
   func interfaceCheck(owners: Layer2Owners) -> Check? {
     guard let owner = owners.nodes.first?.name else { return nil }
     let failure = service.layer2Events.last { $0.node == owner && $0.failure != nil }?.event
@@ -30,7 +35,11 @@ extension ServiceChecker {
         advice: [commands.inspectAdvice(node: owner)],
         headline: "\(owner) cannot announce \(formattedAddresses)")
     }
-    let outside = addressesOutsideSubnets(of: owners)
+    let networks = networks(of: owners) ?? []
+    let outside = addressChecker.addresses.filter { address in
+      !l2Advertisements.areFloating && networks.contains { $0.family == address.family }
+        && !networks.contains { $0.contains(address) }
+    }
     guard outside.isEmpty else {
       return Check(
         .interface, .warning, .outsideSubnet,
@@ -45,36 +54,12 @@ extension ServiceChecker {
     return Check(.interface, .ok, text)
   }
 
-  /// Returns the addresses outside the owner's subnets, as reported by its speaker.
-  func addressesOutsideSubnets(of owners: Layer2Owners) -> [IPAddress] {
-    let networks = (reportedState(of: owners)?.links ?? []).flatMap(\.networks).compactMap {
-      CIDRBlock($0)
-    }
-    return addressChecker.addresses.filter { address in
-      networks.contains { $0.family == address.family }
-        && !networks.contains { $0.contains(address) }
-    }
-  }
-
-  /// Reports UDP flows that a node does not forward to the Service's Pods.
-  func untranslatedFlowChecks() -> [Check] {
-    probeReport.responses.sorted { $0.key < $1.key }.compactMap { node, response in
-      guard let flows = response.untranslated, let first = flows.first else { return nil }
-      let others = flows.count > 1 ? " (and \((flows.count - 1).counted("other flow")))" : ""
-      return Check(
-        .flows, .warning, .untranslatedFlow,
-        "\(node) does not forward UDP packets from \(first.from) port \(first.fromPort) to port \(first.port)\(others): the conntrack entry was created before the kube-proxy rules",
-        advice: [
-          .nextStep(
-            "pause the sender for 30 seconds so that the entry expires, or send from a different source port"
-          )
-        ])
-    }
-  }
-
   // MARK: Probes on the link
 
   func probeChecks(owners: Layer2Owners) -> [Check] {
+    guard !l2Advertisements.areFloating else {
+      return [Check(.neighborResolution, .skipped, "not tested; the network routes floating IPs")]
+    }
     // Ignore the nodes that could not send a probe because they have no interface on the link.
     let probingNodes = probeReport.responses.filter { $0.value.answer?.isEmpty == false }
     guard !probingNodes.isEmpty else {
@@ -85,18 +70,14 @@ extension ServiceChecker {
       }
       return [check ?? notProbedCheck()].compactMap(\.self)
     }
-    var checks: [Check] = []
     let probed = Set(probingNodes.values.flatMap { ($0.answer ?? []).map(\.address) })
-    for address in addressChecker.addresses where probed.contains(address.description) {
-      let resolution = neighborResolutionCheck(
-        for: address, responses: probingNodes, owners: owners)
-      checks.append(resolution)
-      guard resolution.state != .failed else { continue }
-      if let connection = connectionCheck(for: address, responses: probingNodes, owners: owners) {
-        checks.append(connection)
-      }
+    let addresses = addressChecker.addresses.filter { probed.contains($0.description) }
+    let checks = addresses.map {
+      neighborResolutionCheck(for: $0, responses: probingNodes, owners: owners)
     }
+    guard !checks.contains(where: { $0.state == .failed }) else { return checks }
     return checks
+      + addresses.compactMap { connectionCheck(for: $0, responses: probingNodes, owners: owners) }
   }
 
   private func notProbedCheck() -> Check? {
@@ -112,19 +93,14 @@ extension ServiceChecker {
             command: commands.grantRoleCommand(
               "metallb-tools-probe", in: cluster.location.namespace))
         ])
-    case .upstream:
-      return Check(
-        .neighborResolution, .unknown, .noSpeakerToQuery,
-        "\(ProbeReport.QueryFailure.upstream.text); to test manually, run this command on another host: \(example)"
-      )
     case .busy, .timedOut, .notServed, .undelivered:
       return Check(
         .neighborResolution, .unknown, .speakerUnresponsive,
         "no speaker ran the probe: \(probeReport.queryFailure?.text ?? "")")
-    case .noSpeaker, nil:
+    case .upstream, .noSpeaker, nil:
       return Check(
         .neighborResolution, .unknown, .noSpeakerToQuery,
-        "no other speaker can run the probe; to test manually, run this command on another host: \(example)"
+        "\((probeReport.queryFailure ?? .noSpeaker).text); to test manually, run this command on another host: \(example)"
       )
     }
   }
@@ -145,7 +121,7 @@ extension ServiceChecker {
     // Without gossip, a probing speaker cannot map a MAC address to a node, so use the MAC addresses reported by the
     // owner.
     let ownerMACs = (reportedState(of: owners)?.links ?? []).map(\.hardwareAddress)
-    let results = probingNodes.sorted { $0.key < $1.key }.flatMap { probingNode, response in
+    var results = probingNodes.sorted { $0.key < $1.key }.flatMap { probingNode, response in
       (response.answer ?? []).filter { $0.address == address.description }.map { neighbor in
         var neighbor = neighbor
         if let from = neighbor.from, ownerMACs.contains(from) {
@@ -154,6 +130,9 @@ extension ServiceChecker {
         return (probingNode: probingNode, neighbor: neighbor)
       }
     }
+    // A reply on another network does not show that clients can resolve the address.
+    let isOnSubnet = results.contains { $0.neighbor.isOnSubnet != false }
+    if isOnSubnet { results.removeAll { $0.neighbor.isOnSubnet == false } }
     let replies = results.filter { $0.neighbor.from != nil }
     let conflict = owners.conflict(for: address)
     // If any node's MAC address is known, assume that a reply from an unknown MAC address comes from another host.
@@ -178,22 +157,33 @@ extension ServiceChecker {
         headline: "more than one host replies for \(address)")
     }
     let names = Set(results.map(\.probingNode)).sorted()
+    let links = Set(results.map(\.neighbor.interface)).sorted().formattedList()
     guard let first = replies.first else {
-      let interfaces = Set(results.map(\.neighbor.interface)).sorted()
-      let link = interfaces.isEmpty ? "" : " on \(interfaces.formattedList())"
+      let isElsewhere =
+        isOnSubnet && networks(of: owners)?.contains { $0.contains(address) } == false
+      // The network may route the address to the interface on which it is announced.
+      let isRouted = isElsewhere && probeReport.hasArrived(address)
+      let advice =
+        isElsewhere
+        ? "announce on the network of \(address): add \(links) to spec.interfaces of the L2Advertisement, and select only nodes that are attached to that network"
+        : "check whether the network between the nodes drops ARP or NDP packets; common causes are port security, MAC spoofing protection, ARP suppression and Wi-Fi"
       return Check(
-        .neighborResolution, .failed, .noNeighborReply,
-        "\(names.formattedList()) sent three requests\(link) and received no reply\(recentConflict)",
-        advice: [
-          .nextStep(
-            "check whether the network between the nodes drops ARP or NDP packets; common causes are port security, MAC spoofing protection, ARP suppression and Wi-Fi"
-          )
-        ] + platformAdvice, headline: "no node replies to ARP or NDP requests for \(address)")
+        .neighborResolution, isRouted ? .warning : .failed,
+        isElsewhere ? .outsideSubnet : .noNeighborReply,
+        "\(names.formattedList()) sent three requests on \(links) and received no reply\(recentConflict)",
+        advice: [.nextStep(advice)] + platformAdvice,
+        headline: isRouted
+          ? nil : "no node replies to ARP or NDP requests for \(address) on \(links)")
     }
     let failedNodes = Set(names).subtracting(replies.map(\.probingNode)).sorted()
     let time = first.neighbor.microseconds.map { " in \(Duration.microseconds($0).latencyText)" }
     let text =
       "\(first.probingNode) resolved \(address) to \(responders.formattedList())\(time ?? "")"
+    guard isOnSubnet else {
+      return Check(
+        .neighborResolution, .unknown, .outsideSubnet,
+        "\(text), but on \(links), which is not known to be the clients' network\(recentConflict)")
+    }
     return failedNodes.isEmpty
       ? Check(.neighborResolution, .ok, "\(text); no other host replied\(recentConflict)")
       : Check(
@@ -213,15 +203,40 @@ extension ServiceChecker {
       (response.connection ?? []).filter { $0.address == address.description }
         .map { (probingNode: probingNode, connection: $0) }
     }
-    guard !connections.isEmpty else { return noTCPPortCheck }
+    guard !connections.isEmpty else {
+      guard service.service.spec?.ports?.isEmpty == false, service.tcpPorts.isEmpty else {
+        return nil
+      }
+      return Check(.connection, .unknown, .onlyTCP, "not tested: only TCP ports can be probed")
+    }
     let allowed = connections.filter { sourceRangesAllow($0.probingNode) }
-    guard !allowed.isEmpty else {
+    guard let probingNode = allowed.first?.probingNode else {
       return Check(
         .connection, .skipped,
-        "not tested: loadBalancerSourceRanges (\(sourceRanges.formattedList())) does not include \(connections.map(\.probingNode).commaSeparatedNodes)"
+        "not tested: loadBalancerSourceRanges (\(sourceRanges.formattedList())) does not include \(Set(connections.map(\.probingNode)).sorted().commaSeparatedNodes)"
       )
     }
-    return connectionCheck(for: allowed, owners: owners)
+    let owner = owners.nodes.first?.name ?? "the announcing node"
+    let failures = allowed.filter { $0.connection.outcome != .open }
+    guard let failure = failures.first?.connection else {
+      let ports = Dictionary(allowed.map { ($1.port, $1.microseconds) }) { first, _ in first }
+      let list = ports.sorted { $0.key < $1.key }.map { port, time in
+        "port \(port) via \(owner)"
+          + (time.map { " in \(Duration.microseconds($0).latencyText)" } ?? "")
+      }
+      return Check(.connection, .ok, "\(probingNode) connected to \(list.joined(separator: ", "))")
+    }
+    let (port, isRefused) = (failure.port, failure.outcome == .refused)
+    let isPartial = allowed.contains { $1.port == port && $1.outcome == .open }
+    let nodes = Set(failures.map(\.probingNode)).sorted().formattedList()
+    let text =
+      "\(isPartial ? "some " : "")connections from \(nodes) to port \(port) via \(owner) \(isRefused ? "are refused" : "time out")"
+    let check = Check(
+      .connection, isPartial ? .warning : .failed, isRefused ? .connectionRefused : .noReply, text,
+      advice: networkPolicyAdvice + [
+        .nextStep("check the Pods, and the service proxy and firewall of \(owner)")
+      ], headline: text)
+    return isRefused ? addingTargetPortFix(to: check, port: port) : check
   }
 
   /// The Service's `loadBalancerSourceRanges`, trimmed because the API server allows surrounding spaces.
@@ -239,57 +254,6 @@ extension ServiceChecker {
     }
   }
 
-  private func connectionCheck(
-    for connections: [(probingNode: String, connection: SpeakerResponse.Connection)],
-    owners: Layer2Owners
-  ) -> Check {
-    let owner = owners.nodes.first?.name ?? "the announcing node"
-    let ports = Dictionary(grouping: connections, by: \.connection.port).sorted { $0.key < $1.key }
-    var open: [String] = []
-    for (port, attempts) in ports {
-      if let success = attempts.first(where: { $0.connection.outcome == .open }) {
-        let time = success.connection.microseconds
-          .map { " in \(Duration.microseconds($0).latencyText)" }
-        let place = open.isEmpty ? " via \(owner)" : ""
-        open.append("port \(port)\(place)\(time ?? "")")
-        continue
-      }
-      let isRefused = attempts.contains { $0.connection.outcome == .refused }
-      let allPortsFailed = !connections.contains { $0.connection.outcome == .open }
-      return isRefused
-        ? connectionRefusedCheck(port: port, owner: owner)
-        : connectionTimeoutCheck(port: port, owner: owner, allPortsFailed: allPortsFailed)
-    }
-    let failedNodes = Set(connections.filter { $0.connection.outcome != .open }.map(\.probingNode))
-      .sorted()
-    let probingNode = connections.first { $0.connection.outcome == .open }?.probingNode ?? ""
-    let text = "\(probingNode) connected to \(open.joined(separator: ", "))"
-    return failedNodes.isEmpty
-      ? Check(.connection, .ok, text)
-      : Check(
-        .connection, .warning, .noReply,
-        "\(text); \(failedNodes.formattedList()) could not connect",
-        advice: [.nextStep("check for a firewall or NetworkPolicy that blocks only some clients")],
-        headline: "connections from \(failedNodes.formattedList()) fail")
-  }
-
-  private func connectionRefusedCheck(port: Int, owner: String) -> Check {
-    let target = targetPort(for: port, isRefused: true)
-    return Check(
-      .connection, .failed, .connectionRefused,
-      "connection to port \(port) via \(owner) was refused: the Pods are not listening on \(target.text)\(declaredPortsHint(for: port))",
-      advice: target.advice.isEmpty ? [testPodsAdvice(port: port)] : target.advice,
-      headline: "connections to port \(port) are refused")
-  }
-
-  /// Returns advice for testing whether the Pods are listening. The test bypasses the load balancer address.
-  func testPodsAdvice(port: Int) -> Advice {
-    .nextStep(
-      "test whether the Pods listen on \(targetPort(for: port).text)",
-      command: commands.kubectl(
-        "port-forward service/\(service.name.name) :\(port)", in: namespace))
-  }
-
   /// Advice to check the NetworkPolicies that select the Service's Pods. Empty if there are none.
   var networkPolicyAdvice: [Advice] {
     guard let policies = service.ingressPolicyNames, !policies.isEmpty else { return [] }
@@ -299,50 +263,5 @@ extension ServiceChecker {
         command: commands.kubectl(
           "describe networkpolicies \(policies.joined(separator: " "))", in: namespace))
     ]
-  }
-
-  /// Reports a connection timeout. A refused connection can also look like a timeout, because the rejection does not
-  /// reach clients on the same link.
-  ///
-  /// - Parameter allPortsFailed: Whether connections to all other ports failed as well.
-  private func connectionTimeoutCheck(port: Int, owner: String, allPortsFailed: Bool) -> Check {
-    var advice = targetPort(for: port).advice + packetFilterAdvice(on: owner) + networkPolicyAdvice
-    if !sourceRanges.isEmpty {
-      advice.append(
-        .nextStep(
-          "check that the client is within loadBalancerSourceRanges (\(sourceRanges.formattedList()))"
-        ))
-    }
-    if advice.isEmpty {
-      advice = [
-        testPodsAdvice(port: port),
-        .nextStep(
-          "if the Pods respond, check that kube-proxy is running on \(owner) and that no firewall drops the traffic"
-        ),
-      ]
-    }
-    return Check(
-      .connection, .failed, .noReply,
-      "connection to port \(port) via \(owner) timed out\(allPortsFailed ? "" : ", although other ports respond")\(declaredPortsHint(for: port))",
-      advice: advice, headline: "connections to port \(port) time out")
-  }
-
-  /// Returns advice about packet filters that other software installed on the owner's node.
-  private func packetFilterAdvice(on owner: String) -> [Advice] {
-    (probeReport.responses[owner]?.filters ?? []).map { filter in
-      let behavior =
-        filter.address.map { "has a rule that drops packets to \($0)" }
-        ?? "drops packets by default (Docker, for example, sets this policy)"
-      return .nextStep(
-        "nftables chain \"\(filter.chain)\" \(behavior); inspect the chain on \(owner)",
-        command: "nft list chain \(filter.chain)")
-    }
-  }
-
-  private var noTCPPortCheck: Check? {
-    guard service.service.spec?.ports?.isEmpty == false, service.tcpPorts.isEmpty else {
-      return nil
-    }
-    return Check(.connection, .unknown, .onlyTCP, "not tested: only TCP ports can be probed")
   }
 }

@@ -26,10 +26,11 @@ extension ServiceChecker {
     // A terminating Pod may still exist alongside its replacement.
     let ready = Set(found.filter(\.pod.isReady).map(\.name))
     if let (pod, name) = found.first(where: { !ready.contains($0.name) }) {
+      // A network plugin keeps forwarding while its agent restarts, so the test connections decide the result.
+      let (text, isFailure) = ("\(name) is not ready on \(owner)", name == "kube-proxy")
       return Check(
-        .dataPlane, .failed, .proxyNotReady,
-        "\(name) is not ready on \(owner)\(pod.notReadyReasonSuffix)",
-        advice: [commands.inspectAdvice(for: pod)], headline: "\(name) is not ready on \(owner)")
+        .dataPlane, isFailure ? .failed : .warning, .proxyNotReady, text + pod.notReadyReasonSuffix,
+        advice: [commands.inspectAdvice(for: pod)], headline: isFailure ? text : nil)
     }
     if let failure = proxyChecks(on: owners.nodes.map(\.name)).first { return failure }
     guard let first = found.min(by: { $0.name < $1.name }) else { return nil }
@@ -58,7 +59,7 @@ extension ServiceChecker {
   /// - Parameter probes: The results of the speakers' probes, which show whether another proxy handles the Service.
   func proxyNameCheck(probes: [Check]) -> Check? {
     guard let name = service.service.metadata.labels[Self.proxyNameLabel] else { return nil }
-    let connections = probes.filter { $0.step == .connection }.map(\.state)
+    let connections = probes.filter { [.connection, .forwarding].contains($0.step) }.map(\.state)
     let text = "kube-proxy ignores the Service because of the label \(Self.proxyNameLabel)=\(name)"
     guard !connections.contains(.ok), !probeReport.connectionAttempts.contains(where: \.isOpen)
     else {

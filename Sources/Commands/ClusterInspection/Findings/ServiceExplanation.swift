@@ -6,8 +6,9 @@ package import NetworkAddresses
 /// class to its clients:
 ///
 /// ```
-/// class ─▶ address ─▶ endpoints ─▶ advertised ─┬▶ nodes ─▶ owner ─▶ interface ─▶ data plane ─▶ ARP/NDP ─▶ connection ─┬▶ from here
-///                                              └▶ one line for each BGP peer ─▶ router ────────────────────────────────┘
+/// class ─▶ address ─▶ endpoints ─▶ advertised ─┬▶ nodes ─▶ owner ─▶ interface ─▶ data plane ─▶ ARP/NDP ─┐
+///                                              └▶ one line for each BGP peer ─▶ router ─────────────────┤
+///                                from here ◀─ connection ◀─ reply ◀─ pods ◀─ forwarding ◀───────────────┘
 /// ```
 ///
 /// A failed check ends the chain, with two exceptions: the advertisements are checked even without endpoints, and
@@ -57,7 +58,8 @@ package struct ServiceExplanation: Sendable {
   var hasProbeFailure: Bool {
     checks.contains { check in
       (check.state == .failed || check.isInconclusive)
-        && [.neighborResolution, .connection, .localConnection].contains(check.step)
+        && [.neighborResolution, .forwarding, .pods, .reply, .connection, .localConnection]
+          .contains(check.step)
     }
   }
 
@@ -131,9 +133,16 @@ struct ServiceChecker {
     }
     if addressChecker.pool == nil || !l2Advertisements.isEmpty { checks += layer2Checks() }
     checks += bgpChecks()
+    // The nodes' observations explain a failed connection, so they replace that check.
+    let connections = checks.filter { $0.step == .connection }
+    checks.removeAll { $0.step == .connection }
+    if !checks.contains(where: { $0.state == .failed }) {
+      checks += pathChecks(nodesFailed: connections.contains { $0.headline != nil })
+    }
+    if !checks.contains(where: { $0.state == .failed }) { checks += connections }
     if let check = proxyNameCheck(probes: checks) {
-      checks.insert(
-        check, at: checks.firstIndex { $0.step == .neighborResolution } ?? checks.endIndex)
+      let index = checks.firstIndex { [.neighborResolution, .forwarding].contains($0.step) }
+      checks.insert(check, at: index ?? checks.endIndex)
     }
     let features = checks.contains { $0.state == .failed } ? [] : [handoverCheck(), pingCheck()]
     return checks + localConnectionChecks(after: checks) + features.compactMap(\.self)
@@ -153,6 +162,6 @@ struct ServiceChecker {
         trafficCheck(ingressNodes: owners.nodes.map(\.name)),
       ].compactMap(\.self)
     return checks.contains { $0.state == .failed }
-      ? checks : checks + probeChecks(owners: owners) + untranslatedFlowChecks()
+      ? checks : checks + probeChecks(owners: owners)
   }
 }

@@ -1,4 +1,5 @@
 import ErrorText
+import MetalLBAPI
 import NIOCore
 import NIOPosix
 package import NetworkAddresses
@@ -30,8 +31,12 @@ extension ProbeReport.ConnectionAttempt {
     do {
       let target = try SocketAddress(ipAddress: address.description, port: port)
       let channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+        .channelOption(
+          .tcpOption(.init(rawValue: TCP_MAXSEG)), value: .init(SpeakerQuery.markedSegmentSize)
+        )
         .connectTimeout(timeout).connect(to: target).get()
-      outcome = .open(after: ContinuousClock.now - begin)
+      let delay = ContinuousClock.now - begin
+      outcome = await acknowledgesFIN(on: channel) ? .open(after: delay) : .stalled
       try? await channel.close()
     } catch is ChannelError {
       outcome = .timedOut
@@ -49,6 +54,22 @@ extension ProbeReport.ConnectionAttempt {
     return await Self(
       address: address, port: port, outcome: outcome,
       source: sourceAddress(for: address, port: port))
+  }
+
+  /// Sends a FIN, which the peer's kernel acknowledges whatever the application's protocol is.
+  private static func acknowledgesFIN(on channel: any Channel) async -> Bool {
+    try? await channel.close(mode: .output)
+    #if os(Linux)
+      let deadline = NIODeadline.now() + timeout
+      // The call fails once the peer has closed the connection. State 4 is TCP_FIN_WAIT1.
+      while (try? await (channel as? any SocketOptionProvider)?.getTCPInfo().get())?.tcpi_state == 4
+      {
+        guard .now() < deadline, (try? await Task.sleep(for: .milliseconds(10))) != nil else {
+          return false
+        }
+      }
+    #endif
+    return true
   }
 
   /// Returns the local address that the routing table selects. Connecting a UDP socket sends no packets.

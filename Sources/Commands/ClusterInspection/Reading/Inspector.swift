@@ -199,45 +199,51 @@ package struct Inspector: Sendable {
   // MARK: Network probes
 
   private static let maximumProbedPorts = 8
+  private static let maximumTracedNodes = 5
 
+  /// Starts traces on the announcing nodes, sends test connections through them, and collects the traces.
   private func probe(_ observation: Observation) async throws -> ProbeReport {
+    let (service, cluster) = (observation.service, observation.cluster)
     let addresses = observation.addressChecker.addresses
     guard sendsProbes else { return .none }
     guard !addresses.isEmpty else { return ProbeReport(queryFailure: .noSpeaker) }
-    let ports = Array(observation.service.tcpPorts.prefix(Self.maximumProbedPorts))
+    // If the API objects already show a problem, there is no need to query the speakers.
+    let isBroken = ServiceChecker(
+      service: service, cluster: cluster, addressChecker: observation.addressChecker,
+      probeReport: .none, commands: commands
+    ).hasNodeIndependentFailure
+    let speakers = isBroken ? [:] : cluster.queryableSpeakers
+    let (topics, probers, ingress) = Self.queryPlan(for: observation, speakers: Set(speakers.keys))
+    let trace = String(UInt64.random(in: .min ... .max), radix: 16)
+    func send(_ topics: [String: [SpeakerQuery.Topic]]) async throws -> SpeakerQueryResults? {
+      let requests = topics.compactMap { node, topics in speakers[node].map { ($0, topics) } }
+      return try await queryClient(for: cluster).send(requests, about: service.name, trace: trace)
+    }
+    let states = try await send(topics)
+    var report = ProbeReport(responses: states?.responses ?? [:])
+    // Without link probes, only these connections can reach several nodes and endpoints.
+    let repeated = repeatElement(service.tcpPorts.prefix(1), count: probers.isEmpty ? 7 : 0)
+    let ports = Array(service.tcpPorts.prefix(Self.maximumProbedPorts)) + repeated.joined()
     async let attempts = ProbeReport.ConnectionAttempt.connectAll(to: addresses, ports: ports)
-    // If the API objects already show a problem, there is no need to probe the link.
-    let checker = ServiceChecker(
-      service: observation.service, cluster: observation.cluster,
-      addressChecker: observation.addressChecker,
-      probeReport: .none,
-      commands: commands)
-    guard !checker.hasNodeIndependentFailure else {
-      return await ProbeReport(queryFailure: .noSpeaker, connectionAttempts: attempts)
+    let probes = try await send(
+      Dictionary(uniqueKeysWithValues: probers.map { ($0, [.answer, .connection]) }))
+    report.connectionAttempts = await attempts
+    let tracing = topics.filter { $1.contains(.startTrace) && report.responses[$0] != nil }
+    for (node, response) in try await send(tracing.mapValues { _ in [.path] })?.responses ?? [:] {
+      report.responses[node]?.path = response.path
     }
-    let (responses, queryFailure) = try await querySpeakers(about: observation)
-    return await ProbeReport(
-      queryFailure: queryFailure, responses: responses, connectionAttempts: attempts)
-  }
-
-  /// Queries the speakers that are involved with a Service.
-  private func querySpeakers(
-    about observation: Observation
-  ) async throws -> (responses: [String: SpeakerResponse], failure: ProbeReport.QueryFailure?) {
-    let cluster = observation.cluster
-    let speakers = cluster.queryableSpeakers
-    guard !speakers.isEmpty else { return ([:], Self.queryFailure(of: cluster)) }
-    let topicsByNode = Self.queryTopics(for: observation, speakers: Set(speakers.keys))
-    let requests = topicsByNode.compactMap { node, topics in
-      speakers[node].map { (speaker: $0, topics: topics) }
+    for (node, response) in probes?.responses ?? [:] {
+      report.responses[node, default: response].answer = response.answer
+      report.responses[node]?.connection = response.connection
     }
-    let results = try await queryClient(for: cluster).send(
-      requests, about: observation.service.name)
-    guard let results else { return ([:], .forbidden) }
-    let failures = topicsByNode.filter { $0.value.contains(.answer) }.keys.sorted()
-      .map { results.queryFailures[$0] }
+    report.isTraceComplete =
+      !ingress.isEmpty && ingress.allSatisfy { report.responses[$0]?.path?.arrivals != nil }
     // Report a failure only if none of the probing speakers responded.
-    return (results.responses, failures.contains(nil) ? nil : failures.first ?? .noSpeaker)
+    let failures = probers.map { probes?.queryFailures[$0] }
+    let fallback = speakers.isEmpty && !isBroken ? Self.queryFailure(of: cluster) : .noSpeaker
+    report.queryFailure = failures.contains(nil) ? nil : failures.first ?? fallback
+    if states == nil || probes == nil { report.queryFailure = .forbidden }
+    return report
   }
 
   /// Returns the reason why no speaker in the cluster can be queried.
@@ -251,27 +257,30 @@ package struct Inspector: Sendable {
     }
   }
 
-  /// Returns the queries to send to each node:
+  /// Returns the first query for each node, the nodes that probe the link, and the nodes that announce the Service:
   ///
   /// - The current or expected owner reports its own state and its view of the nodes.
   /// - The next two nodes in election order probe the addresses on the link.
   /// - Up to two nodes without an established BGP session report their session errors.
   /// - The owner and one BGP announcer report whether connection handover covers the Service.
-  private static func queryTopics(
+  /// - A sample of the announcing nodes traces the test connections.
+  private static func queryPlan(
     for observation: Observation, speakers: Set<String>
-  ) -> [String: [SpeakerQuery.Topic]] {
+  ) -> (topics: [String: [SpeakerQuery.Topic]], probers: [String], ingress: [String]) {
     let (service, cluster) = (observation.service, observation.cluster)
     var topicsByNode: [String: [SpeakerQuery.Topic]] = [:]
     let handover: [SpeakerQuery.Topic] = cluster.hasConnectionHandover ? [.handover] : []
-    if observation.addressChecker.pool?.l2Advertisements(selecting: service.service).isEmpty != true
-    {
-      let owner = cluster.owners(of: service).nodes.first?.name
+    let advertisements = observation.addressChecker.pool?.l2Advertisements(
+      selecting: service.service)
+    var (probers, ingress) = ([String](), cluster.owners(of: service).nodes.map(\.name))
+    if advertisements?.isEmpty != true {
+      let owner = ingress.first
       let order = (try? cluster.eligibility(of: service).order) ?? []
       if let node = owner ?? order.first { topicsByNode[node] = [.state, .nodes] + handover }
       // Nodes that are not eligible to announce can still probe.
       let candidates = order + speakers.sorted().filter { !order.contains($0) }
-      for node in candidates.filter({ $0 != owner && speakers.contains($0) }).prefix(2) {
-        topicsByNode[node, default: []] += [.answer, .connection]
+      if advertisements?.areFloating != true {
+        probers = Array(candidates.filter { $0 != owner && speakers.contains($0) }.prefix(2))
       }
     }
     let announcers = BGPAnnouncers(of: service, in: cluster)
@@ -281,7 +290,11 @@ package struct Inspector: Sendable {
     if !handover.isEmpty, let node = speakers.intersection(announcers.peersByNode.keys).min() {
       topicsByNode[node, default: []] += handover
     }
-    return topicsByNode
+    ingress += announcers.peersByNode.keys.sorted().filter { !ingress.contains($0) }
+    for node in ingress.prefix(maximumTracedNodes) {
+      topicsByNode[node, default: []].append(.startTrace)
+    }
+    return (topicsByNode, probers, ingress)
   }
 
   /// Returns the history of a Service's address moves between nodes.
@@ -361,11 +374,11 @@ package struct Inspector: Sendable {
     }
     var results = SpeakerQueryResults()
     if sendsProbes, queriesSpeakers {
-      results = try await query(.state, in: cluster, reader)
+      results = try await query([.state, .path], in: cluster, reader)
     } else if sendsProbes {
       results = try await responseCache.results(now: time.now) {
         let nodes = Set(cluster.liveSpeakerNodes.shuffled().prefix(SpeakerResponseCache.sampleSize))
-        return try await query(.state, of: nodes, in: cluster, reader)
+        return try await query([.state, .path], of: nodes, in: cluster, reader)
       }
     }
     var plan: RebalancePlan?
@@ -391,7 +404,8 @@ package struct Inspector: Sendable {
   ) {
     let reader = ClusterReader(client: client, time: time)
     let cluster = try await readSnapshot(using: reader)
-    let results = sendsProbes ? try await query(.peers, in: cluster, reader) : SpeakerQueryResults()
+    let results =
+      sendsProbes ? try await query([.peers], in: cluster, reader) : SpeakerQueryResults()
     await reader.lookUpUserIfForbidden()
     let report = SessionReport(
       cluster, responses: results.responses, queryFailures: results.queryFailures)
@@ -414,11 +428,11 @@ package struct Inspector: Sendable {
   ///
   /// - Parameter nodes: The nodes of the speakers, or nil for all speakers.
   private func query(
-    _ topic: SpeakerQuery.Topic, of nodes: Set<String>? = nil, in cluster: ClusterSnapshot,
+    _ topics: [SpeakerQuery.Topic], of nodes: Set<String>? = nil, in cluster: ClusterSnapshot,
     _ reader: ClusterReader
   ) async throws -> SpeakerQueryResults {
     let speakers = cluster.queryableSpeakers.filter { nodes?.contains($0.key) ?? true }
-    let requests = speakers.values.map { (speaker: $0, topics: [topic]) }
+    let requests = speakers.values.map { (speaker: $0, topics: topics) }
     guard let results = try await queryClient(for: cluster).send(requests) else {
       reader.updateReadIssues { $0.forbiddenQueryNamespace = cluster.location.namespace }
       return SpeakerQueryResults()

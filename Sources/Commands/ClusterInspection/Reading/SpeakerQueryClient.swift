@@ -39,7 +39,7 @@ struct SpeakerQueryClient: Sendable {
   /// - Returns: The results, or nil if the user is not allowed to query speakers.
   func send(
     _ requests: [(speaker: ConfigurationState, topics: [SpeakerQuery.Topic])],
-    about service: NamespacedName? = nil
+    about service: NamespacedName? = nil, trace: String? = nil
   ) async throws -> SpeakerQueryResults? {
     do {
       return try await withThrowingTaskGroup(of: (node: String, Outcome).self) { group in
@@ -47,7 +47,7 @@ struct SpeakerQueryClient: Sendable {
           group.addTask {
             let node = speaker.speakerNode ?? ""
             let id = String(UInt64.random(in: .min ... .max), radix: 16)
-            let query = SpeakerQuery(id: id, about: service, want: topics)
+            let query = SpeakerQuery(id: id, about: service, want: topics, trace: trace)
             return (node, try await perform(query, on: speaker))
           }
         }

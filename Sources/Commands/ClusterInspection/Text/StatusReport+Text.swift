@@ -42,6 +42,9 @@ extension StatusReport {
       if unknown > 0 {
         text += "Cannot determine the announcing node of \(unknown.counted("Service")).\n"
       }
+      text += style.sentence(
+        "No traffic was sent to the Services. To test one, run:",
+        followedBy: commands.metallb("explain NAME"))
     }
     let rest = readIssues.text(commands: commands, style: style)
     let lines = Self.lineLimit - (text + rest).count { $0 == "\n" }

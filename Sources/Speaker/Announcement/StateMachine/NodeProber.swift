@@ -104,6 +104,16 @@ package struct NodeProber: Sendable {
     }.keys.sorted()
   }
 
+  /// The SYN probes that have timed out or were refused at least three times in a row.
+  var failingProbes: [Probe] {
+    targets.sorted { $0.key < $1.key }.flatMap { _, target in
+      target.probes.filter { probe in
+        guard probe.kind == .connection, let history = target.histories[probe] else { return false }
+        return history.count >= 3 && [.timedOut, .refused].contains(history.result)
+      }
+    }
+  }
+
   // MARK: Targets
 
   /// Starts, changes or stops the probing of a node.

@@ -166,6 +166,9 @@ package struct SpeakerStateMachine: Sendable {
   /// The nodes that this speaker's probes show as failing, sorted by name.
   package var failingNodes: [String] { prober.failingNodes }
 
+  /// This speaker's probes that keep failing, including those that have never succeeded.
+  package var failingProbes: [Probe] { prober.failingProbes }
+
   /// The nodes that respond neither at their gossip address nor to probes of Services, sorted by name.
   package var deadNodes: [String] {
     cluster.nodes.filter { $0.value.gossip == .dead && !prober.isServing($0.key) }.keys.sorted()

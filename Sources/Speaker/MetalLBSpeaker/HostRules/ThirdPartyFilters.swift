@@ -1,5 +1,4 @@
 import LinuxNetwork
-import MetalLBAPI
 import NetworkAddresses
 
 /// Finds third-party nftables rules on this node that may drop packets to a Service. This includes rules added
@@ -8,14 +7,13 @@ enum ThirdPartyFilters {
   /// The maximum number of chains to report.
   private static let maximumChains = 5
 
-  /// Returns the filters that may affect the addresses. Returns nil if there are none or the speaker lacks the
-  /// NET_ADMIN capability.
-  static func find(affecting addresses: [IPAddress]) async -> [SpeakerResponse.Filter]? {
+  /// Returns a next step for each filter that may affect the addresses. Empty if the speaker lacks the NET_ADMIN
+  /// capability.
+  static func nextSteps(for addresses: [IPAddress], on node: String) async -> [String] {
     let chains = try? await NetworkThread.run(name: "nftables") {
       try NetfilterSocket().droppingChains()
     }
-    let filters = filters(chains ?? [], on: addresses)
-    return filters.isEmpty ? nil : Array(filters.prefix(maximumChains))
+    return Array(nextSteps(chains ?? [], for: addresses, on: node).prefix(maximumChains))
   }
 
   /// Returns diagnostic output that lists all chains that drop packets, followed by the contents of MetalLB's own
@@ -28,21 +26,22 @@ enum ThirdPartyFilters {
     }
   }
 
-  static func filters(
-    _ chains: [DroppingChain], on addresses: [IPAddress]
-  ) -> [SpeakerResponse.Filter] {
-    var filters: [SpeakerResponse.Filter] = []
+  static func nextSteps(_ chains: [DroppingChain], for addresses: [IPAddress], on node: String)
+    -> [String]
+  {
+    var steps: [String] = []
     for chain in chains where !belongsToMetalLBOrKubeProxy(chain) {
-      var filter = SpeakerResponse.Filter(chain: chain.description)
+      var behavior = "drops packets by default (ufw and Docker, for example, set this policy)"
       if let matchedValues = chain.matchedValues {
         guard let address = addresses.first(where: { matchedValues.contains($0.bytes) }) else {
           continue
         }
-        filter.address = "\(address)"
+        behavior = "has a rule that drops packets to \(address)"
       }
-      if !filters.contains(filter) { filters.append(filter) }
+      let step = "run \"nft list chain \(chain.description)\" on \(node); that chain \(behavior)"
+      if !steps.contains(step) { steps.append(step) }
     }
-    return filters
+    return steps
   }
 
   /// Whether the chain belongs to MetalLB or kube-proxy. kube-proxy drops the traffic that `loadBalancerSourceRanges`

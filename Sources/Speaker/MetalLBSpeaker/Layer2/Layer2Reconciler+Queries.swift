@@ -9,6 +9,10 @@ import Timekeeping
 
 /// Responds to queries about this node's links.
 extension Layer2Reconciler {
+  /// The number of additional connections to the first port. The service proxy picks an endpoint for each connection,
+  /// so a single one can miss a firewall that blocks only some endpoints.
+  private static let repeatedConnections = 7
+
   func respond(
     to query: SpeakerQuery, about target: QueryTarget?, in view: SpeakerView,
     into response: inout SpeakerResponse
@@ -19,12 +23,43 @@ extension Layer2Reconciler {
     }
     let (resolves, connects) = (query.includes(.answer), query.includes(.connection))
     guard let target, resolves || connects else { return }
-    let result = await backend.probeLinks(
-      LinkProbeRequest(
-        addresses: target.service.addresses, ports: connects ? target.ports : [],
-        interfaces: target.service.layer2Interfaces))
-    if resolves { response.answer = neighbors(for: target.service.addresses, from: result) }
-    if connects { response.connection = result.connections.map { SpeakerResponse.Connection($0) } }
+    let results = await withTaskGroup(of: (LinkProbeRequest, LinkProbeResult).self) { group in
+      for request in linkProbeRequests(for: target, connects: connects) {
+        group.addTask { [backend] in (request, await backend.probeLinks(request)) }
+      }
+      return await group.reduce(into: []) { $0.append($1) }
+    }
+    if resolves {
+      response.answer = results.filter { !$0.0.stopsAtFirstReply }
+        .flatMap { neighbors(for: $0.addresses, from: $1) }
+    }
+    if connects {
+      response.connection = results.flatMap(\.1.connections).map { SpeakerResponse.Connection($0) }
+    }
+  }
+
+  /// Returns the link probes for a Service. An address in one of this node's subnets is probed only there, because a
+  /// reply on another network does not show that clients can resolve it.
+  private func linkProbeRequests(for target: QueryTarget, connects: Bool) -> [LinkProbeRequest] {
+    let selection = target.service.layer2Interfaces
+    let links = backend.interfaces.compactMap(\.responderInterface)
+      .filter { $0.hasCarrier && ($0.isSelected(by: .all) || $0.isSelected(by: selection)) }
+    let groups = Dictionary(grouping: target.service.addresses) { address in
+      Set(links.map(\.name).filter { isOnSubnet(address, of: $0) })
+    }
+    return groups.flatMap { names, addresses in
+      let request = LinkProbeRequest(
+        addresses: addresses, ports: connects ? target.ports : [],
+        interfaces: names.isEmpty ? selection : .named(names))
+      var repeated = request
+      (repeated.ports, repeated.stopsAtFirstReply) = (Array(request.ports.prefix(1)), true)
+      let count = request.ports.isEmpty ? 0 : Self.repeatedConnections
+      return [request] + repeatElement(repeated, count: count)
+    }
+  }
+
+  private func isOnSubnet(_ address: IPAddress, of interface: String) -> Bool {
+    backend.kernelAddresses.networks[interface, default: []].contains { $0.contains(address) }
   }
 
   private func status(of target: QueryTarget?, in view: SpeakerView) -> SpeakerResponse.State {
@@ -82,8 +117,12 @@ extension Layer2Reconciler {
         let replies = result.replies
           .filter { $0.address == address && $0.interface == link.name }
           .map { SpeakerResponse.Neighbor($0) }
-        return replies.isEmpty
-          ? [SpeakerResponse.Neighbor(address: "\(address)", interface: link.name)] : replies
+        let silence = SpeakerResponse.Neighbor(address: "\(address)", interface: link.name)
+        return (replies.isEmpty ? [silence] : replies).map { neighbor in
+          var neighbor = neighbor
+          neighbor.isOnSubnet = isOnSubnet(address, of: link.name)
+          return neighbor
+        }
       }
     }
   }

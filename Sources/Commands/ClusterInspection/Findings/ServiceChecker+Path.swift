@@ -1,0 +1,48 @@
+import KubernetesAPI
+import MetalLBAPI
+
+/// Reports what the announcing nodes observed while the test connections passed through them.
+extension ServiceChecker {
+  /// Returns one check for each step from the node to the Pods and back, up to the first step that fails.
+  ///
+  /// - Parameter nodesFailed: Whether a connection from another node failed.
+  func pathChecks(nodesFailed: Bool) -> [Check] {
+    let all = probeReport.responses.sorted { $0.key < $1.key }.flatMap {
+      $0.value.path?.findings ?? []
+    }
+    let attempts = probeReport.connectionAttempts
+    let failed = attempts.filter { !$0.isOpen && probeReport.hasArrived($0.address) }
+    let hasFailure = nodesFailed || !failed.isEmpty
+    var checks = all.filter { $0.step == .flows }.map {
+      Check(.flows, .warning, $0.reason, $0.message, advice: $0.advice)
+    }
+    for step in [Check.Step.forwarding, .pods, .reply] {
+      let findings = all.filter { $0.step.rawValue == step.rawValue }
+      let failure = findings.first { finding in
+        guard step == .reply else { return finding.cause != nil && (hasFailure || step == .pods) }
+        let own = attempts.filter { "\($0.address)" == finding.address }
+        return !own.isEmpty && own.allSatisfy { $0.outcome == .timedOut }
+      }
+      guard let failure else {
+        checks += findings.filter { $0.cause == nil }.prefix(1).map { Check(step, .ok, $0.message) }
+        continue
+      }
+      var check = Check(
+        step, hasFailure && failure.cause != .outsideSourceRanges ? .failed : .warning,
+        failure.reason, failure.message, advice: failure.advice, headline: failure.message)
+      if failure.cause == .refused, let port = failure.port {
+        check = addingTargetPortFix(to: check, port: port)
+      } else if [.firewallDrops, .firewallRejects, .endpointUnreachable].contains(failure.cause) {
+        check.advice = networkPolicyAdvice + check.advice
+      }
+      return checks + [check]
+    }
+    return checks
+  }
+}
+
+extension SpeakerResponse.Finding {
+  /// The cause. One that a newer speaker added is reported as `NoReply`.
+  var reason: FindingReason { cause.flatMap { FindingReason(rawValue: $0.rawValue) } ?? .noReply }
+  var advice: [Advice] { nextSteps.map { .nextStep($0) } }
+}
