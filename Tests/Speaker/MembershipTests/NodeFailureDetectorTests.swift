@@ -103,8 +103,9 @@ struct NodeFailureDetectorTests {
   {
     var simulation = try makeCluster(count, seed: seed)
     simulation.network.partition([0], from: Array(1..<count))
+    // Without confirmations, a suspicion lasts up to 24 seconds.
     try simulation.run(
-      until: { !$0.nodes[0].presentMembers.contains("node1") }, within: .seconds(30))
+      until: { !$0.nodes[0].presentMembers.contains("node1") }, within: .seconds(90))
     simulation.run(for: .seconds(3))
     simulation.network.heal()
     try simulation.run(
