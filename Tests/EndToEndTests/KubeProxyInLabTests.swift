@@ -41,6 +41,9 @@ extension SharedLabTests {
             \(fetch)
             until kubectl get events -A -o name --field-selector \
               reason=\(EventReason.nodeNotServing.rawValue),involvedObject.name=\(node) | grep .; do sleep 0.2; done
+            # The node now routes probes to the new owner, whose responses must not count as a recovery.
+            sleep 4
+            \(failures) | grep -F '\(node),'
             """)
         } catch {
           try? await shell(repair)

@@ -94,6 +94,8 @@ package struct LinkProbe: Sendable {
   private var lastRequestTime: ContinuousClock.Instant
   /// The replies in order of arrival, with one entry per host, address and interface.
   package private(set) var replies: [Reply] = []
+  /// The MAC address from which the last response to a SYN came.
+  package private(set) var responder: MACAddress?
   private var portChecks: [PortCheck] = []
 
   /// The state of a check for one address and port. The SYNs are sent to the first host that replied for the address.
@@ -239,7 +241,7 @@ package struct LinkProbe: Sendable {
       return []
     }
     guard let response = TCPSegment(decodingFrame: frame) else { return [] }
-    return handleSegment(response, now: now)
+    return handleSegment(response, from: EthernetHeader(decoding: frame)?.source, now: now)
   }
 
   private mutating func recordReply(
@@ -269,7 +271,9 @@ package struct LinkProbe: Sendable {
 
   /// Handles the response to a SYN. Any MAC address is accepted, because with direct server return another host
   /// responds.
-  private mutating func handleSegment(_ response: TCPSegment, now: ContinuousClock.Instant)
+  private mutating func handleSegment(
+    _ response: TCPSegment, from sender: MACAddress?, now: ContinuousClock.Instant
+  )
     -> [Frame]
   {
     guard response.destinationPort == sourcePort,
@@ -279,6 +283,7 @@ package struct LinkProbe: Sendable {
           && $0.link.sourceAddress(for: response.source.family) == response.destination
       })
     else { return [] }
+    responder = sender
     let delay = now - portChecks[index].lastSendTime
     if response.flags.contains(.rst) {
       portChecks[index].outcome = .refused(after: delay)

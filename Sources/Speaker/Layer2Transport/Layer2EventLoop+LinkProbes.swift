@@ -108,6 +108,7 @@ extension Layer2EventLoop {
     var result = LinkProbeResult()
     result.interfaces = names.values.sorted()
     result.connections = probe.connections
+    result.responder = probe.responder
     result.replies = daemon.state.withLock { state in
       probe.replies.map { reply in
         LinkProbeResult.Reply(

@@ -36,6 +36,8 @@ package struct LinkProbeResult: Sendable, Hashable {
   package var interfaces: [String] = []
   package var replies: [Reply] = []
   package var connections: [LinkProbe.Connection] = []
+  /// The MAC address from which the last response to a SYN came.
+  package var responder: MACAddress?
 
   package init() {}
 }

@@ -47,7 +47,7 @@ package enum ProbeResult: Sendable, Hashable {
   case timedOut
   /// The node did not reply for its own address, so the SYN was not sent.
   case unreachable
-  /// This node could not send the probe, so the state of the destination is unknown.
+  /// This node could not send the probe or another node answered it, so the state of the destination is unknown.
   case notSent
 
   /// The time to wait for a connection.

@@ -1,6 +1,7 @@
 import Algorithms
 import KubernetesAPI
-import NetworkAddresses
+import Layer2
+package import NetworkAddresses
 
 /// Chooses the nodes and Services that ``NodeProber`` probes.
 extension SpeakerStateMachine {
@@ -37,6 +38,15 @@ extension SpeakerStateMachine {
     }
     if let control = prober.record(result, of: probe, now: now) { effects.append(.probe(control)) }
     table.setServing(probe.node, prober.isServing(probe.node))
+  }
+
+  /// Returns whether the response to a SYN came from the owner of the address instead of the probed node.
+  ///
+  /// Such a response proves nothing. A node without the service proxy's rules routes the SYN to the owner, and with direct
+  /// server return, a healthy node does the same.
+  package func isAnsweredByOwner(_ probe: Probe, from responder: MACAddress) -> Bool {
+    guard let node = table.peers.macAddresses[responder], node != probe.node else { return false }
+    return layer2.services(ownedBy: node).contains(probe.service)
   }
 
   private func role(of name: String, position: Int?) -> NodeProber.Role? {

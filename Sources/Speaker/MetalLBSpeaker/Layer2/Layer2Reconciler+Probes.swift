@@ -30,6 +30,10 @@ extension Layer2Reconciler {
     let result = await backend.probeLinks(request)
     guard !result.interfaces.isEmpty else { return .notSent }
     guard probe.kind == .connection else { return result.replies.isEmpty ? .timedOut : .success }
+    if let responder = result.responder, core.read({ $0.isAnsweredByOwner(probe, from: responder) })
+    {
+      return .notSent
+    }
     return switch result.connections.first?.outcome {
     case .open: .success
     case .refused: .refused
