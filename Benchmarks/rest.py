@@ -144,7 +144,14 @@ def settle(processes, is_ready=lambda: True):
 
 
 def settle_speakers(speakers):
-    settle(speakers, lambda: all(len(owners) == 1 for owners in find_owners(service_addresses()).values()))
+    """Waits until each address has one owner, which has written its status, and the CPU usage has stopped changing."""
+    def is_ready():
+        objects = API()("GET", f"/apis/metallb.io/v1beta1/namespaces/{NAMESPACE}/servicel2statuses")["items"]
+        reported = {(status.get("serviceName"), status.get("node")) for status in (item.get("status", {}) for item in objects)}
+        owners = enumerate(find_owners(service_addresses()).values())
+        return all(len(nodes) == 1 and (f"s{i}", f"n{min(nodes)}") in reported for i, nodes in owners) and len(objects) == options.services
+
+    settle(speakers, is_ready)
 
 
 class Usage:

@@ -82,7 +82,9 @@ extension MembershipStateMachine {
     switch message {
     case .ping(let ping): handle(ping, from: sender, &context)
     case .indirectPing(let ping): handle(ping, from: sender, &context)
-    case .ack(let sequenceNumber, _): handleAck(sequenceNumber, &context)
+    case .ack(let sequenceNumber, _):
+      if sequenceNumber == 0 { failureDetector.handleHeartbeat(from: sender, now: context.now) }
+      handleAck(sequenceNumber, &context)
     case .nack(let sequenceNumber): handleNack(sequenceNumber)
     case .suspect(let accusation): handleSuspect(accusation, from: sender, &context)
     case .alive(let alive): handle(alive, from: sender, &context)

@@ -72,13 +72,17 @@ extension MembershipStateMachine {
   }
 
   /// Sends a `suspect` message directly to a suspected or dead member, so that the member can refute it.
+  ///
+  /// - Parameter first: A message to put before it in the same datagram.
   mutating func resendSuspicion(
-    to member: Member, _ context: inout EventContext<some RandomNumberGenerator>
+    to member: Member, after first: Message? = nil,
+    _ context: inout EventContext<some RandomNumberGenerator>
   ) {
     let incarnation = table[member.name]?.member.incarnation ?? member.incarnation
     let suspicion = Accusation(
       incarnation: incarnation, node: member.name, accuser: localMember.name)
-    send([Message.suspect(suspicion).encoded], to: member.address, receiver: member, &context)
+    let messages = [first, .suspect(suspicion)].compactMap { $0?.encoded }
+    send(messages, to: member.address, receiver: member, &context)
   }
 
   /// Marks a member as suspect and notifies the other members. They then also probe the suspect's kernel.

@@ -41,9 +41,7 @@ extension MembershipStateMachine {
     }
     for member in dead.map(\.member) {
       // The `alive` message comes first, so that the member includes this one when it sends its refutation.
-      let suspicion = Accusation(incarnation: member.incarnation, node: member.name, accuser: name)
-      let messages = [Message.alive(localMember.aliveMessage), .suspect(suspicion)]
-      send(messages.map(\.encoded), to: member.address, receiver: member, &context)
+      resendSuspicion(to: member, after: .alive(localMember.aliveMessage), &context)
     }
   }
 
@@ -306,6 +304,14 @@ extension MembershipStateMachine {
     _ context: inout EventContext<some RandomNumberGenerator>
   ) {
     guard let record = accusedRecord(for: accusation, from: source, &context) else { return }
+    // Every member hears of a suspicion seconds before it expires, unless the accuser was cut off.
+    if failureDetector.isEnabled, accusation.accuser != accusation.node,
+      record.member.state == .alive
+        || record.suspicion != nil
+          && context.now - record.stateChangeTime < parameters.probeInterval
+    {
+      return handleSuspect(accusation, from: source, &context)
+    }
     if record.suspicion != nil {
       table[accusation.node]?.suspicion = nil
       context.cancelTimer(.suspicion(accusation.node))

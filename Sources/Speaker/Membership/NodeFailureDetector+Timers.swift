@@ -32,10 +32,7 @@ extension NodeFailureDetector {
   mutating func advance(now: ContinuousClock.Instant) {
     guard isEnabled else { return }
     needsTimerUpdate = true
-    if let nextHeartbeatTime, nextHeartbeatTime <= now {
-      sendHeartbeat(now: now)
-      resendSuspicions()
-    }
+    if let nextHeartbeatTime, nextHeartbeatTime <= now { sendHeartbeat(now: now) }
     if let heartbeatDeadline, heartbeatDeadline <= now, let watchedMember {
       startProbe(of: watchedMember.name, isRoutine: false, now: now)
     }
@@ -70,10 +67,19 @@ extension NodeFailureDetector {
     }
   }
 
+  /// Passes a heartbeat on along the ring. The ring ends at its last member, and a member that sends too many
+  /// heartbeats cannot make the others send more than two per interval.
+  mutating func handleHeartbeat(from address: MemberAddress, now: ContinuousClock.Instant) {
+    guard let name = namesByAddress[address], name == watchedMember?.name else { return }
+    needsTimerUpdate = true
+    guard name < localName, let nextHeartbeatTime,
+      nextHeartbeatTime - now < Self.heartbeatInterval / 2
+    else { return }
+    sendHeartbeat(now: now)
+  }
+
   /// Sends a heartbeat to this member's ring successor, and selects the predecessor whose heartbeats it monitors.
   private mutating func sendHeartbeat(now: ContinuousClock.Instant) {
-    let regular = (nextHeartbeatTime ?? now) + Self.heartbeatInterval
-    nextHeartbeatTime = regular > now ? regular : now + Self.heartbeatInterval
     heartbeatCount += 1
     if let successor = successor(of: localName, where: { $0.state == .present }) {
       pendingCommands.append(.sendHeartbeat(to: successor.member.address))
@@ -83,6 +89,9 @@ extension NodeFailureDetector {
       $0.state == .present && $0.unreachableSince == nil
     }?.member.name
     if predecessor != watchedMember?.name { watchedMember = predecessor.map { ($0, now) } }
+    let isFollower = predecessor.map { $0 < localName } ?? false
+    nextHeartbeatTime = now + Self.heartbeatInterval + (isFollower ? Self.heartbeatSlack : .zero)
+    resendSuspicions()
   }
 
   private mutating func resendSuspicions() {

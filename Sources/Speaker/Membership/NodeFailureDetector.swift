@@ -23,7 +23,8 @@ import Algorithms
 /// cluster, each member resends it less often and pauses between its probes (``slowdownFactor``).
 ///
 /// Members form a ring ordered by name. Each member sends heartbeats to the next one, which watches it. The traffic per
-/// member and the time to detect a crash are therefore independent of the cluster size.
+/// member and the time to detect a crash are therefore independent of the cluster size. The first member sets the pace,
+/// and the others send their heartbeat when they receive one, so that each process wakes up only once per interval.
 ///
 /// Two rules prevent false positives. First, a node is declared dead only if its kernel responded while the node was
 /// healthy, because otherwise a firewall may be dropping the probes. Second, some other member must be reachable,
@@ -119,6 +120,8 @@ struct NodeFailureDetector: Sendable {
   static let heartbeatInterval = Duration.milliseconds(300)
   /// The grace period before a late heartbeat counts as missed.
   static let heartbeatTolerance = Duration.milliseconds(80)
+  /// How long a member waits for its predecessor's heartbeat beyond ``heartbeatInterval`` before it sends its own.
+  static let heartbeatSlack = Duration.milliseconds(20)
   static let attemptsPerProbe = 3
   static let attemptInterval = Duration.milliseconds(100)
   /// The stall threshold for timers. If a timer is late by more than this, the process is assumed to have stalled
@@ -165,7 +168,7 @@ struct NodeFailureDetector: Sendable {
   /// The node that last had its turn in the rotation of routine probes.
   var lastRoutinelyProbedName: String
   var heartbeatCount = 0
-  private var namesByAddress: [MemberAddress: String] = [:]
+  private(set) var namesByAddress: [MemberAddress: String] = [:]
   var namesByProbeNumber: [UInt32: String] = [:]
   var lastProbeNumber: UInt32 = 0
   var nextHeartbeatTime: ContinuousClock.Instant?
@@ -173,7 +176,7 @@ struct NodeFailureDetector: Sendable {
   /// The preceding member in the ring, whose heartbeats this member monitors.
   var watchedMember: (name: String, since: ContinuousClock.Instant)?
   var pendingCommands: [Command] = []
-  /// Whether ``nextDeadline`` may have moved earlier since ``takeTimerUpdate()`` was last called.
+  /// Whether ``nextDeadline`` may have moved since ``takeTimerUpdate()`` was last called.
   var needsTimerUpdate = false
 
   init(localName: String, unreachableTimeout: Duration) {
@@ -187,8 +190,7 @@ struct NodeFailureDetector: Sendable {
     return pendingCommands
   }
 
-  /// Returns ``nextDeadline`` if the timer has to be set. A heartbeat only postpones the deadline, so it needs no new
-  /// timer.
+  /// Returns ``nextDeadline`` if the timer has to be set.
   mutating func takeTimerUpdate() -> ContinuousClock.Instant? {
     guard needsTimerUpdate else { return nil }
     needsTimerUpdate = false

@@ -68,7 +68,7 @@ import Testing
     #expect(states == [false, false, true])
   }
 
-  @Test(arguments: [ProbeResult.timedOut, .refused, .notSent])
+  @Test(arguments: [ProbeResult.timedOut, .refused, .notSent, .answeredByOwner])
   mutating func `A Service that also fails from this node moves no address`(result: ProbeResult) {
     answer(.success)
     let isFailing = answer(result, times: 30, control: result)
@@ -100,11 +100,14 @@ import Testing
     #expect(states == [false, true])
   }
 
-  @Test mutating func `A node that has returned is failing until its probes succeed`() {
+  @Test(arguments: [ProbeResult.timedOut, .refused, .answeredByOwner])
+  mutating func `A node that has returned is failing until its probes succeed`(
+    failure: ProbeResult
+  ) {
     answer(.success)
     setSituation(.missing)
     setSituation(.starting)
-    let states = [answer(.timedOut), answer(.success), answer(.timedOut)]
+    let states = [answer(failure), answer(.success), answer(failure)]
     #expect(states == [true, false, false])
   }
 }

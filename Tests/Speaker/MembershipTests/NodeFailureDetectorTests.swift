@@ -114,6 +114,31 @@ struct NodeFailureDetectorTests {
     #expect(simulation.nodes[0].presentMembers.count == simulation.nodes[1].presentMembers.count)
   }
 
+  @Test func `A member that was cut off cannot declare a healthy member dead at once`() throws {
+    var harness = try MembershipHarness(others: ["isolated", "healthy"])
+    _ = harness.callStateMachine { $0.setKernelProbesEnabled(true, now: $1, using: &$2) }
+    let death = Message.dead(Accusation(incarnation: 1, node: "healthy", accuser: "isolated"))
+    let states = [Duration.zero, .milliseconds(200), .seconds(1)].map { delay in
+      harness.advanceTime(by: delay)
+      harness.receiveDatagram(death)
+      return harness.state("healthy")
+    }
+    #expect(states == [.suspect, .suspect, .dead])
+  }
+
+  @Test(arguments: [2, 3, 5], 0..<sampleSize(of: 5))
+  func `Only the first member of the ring needs a timer for its heartbeats`(count: Int, seed: Int)
+    throws
+  {
+    var simulation = try makeCluster(count, seed: seed)
+    simulation.run(for: .seconds(5))
+    let before = simulation.nodes.map(\.failureDetectorWakeups)
+    simulation.run(for: .seconds(30))
+    let wakeups = zip(simulation.nodes, before).map { $0.failureDetectorWakeups - $1 }
+    // The margin is for routine probes.
+    #expect((100...105).contains(wakeups[0]) && wakeups.dropFirst().allSatisfy { $0 <= 5 })
+  }
+
   @Test(arguments: [2, 3, 5], 0..<sampleSize(of: 5))
   func `A crashed speaker is reported as down until it restarts`(count: Int, seed: Int) throws {
     var simulation = try makeCluster(count, seed: seed)

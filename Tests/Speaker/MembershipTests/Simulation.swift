@@ -58,6 +58,7 @@ struct Simulation {
     var queuedEvents: [SimulationEvent] = []
     var reportedEvents: [(time: ContinuousClock.Instant, event: MembershipStateMachine.Event)] = []
     var bytesSent = 0
+    var failureDetectorWakeups = 0
     /// The number of datagrams and connection attempts that were addressed to the node.
     var packetsAddressed = 0
 
@@ -342,6 +343,7 @@ struct Simulation {
     case .timer(let timer, let generation):
       guard nodes[index].timerGenerations[timer] == generation else { return }
       nodes[index].timerGenerations[timer] = nil
+      if timer == .failureDetector { nodes[index].failureDetectorWakeups += 1 }
       callStateMachine(of: index) { stateMachine, now, generator in
         stateMachine.timerFired(timer, now: now, using: &generator)
       }

@@ -169,7 +169,7 @@ extension SpeakerSimulation {
         switch result {
         case .timedOut, .unreachable: ProbeResult.connectTimeout
         case .stalled: ProbeResult.responseTimeout
-        case .success, .refused, .notSent: .milliseconds(2)
+        case .success, .refused, .notSent, .answeredByOwner: .milliseconds(2)
         }
       schedule(.probeCompleted(probe, result), at: index, after: duration)
     case .readProxyStatus: schedule(.readProxyStatus, at: index)

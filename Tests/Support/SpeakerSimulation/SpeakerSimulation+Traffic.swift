@@ -113,9 +113,14 @@ extension SpeakerSimulation {
     case .connection, .control:
       guard isConnected else { return probe.path.macAddress == nil ? .unreachable : .timedOut }
       if workloads.rejectsProbes { return .refused }
-      guard !workloads.nodesWithoutProxyRules.contains(target),
-        let service = services[probe.service], service.programmingTime <= now
+      guard let service = services[probe.service], service.programmingTime <= now
       else { return .timedOut }
+      if workloads.nodesWithoutProxyRules.contains(target) {
+        // The node routes the SYN to the owner, whose response goes straight to the sender.
+        let owners = nodesInReplies(for: probe.address, except: target)
+        let isAnswered = probe.kind == .connection && owners.contains { $0 != index && serves($0) }
+        return isAnswered ? .answeredByOwner : .timedOut
+      }
       if let result = workloads.brokenServices[probe.service] { return result }
       return hasLocalTrafficPolicy && workloads.nodesWithStoppedPods.contains(target)
         ? .refused : .success

@@ -200,14 +200,15 @@ package struct NodeProber: Sendable {
     history.count += 1
     target.histories[probe] = history
     let (situation, test) = (target.role.situation, Test(probe.kind, probe.service))
-    if probe.kind != .neighbor, result != .notSent {
+    let isConclusive = result != .notSent && result != .answeredByOwner
+    if probe.kind != .neighbor, isConclusive {
       // An application that refuses connections while its node is healthy says nothing about nodes.
       let isBroken =
         result == .refused && history.count > 1 && situation == .healthy
         && target.probationEnd == nil
       baselines[test] = result == .success || baselines[test] == true && !isBroken
     }
-    if probe.kind == .connection, result != .notSent { recordConnection(result, &target, now: now) }
+    if probe.kind == .connection, isConclusive { recordConnection(result, &target, now: now) }
     target.hasFailed = target.hasFailed || hasFailed(target, probe, history, now: now)
     let isProven = target.probes.allSatisfy {
       $0.kind != .connection || !isTrusted($0) || target.histories[$0]?.result == .success

@@ -47,8 +47,11 @@ package enum ProbeResult: Sendable, Hashable {
   case timedOut
   /// The node did not reply for its own address, so the SYN was not sent.
   case unreachable
-  /// This node could not send the probe or another node answered it, so the state of the destination is unknown.
+  /// This node could not send the probe, so the state of the destination is unknown.
   case notSent
+  /// The response came from the owner of the address. The probed node routes the SYN there if it lacks the service
+  /// proxy's rules, but with direct server return, a healthy node can have the same result.
+  case answeredByOwner
 
   /// The time to wait for a connection.
   package static let connectTimeout = Duration.milliseconds(500)

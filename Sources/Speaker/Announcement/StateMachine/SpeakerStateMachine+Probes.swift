@@ -41,9 +41,6 @@ extension SpeakerStateMachine {
   }
 
   /// Returns whether the response to a SYN came from the owner of the address instead of the probed node.
-  ///
-  /// Such a response proves nothing. A node without the service proxy's rules routes the SYN to the owner, and with direct
-  /// server return, a healthy node does the same.
   package func isAnsweredByOwner(_ probe: Probe, from responder: MACAddress) -> Bool {
     guard let node = table.peers.macAddresses[responder], node != probe.node else { return false }
     return layer2.services(ownedBy: node).contains(probe.service)

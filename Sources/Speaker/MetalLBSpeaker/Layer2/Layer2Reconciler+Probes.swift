@@ -32,7 +32,7 @@ extension Layer2Reconciler {
     guard probe.kind == .connection else { return result.replies.isEmpty ? .timedOut : .success }
     if let responder = result.responder, core.read({ $0.isAnsweredByOwner(probe, from: responder) })
     {
-      return .notSent
+      return .answeredByOwner
     }
     return switch result.connections.first?.outcome {
     case .open: .success
