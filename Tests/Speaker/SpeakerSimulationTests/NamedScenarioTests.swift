@@ -10,8 +10,9 @@ import Testing
   }
 
   /// In the first scenario, a node returns from an outage with outdated probe results. In the second, a node gives up an
-  /// address before its owner has learned that it was taken. In the others, a returning node still counts its peers as dead.
-  @Test(arguments: [1469, 694, 2803, 3615] as [UInt64])
+  /// address before its owner has learned that it was taken. In the next three, a returning node still counts its peers as
+  /// dead. In the last two, `Balanced` puts an address on a node whose failure cannot be detected.
+  @Test(arguments: [1469, 694, 2803, 3615, 4154, 9195, 10311] as [UInt64])
   func `Random scenarios that once failed pass`(seed: UInt64) throws {
     try ComparisonScenario.run(seed: seed)
   }

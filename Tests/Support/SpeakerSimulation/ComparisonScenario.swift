@@ -134,7 +134,12 @@ package struct ComparisonScenario {
   @discardableResult
   private mutating func runUpstream(through index: Int) throws -> String? {
     if upstreamProgress.count == 0 { try upstream.bootAndSettle() }
-    for step in steps[upstreamProgress.count..<index + 1] {
+    for var step in steps[upstreamProgress.count..<index + 1] {
+      // `Balanced` can put an address on a node that has none with upstream. The fault must hit an owner there too.
+      let owners = upstream.lastAnnouncers.values
+      if own.l2Advertisement.isBalanced, !owners.contains(step.node) {
+        step.node = owners.min() ?? step.node
+      }
       upstreamProgress = (upstreamProgress.count + 1, try Self.perform(step, in: &upstream))
     }
     return upstreamProgress.problem
