@@ -181,7 +181,7 @@ def reuse(installation, count=300, first_port=20000):
     """Moves connections to a node that has TIME_WAIT entries with the same source ports."""
     layer2, routed = installation.layer2, installation.routed
     node = lab.owner(layer2)
-    for address, port in itertools.product(layer2, range(first_port, first_port + count)):
+    for port, address in enumerate(layer2 * count, first_port):
         # The server closes first, so that the client can reuse the port.
         with lab.Requests.start(address, port) as connection:
             connection.sendall(b"Connection: close\r\n\r\n")

@@ -23,6 +23,7 @@ CLIENT_ADDRESS, ETHERTYPE_ARP, SO_RCVBUFFORCE = "198.18.0.1", 0x0806, 33
 # Upstream's default list.
 EXCLUDED_INTERFACES = [f"^{name}.*" for name in "docker cbr dummy virbr lxcbr veth cali tunl flannel kube-ipvs cni nodelocaldns lxc".split()] + ["^lo$"]
 SETTLE_TIMEOUT, SETTLE_WINDOW, FAILOVER_TIMEOUT = 240, 5, 60
+PARTS = ["few", "many", "others"]
 
 
 class NotSettled(Exception):
@@ -146,7 +147,10 @@ def settle(processes, is_ready=lambda: True):
 def settle_speakers(speakers):
     """Waits until each address has one owner, which has written its status, and the CPU usage has stopped changing."""
     def is_ready():
-        objects = API()("GET", f"/apis/metallb.io/v1beta1/namespaces/{NAMESPACE}/servicel2statuses")["items"]
+        try:
+            objects = API()("GET", f"/apis/metallb.io/v1beta1/namespaces/{NAMESPACE}/servicel2statuses?resourceVersion=0")["items"]
+        except OSError:  # The API server shares this machine with the starting speakers.
+            return False
         reported = {(status.get("serviceName"), status.get("node")) for status in (item.get("status", {}) for item in objects)}
         owners = enumerate(find_owners(service_addresses()).values())
         return all(len(nodes) == 1 and (f"s{i}", f"n{min(nodes)}") in reported for i, nodes in owners) and len(objects) == options.services
@@ -308,6 +312,8 @@ def measure_others(path):
 def parse_options():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("builds", nargs="+", metavar="NAME=PATH", help="a metallb binary, or a directory with upstream's controller and speaker")
+    parser.add_argument("--parts", nargs="+", choices=PARTS, default=PARTS,
+                        help="few: 3 speakers, many: the large cluster, others: the other components (default: all)")
     parser.add_argument("--rounds", type=int, default=3, help="the number of runs of each build (default: %(default)s)")
     parser.add_argument("--speakers", type=int, default=50, help="the size of the large cluster, from 3 to 250 (default: %(default)s)")
     parser.add_argument("--services", type=int, default=200, help="the number of load balancers (default: %(default)s)")
@@ -328,12 +334,15 @@ def main():
     install_metallb(API(), "198.18.16.0/20")
     create_services(API())
     create_nodes(API(), range(1, 4))
-    comparison.alternate(measure_few, options.rounds)
-    create_nodes(API(), range(4, options.speakers + 1))
-    comparison.alternate(measure_many, options.rounds)
-    create_pod(API(), "controller", "controller", "n1", node_address(1))
-    create_resource(API(), "MetalLB", "metallb", {})
-    comparison.alternate(measure_others, options.rounds)
+    if "few" in options.parts:
+        comparison.alternate(measure_few, options.rounds)
+    if "many" in options.parts:
+        create_nodes(API(), range(4, options.speakers + 1))
+        comparison.alternate(measure_many, options.rounds)
+    if "others" in options.parts:
+        create_pod(API(), "controller", "controller", "n1", node_address(1))
+        create_resource(API(), "MetalLB", "metallb", {})
+        comparison.alternate(measure_others, options.rounds)
     comparison.print_table(f"{options.services} load balancers")
 
 

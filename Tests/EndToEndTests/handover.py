@@ -188,7 +188,7 @@ class Requests:
     def __init__(self, addresses, count, first_port=0):
         resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
         self.addresses, self.count = addresses, count
-        self.connections = [(address, self.start(address, first_port and first_port + index)) for index in range(count) for address in addresses]
+        self.connections = [(address, self.start(address, first_port and port)) for port, address in enumerate(list(addresses) * count, first_port)]
 
     @staticmethod
     def start(address, port=0):
