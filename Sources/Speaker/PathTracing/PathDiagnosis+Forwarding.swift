@@ -17,8 +17,15 @@ extension PathDiagnosis {
   }
 
   func forwardingFailure(for address: IPAddress) -> Finding? {
-    // The kernel limits the rate of ICMP errors, so a firewall that rejects connections appears to drop some of them.
     let unanswered = connections(to: address).filter { !$0.isAnswered }
+    // A single lost probe does not show a fault while other probes pass on the same interface.
+    if unanswered.count == 1, let lost = unanswered.first, !lost.isFromClient,
+      lost.forwardedTo == nil, lost.rejection == nil, !lost.isReset,
+      connections(to: address).contains(where: { $0.isAnswered && $0.arrival == lost.arrival })
+    {
+      return nil
+    }
+    // The kernel limits the rate of ICMP errors, so a firewall that rejects connections appears to drop some of them.
     return (unanswered.filter { $0.rejection != nil } + unanswered).lazy.compactMap(failure).first
   }
 

@@ -13,6 +13,7 @@ private struct TracedNode {
   var trace: HandshakeTrace
   var settings = PathDiagnosis.Settings()
   var diagnosis: PathDiagnosis
+  var sequenceNumber: UInt32 = 7
 
   init() throws {
     (client, service) = (
@@ -46,7 +47,7 @@ private struct TracedNode {
   }
 
   private func packet(_ kind: HandshakePacket.Kind, to address: IPAddress) -> HandshakePacket {
-    HandshakePacket(kind, from: client, to: address, initialSequenceNumber: 7)
+    HandshakePacket(kind, from: client, to: address, initialSequenceNumber: sequenceNumber)
   }
 
   var path: SpeakerResponse.Path {
@@ -152,6 +153,18 @@ private struct TracedNode {
     let finding = try #require(node.path.findings.first { $0.cause != nil })
     #expect(finding.cause == fault.cause && finding.message.contains(fault.mention), "\(finding)")
     #expect(node.path.arrivals == ["192.0.2.8"])
+  }
+
+  @Test(arguments: [1, 2])
+  func `One lost probe among answered ones is not blamed on a firewall`(lostCount: Int) throws {
+    var node = try TracedNode()
+    node.receiveSYN(segmentSize: nil)
+    node.send(.synAck, to: node.client)
+    for _ in 0..<lostCount {
+      node.sequenceNumber += 1
+      node.receiveSYN(segmentSize: nil)
+    }
+    #expect(node.path.findings.compactMap(\.cause) == (lostCount == 1 ? [] : [.firewallDrops]))
   }
 
   @Test func `The chains that drop packets are the first next step`() throws {
