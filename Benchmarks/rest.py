@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Measures what MetalLB costs at rest, while Pods come and go, and when another speaker restarts or crashes.
 
-Each speaker runs in its own network namespace, and all of them gossip on one bridge. There are no kubelets and no kube-proxy. The
-results are averages per speaker, and the table shows the median of all rounds. Run this script as root, with hack/isolate.
+Each speaker runs in its own network namespace, and all of them gossip on one bridge. There are no kubelets, and one rule stands in for
+kube-proxy. The results are averages per speaker, and the table shows the median of all rounds. Run this script as root, with hack/isolate.
 """
 import argparse
 import contextlib
@@ -64,6 +64,10 @@ def create_nodes(api, nodes):
             ip -n {name} link set lo up
             ip -n {name} link set eth0 up
             ip -n {name} route add default via {CLIENT_ADDRESS}""")
+        if not options.unanswered_probes:
+            # Speakers probe each other's nodes with SYNs. The speaker's own port accepts them, and never sees a complete connection.
+            shell(f"""ip netns exec {name} nft 'add table ip proxy; add chain ip proxy in {{ type nat hook prerouting priority dstnat; }}
+                add rule ip proxy in ip daddr 198.18.16.0/20 tcp dport 80 redirect to :7472'""")
         api("POST", "/api/v1/nodes", {
             "metadata": {"name": name, "labels": {"kubernetes.io/hostname": name}},
             "status": {"addresses": [{"type": "InternalIP", "address": address}], "conditions": [{"type": "Ready", "status": "True"}]}})
@@ -319,6 +323,7 @@ def parse_options():
     parser.add_argument("--services", type=int, default=200, help="the number of load balancers (default: %(default)s)")
     parser.add_argument("--pods", type=int, default=250, help="the number of Pods on the first node (default: %(default)s)")
     parser.add_argument("--seconds", type=int, default=60, help="the length of an idle phase; the others are shorter (default: %(default)s)")
+    parser.add_argument("--unanswered-probes", action="store_true", help="let no node accept connections to the Services, as if a firewall dropped all probes")
     result = parser.parse_args()
     if not 3 <= result.speakers <= 250 or not all("=" in build for build in result.builds):
         parser.error("--speakers must be from 3 to 250, and each build must be given as NAME=PATH")

@@ -7,6 +7,8 @@ extension MembershipStateMachine {
 
     /// Whether the gossip timer has stopped because there was nothing to send.
     var isGossipPaused = false
+    /// Whether the next probe tick has been postponed because the cluster is at rest.
+    var isProbingSlowed = false
 
     var areRunning: Bool { deadlines[.probe] != nil }
 
@@ -34,16 +36,16 @@ extension MembershipStateMachine {
       context.setTimer(timer, at: time)
     }
 
-    /// Schedules the gossip tick that would be next if the timer had kept running.
-    mutating func resumeGossip(
-      _ interval: Duration, _ context: inout EventContext<some RandomNumberGenerator>
+    /// Schedules the tick that would be next if a paused or postponed timer had kept running.
+    mutating func resume(
+      _ timer: Timer, _ interval: Duration,
+      _ context: inout EventContext<some RandomNumberGenerator>
     ) {
-      isGossipPaused = false
       guard interval > .zero else { return }
-      let last = deadlines[.gossip] ?? context.now
-      let time = last + interval * (Int((context.now - last) / interval) + 1)
-      deadlines[.gossip] = time
-      context.setTimer(.gossip, at: time)
+      let last = deadlines[timer] ?? context.now
+      let time = last + interval * (Int(((context.now - last) / interval).rounded(.down)) + 1)
+      deadlines[timer] = time
+      context.setTimer(timer, at: time)
     }
   }
 
@@ -58,9 +60,10 @@ extension MembershipStateMachine {
 
   // MARK: Receiving
 
-  package mutating func receive(
+  @specialized(where Generator == SystemRandomNumberGenerator)
+  package mutating func receive<Generator: RandomNumberGenerator>(
     datagram: [UInt8], from sender: MemberAddress, now: ContinuousClock.Instant,
-    using generator: inout some RandomNumberGenerator
+    using generator: inout Generator
   ) -> [Action] {
     perform(now: now, using: &generator) { machine, context in
       guard machine.phase != .notStarted else { return }
@@ -83,7 +86,9 @@ extension MembershipStateMachine {
     case .ping(let ping): handle(ping, from: sender, &context)
     case .indirectPing(let ping): handle(ping, from: sender, &context)
     case .ack(let sequenceNumber, _):
-      if sequenceNumber == 0 { failureDetector.handleHeartbeat(from: sender, now: context.now) }
+      if sequenceNumber == NodeFailureDetector.heartbeatSequenceNumber {
+        failureDetector.handleHeartbeat(from: sender, now: context.now)
+      }
       handleAck(sequenceNumber, &context)
     case .nack(let sequenceNumber): handleNack(sequenceNumber)
     case .suspect(let accusation): handleSuspect(accusation, from: sender, &context)

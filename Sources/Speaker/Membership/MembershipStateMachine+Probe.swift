@@ -14,20 +14,38 @@ extension MembershipStateMachine {
     var receivedTCPAck = false
   }
 
+  /// How many times less often a member pings while it is at rest.
+  private static let restingSlowdown = 10
+  /// How long all members ping at the full rate after a suspicion. A member that can send but not receive has regular
+  /// heartbeats, and only its accusations of others reveal it.
+  static let alertDuration = Duration.seconds(30)
+
+  /// Whether heartbeats would reveal a failure sooner than pings, and nothing has gone wrong recently.
+  func isAtRest(now: ContinuousClock.Instant) -> Bool {
+    // Shorter intervals are faster than heartbeats.
+    parameters.probeInterval > NodeFailureDetector.heartbeatInterval && awareness.score == 0
+      && alertEndTime ?? now <= now && failureDetector.isRingHealthy
+  }
+
   /// Probes the next member.
   ///
   /// A probe can outlast the probe interval if the local health score is high (unhealthy). In that case, the next
   /// probe starts as soon as the current probe finishes.
   mutating func handleProbeTick(_ context: inout EventContext<some RandomNumberGenerator>) {
-    periodicTimers.scheduleNextTick(.probe, parameters.probeInterval, &context)
+    periodicTimers.isProbingSlowed = isAtRest(now: context.now)
+    let factor = periodicTimers.isProbingSlowed ? Self.restingSlowdown : 1
+    periodicTimers.scheduleNextTick(.probe, parameters.probeInterval * factor, &context)
     if activeProbe == nil { startProbe(&context) } else { isProbeDue = true }
   }
 
   private mutating func startProbe(_ context: inout EventContext<some RandomNumberGenerator>) {
     isProbeDue = false
+    // The other members may be at rest, so do not leave a silent member to chance.
+    let silent = failureDetector.silentUnprobedMember(now: context.now).flatMap { table[$0] }
     guard
-      let target = table.takeNextProbeTarget(
-        except: name, now: context.now, retention: parameters.gossipToTheDeadTime)?.member
+      let target = silent?.member
+        ?? table.takeNextProbeTarget(
+          except: name, now: context.now, retention: parameters.gossipToTheDeadTime)?.member
     else { return }
     let interval = awareness.scale(parameters.probeInterval)
     let sequenceNumber = relayedPings.nextSequenceNumber()

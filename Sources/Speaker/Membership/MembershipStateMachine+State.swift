@@ -229,6 +229,7 @@ extension MembershipStateMachine {
     _ accusation: Accusation, from source: MemberAddress? = nil,
     _ context: inout EventContext<some RandomNumberGenerator>
   ) {
+    alertEndTime = context.now + Self.alertDuration
     if failureDetector.isEnabled, accusation.node == name,
       accusation.incarnation < localMember.incarnation, let source
     {

@@ -29,6 +29,7 @@
 ///
 /// - Messages are handled immediately instead of being queued.
 /// - The gossip timer runs only while there is something to send.
+/// - Pings are ten times less frequent while heartbeats show that all members are healthy.
 /// - The probe order is stable, so each member is probed once per round.
 /// - A leaving member notifies other members directly.
 /// - Missing peers are retried indefinitely.
@@ -94,6 +95,8 @@ package struct MembershipStateMachine: Sendable {
   package internal(set) var departedMemberMetadata: [String: [UInt8]] = [:]
   /// The time at which a member was last declared dead.
   var lastDeathTime: ContinuousClock.Instant?
+  /// The time until which this member pings at the full rate because a member has been suspected.
+  var alertEndTime: ContinuousClock.Instant?
   private var lastEventTime: ContinuousClock.Instant?
 
   package init(_ configuration: Configuration) throws(ConfigurationError) {
@@ -197,9 +200,9 @@ package struct MembershipStateMachine: Sendable {
 
   // MARK: Events
 
-  package mutating func timerFired(
-    _ timer: Timer, now: ContinuousClock.Instant,
-    using generator: inout some RandomNumberGenerator
+  @specialized(where Generator == SystemRandomNumberGenerator)
+  package mutating func timerFired<Generator: RandomNumberGenerator>(
+    _ timer: Timer, now: ContinuousClock.Instant, using generator: inout Generator
   ) -> [Action] {
     perform(now: now, using: &generator) { machine, context in
       switch timer {
@@ -228,7 +231,12 @@ package struct MembershipStateMachine: Sendable {
     event(&self, &context)
     runFailureDetectorCommands(&context)
     if periodicTimers.isGossipPaused, hasGossip(at: now) {
-      periodicTimers.resumeGossip(parameters.gossipInterval, &context)
+      periodicTimers.isGossipPaused = false
+      periodicTimers.resume(.gossip, parameters.gossipInterval, &context)
+    }
+    if periodicTimers.isProbingSlowed, !isAtRest(now: now) {
+      periodicTimers.isProbingSlowed = false
+      periodicTimers.resume(.probe, parameters.probeInterval, &context)
     }
     if phase == .leaving, !broadcastQueue.contains(name) { finishLeaving(&context) }
     generator = context.generator
@@ -237,13 +245,14 @@ package struct MembershipStateMachine: Sendable {
 
   /// Detects and recovers from a stall of this process.
   ///
-  /// A tick occurs at least once per probe interval, so a much longer gap means that the process stalled.
+  /// A tick or a heartbeat occurs at least once per probe interval, so a much longer gap means that the process stalled.
   /// Members may then be suspect only because their responses have not been read yet.
   private mutating func detectStall(_ context: inout EventContext<some RandomNumberGenerator>) {
     defer { lastEventTime = max(lastEventTime ?? context.now, context.now) }
     guard phase == .running, let lastEventTime, periodicTimers.areRunning else { return }
     let stall = context.now - lastEventTime
-    guard stall > max(parameters.probeInterval, parameters.gossipInterval) * 2 else { return }
+    let interval = max(parameters.probeInterval, parameters.gossipInterval)
+    guard stall > interval + interval else { return }
     context.report(.stalled(stall))
     awareness.adjustScore(by: 1)
     cancelProbe(&context)

@@ -1,11 +1,17 @@
 /// Sends heartbeats and routine probes, and handles timeouts.
 extension NodeFailureDetector {
+  private static let halfHeartbeatInterval = heartbeatInterval / 2
+
   /// The time at which ``advance(now:)`` must be called next.
   var nextDeadline: ContinuousClock.Instant? {
     guard !nodes.isEmpty else { return nil }
-    let deadlines = activeNames.map { nodes[$0].flatMap(Self.nextDeadline) }
-    return ([nextHeartbeatTime, nextRoutineProbeTime, heartbeatDeadline] + deadlines)
-      .compactMap { $0 }.min()
+    var earliest: ContinuousClock.Instant?
+    func consider(_ time: ContinuousClock.Instant?) {
+      if let time { earliest = min(earliest ?? time, time) }
+    }
+    for time in [nextHeartbeatTime, nextRoutineProbeTime, heartbeatDeadline] { consider(time) }
+    for name in activeNames { consider(nodes[name].flatMap(Self.nextDeadline)) }
+    return earliest
   }
 
   private static func nextDeadline(of node: Node) -> ContinuousClock.Instant? {
@@ -28,6 +34,26 @@ extension NodeFailureDetector {
     return max(node.lastHeartbeatTime, watchedMember.since) + Self.heartbeatInterval
       + Self.heartbeatTolerance
   }
+
+  /// Whether no member is known to be down, and kernel probes would follow up on a missed heartbeat.
+  var isRingHealthy: Bool {
+    guard let watchedMember, nodes[watchedMember.name]?.isProbeReliable == true else {
+      return false
+    }
+    return activeNames.allSatisfy { nodes[$0]?.state == .present }
+  }
+
+  /// Returns the watched member if its heartbeat is overdue, but its kernel cannot be probed.
+  func silentUnprobedMember(now: ContinuousClock.Instant) -> String? {
+    guard let watchedMember, let node = nodes[watchedMember.name], node.state == .present,
+      !node.isProbeReliable,
+      now - node.lastHeartbeatTime > Self.heartbeatInterval + Self.heartbeatTolerance
+    else { return nil }
+    return watchedMember.name
+  }
+
+  /// Whether this member sends its heartbeat when it receives its predecessor's, instead of setting the pace.
+  private var isFollower: Bool { watchedMember.map { $0.name < localName } ?? false }
 
   mutating func advance(now: ContinuousClock.Instant) {
     guard isEnabled else { return }
@@ -72,8 +98,7 @@ extension NodeFailureDetector {
   mutating func handleHeartbeat(from address: MemberAddress, now: ContinuousClock.Instant) {
     guard let name = namesByAddress[address], name == watchedMember?.name else { return }
     needsTimerUpdate = true
-    guard name < localName, let nextHeartbeatTime,
-      nextHeartbeatTime - now < Self.heartbeatInterval / 2
+    guard isFollower, let nextHeartbeatTime, nextHeartbeatTime - now < Self.halfHeartbeatInterval
     else { return }
     sendHeartbeat(now: now)
   }
@@ -89,7 +114,6 @@ extension NodeFailureDetector {
       $0.state == .present && $0.unreachableSince == nil
     }?.member.name
     if predecessor != watchedMember?.name { watchedMember = predecessor.map { ($0, now) } }
-    let isFollower = predecessor.map { $0 < localName } ?? false
     nextHeartbeatTime = now + Self.heartbeatInterval + (isFollower ? Self.heartbeatSlack : .zero)
     resendSuspicions()
   }

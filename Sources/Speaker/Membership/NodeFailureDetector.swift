@@ -118,6 +118,8 @@ struct NodeFailureDetector: Sendable {
   }
 
   static let heartbeatInterval = Duration.milliseconds(300)
+  /// A heartbeat is an ack with this sequence number.
+  static let heartbeatSequenceNumber: UInt32 = 0
   /// The grace period before a late heartbeat counts as missed.
   static let heartbeatTolerance = Duration.milliseconds(80)
   /// How long a member waits for its predecessor's heartbeat beyond ``heartbeatInterval`` before it sends its own.

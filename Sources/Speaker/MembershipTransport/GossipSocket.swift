@@ -30,6 +30,8 @@ struct GossipSocket: Sendable {
       .channelOption(
         .recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: maximumDatagramSize)
       )
+      // Datagrams rarely arrive together, and a second read would allocate another buffer only to find none.
+      .channelOption(.maxMessagesPerRead, value: 1)
       .channelInitializer { channel in
         channel.eventLoop.makeCompletedFuture {
           try channel.pipeline.syncOperations.addHandler(receiver())

@@ -28,7 +28,7 @@ actor MembershipEventLoop {
   /// The advertised address, which is kept while the sockets are closed.
   private var advertisedAddress: MemberAddress?
   private var reopenTimer: Scheduled<Void>?
-  private var timers: [MembershipStateMachine.Timer: Scheduled<Void>] = [:]
+  private var timers: [MembershipStateMachine.Timer: NIOScheduledCallback] = [:]
   private var initialJoin = InitialJoin()
   private var initialJoinTimer: Scheduled<Void>?
   /// The events that have not been passed to the observer yet.
@@ -228,7 +228,7 @@ actor MembershipEventLoop {
     perform(stateMachine?.kernelProbeCompleted(result, for: id, now: .now, using: &generator))
   }
 
-  private func timerFired(_ timer: MembershipStateMachine.Timer) {
+  fileprivate func timerFired(_ timer: MembershipStateMachine.Timer) {
     timers[timer] = nil
     collectKernelProbeResults()
     perform(stateMachine?.timerFired(timer, now: .now, using: &generator))
@@ -271,9 +271,9 @@ actor MembershipEventLoop {
     case .probeKernel(let id, let address): startKernelProbe(id, at: address)
     case .setTimer(let timer, let delay):
       timers[timer]?.cancel()
-      timers[timer] = eventLoop.scheduleTask(in: TimeAmount(delay)) {
-        self.assumeIsolated { $0.timerFired(timer) }
-      }
+      // Scheduling fails only after the event loop has shut down.
+      timers[timer] = try? eventLoop.scheduleCallback(
+        in: TimeAmount(delay), handler: TimerHandler(loop: self, timer: timer))
     case .cancelTimer(let timer): timers.removeValue(forKey: timer)?.cancel()
     case .report(let event): handle(event)
     }
@@ -340,5 +340,16 @@ actor MembershipEventLoop {
     view.healthScore = stateMachine.healthScore
     metrics.record(view)
     observer(view, events)
+  }
+}
+
+/// Forwards an expired timer to the ``MembershipEventLoop``. Unlike a scheduled task, it needs no promise that fails
+/// whenever a heartbeat moves the timer.
+private struct TimerHandler: NIOScheduledCallbackHandler, Sendable {
+  let loop: MembershipEventLoop
+  let timer: MembershipStateMachine.Timer
+
+  func handleScheduledCallback(eventLoop: some EventLoop) {
+    loop.assumeIsolated { $0.timerFired(timer) }
   }
 }

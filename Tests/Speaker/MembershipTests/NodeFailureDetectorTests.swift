@@ -345,6 +345,60 @@ struct NodeFailureDetectorTests {
     #expect(stateMachine.status(of: "node3") == nil)
   }
 
+  @Test func `Members ping a tenth as often at rest, and at the full rate after a suspicion`()
+    throws
+  {
+    var simulation = try makeCluster(5, seed: 1)
+    func pingsPerMember(in duration: Duration) throws -> Int {
+      simulation.recordedDatagrams = []
+      simulation.run(for: duration)
+      let messages = try simulation.recordedDatagrams?.flatMap {
+        try WireFormat().decodeDatagram($0).messages
+      }
+      return (messages ?? []).count { if case .ping = $0 { true } else { false } } / 5
+    }
+    simulation.run(for: .seconds(5))
+    #expect(try pingsPerMember(in: .seconds(60)) == 6)
+    simulation.pause(1)
+    simulation.run(for: .milliseconds(1500))
+    simulation.resume(1, timersFirst: false)
+    #expect(try pingsPerMember(in: .seconds(20)) >= 20)
+    simulation.run(for: .seconds(20))
+    #expect(try pingsPerMember(in: .seconds(60)) == 6)
+  }
+
+  enum HiddenFault: CaseIterable {
+    case receivesNothing, watcherCannotProbe, neighborsHang, neighborsLosePower
+  }
+
+  /// These are the faults that a missed heartbeat and a kernel probe do not reveal on their own.
+  @Test(arguments: HiddenFault.allCases, 0..<sampleSize(of: 5))
+  func `A cluster at rest suspects every faulty member within seconds`(
+    fault: HiddenFault, seed: Int
+  ) throws {
+    let all = Array(0..<10)
+    var simulation = try makeCluster(all.count, seed: seed) { simulation in
+      guard fault == .watcherCannotProbe else { return }
+      simulation.network.blockedStreams.insert(.init(from: 4, to: 3))
+    }
+    simulation.run(for: .seconds(40) + .milliseconds(1300) * seed)
+    let faulty = fault == .receivesNothing || fault == .watcherCannotProbe ? [3] : [1, 2, 3]
+    for node in faulty {
+      switch fault {
+      case .receivesNothing:
+        let paths = all.map { Simulation.Network.DirectedPath(from: $0, to: node) }
+        simulation.network.blockedDatagrams.formUnion(paths)
+        simulation.network.blockedStreams.formUnion(paths)
+      case .neighborsHang: simulation.pause(node)
+      case .watcherCannotProbe, .neighborsLosePower: simulation.powerOff(node)
+      }
+    }
+    try simulation.run(
+      until: { simulation in
+        faulty.allSatisfy { simulation.nodes[8].memberState(of: "node\($0)") != .alive }
+      }, within: .seconds(fault == .watcherCannotProbe ? 3 : 6))
+  }
+
   /// The measured rate includes UDP and TCP payload bytes. A heartbeat has 31 bytes and is sent 3.3 times per second.
   @Test(arguments: [3, 30]) func `Traffic stays below 400 bytes per second`(count: Int) throws {
     let key = try #require(GossipKey(bytes: Array(repeating: 7, count: 32)))
