@@ -24,14 +24,14 @@ clean_up() {
 }
 trap clean_up EXIT
 
-# unpack PACKAGE=VERSION…: from Debian 12, with what they need.
+# unpack PACKAGE=VERSION…: from Debian 12, or from the release that $suite names, with what they need.
 unpack() {
   local apt=$root/apt package
   mkdir -p "$root"/{dev,proc,etc/{frr,bird,pam.d},run,tmp,var/tmp,usr/{bin,sbin,lib,lib64}} "$apt"/{lists,archives}/partial
   for link in bin sbin lib lib64; do ln -s "usr/$link" "$root/$link"; done
   ln -s ../run "$root/var/run"
   : > "$apt/status"
-  apt-get indextargets --format "deb \$(SITE) bookworm main" 'Created-By: Packages' 'Label: Debian' | sed -n 1p > "$apt/list"
+  apt-get indextargets --format "deb \$(SITE) ${suite:-bookworm} main" 'Created-By: Packages' 'Label: Debian' | sed -n 1p > "$apt/list"
   local options=(-qq -o Dir::State="$apt" -o Dir::State::status="$apt/status" -o Dir::Cache="$apt" -o Dir::Etc::sourcelist="$apt/list"
     -o Dir::Etc::sourceparts=- -o APT::Install-Recommends=0 -o APT::Sandbox::User=root)
   echo "unpacking $*"
@@ -69,14 +69,14 @@ host() {
 # on NAME COMMAND…: runs a command of the packages on a host.
 on() { ip netns exec "finding-$$-$1" unshare --mount env PATH=/usr/sbin:/usr/bin:/sbin:/bin chroot "$root" "${@:2}"; }
 
-# frr NAME, bird NAME: start a router; its configuration is read from standard input.
+# frr NAME, bird NAME: start a router; its configuration is read from standard input. $daemons selects FRR's daemons.
 frr() {
   cat > "$root/etc/frr/$1.conf"
   mkdir -p "$root/run/$1" "$root/var/tmp/frr"
   : > "$root/etc/frr/vtysh.conf"
   : > "$root/etc/frr/empty.conf"
   local daemon config
-  for daemon in zebra bfdd bgpd; do
+  for daemon in ${daemons:-zebra bfdd bgpd}; do
     config=empty
     [ $daemon = bgpd ] && config=$1
     # shellcheck disable=SC2046 # The last option is two words or none.

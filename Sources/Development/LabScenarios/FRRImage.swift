@@ -16,10 +16,12 @@ enum FRRImage {
   private static let startScript = "/usr/lib/frr/docker-start"
   private static let directory = "/usr/lib/frr"
   private static let reloadScript = "\(directory)/frr-reload.py"
-  /// The daemons that the operator's configuration starts, and the tools that supervise them.
-  private static let binaries = [
-    "watchfrr", "zebra", "bgpd", "bfdd", "staticd", "watchfrr.sh", "frrcommon.sh", "frr-reload.py",
-  ]
+  /// The daemons that the operator's configuration starts, and the tools that supervise them. mgmtd exists from FRR 9.
+  private static let binaries =
+    [
+      "watchfrr", "zebra", "bgpd", "bfdd", "staticd", "watchfrr.sh", "frrcommon.sh",
+      "frr-reload.py",
+    ] + ["mgmtd"].filter { LabFiles.exists("\(directory)/\($0)") }
   /// The commands that FRR's scripts and the Pod's containers run.
   private static let commands = [
     "sh", "bash", "cat", "chmod", "chown", "cp", "date", "dirname", "echo", "env", "grep", "head",

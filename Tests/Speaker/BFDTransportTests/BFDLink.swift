@@ -126,14 +126,8 @@ struct Router {
     try await TestProcess.run("chown", "frr:frr", directory)
     let file = "\(directory)/frr.conf"
     try "bfd\n\(configuration)\n".write(toFile: file, atomically: true, encoding: .utf8)
-    func command(_ daemon: String, _ more: String...) -> [String] {
-      [
-        "ip", "netns", "exec", namespace.name, "/usr/lib/frr/\(daemon)", "-u", "frr", "-g",
-        "frr", "--vty_socket", directory, "-z", "\(directory)/zserv.api", "-i",
-        "\(directory)/\(daemon).pid", "-P", "0", "-f", daemon == "bfdd" ? file : "/dev/null",
-      ] + more
-    }
-    let (zebra, bfdd) = (command("zebra"), command("bfdd", "--bfdctl", "\(directory)/bfdd.sock"))
+    let zebra = namespace.frrCommand("zebra", directory: directory) + ["-f", "/dev/null"]
+    let bfdd = namespace.frrCommand("bfdd", directory: directory) + ["-f", file]
     let router = Router { query in
       try await namespace.run("vtysh", "--vty_socket", directory, "-c", query)
     }

@@ -72,14 +72,11 @@ struct Router: Sendable, CustomTestStringConvertible {
       try Data().write(to: directory.appending(path: "zebra.conf"))
       try await TestProcess.run("chown", "-R", "frr:frr", directory.path)
       @Sendable func command(_ daemon: String, _ file: String) -> [String] {
-        enter + [
-          "/usr/lib/frr/\(daemon)", "-f", path(file), "--vty_socket", directory.path, "-z",
-          path("zserv"), "-i", path("\(daemon).pid"), "-A", "127.0.0.1", "-P", "0",
-        ]
+        namespace.frrCommand(daemon, directory: directory.path) + ["-f", path(file)]
       }
       return try await TestProcess.run(command("zebra", "zebra.conf")) {
         try await TestProcess.waitUntil("zebra's socket") {
-          FileManager.default.fileExists(atPath: path("zserv"))
+          FileManager.default.fileExists(atPath: path("zserv.api"))
         }
         return try await TestProcess.run(command("bgpd", "conf"), while: body)
       }

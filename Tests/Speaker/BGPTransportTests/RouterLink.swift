@@ -33,6 +33,8 @@ struct RouterLink: Sendable {
         try await namespace.ip("addr", "add", "10.99.0.\(host)/24", "dev", interface)
         try await namespace.ip("addr", "add", "fd99::\(host)/64", "dev", interface, "nodad")
         try await namespace.ip("addr", "add", "10.99.1.\(host)/32", "dev", "lo")
+        // FRR 10 rejects an IPv4 session that carries IPv6 unless the session's interface has an IPv6 address.
+        try await namespace.ip("addr", "add", "fd99:1::\(host)/128", "dev", "lo", "nodad")
         try await namespace.ip("route", "add", "10.99.1.\(other)/32", "via", "10.99.0.\(other)")
       }
       try await body(link)

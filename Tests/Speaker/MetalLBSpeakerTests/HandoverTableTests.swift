@@ -203,7 +203,7 @@ struct HandoverTableTests {
       shutdown(closed.serverSocket, Int32(SHUT_WR))
       while try await !network.client.run("ss", "-tn").contains("CLOSE-WAIT") {}
       shutdown(closed.clientSocket, Int32(SHUT_WR))
-      while try await network.client.run("ss", "-tan").contains(":\(closed.clientPort)") {}
+      while try await !network.client.run("ss", "-Htn", "state", "last-ack").isEmpty {}
       // The initial sequence number grows with time, and has to be beyond the window of the closed connection.
       try await Task.sleep(for: .milliseconds(100))
 

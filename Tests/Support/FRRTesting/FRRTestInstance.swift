@@ -8,6 +8,11 @@ package struct FRRTestInstance: Sendable {
     FileManager.default.fileExists(atPath: $0)
   }
 
+  /// The daemons in the order in which they start. mgmtd exists from FRR 9.
+  private static let daemons = ["mgmtd", "zebra", "bfdd", "bgpd"].filter {
+    FileManager.default.fileExists(atPath: "/usr/lib/frr/\($0)")
+  }
+
   package let namespace: TestNamespace
   package let directory: URL
 
@@ -41,7 +46,7 @@ package struct FRRTestInstance: Sendable {
     try await TestProcess.run("chown", "frr:frr", directory.path)
     let frr = FRRTestInstance(namespace: namespace, directory: directory)
     do {
-      for daemon in ["zebra", "staticd", "bfdd", "bgpd"] {
+      for daemon in daemons {
         try await frr.start(daemon, listens ? [] : ["-p", "0"])
       }
       let result = try await body(frr)
@@ -54,21 +59,15 @@ package struct FRRTestInstance: Sendable {
   }
 
   private func start(_ daemon: String, _ bgpOptions: [String]) async throws {
-    var command = [
-      "/usr/lib/frr/\(daemon)", "-d", "-z", "\(directory.path)/zserv.api", "-i",
-      "\(directory.path)/\(daemon).pid", "-f", "/dev/null",
-    ]
-    if daemon == "bfdd" { command += ["--bfdctl", "\(directory.path)/bfdd.sock"] }
+    var command = namespace.frrCommand(daemon, directory: directory.path) + ["-d"]
+    if daemon != "mgmtd" { command += ["-f", "/dev/null"] }
     if daemon == "bgpd" { command += bgpOptions }
     // Redirect the output, because the daemon would otherwise keep the test's pipes open.
-    try await TestProcess.run(
-      "ip",
-      ["netns", "exec", namespace.name, "sh", "-c", "exec \"$0\" \"$@\" >/dev/null 2>&1"] + command
-        + vtySocketOptions)
+    try await TestProcess.run("sh", ["-c", "exec \"$0\" \"$@\" >/dev/null 2>&1"] + command)
   }
 
   private func stop() async {
-    for daemon in ["bgpd", "bfdd", "staticd", "zebra"] {
+    for daemon in Self.daemons.reversed() {
       guard
         let text = try? String(contentsOfFile: "\(directory.path)/\(daemon).pid", encoding: .utf8),
         let id = Int32(text.trimmingCharacters(in: .whitespacesAndNewlines))

@@ -25,6 +25,17 @@ package struct TestNamespace: Sendable {
     try await ip("link", "set", name, "up")
   }
 
+  /// Returns the command line that runs one of FRR's daemons in this namespace, with its sockets and its PID file in
+  /// `directory`. The directory is mounted in the default place, because the options for those paths differ between
+  /// versions.
+  package func frrCommand(_ daemon: String, directory: String) -> [String] {
+    [
+      "ip", "netns", "exec", name, "sh", "-c",
+      "mkdir -p /run/frr && mount --bind \"$0\" /run/frr && exec \"$@\"", directory,
+      "/usr/lib/frr/\(daemon)", "-P", "0",
+    ]
+  }
+
   private static let nameCounter = Atomic<Int>(0)
 
   /// Runs `body` with `count` new namespaces.
