@@ -69,10 +69,9 @@ struct ExampleValidator: Sendable {
   static func run(
     namespaces: Set<String>, _ body: (ExampleValidator) async throws -> Void
   ) async throws {
-    try await withTestCluster(isExclusive: true) { cluster in
+    try await withTestCluster(isExclusive: true, crds: CustomResourceDefinitions.yaml.map(\.text)) {
+      cluster in
       let client = cluster.client
-      try await cluster.installCRDs(
-        yaml: CustomResourceDefinitions.yaml.map(\.text).joined(separator: "\n---\n"))
       let namespaces = namespaces.union([namespace, "default"]).sorted()
       for name in namespaces {
         _ = try await client.apply(

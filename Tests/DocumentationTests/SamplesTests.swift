@@ -41,12 +41,13 @@ import Testing
     if needsConversion, !TestCluster.supportsExclusiveAccess {
       try Test.cancel("the cluster is shared with other tests")
     }
-    try await withTestCluster(isExclusive: needsConversion) { cluster in
-      for definition in CustomResourceDefinitions.yaml {
-        var document = try JSONValue(yaml: definition.text)
-        if needsConversion { document[path: ["spec", "conversion"]] = nil }
-        try await cluster.installCRDs(yaml: document.yamlText())
-      }
+    let crds = try CustomResourceDefinitions.yaml.map { definition in
+      guard needsConversion else { return definition.text }
+      var document = try JSONValue(yaml: definition.text)
+      document[path: ["spec", "conversion"]] = nil
+      return try document.yamlText()
+    }
+    try await withTestCluster(isExclusive: needsConversion, crds: crds) { cluster in
       for var document in documents {
         let kind = try #require(document["kind"]?.stringValue.flatMap { Self.kinds[$0] })
         var resource = kind.resource

@@ -34,8 +34,7 @@ import Testing
     let file = FileManager.default.temporaryDirectory.appending(
       path: "metallb-operator-\(UUID().uuidString)")
     defer { try? FileManager.default.removeItem(at: file) }
-    try await withTestCluster { cluster in
-      for crd in CustomResourceDefinitions.yaml { try await cluster.installCRDs(yaml: crd.text) }
+    try await withTestCluster(crds: CustomResourceDefinitions.yaml.map(\.text)) { cluster in
       try Data(cluster.kubeconfig.utf8).write(to: file)
       try await body(cluster, file.path)
     }

@@ -131,8 +131,7 @@ import Testing
     let file = FileManager.default.temporaryDirectory.appending(
       path: "metallb-speaker-\(UUID().uuidString)")
     defer { try? FileManager.default.removeItem(at: file) }
-    return try await withTestCluster { cluster in
-      for crd in CustomResourceDefinitions.yaml { try await cluster.installCRDs(yaml: crd.text) }
+    return try await withTestCluster(crds: CustomResourceDefinitions.yaml.map(\.text)) { cluster in
       try Data(cluster.kubeconfig.utf8).write(to: file)
       return try await RunningProcess.run(
         [

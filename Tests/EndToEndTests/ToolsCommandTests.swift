@@ -14,8 +14,8 @@ struct ToolsCommandTests {
   /// Runs `body` with a cluster and its kubeconfig. The cluster has a pool and a Service, but no advertisement.
   private func withCluster(_ body: (TestCluster, String) async throws -> Void) async throws {
     // Use an exclusive cluster, because the commands report on all namespaces.
-    try await withTestCluster(isExclusive: true) { cluster in
-      for (_, text) in CustomResourceDefinitions.yaml { try await cluster.installCRDs(yaml: text) }
+    try await withTestCluster(isExclusive: true, crds: CustomResourceDefinitions.yaml.map(\.text)) {
+      cluster in
       _ = try await cluster.client.create(
         IPAddressPool(
           metadata: ObjectMeta(name: "gold", namespace: cluster.namespace),
@@ -80,12 +80,10 @@ struct ToolsCommandTests {
   func `If speakers write no status, a connection from this machine proves that the Service works`(
     isBGP: Bool
   ) async throws {
-    try await withTestCluster(isExclusive: true) { cluster in
+    let states = ["configurationstates", "servicel2statuses", "servicebgpstatuses"]
+    let crds = CustomResourceDefinitions.yaml.filter { !states.contains($0.plural) }.map(\.text)
+    try await withTestCluster(isExclusive: true, crds: crds) { cluster in
       let (client, namespace) = (cluster.client, cluster.namespace)
-      let states = ["configurationstates", "servicel2statuses", "servicebgpstatuses"]
-      for kind in CustomResourceDefinitions.yaml where !states.contains(kind.plural) {
-        try await cluster.installCRDs(yaml: kind.text)
-      }
       try await addUpstreamSpeaker(cluster)
       _ = try await client.create(
         IPAddressPool(

@@ -252,9 +252,7 @@ struct ConversionInputTests {
 
   /// Converts a live cluster, applies the result, and removes the ConfigMap.
   @Test func `A conversion does not change any Service's address`() async throws {
-    try await withTestCluster { cluster in
-      try await cluster.installCRDs(
-        yaml: CustomResourceDefinitions.yaml.map(\.text).joined(separator: "---\n"))
+    try await withTestCluster(crds: CustomResourceDefinitions.yaml.map(\.text)) { cluster in
       let client = cluster.client
       _ = try await client.create(
         ConfigMap(

@@ -110,8 +110,11 @@ import Timekeeping
   private func withFixture(
     omitsStatusCRDs: Bool = false, _ body: (Fixture) async throws -> Void
   ) async throws {
+    let crds = CustomResourceDefinitions.yaml.filter { kind in
+      !omitsStatusCRDs || !["configurationstates", "servicel2statuses"].contains(kind.plural)
+    }
     // The totals in the report cover the whole cluster.
-    try await withTestCluster(isExclusive: true) { cluster in
+    try await withTestCluster(isExclusive: true, crds: crds.map(\.text)) { cluster in
       let nodes = (0..<2).map { _ in cluster.uniqueName("node") }
       do {
         try await withFixture(cluster, nodes: nodes, omitsStatusCRDs: omitsStatusCRDs, body)
@@ -174,10 +177,6 @@ import Timekeeping
     _ cluster: TestCluster, nodes: [String], omitsStatusCRDs: Bool,
     _ body: (Fixture) async throws -> Void
   ) async throws {
-    let kinds = CustomResourceDefinitions.yaml.filter { kind in
-      !omitsStatusCRDs || !["configurationstates", "servicel2statuses"].contains(kind.plural)
-    }
-    try await cluster.installCRDs(yaml: kinds.map(\.text).joined(separator: "---\n"))
     for node in nodes { try await addNode(node, to: cluster) }
     let (client, namespace) = (cluster.client, cluster.namespace)
     try await addWorkloads(to: cluster, nodeCount: nodes.count)

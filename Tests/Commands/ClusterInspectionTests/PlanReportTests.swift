@@ -13,9 +13,7 @@ import Testing
 struct PlanReportTests {
   /// Runs `body` with a cluster that has one advertised pool, and one Service with an address from it.
   private func withCluster(_ body: (TestCluster) async throws -> Void) async throws {
-    try await withTestCluster { cluster in
-      try await cluster.installCRDs(
-        yaml: CustomResourceDefinitions.yaml.map(\.text).joined(separator: "---\n"))
+    try await withTestCluster(crds: CustomResourceDefinitions.yaml.map(\.text)) { cluster in
       let pool = IPAddressPool(
         metadata: ObjectMeta(name: "gold", namespace: cluster.namespace),
         spec: .init(addresses: ["10.0.0.0/24"]))

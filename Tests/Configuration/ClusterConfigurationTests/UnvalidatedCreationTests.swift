@@ -120,7 +120,8 @@ import Testing
   }
 
   @Test
-  func `Creations skip an unreachable webhook only for kinds that cannot stop an announcement`()
+  func
+    `Creations skip an unreachable webhook only for kinds that cannot stop announcements (long)`()
     throws
   {
     var generator = SeededGenerator(seed: 1)

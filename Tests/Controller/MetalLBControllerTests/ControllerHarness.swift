@@ -126,9 +126,9 @@ enum HarnessError: Error {
 func withHarness<Result: Sendable>(
   isExclusive: Bool = false, _ body: (ControllerHarness) async throws -> Result
 ) async throws -> Result {
-  try await withTestCluster(isExclusive: isExclusive) { cluster in
-    try await cluster.installCRDs(
-      yaml: CustomResourceDefinitions.yaml.map(\.text).joined(separator: "\n---\n"))
+  try await withTestCluster(
+    isExclusive: isExclusive, crds: CustomResourceDefinitions.yaml.map(\.text)
+  ) { cluster in
     return try await body(
       ControllerHarness(
         cluster: cluster, loadBalancerClass: "test.metallb.io/\(cluster.namespace)"))

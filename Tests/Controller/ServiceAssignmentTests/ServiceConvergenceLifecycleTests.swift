@@ -258,7 +258,9 @@ struct ServiceConvergenceLifecycleTests {
     #expect(decision.reasons == [.ipAllocated])
   }
 
-  @Test func `An address requested by ten thousand Services goes to the oldest first`() throws {
+  @Test func `An address requested by ten thousand Services goes to the oldest first (long)`()
+    throws
+  {
     var convergence = ServiceConvergence(pool("a", ["10.0.0.0/24"]))
     let services = (0..<10_000).map { index in
       service(

@@ -7,14 +7,12 @@ import Testing
 /// Checks the CRDs against a real API server.
 @Suite struct CustomResourceDefinitionsTests {
   @Test func `The API server accepts every CRD`() async throws {
-    try await withTestCluster { cluster in
-      for (_, text) in CustomResourceDefinitions.yaml { try await cluster.installCRDs(yaml: text) }
+    try await withTestCluster(crds: CustomResourceDefinitions.yaml.map(\.text)) { cluster in
     }
   }
 
   @Test func `The field manager that applied a spec can apply an empty one`() async throws {
-    try await withTestCluster { cluster in
-      for (_, text) in CustomResourceDefinitions.yaml { try await cluster.installCRDs(yaml: text) }
+    try await withTestCluster(crds: CustomResourceDefinitions.yaml.map(\.text)) { cluster in
       let specs: [(ResourceKind, JSONValue)] = [
         (MetalLB.resource, ["logLevel": "debug"]),
         (L2Advertisement.resource, ["ipAddressPools": ["a"]]),

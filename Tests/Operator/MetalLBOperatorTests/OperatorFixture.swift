@@ -280,10 +280,8 @@ func withOperatorFixture(
   withoutCRD plural: String? = nil, isExclusive: Bool = false,
   _ body: (OperatorFixture) async throws -> Void
 ) async throws {
-  try await withTestCluster(isExclusive: isExclusive) { cluster in
-    for crd in CustomResourceDefinitions.yaml where crd.plural != plural {
-      try await cluster.installCRDs(yaml: crd.text)
-    }
+  let crds = CustomResourceDefinitions.yaml.filter { $0.plural != plural }.map(\.text)
+  try await withTestCluster(isExclusive: isExclusive, crds: crds) { cluster in
     // The installation manifest normally creates these service accounts, and Pods are not admitted without them.
     for name in [ComponentName.speaker, ComponentName.controller] {
       _ = try await cluster.client.create(

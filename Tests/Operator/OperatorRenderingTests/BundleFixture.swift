@@ -2,6 +2,7 @@ import Foundation
 import KubernetesAPI
 import KubernetesYAML
 import OperatorRendering
+import Synchronization
 import Testing
 
 /// A freshly rendered OLM bundle. `ShippedFilesTests` checks that it matches the files in `bundle/`.
@@ -9,7 +10,18 @@ struct BundleFixture {
   let files: [OperatorBundle.File]
   let clusterServiceVersion: JSONValue
 
+  /// Rendering a bundle takes about a second in a debug build, so the tests share one for each platform.
+  private static let rendered = Mutex<[Platform: BundleFixture]>([:])
+
   init(_ platform: Platform = .openshift) throws {
+    self = try Self.rendered.withLock { rendered in
+      let fixture = try rendered[platform] ?? BundleFixture(rendering: platform)
+      rendered[platform] = fixture
+      return fixture
+    }
+  }
+
+  private init(rendering platform: Platform) throws {
     let installation = Installation(
       platform: platform, image: try ImageReference(Installation.defaultImage))
     files = try OperatorBundle.files(installation)

@@ -69,7 +69,7 @@ struct ControlPacketTests {
       #expect(throws: DropReason.truncated) { try ControlPacket(decoding: truncated.span.bytes) }
     }
     var generator = SeededGenerator(seed: 1)
-    for _ in 0..<100_000 {
+    for _ in 0..<sampleSize(of: 100_000) {
       let count = Int.random(in: 0...40, using: &generator)
       var bytes = (0..<count).map { _ in UInt8.random(in: 0...255, using: &generator) }
       // Use a valid version and length so that more packets pass the first checks.

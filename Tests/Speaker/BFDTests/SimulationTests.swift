@@ -40,7 +40,8 @@ struct SimulationTests {
 
   @Test func `Lost packets take a session down only when enough are missing in a row`() {
     var downs = 0
-    for seed in 0..<300 as Range<UInt64> {
+    let seeds = 0..<sampleSize(of: 300 as UInt64)
+    for seed in seeds {
       var simulation = Simulation(seed: seed) { Self.randomize(&$0, &$1) }
       simulation.lossPerMille = 200
       simulation.run(for: .seconds(120))
@@ -52,7 +53,7 @@ struct SimulationTests {
       }
     }
     // Make sure that sessions did go down, or the test would prove nothing.
-    #expect(downs > 100)
+    #expect(downs > seeds.count / 3)
   }
 
   @Test func `Both ends detect a broken path in time and recover when it is restored`() {

@@ -25,8 +25,9 @@ struct SpeakerFixture {
     isExclusive: Bool = false,
     _ body: (SpeakerFixture) async throws -> Void
   ) async throws {
-    try await withTestCluster(isExclusive: isExclusive) { cluster in
-      for (_, text) in CustomResourceDefinitions.yaml { try await cluster.installCRDs(yaml: text) }
+    try await withTestCluster(
+      isExclusive: isExclusive, crds: CustomResourceDefinitions.yaml.map(\.text)
+    ) { cluster in
       let nodes = (0..<count).map { _ in cluster.uniqueName("node") }
       let candidates = nodes.map { Layer2Election.Candidate(node: $0) }
       let address = (0..<256 as Range<UInt128>).lazy

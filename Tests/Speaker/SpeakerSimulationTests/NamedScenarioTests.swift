@@ -18,7 +18,7 @@ import Testing
   }
 
   @Test(arguments: Mechanism.allCases)
-  func `Turning off a mechanism fails its scenario`(mechanism: Mechanism) throws {
+  func `Turning off a mechanism fails its scenario (long)`(mechanism: Mechanism) throws {
     try mechanism.scenario.run(seed: 0)
     #expect(throws: FaultScenario.Violation.self) {
       try mechanism.scenario.run(seed: 0, without: mechanism)

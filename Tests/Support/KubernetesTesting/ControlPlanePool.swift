@@ -8,7 +8,27 @@ actor ControlPlanePool {
   /// A server that is used by one test at a time.
   struct ExclusiveServer: Sendable {
     let plane: ControlPlane
-    fileprivate var baseline: StorageBaseline
+    fileprivate var empty: StorageBaseline
+    /// The CRDs of the previous test, and the storage just after they were installed. Most tests need the same CRDs, and
+    /// installing them takes seconds.
+    fileprivate var installed: (crds: [String], baseline: StorageBaseline)?
+
+    /// Leaves exactly the given CRDs on the server. Calls `install` unless the previous test had the same ones.
+    mutating func setCRDs(_ crds: [String], install: () async throws -> Void) async throws {
+      guard crds != installed?.crds ?? [] else { return }
+      installed = nil
+      try await empty.restore()
+      guard !crds.isEmpty else { return }
+      try await install()
+      installed = (crds, try await StorageBaseline(of: plane))
+    }
+
+    fileprivate mutating func reset() async throws {
+      // The API server would need time to serve a restored CRD, so a changed one is installed again.
+      if try await installed?.baseline.restore() == true { return }
+      installed = nil
+      try await empty.restore()
+    }
   }
 
   /// The maximum number of exclusive servers. More would starve each other on machines with few cores.
@@ -38,7 +58,7 @@ actor ControlPlanePool {
     try await task.value
   }
 
-  /// Returns a server that contains no objects from other tests, waiting until one is available.
+  /// Returns a server that contains no objects from other tests except CRDs, waiting until one is available.
   func acquireExclusive() async throws -> ExclusiveServer {
     while idleServers.isEmpty, exclusiveServerCount == Self.maximumExclusiveServers {
       await withCheckedContinuation { waiters.append($0) }
@@ -47,7 +67,7 @@ actor ControlPlanePool {
     exclusiveServerCount += 1
     do {
       let plane = try await ControlPlane.start()
-      return ExclusiveServer(plane: plane, baseline: try await StorageBaseline(of: plane))
+      return ExclusiveServer(plane: plane, empty: try await StorageBaseline(of: plane))
     } catch {
       exclusiveServerCount -= 1
       resumeNextWaiter()
@@ -59,7 +79,7 @@ actor ControlPlanePool {
   func release(_ exclusive: ExclusiveServer) async {
     var exclusive = exclusive
     do {
-      try await exclusive.baseline.restore()
+      try await exclusive.reset()
       idleServers.append(exclusive)
     } catch {
       // The next test gets a new server.

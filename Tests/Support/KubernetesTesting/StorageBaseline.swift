@@ -2,7 +2,7 @@ internal import FoundationEssentials
 internal import KubernetesAPI
 internal import KubernetesClient
 
-/// A snapshot of an API server's storage before its first test, used to restore that state for the next test. Restoring
+/// A snapshot of an API server's storage before a test, used to restore that state for the next test. Restoring
 /// is fast, whereas starting a new server takes seconds of CPU time.
 ///
 /// The snapshot is read and written through etcd's JSON API. The API server sees the restore as ordinary changes.
@@ -11,6 +11,7 @@ struct StorageBaseline: Sendable {
     /// The Base64-encoded value.
     var value: String
     var revision: String
+    var isCRD: Bool
   }
 
   /// The etcd key prefixes that are not restored, because the control plane updates them continuously.
@@ -27,18 +28,21 @@ struct StorageBaseline: Sendable {
     entries = try await readEntries(keysOnly: false)
   }
 
-  /// Restores the original entries and deletes all others.
-  mutating func restore() async throws {
+  /// Restores the original entries and deletes all others. Returns whether the original CRDs were still unchanged.
+  @discardableResult
+  mutating func restore() async throws -> Bool {
     let present = try await readEntries(keysOnly: true)
     for key in present.keys where entries[key] == nil {
       _ = try await etcdClient.send(
         APIRequest(.post, "/v3/kv/deleterange", json: ["key": .string(key)]))
     }
-    for (key, entry) in entries where present[key]?.revision != entry.revision {
+    let changed = entries.filter { present[$0.key]?.revision != $0.value.revision }
+    for (key, entry) in changed {
       let response = try await etcdClient.send(
         APIRequest(.post, "/v3/kv/put", json: ["key": .string(key), "value": .string(entry.value)]))
       entries[key]?.revision = response[path: ["header", "revision"]]?.stringValue ?? ""
     }
+    return !changed.values.contains(where: \.isCRD)
   }
 
   private func readEntries(keysOnly: Bool) async throws -> [String: Entry] {
@@ -58,7 +62,8 @@ struct StorageBaseline: Sendable {
       let path = String(decoding: name, as: UTF8.self)
       guard !Self.ignoredPrefixes.contains(where: path.hasPrefix) else { continue }
       entries[key] = Entry(
-        value: item["value"]?.stringValue ?? "", revision: item["mod_revision"]?.stringValue ?? "")
+        value: item["value"]?.stringValue ?? "", revision: item["mod_revision"]?.stringValue ?? "",
+        isCRD: path.hasPrefix("/registry/apiextensions.k8s.io/"))
     }
     return entries
   }

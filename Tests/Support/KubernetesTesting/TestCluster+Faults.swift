@@ -1,7 +1,7 @@
 package import LabCluster
 
 extension TestCluster {
-  /// Whether ``withTestCluster(isExclusive:_:)`` puts a ``FaultProxy`` in front of the API server.
+  /// Whether ``withTestCluster(isExclusive:crds:_:)`` puts a ``FaultProxy`` in front of the API server.
   @TaskLocal static var isBehindProxy = false
 
   /// Injects a fault into this test's requests. The test must have the ``Testing/Trait/faultInjection`` trait.

@@ -12,32 +12,8 @@ extension TestCluster {
   /// Creates or updates the CRDs in a YAML document, and waits until their kinds are served. The CRDs are not removed,
   /// because other tests may use them in an external cluster.
   package func installCRDs(yaml: String) async throws {
-    guard kind == .local, isShared else { return try await applyDefinitions(yaml) }
-    try await ControlPlanePool.shared.installOnce(yaml) { try await applyDefinitions(yaml) }
-  }
-
-  private func applyDefinitions(_ yaml: String) async throws {
-    try await withThrowingTaskGroup(of: Void.self) { group in
-      for document in try JSONValue.documents(yaml: yaml)
-      where document["kind"] == "CustomResourceDefinition" {
-        group.addTask { try await applyDefinitions(document) }
-      }
-      try await group.waitForAll()
-    }
-  }
-
-  private func applyDefinitions(_ document: JSONValue) async throws {
-    _ = try await client.apply(
-      document, Self.customResourceDefinitions, fieldManager: "metallb-tests", force: true)
-    let name = document[path: ["metadata", "name"]]?.stringValue ?? ""
-    try await eventually(
-      Self.customResourceDefinitions, name, "CRD \(name) is established"
-    ) { object in
-      let conditions = object?[path: ["status", "conditions"]]?.arrayValue ?? []
-      return conditions.contains {
-        $0["type"]?.stringValue == "Established" && $0["status"]?.stringValue == "True"
-      }
-    }
+    guard kind == .local, isShared else { return try await client.installCRDs(yaml: yaml) }
+    try await ControlPlanePool.shared.installOnce(yaml) { try await client.installCRDs(yaml: yaml) }
   }
 
   static let customResourceDefinitions = ResourceKind(
@@ -110,6 +86,33 @@ extension TestCluster {
 private struct MatchedObject: Sendable { var object: JSONValue? }
 
 extension APIClient {
+  /// Applies the CRDs in a YAML document, and waits until they are established.
+  func installCRDs(yaml: String) async throws {
+    try await withThrowingTaskGroup(of: Void.self) { group in
+      for document in try JSONValue.documents(yaml: yaml)
+      where document["kind"] == "CustomResourceDefinition" {
+        group.addTask { try await installCRD(document) }
+      }
+      try await group.waitForAll()
+    }
+  }
+
+  private func installCRD(_ document: JSONValue) async throws {
+    let kind = TestCluster.customResourceDefinitions
+    _ = try await apply(document, kind, fieldManager: "metallb-tests", force: true)
+    let name = document[path: ["metadata", "name"]]?.stringValue ?? ""
+    let established = try await TimeSource.system.withTimeout(.seconds(30)) {
+      try await MatchedObject(
+        object: firstState(kind, name, namespace: nil) { object in
+          let conditions = object?[path: ["status", "conditions"]]?.arrayValue ?? []
+          return conditions.contains { $0["type"] == "Established" && $0["status"] == "True" }
+        })
+    }
+    guard established != nil else {
+      throw ConditionTimeoutError(description: "CRD \(name) is not established")
+    }
+  }
+
   /// Reads and then watches an object until it satisfies the condition, and returns that version of the object.
   fileprivate func firstState(
     _ kind: ResourceKind, _ name: String, namespace: String?,

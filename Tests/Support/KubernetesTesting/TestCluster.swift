@@ -55,15 +55,21 @@ package struct TestCluster: Sendable {
 /// Runs `body` with the cluster that `METALLB_TEST_KUBECONFIG` specifies, or otherwise with a cluster that this process
 /// starts. The test's namespace is deleted afterwards.
 ///
-/// - Parameter isExclusive: Whether the test changes cluster-wide state and therefore needs an exclusive cluster. Such a
-///   test should be skipped if ``TestCluster/supportsExclusiveAccess`` is false.
+/// - Parameters:
+///   - isExclusive: Whether the test changes cluster-wide state and therefore needs an exclusive cluster. Such a test
+///     should be skipped if ``TestCluster/supportsExclusiveAccess`` is false.
+///   - crds: The YAML documents of the CRDs that the cluster must have.
 package func withTestCluster<Result: Sendable>(
-  isExclusive: Bool = false, _ body: (TestCluster) async throws -> Result
+  isExclusive: Bool = false, crds: [String] = [], _ body: (TestCluster) async throws -> Result
 ) async throws -> Result {
+  func installAndRun(_ cluster: TestCluster) async throws -> Result {
+    for crd in crds { try await cluster.installCRDs(yaml: crd) }
+    return try await body(cluster)
+  }
   let environment = processEnvironment()
   if let path = environment["METALLB_TEST_KUBECONFIG"], !path.isEmpty {
     let kubeconfig = try String(contentsOf: URL(filePath: path), encoding: .utf8)
-    return try await TestCluster.with(nil, kubeconfig, body)
+    return try await TestCluster.with(nil, kubeconfig, installAndRun)
   }
   #if canImport(Testing)
     if Test.current != nil, !TestEnvironment.allowsServers {
@@ -72,11 +78,15 @@ package func withTestCluster<Result: Sendable>(
   #endif
   guard isExclusive else {
     let plane = try await ControlPlanePool.shared.sharedPlane()
-    return try await TestCluster.with(plane, plane.kubeconfig, body)
+    return try await TestCluster.with(plane, plane.kubeconfig, installAndRun)
   }
-  let exclusive = try await ControlPlanePool.shared.acquireExclusive()
+  var exclusive = try await ControlPlanePool.shared.acquireExclusive()
   do {
     let plane = exclusive.plane
+    try await exclusive.setCRDs(crds) {
+      try await APIClient(configuration: .kubeconfig(text: plane.kubeconfig))
+        .installCRDs(yaml: crds.joined(separator: "\n---\n"))
+    }
     let result = try await TestCluster.with(plane, plane.kubeconfig, isShared: false, body)
     await ControlPlanePool.shared.release(exclusive)
     return result
