@@ -57,7 +57,11 @@ let package = Package(
   dependencies: [
     .package(name: "metallb", path: ".."),
     // Without its default traits the package needs no malloc interposer, but its malloc counts are meaningless.
-    .package(url: "https://github.com/ordo-one/benchmark", from: "1.38.1", traits: []),
+    .package(url: "https://github.com/ordo-one/benchmark", exact: "1.38.1", traits: []),
+    // The dependencies of that package. SwiftPM warns that no target uses them, but they would float otherwise.
+    .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift", exact: "0.2.0"),
+    .package(url: "https://github.com/ordo-one/TextTable", exact: "0.0.2"),
+    // The parent package pins the following.
     .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
     .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
     .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),

@@ -6,7 +6,7 @@ import Testing
 
 /// Measures gossip traffic and failure detection time in clusters that are too large to run on one machine.
 ///
-/// The results are printed. `METALLB_GOSSIP_NODES=1000` adds another size, which takes minutes in a debug build. The
+/// The results are printed. `METALLB_GOSSIP_NODES=1000` adds another size, which takes minutes. The
 /// tests run serially to limit memory usage, which grows quadratically with the cluster size.
 @Suite(.serialized) struct GossipBenchmarkTests {
   static let clusterSizes =
@@ -54,7 +54,7 @@ import Testing
     #expect(simulation.allDepartures.count == count - 1)
     let (first, last) = (try #require(delays.first), try #require(delays.last))
     print(
-      "gossip, \(profile.rawValue), \(count) nodes: \(rate) bytes a second and node idle,",
+      "result: gossip, \(profile.rawValue), \(count) nodes: \(rate) bytes a second and node idle,",
       "a death is known to the first after \(first), to all after \(last)")
     // The limits are twice the values measured with 100 nodes.
     #expect(rate < (profile == .lan ? 700 : 2100) || count > 100)

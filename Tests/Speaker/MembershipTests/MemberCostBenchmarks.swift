@@ -76,7 +76,7 @@ struct MemberCostBenchmarks {
       let heartbeat = cpuTime { _ in cluster.heartbeat() }
       let restart = cpuTime { cluster.restart($0 * 7 % (size - 2)) }
       print(
-        "gossip, \(size) members: \(Int(heartbeat)) µs of CPU time per heartbeat,",
+        "result: gossip, \(size) members: \(Int(heartbeat)) µs of CPU time per heartbeat,",
         "\(Int(restart)) µs per restart of another member")
       return (heartbeat: heartbeat, restart: restart)
     }
