@@ -576,10 +576,8 @@ let groups: [[Target]] = [
       ],
       exclude: [
         "Kernels", "Releases", "chart.py", "connections.py", "diagnosis.py", "disruptions.py",
-        "handover.py",
-        "host-rules.sh", "installers.py", "load.py", "release-faults.sh",
-        "requirements.txt",
-        "shadow.py",
+        "handover.py", "host-rules.sh", "installers.py", "load.py", "release-faults.sh",
+        "requirements.txt", "second-network.sh", "shadow.py",
       ],
       swiftSettings: settings),
   ],
