@@ -17,11 +17,13 @@ import Testing
     try ComparisonScenario.run(seed: seed)
   }
 
+  /// Some mechanisms matter only for certain phases of the probe timers, which depend on the seed.
   @Test(arguments: Mechanism.allCases)
   func `Turning off a mechanism fails its scenario (long)`(mechanism: Mechanism) throws {
-    try mechanism.scenario.run(seed: 0)
+    let seeds: Range<UInt64> = 0..<4
+    for seed in seeds { try mechanism.scenario.run(seed: seed) }
     #expect(throws: FaultScenario.Violation.self) {
-      try mechanism.scenario.run(seed: 0, without: mechanism)
+      for seed in seeds { try mechanism.scenario.run(seed: seed, without: mechanism) }
     }
   }
 }
