@@ -14,10 +14,10 @@ extension MembershipStateMachine {
     var receivedTCPAck = false
   }
 
-  /// How many times less often a member pings while it is at rest.
+  /// The factor by which the probe interval grows while the cluster is at rest.
   private static let restingSlowdown = 10
-  /// How long all members ping at the full rate after a suspicion. A member that can send but not receive has regular
-  /// heartbeats, and only its accusations of others reveal it.
+  /// The time after a suspicion during which the normal probe interval applies. A member that can send but not receive
+  /// still sends heartbeats, so the only sign of its fault is that it suspects other members.
   static let alertDuration = Duration.seconds(30)
 
   /// Whether heartbeats would reveal a failure sooner than pings, and nothing has gone wrong recently.

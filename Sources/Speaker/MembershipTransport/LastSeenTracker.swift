@@ -3,9 +3,8 @@ import Membership
 /// Estimates when departed members were last alive, which gives an upper bound on how long their Service addresses were
 /// unreachable.
 ///
-/// In a small cluster, this member receives datagrams from every other member each second. In a large cluster,
-/// datagrams from any given member are rare, but each member is probed by some other member about once per interval. A
-/// member that becomes suspect was therefore alive a few intervals earlier.
+/// Datagrams from any given member can be rare, but each member is probed about once per interval, or its heartbeats
+/// are monitored. A member that becomes suspect was therefore alive a few intervals earlier.
 struct LastSeenTracker {
   /// The longest expected gap between probes of a member, in probe intervals.
   private static let maximumUnprobedIntervals = 5
