@@ -7,11 +7,6 @@ on:
     tags: ['v*']
 permissions:
   contents: read
-env:
-  # In a container, the checkout belongs to another user.
-  GIT_CONFIG_COUNT: '1'
-  GIT_CONFIG_KEY_0: safe.directory
-  GIT_CONFIG_VALUE_0: '*'
 jobs:
   checks:
     strategy:
@@ -22,13 +17,14 @@ jobs:
     timeout-minutes: 240
     container:
       image: swift:6.3.1-bookworm
-      options: --privileged
+      options: --privileged --cgroupns=host --volume /var/lib/metallb-lab
     env:
       METALLB_TEST_ALL: '1' # run whole test matrices instead of samples
     steps:
     - uses: actions/checkout@v5
       with:
         fetch-depth: 0 # to find the previous release
+    - run: git config --system --add safe.directory '*' # the checkout belongs to another user
     - if: matrix.check == 'e2e' || matrix.check == 'kernels'
       run: hack/test ${{ matrix.check }}
     - if: matrix.check == 'thresholds'
@@ -45,9 +41,10 @@ jobs:
     timeout-minutes: 180
     container:
       image: swift:6.3.1-bookworm
-      options: --privileged
+      options: --privileged --cgroupns=host --volume /var/lib/metallb-lab
     steps:
     - uses: actions/checkout@v5
+    - run: git config --system --add safe.directory '*' # the checkout belongs to another user
     - run: hack/test
       env:
         METALLB_TEST_ALL: '1'

@@ -19,12 +19,13 @@ jobs:
     timeout-minutes: 120
     container:
       image: swift:6.3.1-bookworm
-      options: --privileged # tests make network namespaces, and run a Kubernetes in them
+      options: --privileged --cgroupns=host --volume /var/lib/metallb-lab # tests make network namespaces, and run a Kubernetes in them
     steps:
     - uses: actions/checkout@v5
+    - run: git config --system --add safe.directory '*' # the checkout belongs to another user
     - run: hack/test
     - run: hack/test e2e
-  # What a Swift developer or an editor runs, without root and without the scripts' options
+  # What a Swift developer or an editor runs, without the scripts' options and packages
   swift:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
@@ -32,6 +33,7 @@ jobs:
       image: swift:6.3.1-bookworm
     steps:
     - uses: actions/checkout@v5
+    - run: git config --system --add safe.directory '*' # the checkout belongs to another user
     - run: hack/install-packages --build
     - run: swift build
     - run: swift test

@@ -1,8 +1,9 @@
 import Foundation
+import KubernetesTesting
 import Testing
 
 /// Runs `hack/bench-report` on a copy of the benchmarks page.
-@Suite final class BenchmarkReportTests {
+@Suite(.needsInstalledPrograms) final class BenchmarkReportTests {
   private static let repository = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "../..").standardizedFileURL
   private static let pagePath = "development/benchmarks.md"

@@ -12,7 +12,7 @@ private let programs = ProcessInfo.processInfo.environment["METALLB_TEST_RELEASE
     if: ["helm", "helm3"].allSatisfy {
       FileManager.default.isExecutableFile(atPath: "\(programs)/\($0)")
     },
-    "needs METALLB_TEST_RELEASE_PROGRAMS=$(hack/programs helm helm3)"),
+    "needs Helm; run it with hack/test e2e"),
   .serialized, .timeLimit(.minutes(30)), .needsExclusiveCluster)
 struct InstallerTests {
   private static let installers =

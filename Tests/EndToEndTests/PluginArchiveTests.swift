@@ -1,11 +1,12 @@
 import Foundation
 import KubernetesAPI
+import KubernetesTesting
 import KubernetesYAML
 import Subprocess
 import Testing
 
 /// Tests the krew manifest and the plugin archives that krew installs.
-@Suite struct PluginArchiveTests {
+@Suite(.needsInstalledPrograms) struct PluginArchiveTests {
   private func run(_ words: [String]) async throws -> String {
     let result = try await Subprocess.run(
       .name("env"), arguments: Arguments(words), output: .string(limit: 1 << 20),

@@ -40,7 +40,7 @@ extension Trait where Self == ConditionTrait {
     try await run(
       """
       actionlint .github/workflows/*.yml
-      ! grep -hE '^ *(- )?run:' .github/workflows/*.yml | grep -vE 'run: (hack/[a-z-]+|swift|docker)( |$)'
+      ! grep -hE '^ *(- )?run:' .github/workflows/*.yml | grep -vE 'run: (hack/[a-z-]+|swift|docker|git config)( |$)'
       """)
   }
 

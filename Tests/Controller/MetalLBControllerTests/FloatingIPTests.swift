@@ -240,8 +240,8 @@ private final class RecordingEndpoint: FloatingIPClient {
 
   // MARK: The sample receiver
 
-  @Test func `The sample receiver accepts calls over HTTPS and rejects outdated ones`() async throws
-  {
+  @Test(.needsInstalledPrograms)
+  func `The sample receiver accepts calls over HTTPS and rejects outdated ones`() async throws {
     let directory = FileManager.default.temporaryDirectory.appending(path: "receiver-\(UUID())")
     try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(at: directory) }

@@ -301,7 +301,7 @@ struct MetalLBControllerServiceTests {
         #expect(secret?.data?["secretkey"] != nil)
         first = first ?? secret
         #expect(secret?.data == first?.data)
-        try await harness.client.deleteCollection(
+        try await harness.client.deleteAll(
           ConfigurationState.self, namespace: harness.cluster.namespace)
       }
     }
@@ -365,7 +365,7 @@ struct MetalLBControllerServiceTests {
       #expect(left.data == created.data)
       _ = try await createDeployment(ownedBy: owner, in: harness)
       // Delete the ConfigurationState so that the one awaited below comes from the second controller.
-      try await client.deleteCollection(
+      try await client.deleteAll(
         ConfigurationState.self, namespace: harness.cluster.namespace)
       let kept = try await harness.withController(options) {
         try await harness.cluster.eventually(ConfigurationState.self, "controller") {

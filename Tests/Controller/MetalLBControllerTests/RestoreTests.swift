@@ -60,8 +60,8 @@ struct RestoreTests {
         for index in 0..<500 { try await createService("web-\(index)", in: harness) }
         return try await waitForAssignedServices(count: 500, in: harness).shuffled()
       }
-      try await harness.client.deleteCollection(Service.self, namespace: namespace)
-      try await harness.client.deleteCollection(IPAddressPool.self, namespace: namespace)
+      try await harness.client.deleteAll(Service.self, namespace: namespace)
+      try await harness.client.deleteAll(IPAddressPool.self, namespace: namespace)
       let restore = { @Sendable (services: ArraySlice<Service>) in
         for service in services {
           try await createService(

@@ -128,14 +128,6 @@ import Testing
         options: ListOptions(fieldSelector: "metadata.name=m4", representation: .metadata))
       #expect(typed.items.map(\.metadata.name) == ["m4"])
       #expect(typed.items.allSatisfy { $0.data == nil })
-
-      try await client.deleteCollection(
-        ConfigMap.self, namespace: cluster.namespace,
-        labelSelector: "half=even")
-      let rest = try await client.list(
-        ConfigMap.self, namespace: cluster.namespace,
-        options: ListOptions(labelSelector: "half"))
-      #expect(rest.items.map(\.metadata.name) == ["m1", "m3", "m5"])
     }
   }
 

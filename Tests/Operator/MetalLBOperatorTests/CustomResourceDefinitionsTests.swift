@@ -8,6 +8,9 @@ import Testing
 @Suite struct CustomResourceDefinitionsTests {
   @Test func `The API server accepts every CRD`() async throws {
     try await withTestCluster(crds: CustomResourceDefinitions.yaml.map(\.text)) { cluster in
+      let served = try await cluster.client.list(CustomResourceDefinitions.resource).items
+        .compactMap { $0[path: ["status", "acceptedNames", "plural"]]?.stringValue }
+      #expect(Set(served).isSuperset(of: CustomResourceDefinitions.yaml.map(\.plural)))
     }
   }
 

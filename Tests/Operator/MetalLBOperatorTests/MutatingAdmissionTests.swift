@@ -8,7 +8,8 @@ import Subprocess
 import Testing
 
 /// Runs the operator in a cluster with a mutating admission webhook, such as a policy engine would install.
-@Suite(.serialized, .timeLimit(.minutes(3)), .needsExclusiveCluster) struct MutatingAdmissionTests {
+@Suite(.serialized, .timeLimit(.minutes(3)), .needsExclusiveCluster, .needsInstalledPrograms)
+struct MutatingAdmissionTests {
   private static let newImage = "example.org/metallb:v2"
 
   /// A Python webhook server that rewrites images, injects a container, removes a field, and adds a new serial number

@@ -22,7 +22,7 @@ import Timekeeping
           EndpointSlice(metadata: metadata, addressType: "IPv4", endpoints: []))
       }
       try await body(fixture)
-      try await fixture.client.deleteCollection(EndpointSlice.self, namespace: fixture.namespace)
+      try await fixture.client.deleteAll(EndpointSlice.self, namespace: fixture.namespace)
     }
   }
 

@@ -41,18 +41,9 @@ extension TestCluster {
     within limit: Duration = .seconds(30),
     _ condition: @escaping @Sendable (JSONValue?) throws -> Bool
   ) async throws -> JSONValue? {
-    let namespace = kind.isNamespaced ? namespace ?? self.namespace : nil
-    let outcome = try await TimeSource.system.withTimeout(limit) { [client] in
-      try await MatchedObject(
-        object: client.firstState(kind, name, namespace: namespace, where: condition))
-    }
-    if let outcome { return outcome.object }
-    let last = try? await client.get(kind, name, namespace: namespace)
-    throw ConditionTimeoutError(
-      description: """
-        not within \(limit): \(description.isEmpty ? "\(kind) \(name)" : description)
-        \(last?.prettyPrinted() ?? "there is no such object")
-        """)
+    try await client.eventually(
+      kind, name, namespace: kind.isNamespaced ? namespace ?? self.namespace : nil, description,
+      within: limit, condition)
   }
 
   /// Passes all objects of a kind in the test's namespace to `result` after every change, and returns its first non-nil
@@ -101,20 +92,33 @@ extension APIClient {
     let kind = TestCluster.customResourceDefinitions
     _ = try await apply(document, kind, fieldManager: "metallb-tests", force: true)
     let name = document[path: ["metadata", "name"]]?.stringValue ?? ""
-    let established = try await TimeSource.system.withTimeout(.seconds(30)) {
-      try await MatchedObject(
-        object: firstState(kind, name, namespace: nil) { object in
-          let conditions = object?[path: ["status", "conditions"]]?.arrayValue ?? []
-          return conditions.contains { $0["type"] == "Established" && $0["status"] == "True" }
-        })
-    }
-    guard established != nil else {
-      throw ConditionTimeoutError(description: "CRD \(name) is not established")
+    _ = try await eventually(
+      kind, name, namespace: nil, "CRD \(name) is established", within: .seconds(30)
+    ) { object in
+      let conditions = object?[path: ["status", "conditions"]]?.arrayValue ?? []
+      return conditions.contains { $0["type"] == "Established" && $0["status"] == "True" }
     }
   }
 
+  fileprivate func eventually(
+    _ kind: ResourceKind, _ name: String, namespace: String?, _ description: String,
+    within limit: Duration, _ condition: @escaping @Sendable (JSONValue?) throws -> Bool
+  ) async throws -> JSONValue? {
+    let outcome = try await TimeSource.system.withTimeout(limit) {
+      try await MatchedObject(
+        object: firstState(kind, name, namespace: namespace, where: condition))
+    }
+    if let outcome { return outcome.object }
+    let last = try? await get(kind, name, namespace: namespace)
+    throw ConditionTimeoutError(
+      description: """
+        not within \(limit): \(description.isEmpty ? "\(kind) \(name)" : description)
+        \(last?.prettyPrinted() ?? "there is no such object")
+        """)
+  }
+
   /// Reads and then watches an object until it satisfies the condition, and returns that version of the object.
-  fileprivate func firstState(
+  private func firstState(
     _ kind: ResourceKind, _ name: String, namespace: String?,
     where condition: @Sendable (JSONValue?) throws -> Bool
   ) async throws -> JSONValue? {

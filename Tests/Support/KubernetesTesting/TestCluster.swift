@@ -129,12 +129,12 @@ extension TestCluster {
   private func cleanUp() async throws {
     // There is no kubelet to confirm that the Pods have terminated.
     if kind == .local {
-      try await client.deleteCollection(
+      try await client.deleteAll(
         Pod.self, namespace: namespace, gracePeriodSeconds: 0)
     }
     // Delete Services explicitly. Namespace deletion is asynchronous, so the next test's controller would otherwise
     // consider their addresses in use.
-    try await client.deleteCollection(Service.self, namespace: namespace)
+    try await client.deleteAll(Service.self, namespace: namespace)
     try await client.delete(Namespace.self, namespace)
   }
 

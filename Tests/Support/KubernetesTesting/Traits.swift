@@ -1,6 +1,7 @@
 // Benchmarks also use this target. They are static binaries, for which the toolchain has no Testing module.
 #if canImport(Testing)
   package import Testing
+  internal import TestEnvironment
 
   /// Puts a proxy between a test and its API server, so that faults can be injected into requests.
   package struct FaultInjectionTrait: TestTrait, SuiteTrait, TestScoping {
@@ -24,6 +25,11 @@
     /// A trait for tests that change or count cluster-wide objects.
     package static var needsExclusiveCluster: Self {
       .enabled("the cluster is shared with others") { TestCluster.supportsExclusiveAccess }
+    }
+
+    /// A trait for tests that run programs, such as Python, that a plain `swift test` cannot rely on.
+    package static var needsInstalledPrograms: Self {
+      .enabled(if: TestEnvironment.allowsServers, "needs other programs; run it with hack/test")
     }
   }
 #endif
