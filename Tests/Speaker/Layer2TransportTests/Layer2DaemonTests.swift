@@ -299,7 +299,7 @@ struct Layer2DaemonNamespaceTests {
     try await Layer2Link.with { link in
       link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
       let script = """
-        { for i in $(seq 1000 1299); do
+        { for i in $(seq 1000 1999); do
             echo link add eni0000$i type veth peer name pod0000$i
           done
           for i in $(seq 30); do echo link set eth0 arp off; echo link set eth0 arp on; done
