@@ -115,7 +115,7 @@ let groups: [[Target]] = [
         "LinuxNetwork",
         [
           "CLinuxNetwork", "NetworkAddresses", "NamespaceTesting", "SeededRandomness",
-          "CDispatchNamespace", nioCore, nioPosix,
+          "CTestProcess", nioCore, nioPosix,
         ],
         resources: [.copy("Fixtures")]),
     ]),
@@ -526,7 +526,7 @@ let groups: [[Target]] = [
       path: "Tests/FuzzTargetsTests", swiftSettings: settings),
     .target(name: "GoldenFiles", path: "Tests/Support/GoldenFiles", swiftSettings: settings),
     // All test targets are linked into one binary, so this target affects every test.
-    .target(name: "CDispatchNamespace", path: "Tests/Support/CDispatchNamespace"),
+    .target(name: "CTestProcess", path: "Tests/Support/CTestProcess"),
     .target(name: "ManualTime", path: "Tests/Support/ManualTime", swiftSettings: settings),
     .target(
       name: "TestEnvironment", path: "Tests/Support/TestEnvironment", swiftSettings: settings),

@@ -5,8 +5,8 @@ package enum TestEnvironment {
   /// Whether large test matrices run in full instead of as a sample. The release workflow sets `METALLB_TEST_ALL=1`.
   package static let runsAllCases = value(of: "METALLB_TEST_ALL") == "1"
 
-  /// Whether tests may start servers and create namespaces. A plain `swift test` runs all tests at once and on this
-  /// machine's network, so it skips those tests.
+  /// Whether tests may start servers and create namespaces. A plain `swift test` runs on this machine's network, so
+  /// it skips those tests.
   package static let allowsServers = value(of: "METALLB_TEST_ISOLATED") == "1"
 
   /// Why a test is skipped unless ``allowsServers`` is true.
