@@ -100,7 +100,7 @@ let package = Package(
     executable(
       "workload-benchmark", directory: "WorkloadBenchmark",
       [
-        "NetworkAddresses", "LinuxNetwork", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI",
+        "NetworkAddresses", "LinuxNetwork", "KubernetesAPI", "MetalLBAPI",
         "KubernetesClient", "KubernetesTesting", "BGPMessages", "BGP", "BGPTransport", "FRRControl",
         "FRRTesting",
         "NamespaceTesting",

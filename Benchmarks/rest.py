@@ -249,10 +249,11 @@ def crash(speakers):
     lost = [address for address, nodes in owners.items() if victim in nodes][:10]
     usage = Usage(speakers[node] for node in speakers if node != victim)
     shell(f"ip link set port{victim} nomaster")
+    start = time.monotonic()
     speakers[victim].kill()
-    while lost and time.monotonic() < usage.start + FAILOVER_TIMEOUT:
+    while lost and time.monotonic() < start + FAILOVER_TIMEOUT:
         lost = [address for address, nodes in find_owners(lost, 0.1).items() if not nodes - {victim}]
-    rows = {f"{len(speakers)} speakers, another node crashes: failover (s)": time.monotonic() - usage.start}
+    rows = {f"{len(speakers)} speakers, another node crashes: failover (s)": time.monotonic() - start}
     rows |= usage.rows(f"{len(speakers)} speakers, {seconds:g} s in which another node crashes", seconds, ("CPU time (ms)", "data received (KB)"))
     shell(f"ip link set port{victim} master lan")
     return rows

@@ -28,9 +28,10 @@ let benchmarks = { @Sendable () -> Void in
     await OperatorLoad.stop()
   }
 
+  // After five repairs, the operator assumes that it conflicts with another writer, and backs off.
   Benchmark(
     "recreate a deleted DaemonSet",
-    configuration: .init(metrics: [.repair], maxIterations: 50)
+    configuration: .init(metrics: [.repair], warmupIterations: 0, maxIterations: 4)
   ) { benchmark, load in
     for _ in benchmark.scaledIterations {
       benchmark.measurement(.repair, Int(try await load.repair() / .microseconds(1)))

@@ -2,7 +2,6 @@ import CoreMetrics
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
-import KubernetesYAML
 import Logging
 import MetalLBAPI
 import MetalLBOperator
@@ -55,7 +54,8 @@ final class OperatorLoad: Sendable {
     let (clusters, started) = AsyncThrowingStream.makeStream(of: TestCluster.self)
     let server = Task {
       do {
-        try await withTestCluster(isExclusive: true) { cluster in
+        let crds = CustomResourceDefinitions.yaml.map(\.text)
+        try await withTestCluster(isExclusive: true, crds: crds) { cluster in
           started.yield(cluster)
           try await Task.sleep(for: .seconds(1_000_000))
         }
@@ -84,12 +84,13 @@ final class OperatorLoad: Sendable {
   }
 
   private func install(pools: Int) async throws {
-    _ = try await client.create(Namespace(metadata: ObjectMeta(name: Self.namespace)))
-    let kind = ResourceKind(
-      group: "apiextensions.k8s.io", version: "v1", kind: "CustomResourceDefinition",
-      plural: "customresourcedefinitions", isNamespaced: false)
-    for definition in CustomResourceDefinitions.yaml {
-      _ = try await client.create(JSONValue(yaml: definition.text), kind)
+    // The operator repeats its dry runs for as long as the API server rejects its Pods.
+    let labels = ["pod-security.kubernetes.io/enforce": "privileged"]
+    _ = try await client.create(
+      Namespace(metadata: ObjectMeta(name: Self.namespace, labels: labels)))
+    for name in [ComponentName.controller, ComponentName.speaker] {
+      _ = try await client.create(
+        ServiceAccount(metadata: ObjectMeta(name: name, namespace: Self.namespace)))
     }
     for pool in RenderedPools.make(pools) { _ = try await client.create(pool) }
     _ = try await client.create(
@@ -97,12 +98,38 @@ final class OperatorLoad: Sendable {
     try await settle()
   }
 
-  /// Waits until all objects exist and a reconcile makes no writes.
+  /// Waits until the workloads are ready and a reconcile makes no writes.
   private func settle() async throws {
-    while true {
-      let writes = try await reconcile().writes
-      if writes == 0, try await speaker() != nil { return }
+    for _ in 0..<500 {
+      let isReady = try await markWorkloadsReady()
+      if try await reconcile().writes == 0, isReady { return }
     }
+    throw NotSettledError()
+  }
+
+  /// Reports the workloads as running, as kube-controller-manager would. Until then, each reconcile looks for the cause
+  /// of the delay with dry runs. Returns whether the workloads exist.
+  private func markWorkloadsReady() async throws -> Bool {
+    let daemonSetCounts = [
+      "desiredNumberScheduled", "currentNumberScheduled", "numberReady", "numberAvailable",
+      "updatedNumberScheduled",
+    ]
+    let deploymentCounts = ["replicas", "readyReplicas", "availableReplicas", "updatedReplicas"]
+    for (kind, name, counts) in [
+      (DaemonSet.resource, ComponentName.speaker, daemonSetCounts),
+      (Deployment.resource, ComponentName.controller, deploymentCounts),
+    ] {
+      do {
+        let object = try await client.get(kind, name, namespace: Self.namespace)
+        var status: JSONValue = ["observedGeneration": object["metadata"]?["generation"] ?? 0]
+        for field in counts { status[field] = 1 }
+        _ = try await client.patch(
+          kind, name, namespace: Self.namespace, .merge(["status": status]), subresource: "status")
+      } catch let error as KubernetesError where error.isNotFound {
+        return false
+      }
+    }
+    return true
   }
 
   /// Triggers a full reconcile by changing an unused label.
@@ -147,4 +174,5 @@ final class OperatorLoad: Sendable {
   }
 
   struct MissingDaemonSetError: Error {}
+  struct NotSettledError: Error {}
 }

@@ -2,7 +2,6 @@ import FoundationEssentials
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
-import KubernetesYAML
 import MetalLBAPI
 
 /// A dedicated API server with MetalLB's CRDs, one pool, and Services.
@@ -31,7 +30,8 @@ struct BenchmarkCluster: Sendable {
   static func with<Result: Sendable>(
     _ executable: Executable, _ body: (Self) async throws -> Result
   ) async throws -> Result {
-    try await withTestCluster(isExclusive: true) { own in
+    try await withTestCluster(isExclusive: true, crds: CustomResourceDefinitions.yaml.map(\.text)) {
+      own in
       try Data(own.kubeconfig.utf8).write(to: URL(filePath: kubeconfig(executable)))
       let cluster = Self(
         executable: executable,
@@ -42,12 +42,6 @@ struct BenchmarkCluster: Sendable {
   }
 
   private func prepare() async throws {
-    for definition in CustomResourceDefinitions.yaml {
-      for document in try JSONValue.documents(yaml: definition.text) {
-        _ = try await client.apply(
-          document, Self.customResourceDefinitions, fieldManager: "benchmark", force: true)
-      }
-    }
     for name in [Self.namespace, Self.serviceNamespace] {
       _ = try await client.create(Namespace(metadata: ObjectMeta(name: name)))
     }
@@ -197,8 +191,4 @@ struct BenchmarkCluster: Sendable {
       }
     }
   }
-
-  private static let customResourceDefinitions = ResourceKind(
-    group: "apiextensions.k8s.io", version: "v1", kind: "CustomResourceDefinition",
-    plural: "customresourcedefinitions", isNamespaced: false)
 }
