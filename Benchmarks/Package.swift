@@ -72,7 +72,7 @@ let package = Package(
     benchmarks(
       "OperatorBenchmarks",
       [
-        "KubernetesTesting", "KubernetesAPI", "KubernetesYAML", "KubernetesClient", "MetalLBAPI",
+        "KubernetesTesting", "KubernetesAPI", "KubernetesClient", "MetalLBAPI",
         "LegacyConfiguration", "ClusterConfiguration", "OperatorRendering", "MetalLBOperator",
       ], [coreMetrics, logging]),
     executable(

@@ -1,7 +1,7 @@
 // Makes a plain `swift test` run one test at a time, as hack/test does.
 //
-// By default, Swift Testing starts all tests at once. The simulations then occupy the thread pool for minutes, and tests
-// that wait for a socket time out. A package has no other way to change that default.
+// By default, Swift Testing starts all tests at once. Tests that wait for a socket then time out, because the simulations
+// keep all threads busy for minutes. A package has no other way to change that default.
 
 #include <stdlib.h>
 
