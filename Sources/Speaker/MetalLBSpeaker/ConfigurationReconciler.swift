@@ -17,6 +17,8 @@ actor ConfigurationReconciler: Reconciler {
     case configurationCheck
     /// Updates the Service count metrics, and reports the Service if no node announces it.
     case deferredChecks(NamespacedName)
+    /// Queues the deferred checks of every Service.
+    case allDeferredChecks
   }
 
   /// The delay before a Service's deferred checks. It gives the controller time to assign an address, and other nodes
@@ -51,9 +53,9 @@ actor ConfigurationReconciler: Reconciler {
       bgpType: options.bgpType.rawValue, time: manager.time)
     core.configurationChecks.subscribe { [queue] in queue.add(.configurationCheck) }
     core.serviceChanges.subscribe { [self] in scheduleDeferredChecks(for: $0) }
-    core.onNodesChange { [self] affectsAllServices in
+    core.onNodesChange { [queue] affectsAllServices in
       guard affectsAllServices else { return }
-      for service in informers.services.store.keys { scheduleDeferredChecks(for: service) }
+      queue.add(.allDeferredChecks, after: Self.deferredCheckDelay, priority: -1)
     }
   }
 
@@ -74,6 +76,10 @@ actor ConfigurationReconciler: Reconciler {
     case .configuration: loadConfiguration()
     case .configurationCheck: checkConfiguration()
     case .deferredChecks(let service): performDeferredChecks(for: service)
+    case .allDeferredChecks:
+      for service in informers.services.store.keys {
+        scheduleDeferredChecks(for: service, after: .zero)
+      }
     }
     return .done
   }

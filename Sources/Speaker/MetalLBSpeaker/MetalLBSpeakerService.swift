@@ -94,8 +94,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
       manager: manager, options: options, informers: informers, gossip: gossip, metrics: metrics,
       fetchProxyStatus: backends.fetchKubeProxySyncStatus)
     recorder.deferEvents { queued in
-      core.hasSynced && core.queue.count > 0
-        || queued > AnnouncementBurst.backlogThreshold && core.shouldPauseBacklogs
+      core.isBusy || queued > AnnouncementBurst.backlogThreshold && core.shouldPauseBacklogs
     }
     let stateWriter = ConfigurationStateWriter(
       .speaker(node: options.nodeName), namespace: options.namespace,

@@ -27,14 +27,23 @@ final class SpeakerCore: Reconciler {
     var members: [String: GossipMember] = [:]
   }
 
+  /// Runs updates one at a time. A task that waits for its turn is suspended, whereas waiting for a lock would take one of
+  /// the few threads from all other tasks.
+  private actor Turns {
+    func take(_ body: @Sendable () -> Void) { body() }
+  }
+
   /// The priority of everything but Services, so that a backlog of Services does not delay a failover.
   private static let urgent = 1
 
   let queue: WorkQueue<Key>
   /// The second worker lets other keys proceed while kube-proxy's state is being read.
   let concurrency = ReconcileConcurrency(workers: 2)
-  /// The effects, in order. A subscriber must not block or call `handle(_:)`.
+  /// The effects, in order, for subscribers that announce or withdraw. A subscriber must not block or call `handle(_:)`.
   let effects = EventSource<SpeakerStateMachine.Effect>()
+  /// The same effects, once all effects of an input have been performed. Reporting a change takes several times as long
+  /// as making it, so logs, events and metrics must not come between two addresses.
+  let performedEffects = EventSource<SpeakerStateMachine.Effect>()
   /// Fires when a Service, its endpoints or a decision about it has changed.
   let serviceChanges = EventSource<NamespacedName>()
   /// Fire this when a component's configuration problems or warnings have changed.
@@ -51,6 +60,10 @@ final class SpeakerCore: Reconciler {
   private let started = Latch()
   /// Held while an input is handled and its effects are published, which keeps the effects in order.
   private let serializer = Mutex(())
+  private let turns = Turns()
+  /// Whether ``load()`` has begun. It reads every Service, so earlier changes need not be queued.
+  private let tracksServices = Atomic(false)
+  private let isHandlingInput = Atomic(false)
   private let machine: Mutex<SpeakerStateMachine>
   private let sources = Mutex(Sources())
   private let submittedInputs = Mutex<[Input]>([])
@@ -79,11 +92,11 @@ final class SpeakerCore: Reconciler {
       options.gossip.map { $0.usesKernelProbes && !$0.hasTuningFile } ?? false
     machine = Mutex(SpeakerStateMachine(settings))
 
-    informers.services.onChange { [queue] in queue.add(.service($0.key)) }
+    informers.services.onChange { [self] in enqueue($0.key) }
     informers.endpointSlices.onChange { [self] change in
       for case let key? in [change.old?.service, change.new?.service]
       where informers.services.store[key] != nil {
-        queue.add(.service(key))
+        enqueue(key)
       }
     }
     informers.nodes.onChange { [queue] change in
@@ -94,6 +107,10 @@ final class SpeakerCore: Reconciler {
     informers.speakerPods?.onChange { [queue] in queue.add(.speakerPods, priority: Self.urgent) }
     gossip.onChange { [queue] in queue.add(.members, priority: Self.urgent) }
     gossip.possibleSplitBrains.subscribe { [self] in submit(.possibleSplitBrain) }
+  }
+
+  private func enqueue(_ service: NamespacedName) {
+    if tracksServices.load(ordering: .sequentiallyConsistent) { queue.add(.service(service)) }
   }
 
   // MARK: Reading
@@ -120,13 +137,16 @@ final class SpeakerCore: Reconciler {
   /// Returns once ``hasSynced`` is true. Throws `CancellationError`.
   func waitForInitialSync() async throws { try await started.wait() }
 
+  /// Whether decisions are being made or are about to be made.
+  var isBusy: Bool { isHandlingInput.load(ordering: .relaxed) || hasSynced && queue.count > 0 }
+
   /// Whether to defer backlogged status writes and events because announcements are changing.
   var shouldPauseBacklogs: Bool { burst.withLock { $0.shouldPauseBacklogs(now: time.now) } }
 
   /// Calls the handler when the state of nodes has changed. Its argument tells whether the change, or a change to the
   /// configuration, can affect all Services.
   func onNodesChange(_ handler: @escaping @Sendable (Bool) -> Void) {
-    effects.subscribe { [loaded] in
+    performedEffects.subscribe { [loaded] in
       if case .nodesChanged(let affectsCandidates) = $0, loaded.isOpen {
         handler(affectsCandidates)
       }
@@ -146,17 +166,20 @@ final class SpeakerCore: Reconciler {
 
   /// Passes all objects and members to the state machine. The informers must have completed their initial sync.
   func load() {
+    tracksServices.store(true, ordering: .sequentiallyConsistent)
     for key in [.nodes, .speakerPods, .members] + informers.services.store.keys.map(Key.service) {
       update(key)
     }
     loaded.open()
-    serializer.withLock { _ in publish(.nodesChanged(affectsCandidates: true)) }
+    serializer.withLock { _ in publish([.nodesChanged(affectsCandidates: true)]) }
   }
 
   /// Reconciles all Services, and starts announcing.
-  func start() {
-    update(.submittedInputs)
-    handle(.start)
+  func start() async {
+    await turns.take {
+      update(.submittedInputs)
+      handle(.start)
+    }
     started.open()
   }
 
@@ -164,7 +187,7 @@ final class SpeakerCore: Reconciler {
 
   func reconcile(_ key: Key) async -> ReconcileResult {
     guard key == .proxyStatus else {
-      update(key)
+      await turns.take { update(key) }
       return .done
     }
     let status = await fetchProxyStatus()
@@ -215,13 +238,20 @@ final class SpeakerCore: Reconciler {
   private func handle(_ makeInput: () -> Input) { serializer.withLock { _ in apply(makeInput()) } }
 
   private func apply(_ input: Input) {
+    isHandlingInput.store(true, ordering: .relaxed)
+    defer { isHandlingInput.store(false, ordering: .relaxed) }
     let now = time.now
-    for effect in machine.withLock({ $0.handle(input, now: now) }) { publish(effect) }
+    publish(machine.withLock { $0.handle(input, now: now) })
   }
 
   // MARK: Effects
 
-  private func publish(_ effect: SpeakerStateMachine.Effect) {
+  private func publish(_ batch: [SpeakerStateMachine.Effect]) {
+    batch.forEach(perform)
+    batch.forEach(report)
+  }
+
+  private func perform(_ effect: SpeakerStateMachine.Effect) {
     effects.send(effect)
     switch effect {
     case .wake(let deadline):
@@ -229,6 +259,13 @@ final class SpeakerCore: Reconciler {
     case .readProxyStatus: queue.add(.proxyStatus, priority: Self.urgent)
     case .publish(let metadata): gossip.setMetadata(metadata)
     case .setKernelProbes(let isEnabled): gossip.setKernelProbesEnabled(isEnabled)
+    default: break
+    }
+  }
+
+  private func report(_ effect: SpeakerStateMachine.Effect) {
+    performedEffects.send(effect)
+    switch effect {
     case .layer2Changed(let name, let change):
       recordChange(of: name, toggles: change.addresses.isEmpty != change.previousAddresses.isEmpty)
     case .bgpChanged(let name, let change):

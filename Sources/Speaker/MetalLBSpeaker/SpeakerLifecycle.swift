@@ -39,7 +39,7 @@ struct SpeakerLifecycle: ServiceLifecycle.Service {
     onReady(.configuration)
     try await handover?.waitForRules()
     try await layer2.waitUntilBackendIsReady()
-    core.start()
+    await core.start()
     layer2.didCompleteInitialSync()
   }
 

@@ -44,6 +44,10 @@ final class LogRecorder: Sendable {
   }
 
   private let state = Mutex(State())
+  private let observer: @Sendable (Line) -> Void
+
+  /// - Parameter observer: Called with each line, on the thread that logs it.
+  init(observer: @escaping @Sendable (Line) -> Void = { _ in }) { self.observer = observer }
 
   var logger: Logger { Logger(label: "speaker") { _ in Handler(log: self) } }
 
@@ -65,6 +69,7 @@ final class LogRecorder: Sendable {
   }
 
   private func append(_ line: Line) {
+    observer(line)
     let waiters = state.withLock { state in
       state.lines.append(line)
       return state.waiters

@@ -7,6 +7,7 @@ import LabCluster
 import MetalLBAPI
 import NetworkAddresses
 import PrometheusMetrics
+import Synchronization
 import Testing
 import Timekeeping
 
@@ -34,6 +35,30 @@ import Timekeeping
         on: fixture.nodes[0], announcer: FakeLayer2Daemon(),
         bgp: routers, time: time
       ) { try await body(fixture, $0, routers) }
+    }
+  }
+
+  @Test func `All addresses and routes are announced before the first one is reported`()
+    async throws
+  {
+    try await SpeakerFixture.with(nodes: 1) { fixture in
+      let metadata = ObjectMeta(name: "gold", namespace: fixture.namespace)
+      _ = try await fixture.client.create(BGPAdvertisement(metadata: metadata, spec: .init()))
+      let others = (201...204).compactMap { IPAddress("203.0.113.\($0)") }
+      for (index, address) in others.enumerated() {
+        try await fixture.createService("other-\(index)", at: address)
+      }
+      let (announcer, routers) = (FakeLayer2Daemon(), FakeBGPBackend())
+      let counts = Mutex<Set<Int>>([])
+      let log = LogRecorder { line in
+        guard line.event == "serviceAnnounced" else { return }
+        let current = [announcer.current.announcedAddresses.count, routers.current.routes.count]
+        counts.withLock { $0.formUnion(current) }
+      }
+      try await fixture.withSpeaker(
+        on: fixture.nodes[0], announcer: announcer, bgp: routers, logger: log.logger
+      ) { _ in try await log.waitForLine { $0.event == "serviceAnnounced" } }
+      #expect(counts.withLock { $0 } == [others.count + 1])
     }
   }
 

@@ -1,4 +1,5 @@
 import Announcement
+import ControllerRuntime
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
@@ -7,7 +8,9 @@ import Logging
 import MetalLBAPI
 import NetworkAddresses
 import PrometheusMetrics
+import Synchronization
 import Testing
+import Timekeeping
 
 @testable import MetalLBSpeaker
 
@@ -18,6 +21,18 @@ import Testing
   private func withdrawalEvents(in fixture: SpeakerFixture) async throws -> [Event] {
     try await fixture.client.list(Event.self, namespace: fixture.namespace).items
       .filter { $0.reason == "serviceWithdrawn" }
+  }
+
+  @Test func `Events are deferred while the effects of any input are reported`() async throws {
+    let core = try SpeakerCore.idle(
+      manager: Manager(time: .system, logger: log.logger),
+      options: SpeakerOptions(namespace: "metallb-system", nodeName: "a"),
+      client: APIClient(configuration: ClientConfiguration(server: "https://127.0.0.1:1")))
+    let observed = Mutex<Set<Bool>>([])
+    core.performedEffects.subscribe { _ in observed.withLock { _ = $0.insert(core.isBusy) } }
+    await core.start()
+    #expect(observed.withLock { $0 } == [true])
+    #expect(!core.isBusy)
   }
 
   @Test func `The last owner reports why it stops announcing`() async throws {

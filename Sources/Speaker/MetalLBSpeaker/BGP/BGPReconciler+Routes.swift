@@ -4,10 +4,9 @@ import KubernetesAPI
 import NetworkAddresses
 import Synchronization
 
-/// Passes the routes of each Service to the backend. `BGPAnnouncementTracker` decides which routes a Service has.
 extension BGPReconciler {
-  func apply(_ change: BGPAnnouncementTracker.Change, of name: NamespacedName) {
-    if change.isRouteChange { backend.setRoutes(change.routes, of: RouteSource(name)) }
+  /// Reports a change in this node's announcement of a Service, whose routes the backend already has.
+  func record(_ change: BGPAnnouncementTracker.Change, of name: NamespacedName) {
     state.withLock { state in
       if change.addresses.isEmpty {
         state.servicesAwaitingNodeAssignedEvent.remove(name)

@@ -1,6 +1,7 @@
 import Announcement
 import BFD
 import BFDTransport
+import BGP
 import ClusterConfiguration
 import ControllerRuntime
 import KubernetesAPI
@@ -15,7 +16,7 @@ import Timekeeping
 ///
 /// ```
 /// BGPPeer ─▶ updatePeers ──────▶ BGPBackend.setPeers ──┬─▶ BGPDaemon ─▶ BGPStateMachine ─▶ OPEN, UPDATE
-/// Effect ──▶ apply(_:of:) ─────▶ BGPBackend.setRoutes ─┘   or FRRReconciler ─▶ FRR
+/// Effect ──▶ perform ──────────▶ BGPBackend.setRoutes ─┘   or FRRReconciler ─▶ FRR
 ///
 /// peerReports ────────┬─▶ BGPEventRecorder ─▶ events
 ///                     ├─▶ reconcileSessions ─▶ BFDDaemon, BGPSessionState
@@ -109,17 +110,8 @@ final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
     }
 
     state = Mutex(State(advertisedPeers: AdvertisedPeerTracker(start: time.now)))
-    core.effects.subscribe { [self] effect in
-      switch effect {
-      case .bgpChanged(let service, let change): apply(change, of: service)
-      case .completeInitialRoutes: didCompleteInitialSync()
-      case .nodesChanged(affectsCandidates: true):
-        guard let view = core.view else { return }
-        updatePeers(from: view)
-        peersLoaded.open()
-      default: break
-      }
-    }
+    core.effects.subscribe { [self] in perform($0) }
+    core.performedEffects.subscribe { [self] in report($0) }
   }
 
   var backgroundServices: [any ServiceLifecycle.Service] {
@@ -134,10 +126,27 @@ final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
     return .done
   }
 
-  private func didCompleteInitialSync() {
-    backend.completeInitialRoutes()
-    serviceStatusWriter.start(source: ServiceStatusSource(reconciler: self))
-    sessionStateWriter?.start(source: SessionStateSource(reconciler: self))
+  private func perform(_ effect: SpeakerStateMachine.Effect) {
+    switch effect {
+    case .bgpChanged(let service, let change) where change.isRouteChange:
+      backend.setRoutes(change.routes, of: RouteSource(service))
+    case .completeInitialRoutes: backend.completeInitialRoutes()
+    case .nodesChanged(affectsCandidates: true):
+      guard let view = core.view else { return }
+      updatePeers(from: view)
+      peersLoaded.open()
+    default: break
+    }
+  }
+
+  private func report(_ effect: SpeakerStateMachine.Effect) {
+    switch effect {
+    case .bgpChanged(let service, let change): record(change, of: service)
+    case .completeInitialRoutes:
+      serviceStatusWriter.start(source: ServiceStatusSource(reconciler: self))
+      sessionStateWriter?.start(source: SessionStateSource(reconciler: self))
+    default: break
+    }
   }
 
   /// Starts the sessions and handles the events of the backend and of BFD until graceful shutdown.

@@ -69,6 +69,7 @@ final class Layer2Reconciler: Reconciler {
     statusWriter = statuses.makeWriter(for: statusCache)
     moveHistory = Mutex(Layer2MoveHistory(startTime: time.wallClock))
     core.effects.subscribe { [self] in perform($0) }
+    core.performedEffects.subscribe { [self] in report($0) }
     statusCache.informer.onChange { [self] in handleStatusChange($0) }
   }
 
@@ -104,11 +105,17 @@ final class Layer2Reconciler: Reconciler {
     switch effect {
     case .layer2(let command): backend.perform(command)
     case .setPeers(let peers): backend.setPeers(peers)
-    case .layer2Changed(let service, let change): record(change, of: service)
-    case .updateStatus(let service): statusWriter.schedule(service)
     case .probe(let probe): queue.add(.probe(probe))
     case .nodesChanged(affectsCandidates: true):
       backend.setNamedInterfaces(core.read { $0.configuration.namedInterfaces })
+    default: break
+    }
+  }
+
+  private func report(_ effect: SpeakerStateMachine.Effect) {
+    switch effect {
+    case .layer2Changed(let service, let change): record(change, of: service)
+    case .updateStatus(let service): statusWriter.schedule(service)
     case .nodeFailed(let name): events.recordNodeNotServing(name, informers.node(named: name))
     case .addressUnanswered(let address): events.recordUnansweredProbe(address)
     case .conflict(let event, let services): events.record(event, on: services)
