@@ -5,7 +5,9 @@ Each speaker runs in its own network namespace, and all of them gossip on one br
 kube-proxy. The results are averages per speaker, and the table shows the median of all rounds. Run this script as root, with hack/isolate.
 """
 import argparse
+import concurrent.futures
 import contextlib
+import ctypes
 import json
 import os
 import pathlib
@@ -24,6 +26,8 @@ CLIENT_ADDRESS, ETHERTYPE_ARP, SO_RCVBUFFORCE = "198.18.0.1", 0x0806, 33
 EXCLUDED_INTERFACES = [f"^{name}.*" for name in "docker cbr dummy virbr lxcbr veth cali tunl flannel kube-ipvs cni nodelocaldns lxc".split()] + ["^lo$"]
 SETTLE_TIMEOUT, SETTLE_WINDOW, FAILOVER_TIMEOUT = 240, 5, 60
 PARTS = ["few", "many", "others"]
+BACKEND_PORT = 8080
+listeners = []
 
 
 class NotSettled(Exception):
@@ -54,6 +58,18 @@ def create_network():
     pathlib.Path("/etc/metallb/excludel2.yaml").write_text(json.dumps({"announcedInterfacesToExclude": EXCLUDED_INTERFACES}))
 
 
+def listen(namespace, port):
+    """Returns a listening socket in a network namespace. Like a Service's backend, it keeps accepting while the speaker restarts."""
+    def run():
+        with open(f"/run/netns/{namespace}") as file:
+            if ctypes.CDLL(None).setns(file.fileno(), 0) != 0:
+                sys.exit(f"error: cannot enter the network namespace {namespace}")
+        return socket.create_server(("", port))
+
+    with concurrent.futures.ThreadPoolExecutor(1) as thread:
+        return thread.submit(run).result()
+
+
 def create_nodes(api, nodes):
     """Creates a network namespace, a Node and a speaker Pod for each number. The number is the last byte of the MAC address."""
     for node in nodes:
@@ -65,9 +81,10 @@ def create_nodes(api, nodes):
             ip -n {name} link set eth0 up
             ip -n {name} route add default via {CLIENT_ADDRESS}""")
         if not options.unanswered_probes:
-            # Speakers probe each other's nodes with SYNs. The speaker's own port accepts them, and never sees a complete connection.
+            # Speakers probe each other's nodes with SYNs, and never complete a connection.
+            listeners.append(listen(name, BACKEND_PORT))
             shell(f"""ip netns exec {name} nft 'add table ip proxy; add chain ip proxy in {{ type nat hook prerouting priority dstnat; }}
-                add rule ip proxy in ip daddr 198.18.16.0/20 tcp dport 80 redirect to :7472'""")
+                add rule ip proxy in ip daddr 198.18.16.0/20 tcp dport 80 redirect to :{BACKEND_PORT}'""")
         api("POST", "/api/v1/nodes", {
             "metadata": {"name": name, "labels": {"kubernetes.io/hostname": name}},
             "status": {"addresses": [{"type": "InternalIP", "address": address}], "conditions": [{"type": "Ready", "status": "True"}]}})
@@ -167,16 +184,18 @@ class Usage:
 
     def __init__(self, processes):
         self.processes, self.start = list(processes), time.monotonic()
+        self.wakeups = {}
         self.initial = self.totals()
 
     def totals(self):
-        wakeups = received = 0
+        received = 0
         for process in self.processes:
             for file in pathlib.Path(f"/proc/{process.pid}/task").glob("*/schedstat"):
-                with contextlib.suppress(OSError):  # The thread has exited.
-                    wakeups += int(file.read_text().split()[2])
+                # A thread that has exited keeps its last count.
+                with contextlib.suppress(OSError):
+                    self.wakeups[file] = int(file.read_text().split()[2])
             received += int(pathlib.Path(f"/proc/{process.pid}/net/dev").read_text().split(" eth0:")[1].split()[0])
-        return {"CPU time (ms)": cpu_seconds(*self.processes) * 1000, "wakeups": wakeups, "data received (KB)": received / 1000}
+        return {"CPU time (ms)": cpu_seconds(*self.processes) * 1000, "wakeups": sum(self.wakeups.values()), "data received (KB)": received / 1000}
 
     def rows(self, title, seconds, names=("CPU time (ms)",)):
         """Waits until `seconds` have passed since the start, and returns the rows with the given names."""
@@ -248,8 +267,8 @@ def crash(speakers):
     victim = max(speakers, key=lambda node: sum(node in nodes for nodes in owners.values()))
     lost = [address for address, nodes in owners.items() if victim in nodes][:10]
     usage = Usage(speakers[node] for node in speakers if node != victim)
-    shell(f"ip link set port{victim} nomaster")
     start = time.monotonic()
+    shell(f"ip link set port{victim} nomaster")
     speakers[victim].kill()
     while lost and time.monotonic() < start + FAILOVER_TIMEOUT:
         lost = [address for address, nodes in find_owners(lost, 0.1).items() if not nodes - {victim}]

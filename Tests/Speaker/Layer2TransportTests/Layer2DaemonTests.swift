@@ -311,6 +311,21 @@ struct Layer2DaemonNamespaceTests {
       let found = try await link.client.run("arping", "-f", "-w", "20", "-I", "c0", "10.98.0.150")
       #expect(found.contains("02:00:00:00:00:77"))
       #expect(link.daemon.interfaces.map(\.name) == ["eth0"])
+
+      // Keep changing all Pod interfaces until a client has received a reply.
+      async let changes = link.node.run(
+        "sh", "-c",
+        """
+        while ip link show eni00001000 >/dev/null 2>&1; do
+          for mtu in 1400 1450; do seq -f "link set eni0000%g mtu $mtu" 1001 1999; done | ip -batch -
+        done
+        """)
+      try await TestProcess.waitUntil("the changes to begin") {
+        try await !link.node.run("ip", "link", "show", "eni00001999").contains("mtu 1500")
+      }
+      try await link.client.run("arping", "-f", "-w", "20", "-I", "c0", "10.98.0.150")
+      try await link.node.ip("link", "del", "eni00001000")
+      _ = try await changes
     }
   }
 
