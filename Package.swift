@@ -586,21 +586,14 @@ let groups: [[Target]] = [
 let targets = part(of: groups.flatMap { $0 })
 
 // These settings apply only to the build of `hack/build-debug`.
-if let store = Context.environment["METALLB_TEST_INDEX"] {
-  // SwiftPM's test discovery reads the index of the test targets. Nothing else needs an index.
-  let index = [
-    "-index-store-path", store, "-index-ignore-system-modules", "-index-ignore-clang-modules",
-  ]
+if Context.environment["METALLB_OPTIMIZE_SIMULATIONS"] != nil {
   // Without specialized generics, the simulations spend most of their time in the Swift runtime. Assertions stay on.
   let simulated: Set = [
     "Membership", "MembershipTests", "SpeakerSimulation", "Announcement", "IPAllocation",
     "IPAllocationTests", "ServiceAssignment", "NetworkAddresses", "SeededRandomness",
   ]
-  for target in targets {
-    if target.isTest { target.swiftSettings?.append(.unsafeFlags(index)) }
-    if simulated.contains(target.name) {
-      target.swiftSettings?.append(.unsafeFlags(["-O", "-assert-config", "Debug"]))
-    }
+  for target in targets where simulated.contains(target.name) {
+    target.swiftSettings?.append(.unsafeFlags(["-O", "-assert-config", "Debug"]))
   }
 }
 

@@ -44,6 +44,24 @@ extension Trait where Self == ConditionTrait {
       """)
   }
 
+  @Test func `A build after that of the benchmarks builds the main package`() async throws {
+    try await run(
+      #"""
+      install -D hack/build-debug $1/hack/build-debug
+      cd $1
+      for package in .:Main Benchmarks:Other; do
+        mkdir -p ${package%:*}/Sources/${package#*:}
+        touch ${package%:*}/Sources/${package#*:}/Empty.swift
+        printf '// swift-tools-version:6.0\nimport PackageDescription\nlet package = Package(name: "%s", targets: [.target(name: "%s")])' \
+          ${package#*:} ${package#*:} >${package%:*}/Package.swift
+      done
+      # SwiftPM reuses a plan only after the second build.
+      for _ in 1 2; do hack/build-debug --package-path Benchmarks; done
+      hack/build-debug
+      test -e .build/scripts/debug/Modules/Main.swiftmodule
+      """#)
+  }
+
   @Test func `Every Swift package is pinned to an exact version`() async throws {
     try await run(
       #"""
