@@ -47,7 +47,7 @@ extension LabScenario {
         try await waitForNextHops(
           of: address, on: router, nodes: session.topology.nodes.map(\.name))
         - assigned
-      try await waitForBFD()
+      if router.configuration.usesBFD { try await waitForBFD() }
       return (
         (address, elapsed),
         .init(
