@@ -167,7 +167,8 @@ final class SpeakerCore: Reconciler {
   /// Passes all objects and members to the state machine. The informers must have completed their initial sync.
   func load() {
     tracksServices.store(true, ordering: .sequentiallyConsistent)
-    for key in [.nodes, .speakerPods, .members] + informers.services.store.keys.map(Key.service) {
+    // Until the Pods are known, every Node counts as having a speaker.
+    for key in [.speakerPods, .nodes, .members] + informers.services.store.keys.map(Key.service) {
       update(key)
     }
     loaded.open()

@@ -21,6 +21,8 @@ final class FakeLayer2Daemon: Layer2Backend {
     var assistedAddresses: [IPAddress: NodeMACAddresses] = [:]
     var defenseCounts: [IPAddress: Int] = [:]
     var peers = Layer2Peers()
+    /// The addresses that have been among the peers at any time.
+    var pastPeerAddresses: Set<IPAddress> = []
     /// The link probes that users requested.
     var probeRequests: [LinkProbeRequest] = []
     /// The number of SYN probes that were sent to other nodes.
@@ -31,6 +33,7 @@ final class FakeLayer2Daemon: Layer2Backend {
     var isUntouched: Bool {
       var untouched = State()
       (untouched.peers, untouched.synProbeCount) = (peers, synProbeCount)
+      untouched.pastPeerAddresses = pastPeerAddresses
       return self == untouched
     }
   }
@@ -133,7 +136,12 @@ final class FakeLayer2Daemon: Layer2Backend {
     updateState { $0.defenseCounts[address, default: 0] += 1 }
   }
 
-  func setPeers(_ peers: Layer2Peers) { updateState { $0.peers = peers } }
+  func setPeers(_ peers: Layer2Peers) {
+    updateState {
+      $0.peers = peers
+      $0.pastPeerAddresses.formUnion(peers.addresses.keys)
+    }
+  }
 
   func setNamedInterfaces(_ names: Set<String>) {}
 

@@ -170,7 +170,7 @@ import Timekeeping
         options: DeleteOptions(gracePeriodSeconds: 0))
       try await fixture.withSpeaker(on: fixture.nodes[0]) { speaker in
         try await speaker.announcer.eventually { $0.peers.addresses[addresses[0]] != nil }
-        #expect(speaker.announcer.current.peers.addresses[addresses[1]] == nil)
+        #expect(!speaker.announcer.current.pastPeerAddresses.contains(addresses[1]))
       }
     }
   }
