@@ -78,7 +78,8 @@ enum FRRImage {
           pass
       files = {getattr(module, "__file__", None) or "" for module in list(sys.modules.values())}
       files |= set(glob.glob(os.path.dirname(encodings.__file__) + "/*.py"))
-      files |= set(glob.glob("/lib/*/security/pam_permit.so"))
+      # PAM searches /lib on Debian 12, and /usr/lib on Debian 13.
+      files |= {file for root in ("", "/usr") for file in glob.glob(root + "/lib/*/security/pam_permit.so")}
       print("\\n".join(file for file in files if file.startswith("/")), file=output)
       """
     return try await CommandRunner.run(["/usr/bin/python3", "-c", script]).split(separator: "\n")

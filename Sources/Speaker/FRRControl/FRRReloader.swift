@@ -136,9 +136,8 @@ package struct FRRReloader: Sendable {
   ///
   /// FRR's reload tool would enable forwarding if the new configuration omitted these lines. With IPv6 forwarding
   /// enabled, the node would ignore the default route from router advertisements.
-  private func linesDisablingForwarding() async -> String {
-    let running = (try? await shell.run("show running-config")) ?? ""
-    return running.split(separator: "\n")
+  private func linesDisablingForwarding() async throws -> String {
+    try await shell.run("show running-config").split(separator: "\n")
       .filter { $0 == "no ip forwarding" || $0 == "no ipv6 forwarding" }
       .map { "\($0)\n" }.joined()
   }

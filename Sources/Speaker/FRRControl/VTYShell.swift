@@ -40,7 +40,9 @@ package struct VTYShell: Sendable {
         .name("env"), arguments: Arguments(baseCommand + arguments),
         output: .string(limit: 64 << 20),
         error: .string(limit: 1 << 16))
-      guard result.terminationStatus.isSuccess else {
+      // If PAM denies access, vtysh exits successfully without running the command.
+      guard result.terminationStatus.isSuccess, !result.standardError.contains("vtysh_pam: Failed")
+      else {
         // vtysh writes errors to either stream.
         let message = [result.standardOutput.suffix(2000), result.standardError.suffix(2000)]
           .flatMap { $0.split(separator: "\n") }.joined(separator: "; ")

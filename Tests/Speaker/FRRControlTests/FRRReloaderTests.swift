@@ -20,6 +20,7 @@ import Testing
         #!/bin/sh
         asked=$(echo "$@" | sed 's|\(directory.path)/||g')
         echo "$asked" >> \(directory.path)/asked
+        [ ! -e \(directory.path)/pam ] || cat \(directory.path)/pam >&2
         [ -e "\(directory.path)/refuse $asked" ] || exit 0
         echo 'line 3: % Unknown command: neighbor 192.0.2.1 password secret' >&2
         exit 1
@@ -159,6 +160,30 @@ import Testing
           "vtysh -c show running-config", "tool --reload --stdout .wanted",
         ])
       #expect(fixture.contents(ofFile: fixture.directory.appending(path: ".wanted").path) == good)
+    }
+  }
+
+  /// See `findings/vtysh-succeeds-when-pam-fails.sh`.
+  @Test func `A configuration does not count as applied if PAM keeps vtysh from running`()
+    async throws
+  {
+    try await withFixture { fixture in
+      _ = try await fixture.apply("198.51.100.1")
+      let reason = "vtysh_pam: Failed in account validation: Permission denied(6)"
+      try Data(reason.utf8).write(to: fixture.directory.appending(path: "pam"))
+      for extras in ["", "x"] {
+        #expect(try await fixture.apply("198.51.100.2", extras: extras) != .applied)
+        #expect(fixture.contents(ofFile: fixture.reloader.errorFile)?.contains(reason) == true)
+      }
+    }
+  }
+
+  @Test func `The reload tool does not run if the forwarding settings cannot be read`() async throws
+  {
+    try await withFixture { fixture in
+      try fixture.injectFailure(for: "vtysh -c show running-config")
+      #expect(try await fixture.apply("198.51.100.1") != .applied)
+      #expect(fixture.takeCommands() == ["vtysh -C -f frr.conf", "vtysh -c show running-config"])
     }
   }
 
