@@ -53,6 +53,14 @@ package struct KubernetesBinaries: Sendable, Hashable {
 
   package func path(_ name: String) -> String { "\(directory)/\(name)" }
 
+  /// Returns nftables, or iptables before Kubernetes 1.31, where the nftables mode is missing or an alpha feature.
+  package func defaultProxyMode() async throws -> ProxyMode {
+    // For example, "Kubernetes v1.29.4"
+    let version = try await CommandRunner.run([path("kube-proxy"), "--version"])
+    let minor = version.split(separator: ".").dropFirst().first.flatMap { Int($0) }
+    return minor ?? .max < 31 ? .iptables : .nftables
+  }
+
   var environment: [String: String] {
     ["PATH": ([directory] + LabRequirements.searchPath).joined(separator: ":"), "HOME": "/root"]
   }

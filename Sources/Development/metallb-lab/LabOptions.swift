@@ -11,8 +11,11 @@ struct LabOptions: ParsableArguments {
   @Option(help: .init("The number of nodes.", valueName: "count"))
   var nodes = 3
 
-  @Option(help: .init("The kube-proxy mode.", valueName: "mode"))
-  var proxy = ProxyMode.nftables
+  @Option(
+    help: .init(
+      "The kube-proxy mode. The default is nftables, or iptables before Kubernetes 1.31.",
+      valueName: "mode"))
+  var proxy: ProxyMode?
 
   @Flag(help: "Assign both IPv4 and IPv6 addresses to nodes, Pods and Services.")
   var dualStack = false
@@ -113,7 +116,8 @@ struct LabOptions: ParsableArguments {
     if let previous {
       cluster.images.append(LabImages.previousArchive(metallb: try LabFiles.resolve(previous)))
     }
-    cluster.proxyMode = proxy
+    cluster.proxyMode =
+      if let proxy { proxy } else { try await cluster.binaries.defaultProxyMode() }
     cluster.nodeGracePeriod = nodeGracePeriod.map { .seconds($0) }
     var options = LabSession.Options(cluster: cluster)
     options.nodes = nodes
