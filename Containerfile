@@ -1,4 +1,4 @@
-# Builds the MetalLB image with Podman, Buildah or Docker:
+# Builds the MetalLB image with Podman 4, Buildah or Docker with BuildKit:
 #
 #   podman build -t localhost/metallb:v1.1.0 .
 #
@@ -9,7 +9,7 @@ ARG BASE=swift:6.3.1-bookworm
 
 FROM $BASE AS toolchain
 COPY hack/install-packages hack/versions /opt/metallb/
-RUN /opt/metallb/install-packages --build ca-certificates libicu-dev libzstd-dev python3
+RUN /opt/metallb/install-packages --static ca-certificates libicu-dev python3
 
 FROM toolchain AS development
 RUN /opt/metallb/install-packages --tests git

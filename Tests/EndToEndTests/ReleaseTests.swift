@@ -89,6 +89,14 @@ extension Trait where Self == ConditionTrait {
       for name in swift-nio boringssl llhttp swift-runtime icu openssl libyaml glibc; do
         grep -x "===== $name =====" $1/root/licenses/THIRD_PARTY_LICENSES
       done
+      # A release links these libraries statically.
+      toolchain=$(swiftc -print-target-info | sed -n 's/.*"runtimeResourcePath": "\\(.*\\)".*/\\1/p')
+      for library in $(readelf -d \(try MetalLBBinary.path()) | sed -n 's/.*NEEDED.*\\[\\(.*\\)]/\\1/p'); do
+        [ ! -e $toolchain/linux/$library ] || continue
+        package=$(dpkg -S "*/$(uname -m)-linux-gnu/$library" | sed -n '1s/:.*//p')
+        [[ $(<$1/root/licenses/THIRD_PARTY_LICENSES) == *"$(</usr/share/doc/$package/copyright)"* ]] ||
+          { echo "add $library to hack/contents" && exit 1; }
+      done
       mkdir -p $1/copy/.build/scripts
       cp -r LICENSE hack $1/copy/
       cp -rs $PWD/.build/scripts/{checkouts,workspace-state.json} $1/copy/.build/scripts/
@@ -97,7 +105,9 @@ extension Trait where Self == ConditionTrait {
       """)
   }
 
-  @Test(arguments: ["hack/test", "hack/test unit", "hack/lab demo", "hack/build", "hack/image"])
+  @Test(arguments: [
+    "hack/test", "hack/test unit", "hack/lab demo", "hack/build", "hack/image", "hack/plugin",
+  ])
   func `Without apt or a recent Swift, a script stops and names the container command`(
     command: String
   ) async throws {
@@ -111,6 +121,46 @@ extension Trait where Self == ConditionTrait {
         [[ $message == error:*"run: hack/in-container \(command)" && $message != *$'\\n'* ]] || { echo "$message" && exit 1; }
       done
       """)
+  }
+
+  /// Each case breaks a simulated workstation, whose user has sudo and apt but lacks the lab's packages.
+  @Test(arguments: [
+    ("fake sudo 'exit 1'", "hack/lab demo", "as root: apt-get install iproute2"),
+    ("rm bin/sudo", "hack/lab demo", "as root: hack/lab demo"),
+    (
+      "fake id 'echo 0'", "unshare --map-root-user hack/lab demo", "sudo hack/in-container hack/lab"
+    ),
+    ("fake apt-get 'exit 100'", "hack/lab demo", "check the network"),
+    ("fake apt-get 'echo Remv arping [2.22]'", "hack/lab demo", "installed ones: arping."),
+    ("fake python3 'exit 0'", "hack/docs build", "run: hack/in-container hack/docs build"),
+    ("rm bin/apt-get; fake clang 'echo libmissing.a'", "hack/build", "packages: libssl-dev"),
+    ("rm bin/apt-get", "hack/kubernetes --api", "run: hack/in-container hack/kubernetes --api"),
+    ("export PIP_NO_INDEX=1", "hack/docs build", "Check the network"),
+    ("true", "hack/in-container hack/test", "Install Podman or Docker"),
+    ("fake podman 'exit 1'", "hack/in-container hack/test", "podman machine start"),
+  ])
+  func `On an unsuitable workstation, a script installs nothing and prints one error with the fix`(
+    fault: String, command: String, fix: String
+  ) async throws {
+    try await run(
+      #"""
+      mkdir $1/bin
+      cp -r --parents hack docs/requirements.txt $1
+      cd $1
+      for name in awk bash cat clang cmp dirname env grep mkdir ps rm sed sort swift uname unshare; do
+        ln -s "$(type -P $name)" bin/
+      done
+      ln -s "$(python3 -c 'import sys; print(sys.executable)')" bin/python3
+      fake() { rm -f bin/$1 && printf '#!/bin/sh\n%s\n' "$2" | install /dev/stdin bin/$1; }
+      fake id 'echo 1000'
+      fake apt-get true
+      fake sudo 'echo "$*" >>log; [ "$1" != env ] || exec "$@"'
+      \#(fault)
+      message=$(! PATH=$1/bin \#(command) 2>&1)
+      echo "$message"
+      [[ $(grep ^error: <<<"$message") == *"\#(fix)"* && $(grep -c ^error: <<<"$message") = 1 ]]
+      ! grep -s 'apt-get.* install [a-z]' log
+      """#)
   }
 
   @Test func `chart-testing finds no errors in the chart`() async throws {
