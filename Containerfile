@@ -4,7 +4,7 @@
 #
 # The stage `development` is the image of hack/in-container and .devcontainer.
 
-# Any Debian or Ubuntu image with Swift 6.3
+# Any image with Debian 12 or Ubuntu 24.04 or later, and Swift 6.3
 ARG BASE=swift:6.3.1-bookworm
 
 FROM $BASE AS toolchain

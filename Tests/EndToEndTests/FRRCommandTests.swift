@@ -3,11 +3,7 @@ import Testing
 
 /// Tests the binaries that FRR mode copies into the FRR containers.
 @Suite(.timeLimit(.minutes(2))) struct FRRCommandTests {
-  private static let isVtyshInstalled = FileManager.default.isExecutableFile(
-    atPath: "/usr/bin/vtysh")
-
-  @Test(.enabled(if: isVtyshInstalled, "needs frr, which hack/test installs"))
-  func `The reloader writes its PID file and removes it on exit`() async throws {
+  @Test func `The reloader writes its PID file and removes it on exit`() async throws {
     let directory = FileManager.default.temporaryDirectory.appending(
       path: "metallb-reload-\(UUID().uuidString)")
     try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
@@ -15,10 +11,15 @@ import Testing
     try "hostname worker-1\n".write(
       to: directory.appending(path: "frr.conf"), atomically: true, encoding: .utf8)
     let pidFile = directory.appending(path: "reloader.pid").path
-    let end = try await RunningProcess.run([
-      "frr-reload", "--directory", directory.path, "--sockets", directory.path, "--tool",
-      "/bin/true",
-    ]) { process in
+    // These stand in for FRR's programs.
+    for name in ["vtysh", "python3"] {
+      try FileManager.default.createSymbolicLink(
+        atPath: directory.appending(path: name).path, withDestinationPath: "/bin/true")
+    }
+    let end = try await RunningProcess.run(
+      ["frr-reload", "--directory", directory.path, "--sockets", directory.path],
+      variables: ["PATH": "\(directory.path):/usr/bin:/bin"]
+    ) { process in
       try await process.waitForLine("waiting for SIGHUP")
       let pid = try #require(Int32(try String(contentsOfFile: pidFile, encoding: .utf8)))
       #expect(kill(pid, SIGHUP) == 0)

@@ -115,6 +115,7 @@ extension Trait where Self == ConditionTrait {
       """
       mkdir $1/bin
       for name in bash dirname id ps sed sort uname; do ln -s "$(type -P $name)" $1/bin/; done
+      ln -s "$(type -P false)" $1/bin/sudo
       for version in 5.10 6.3; do
         printf '#!/bin/sh\\necho Swift version %s\\n' $version | install /dev/stdin $1/bin/swift
         message=$(! PATH=$1/bin \(command) 2>&1)
@@ -159,7 +160,7 @@ extension Trait where Self == ConditionTrait {
       message=$(! PATH=$1/bin \#(command) 2>&1)
       echo "$message"
       [[ $(grep ^error: <<<"$message") == *"\#(fix)"* && $(grep -c ^error: <<<"$message") = 1 ]]
-      ! grep -s 'apt-get.* install [a-z]' log
+      ! grep -s 'apt-get.* install --no-remove' log
       """#)
   }
 

@@ -29,11 +29,6 @@ struct FRRReloadCommand: AsyncParsableCommand {
       valueName: "path"))
   var directory = "/etc/frr_reloader"
 
-  @Option(
-    help: .init(
-      "Executable to run instead of frr-reload.py.", valueName: "path", visibility: .hidden))
-  var tool: String?
-
   /// An alternative socket directory, for tests that run a second FRR instance on the machine.
   @Option(
     help: .init(
@@ -41,16 +36,14 @@ struct FRRReloadCommand: AsyncParsableCommand {
   var sockets: String?
 
   private var reloader: FRRReloader {
-    guard let sockets else {
-      return tool.map { FRRReloader(directory: directory, reloadCommand: [$0]) }
-        ?? FRRReloader(directory: directory)
-    }
+    guard let sockets else { return FRRReloader(directory: directory) }
     let options = ["--vty_socket", sockets]
     return FRRReloader(
       directory: directory, startupFile: "\(sockets)/startup.conf", sockets: sockets,
       shell: VTYShell(options: options),
-      reloadCommand: tool.map { [$0] }
-        ?? ["python3", "/usr/lib/frr/frr-reload.py", "--confdir", sockets, "--rundir", sockets]
+      reloadCommand: [
+        "python3", "/usr/lib/frr/frr-reload.py", "--confdir", sockets, "--rundir", sockets,
+      ]
         + options)
   }
 
