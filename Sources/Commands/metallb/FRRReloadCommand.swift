@@ -43,8 +43,7 @@ struct FRRReloadCommand: AsyncParsableCommand {
       shell: VTYShell(options: options),
       reloadCommand: [
         "python3", "/usr/lib/frr/frr-reload.py", "--confdir", sockets, "--rundir", sockets,
-      ]
-        + options)
+      ] + options)
   }
 
   func run() async throws {
