@@ -1,12 +1,11 @@
 import Foundation
-import MetalLBAPI
 import Testing
 
 /// Tests a node that loses kube-proxy's rules while kube-proxy and the speaker keep running.
 extension SharedLabTests {
   @Suite struct KubeProxyTests {
     @Test(.timeLimit(.minutes(8)))
-    func `An address moves off a node after an nftables flush and returns after the repair`()
+    func `After an nftables flush, the address stays and explain names the node`()
       async throws
     {
       try await Shell.withInstallation { shell in
@@ -19,8 +18,6 @@ extension SharedLabTests {
           until nsenter --net=$CLIENT curl --silent --fail --noproxy '*' --max-time 1 \
             "http://${ADDRESSES%%-*}/"; do sleep 0.1; done
           """
-        let failures =
-          "kubectl -n metallb-system get configurationstates -o jsonpath='{range ..failingNodes[*]}{@},{end}'"
         // The lab's own table is not restored automatically, and kube-proxy restores its rules only when it restarts.
         let repair = """
           set -e
@@ -33,28 +30,19 @@ extension SharedLabTests {
         do {
           try await shell("\(onNode) nft flush ruleset")
           try await shell(
-            "until \(failures) | grep -F '\(node),'; do sleep 0.2; done"
-          )
-          try await shell(
             """
-            until \(owners) | tr ' ' '\\n' | grep -vx \(node); do sleep 0.2; done
-            \(fetch)
-            until kubectl get events -A -o name --field-selector \
-              reason=\(EventReason.nodeNotServing.rawValue),involvedObject.name=\(node) | grep .; do sleep 0.2; done
-            # The node now routes probes to the new owner, whose responses must not count as a recovery.
-            sleep 4
-            \(failures) | grep -F '\(node),'
+            set -e
+            if metallb explain web >$HOME/explanation; then exit 1; fi
+            cat $HOME/explanation
+            grep -E 'proxy.*\(node)|\(node).*proxy' $HOME/explanation
+            [ "$(\(owners))" = \(node) ]
             """)
         } catch {
           try? await shell(repair)
           throw error
         }
         try await shell(repair)
-        try await shell(
-          """
-          until [ "$(\(owners))" = \(node) ] && [ -z "$(\(failures))" ]; do sleep 0.2; done
-          \(fetch)
-          """)
+        try await shell(fetch)
       }
     }
   }

@@ -275,7 +275,6 @@ def ufw():
         try:
             on_all_nodes(*(command for command in commands if "route" not in command), "ufw allow 80/tcp", "ufw --force enable")
             expect(LAYER2, "broken", "forwarding", "FirewallDrops", "ufw route allow")
-            expect_status("NoReply", "test connections")
             on_all_nodes(*(command for command in commands if "route" in command))
             expect(LAYER2, "works", "forwarding", None)
         finally:

@@ -133,15 +133,6 @@ spec:
                         manager:
                           type: string
                           description: Field manager of the other controller. Omitted if it is unknown.
-                  failingNodes:
-                    type: array
-                    description: >-
-                      Nodes through which Services do not respond to this speaker's probes, for example because
-                      kube-proxy's rules are missing. Other nodes take over their addresses where possible. Reported by
-                      speakers only.
-                    items:
-                      type: string
-                      description: Name of the node.
                   nodeAddresses:
                     type: array
                     description: >-

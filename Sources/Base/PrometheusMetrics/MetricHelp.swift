@@ -43,8 +43,6 @@ package enum MetricHelp {
       "Number of times this node took over an IP from another node, by IP and cause",
     "metallb_layer2_failover_seconds":
       "Upper bound of the failover time in seconds, from the last contact with the previous node to this node's first announcement",
-    "metallb_layer2_unanswered_total":
-      "Number of unanswered ARP and NDP probes for IPs that another node announces, by IP",
     "metallb_handover_forwarded_packets_total":
       "Number of packets that this node has forwarded to another node because it does not hold their connection",
     "metallb_handover_connections":

@@ -107,6 +107,8 @@ struct SpeakerCommand: AsyncParsableCommand {
     options.reportsDeadNodes =
       MetalLBAPI.MetalLB.NodeFailureDetectionMode(rawValue: environment("METALLB_NODE_FAILURE"))
       == .fast
+    options.usesServiceProbes =
+      environment("METALLB_SERVICE_PROBES") != FeatureState.disabled.rawValue
     options.hasHostRules =
       environment(SpeakerOptions.hostRulesVariable) == FeatureState.enabled.rawValue
     options.hasConnectionHandover =

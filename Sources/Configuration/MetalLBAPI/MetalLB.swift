@@ -46,6 +46,9 @@ package struct MetalLB: KubernetesResource {
     /// A ``MetalLB/GossipProfile``: how quickly speakers detect a failed node. If omitted, detection takes 3 to 4
     /// seconds when all speakers support kernel probes, and about 6 seconds otherwise.
     package var gossipProfile: GossipProfile?
+    /// `Enabled` (the default) or `Disabled`: whether speakers probe Services through a node while they postpone a
+    /// move to or from that node.
+    package var serviceProbes: FeatureState?
     /// `Normal` (the default) or `Realtime`, which gives BFD priority over all ordinary processes on a node. Requires
     /// the `native` backend.
     package var bfdScheduling: BFDScheduling?

@@ -35,15 +35,15 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
     package var name: String
     /// The state of the node's speaker, such as `running` or `restarting`.
     package var speaker: String
-    /// What probes have shown: `unknown`, `serving` or `failing`.
-    package var traffic: String
+    /// The hashes of the classes of traffic that use other nodes because of probe results.
+    package var unservedTraffic: [UInt16]
     /// The node's gossip metadata in hexadecimal. Empty for an upstream speaker.
     package var metadata: String
 
-    package init(name: String, speaker: String, traffic: String, metadata: String) {
+    package init(name: String, speaker: String, unservedTraffic: [UInt16], metadata: String) {
       self.name = name
       self.speaker = speaker
-      self.traffic = traffic
+      self.unservedTraffic = unservedTraffic
       self.metadata = metadata
     }
   }

@@ -189,8 +189,6 @@ package struct ConfigurationState: KubernetesResource {
     /// The names of the nodes that the speaker considers dead. Set only on a speaker's object, with `nodeFailure:
     /// Fast`.
     package var deadNodes: [String]?
-    /// The names of the nodes that fail the speaker's probes. Set only on a speaker's object.
-    package var failingNodes: [String]?
     /// The IP addresses that are configured on the speaker's node. Absent until the speaker has reported them.
     package var nodeAddresses: [String]?
     /// The IPv4 subnets of the interfaces on which the speaker can announce, in CIDR notation.

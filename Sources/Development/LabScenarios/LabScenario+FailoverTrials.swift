@@ -71,7 +71,7 @@ extension LabScenario {
         let (wall, begin) = (Self.wallTime, ContinuousClock.now)
         switch cause {
         case .crash: try await session.cluster.crash(owner)
-        case .termination: kill(speaker, SIGTERM)
+        case .termination: try await replaceSpeaker(on: owner)
         case .pause: kill(speaker, SIGSTOP)
         }
         let announced =
@@ -86,11 +86,8 @@ extension LabScenario {
         // Until its endpoint is removed, the dead echo Pod still receives requests, regardless of which node owns the
         // address.
         case .crash: try await waitForEndpoints { !$0.contains(owner) }
-        // Include the requests lost while the old speaker exits. Replace its Pod instead of letting the kubelet
-        // restart the container.
-        case .termination:
-          try await replaceSpeaker(on: owner)
-          try await waitForExit(of: speaker)
+        // Include the requests lost while the old speaker exits.
+        case .termination: try await waitForExit(of: speaker)
         case .pause: try await Task.sleep(for: Self.pauseDuration)
         }
         let late = try await load.takeCountsAfterResponse()

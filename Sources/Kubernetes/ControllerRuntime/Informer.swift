@@ -85,8 +85,13 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
 
   /// Adds a handler. Call this before ``run()``; a handler that is added later first receives all existing objects.
   package func onChange(_ handler: @escaping Handler) {
-    state.withLock { $0.handlers.append(handler) }
+    onFutureChange(handler)
     for (key, object) in store.snapshot { handler(Change(key: key, old: nil, new: object)) }
+  }
+
+  /// Adds a handler that does not receive the existing objects. Read the store after this call, so that no change is missed.
+  package func onFutureChange(_ handler: @escaping Handler) {
+    state.withLock { $0.handlers.append(handler) }
   }
 
   /// Skips decoding watch events for versions that this process wrote or has since overwritten. Call this before

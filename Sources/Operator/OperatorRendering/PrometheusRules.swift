@@ -110,16 +110,6 @@ enum PrometheusRules {
         """
     ),
     Rule(
-      name: "MetalLBAddressUnanswered",
-      expression: "\(increaseExpression(for: "metallb_layer2_unanswered_total")) > 1",
-      severity: "critical",
-      duration: nil, summary: "ARP or NDP requests for {{ $labels.ip }} get no reply",
-      description: """
-        A node announces this address, but another node gets no reply when it probes the \
-        address. To find the broken link, run: kubectl metallb explain {{ $labels.ip }}
-        """
-    ),
-    Rule(
       name: "MetalLBAddressFlapping",
       expression: "sum by (ip) (increase(metallb_layer2_takeovers_total[30m])) > 5", duration: nil,
       summary: "{{ $labels.ip }} moved between nodes {{ $value | humanize }} times in 30 minutes",

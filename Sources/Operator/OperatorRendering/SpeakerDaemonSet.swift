@@ -121,13 +121,17 @@ enum SpeakerDaemonSet {
       + ["NET_RAW"] + (isNative && usesRealTimeBFD(input) ? ["SYS_NICE"] : [])
   }
 
-  /// Returns an environment variable for each enabled optional feature.
+  /// Returns an environment variable for each optional feature that differs from its default.
   private static func featureVariables(_ input: RenderingInput) -> [EnvVar] {
     let extensions = input.spec.extensions
-    return [
-      ("METALLB_HOST_RULES", extensions?.hostRules),
-      ("METALLB_CONNECTION_HANDOVER", extensions?.connectionHandover),
-    ].filter { $1 == .enabled }.map { EnvVar(name: $0.0, value: FeatureState.enabled.rawValue) }
+    let features: [(name: String, state: FeatureState?, nonDefault: FeatureState)] = [
+      ("METALLB_HOST_RULES", extensions?.hostRules, .enabled),
+      ("METALLB_CONNECTION_HANDOVER", extensions?.connectionHandover, .enabled),
+      ("METALLB_SERVICE_PROBES", extensions?.serviceProbes, .disabled),
+    ]
+    return features.filter { $0.state == $0.nonDefault }.map {
+      EnvVar(name: $0.name, value: $0.nonDefault.rawValue)
+    }
   }
 
   /// Returns an environment variable for each field of `returnPathRouting` that is set.

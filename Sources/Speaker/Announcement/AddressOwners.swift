@@ -43,6 +43,17 @@ package struct AddressOwners: Sendable {
     }
   }
 
+  /// A change of owner that the new owner has recorded.
+  package struct Takeover: Sendable, Hashable {
+    package var address: IPAddress
+    package var term: Int64
+
+    package init(address: IPAddress, term: Int64) {
+      self.address = address
+      self.term = term
+    }
+  }
+
   /// A node that is recorded as the owner of an address, with its term and any requested successor.
   struct RecordedOwner {
     var node: String
@@ -79,6 +90,10 @@ package struct AddressOwners: Sendable {
   package private(set) var needsAssignment = false
   /// Whether recorded ownership is in effect. It requires support from all members.
   private var isRecordingActive = false
+  /// This node's last takeover, for as long as its record exists.
+  private(set) var latestTakeover: Takeover?
+  /// The takeovers that other members have published and that the records do not show, by member.
+  private var missedTakeovers: [String: Takeover] = [:]
 
   package init(localNode: String) { self.localNode = localNode }
 
@@ -117,11 +132,38 @@ package struct AddressOwners: Sendable {
   @discardableResult
   package mutating func setRecords(_ new: [Record], for service: NamespacedName) -> Bool {
     let sorted = new.sorted { $0.node < $1.node }
-    guard recordsByService[service] ?? [] != sorted else { return false }
-    recordsByService[service] = sorted.isEmpty ? nil : sorted
-    guard entries[service] != nil else { return false }
+    let old = exchange(&recordsByService[service], with: sorted.isEmpty ? nil : sorted) ?? []
+    guard old != sorted else { return false }
+    missedTakeovers = missedTakeovers.filter { isMissing($0.value) }
+    let oldTerms = old.first { $0.node == localNode }?.terms ?? [:]
+    let newTerms = sorted.first { $0.node == localNode }?.terms ?? [:]
+    if let address = latestTakeover?.address, oldTerms[address] != newTerms[address] {
+      latestTakeover = nil
+    }
+    guard let entry = entries[service] else { return false }
+    for address in entry.groupKeys {
+      guard let term = newTerms[address], term > oldTerms[address] ?? 1 else { continue }
+      latestTakeover = Takeover(address: address, term: term)
+    }
     needsAssignment = true
     return true
+  }
+
+  /// Compares another member's ``latestTakeover`` with the records.
+  mutating func compareRecords(with takeover: Takeover?, of node: String) {
+    missedTakeovers[node] = takeover.flatMap { isMissing($0) ? $0 : nil }
+  }
+
+  private func isMissing(_ takeover: Takeover) -> Bool {
+    let records = servicesByAddress[takeover.address, default: []].flatMap {
+      recordsByService[$0] ?? []
+    }
+    return records.compactMap { $0.terms?[takeover.address] }.max() ?? .max < takeover.term
+  }
+
+  /// Returns whether the Service's owners are recorded, and this node is known to have missed some records.
+  func hasOutdatedRecords(for service: NamespacedName) -> Bool {
+    !missedTakeovers.isEmpty && recordsOwners(for: service)
   }
 
   /// Returns whether recorded ownership is currently in effect for the Service.

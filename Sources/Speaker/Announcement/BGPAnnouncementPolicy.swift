@@ -5,7 +5,7 @@ package import NetworkAddresses
 /// Decides what one node announces over BGP.
 ///
 /// Every eligible node announces the Service, and routers spread the traffic across them. A node defers to the others
-/// if they are known to be better: it is being drained, it does not serve traffic, or its speaker has just started.
+/// if they are known to be better: it is being drained, or it has just returned and has not passed its probes.
 /// For an address that is shared with `localSharing`, it also defers to nodes with better ``SharingRanks``.
 /// `maxNextHops` then keeps the first nodes in the layer 2 election order, which is the same on all speakers. A node
 /// without a BGP session replaces no other node.
@@ -30,6 +30,9 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
       guard let own = cluster.nodes[node] else { throw .notOwner }
       if let rejection = own.rejections(ignoresExclusionLabel: ignoresExclusionLabel).first {
         throw .node(rejection)
+      }
+      if own.hasLostNetwork(for: service.trafficClasses(in: cluster)) {
+        throw .node(.networkUnavailable)
       }
       let endpoints = snapshot.endpoints(for: node)
       guard !service.info.hasLocalTrafficPolicy || endpoints.count(on: node) > 0 else {
@@ -150,14 +153,14 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
     let (own, holder) = (cluster.nodes[node], cluster.holder(of: service))
     guard
       advertisement.maxNextHops != nil || holder != nil || service.sharingRanks != nil
-        || own?.traffic == .failing
+        || own?.unservedTraffic.isEmpty == false
         || own?.speaker == .starting || cluster.isDraining(node, on: advertisement.drainTriggers),
       !service.lacksPeer(for: advertisement, on: own)
     else { return nil }
     var candidates = Set(
       cluster.nodes.lazy.filter { name, state in
         name == node
-          || state.isMember
+          || state.isMember && !state.hasLostNetwork(for: service.trafficClasses(in: cluster))
             && state.rejections(ignoresExclusionLabel: ignoresExclusionLabel).isEmpty
             && (service.sharingRanks?.contains(name)
               ?? (!service.info.hasLocalTrafficPolicy || endpoints.count(on: name) > 0))
@@ -166,7 +169,7 @@ package struct BGPAnnouncementPolicy: Sendable, Hashable {
       }.map(\.key))
     let preferences: [(NodeRejection, (String) -> Bool)] = [
       (.addressOfOtherNode, { $0 == holder }),
-      (.notServing, { cluster.nodes[$0]?.traffic != .failing }),
+      (.notServing, { cluster.nodes[$0]?.serves(service.trafficClasses(in: cluster)) == true }),
     ]
     for (rejection, condition) in preferences
     where candidates.keepPreferred(condition).contains(node) {

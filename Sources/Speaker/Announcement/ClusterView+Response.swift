@@ -6,7 +6,8 @@ extension ClusterView {
   package var response: [SpeakerResponse.Node] {
     nodes.filter(\.value.isMember).sorted { $0.key < $1.key }.map { name, node in
       SpeakerResponse.Node(
-        name: name, speaker: node.speaker.rawValue, traffic: node.traffic.rawValue,
+        name: name, speaker: node.speaker.rawValue,
+        unservedTraffic: node.unservedTraffic.map(\.rawValue).sorted(),
         metadata: (node.metadata?.encoded ?? []).map {
           String(0x100 | Int($0), radix: 16).dropFirst()
         }
@@ -22,7 +23,8 @@ extension ClusterView {
         UInt8(String($0), radix: 16)
       }
       nodes[node.name]?.speaker = NodeState.Speaker(rawValue: node.speaker) ?? .running
-      nodes[node.name]?.traffic = NodeState.Traffic(rawValue: node.traffic) ?? .unknown
+      nodes[node.name]?.unservedTraffic = Set(
+        node.unservedTraffic.map(TrafficClass.init(rawValue:)))
       nodes[node.name]?.metadata = SpeakerMetadata(decoding: bytes)
     }
     summarizeMetadata()

@@ -62,6 +62,11 @@ package struct ClusterView: Sendable, Hashable {
     return found
   }
 
+  /// Returns the most specific of the members' subnets that contains an address.
+  func subnet(containing address: IPAddress) -> CIDRBlock? {
+    subnets(containing: [address]).max { $0.prefixLength < $1.prefixLength }
+  }
+
   /// Returns the node that has one of a Service's addresses as its own Node address, if any.
   func holder(of service: EligibleService) -> String? {
     service.addresses.lazy.compactMap { nodeAddresses[$0] }.first

@@ -32,7 +32,7 @@ package struct Layer2Move: Sendable, Hashable {
 extension Layer2Ownership.Change {
 
   /// The last known owner.
-  fileprivate var lastOwner: String? {
+  package var lastOwner: String? {
     switch previousOutcome {
     case .withheld(let reason): reason.owner
     case .yielded(_, let owner): owner

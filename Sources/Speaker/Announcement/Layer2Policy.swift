@@ -122,7 +122,7 @@ package struct Layer2Policy: Sendable, Hashable {
         uniqueKeysWithValues: names.map { ($0, self.reach(of: $0, constraints, cluster)) })
       prefer(over: .noInterface) { reach[$0]?.families.isEmpty == false }
       prefer(over: .otherNetwork) { reach[$0]?.isOnSubnet == true }
-      prefer(over: .notServing) { cluster.nodes[$0]?.traffic != .failing }
+      prefer(over: .notServing) { cluster.nodes[$0]?.serves(constraints.traffic) == true }
       applySharingRanks()
       prefer(over: .someFamiliesOnly) { reach[$0]?.families == constraints.families }
       let triggers = Set(advertisements.flatMap(\.drainTriggers))
@@ -167,7 +167,9 @@ package struct Layer2Policy: Sendable, Hashable {
     guard advertisements.contains(where: { $0.selectsNode(labels: node.labels) }) else {
       return .notSelected
     }
-    if node.isNetworkUnavailable, !cluster.extensions.contains(.ranking) {
+    if node.isNetworkUnavailable,
+      !cluster.extensions.contains(.serviceProbes) || node.hasLostNetwork(for: constraints.traffic)
+    {
       return .networkUnavailable
     }
     return node.rejections(ignoresExclusionLabel: ignoresExclusionLabel).first

@@ -13,4 +13,10 @@ package struct LinkAddress: Sendable, Hashable {
     self.address = address
     self.subnet = subnet
   }
+
+  /// Returns whether another node's address is on the same subnet. Equal addresses belong to separate networks, such as
+  /// the bridges of a container runtime.
+  func isNeighbor(of other: LinkAddress) -> Bool {
+    subnet.contains(other.address) && other.address != address
+  }
 }

@@ -70,6 +70,42 @@ package struct LocalInterfaces: Sendable, Hashable {
       addresses: unsupported, isExplicitSelection: isExplicitSelection, problems: problems)
   }
 
+  /// Returns another node's MAC address on the network of each local interface, keyed by the local name.
+  ///
+  /// Networks are matched by subnet. Only if one of two interfaces has no subnet are they matched by name, or because
+  /// the other node has no other interface.
+  func macAddresses(of other: SpeakerMetadata) -> [String: MACAddress] {
+    func sharesSubnet(_ local: SpeakerMetadata.Interface, _ remote: SpeakerMetadata.Interface)
+      -> Bool
+    {
+      local.links.contains { remote.links.contains(where: $0.isNeighbor) }
+    }
+    let remotes = other.usableInterfaces.filter { $0.macAddress != .zero }
+    let unmatched = remotes.filter { remote in !published.contains { sharesSubnet($0, remote) } }
+    let hasOneAddress = Set(remotes.map(\.macAddress).filter { !$0.isVirtualRouter }).count == 1
+    var macAddresses: [String: MACAddress] = [:]
+    for local in published {
+      var matches = remotes.filter { sharesSubnet(local, $0) }
+      if matches.isEmpty {
+        matches = unmatched.filter { remote in
+          let lacksSubnet = local.links.isEmpty || remote.links.isEmpty
+          let isOnlyChoice = hasOneAddress && !remote.macAddress.isVirtualRouter
+          return lacksSubnet && (remote.name == local.name || isOnlyChoice)
+        }
+      }
+      macAddresses[local.name] =
+        (matches.first { $0.name == local.name } ?? matches.first)?.macAddress
+    }
+    return macAddresses
+  }
+
+  /// Returns the selected interfaces on which clients resolve an address: those in its subnet, or else all of them.
+  func names(facing address: IPAddress, in selection: NameSelection) -> [String] {
+    let selected = published.filter { isSelected($0.name, by: selection) }
+    let attached = selected.filter { $0.links.contains { $0.subnet.contains(address) } }
+    return (attached.isEmpty ? selected : attached).map(\.name)
+  }
+
   /// Returns why an existing interface cannot be used, or nil if the interface is usable or does not exist.
   package func problem(with name: String) -> InterfaceProblem? {
     guard case .unusable(let reason, let master) = supportByName[name] else { return nil }

@@ -16,7 +16,7 @@ package enum NodeRejection: Sendable, Hashable, CaseIterable {
   case noInterface
   /// The node is not attached to the subnet of the Service's address, but other nodes are.
   case otherNetwork
-  /// Probes show that the node does not serve traffic.
+  /// The node has just returned or has no reachable speaker, and has not passed its probes.
   case notServing
   /// The node's speaker has just started, and other speakers are probing the node.
   case starting
@@ -55,7 +55,8 @@ package enum NodeRejection: Sendable, Hashable, CaseIterable {
       ReasonDescriptor(
         "otherNetwork", "the node has no interface in the subnet of the address", .repairNode)
     case .notServing:
-      ReasonDescriptor("notServing", "Services do not respond through the node", .repairNode)
+      ReasonDescriptor(
+        "notServing", "probes have not shown that Services respond through the node", .repairNode)
     case .starting: ReasonDescriptor("starting", "the node's speaker has just started")
     case .someFamiliesOnly:
       ReasonDescriptor(

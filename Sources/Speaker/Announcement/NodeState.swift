@@ -31,11 +31,6 @@ package struct NodeState: Sendable, Hashable {
     var isInTransition: Bool { self == .starting || self == .restarting }
   }
 
-  /// What probes have shown about the traffic through a node. See ``NodeProber``.
-  package enum Traffic: String, Sendable, Hashable {
-    case unknown, serving, failing
-  }
-
   package var labels: [String: String]
   /// Whether the Node's `NetworkUnavailable` condition is `True`.
   package var isNetworkUnavailable = false
@@ -57,7 +52,8 @@ package struct NodeState: Sendable, Hashable {
   /// The last metadata that the speaker published, which includes its networks and the state of its BGP sessions. Nil
   /// for an upstream speaker.
   package var metadata: SpeakerMetadata?
-  package var traffic = Traffic.unknown
+  /// The traffic that should use other nodes because of probe results. It is always empty for a healthy node.
+  package var unservedTraffic: Set<TrafficClass> = []
   /// Whether the speaker is missing from gossip although it is known to be running. Frames on the link are attributed
   /// to a missing speaker only if this is true, because any host can forge them.
   var isPartitioned = false
@@ -87,8 +83,26 @@ package struct NodeState: Sendable, Hashable {
   /// eligible until its speaker confirms the condition.
   var hasLostNetwork: Bool {
     isNetworkUnavailable
-      && (metadata?.flags.contains(.networkUnavailable) != false || traffic == .failing
-        || speaker != .running)
+      && (metadata?.flags.contains(.networkUnavailable) != false || speaker != .running)
+  }
+
+  /// Whether the speaker has started, and has not taken all of its addresses yet.
+  var isReturning: Bool {
+    gossip?.isConnected == true && metadata?.flags.contains(.returning) == true
+  }
+
+  /// Whether upstream would have moved addresses to or from the node. Only then do other speakers' reports count.
+  var mayPostponeMoves: Bool { isReturning || speaker == .restarting || isNetworkUnavailable }
+
+  /// Returns whether the `NetworkUnavailable` condition makes the node ineligible for some traffic.
+  func hasLostNetwork(for traffic: @autoclosure () -> Set<TrafficClass>) -> Bool {
+    hasLostNetwork || isNetworkUnavailable && !serves(traffic())
+  }
+
+  /// Returns whether probe results allow all of these classes of traffic to use the node.
+  func serves(_ traffic: @autoclosure () -> Set<TrafficClass>) -> Bool {
+    unservedTraffic.isEmpty
+      || !unservedTraffic.contains(.all) && unservedTraffic.isDisjoint(with: traffic())
   }
 
   /// The message of the `Ready` condition while a node is shutting down.

@@ -16,6 +16,7 @@ struct PlacementConstraints: Hashable {
   let holder: String?
   /// The nodes' subnets that contain one of the addresses.
   let subnets: Set<CIDRBlock>
+  let traffic: Set<TrafficClass>
 
   init(_ service: EligibleService, _ endpoints: UsableEndpoints, _ cluster: ClusterView) {
     pool = service.pool.name
@@ -25,6 +26,7 @@ struct PlacementConstraints: Hashable {
     advertisements = service.l2Advertisements
     holder = cluster.holder(of: service)
     subnets = cluster.subnets(containing: service.addresses)
+    traffic = service.trafficClasses(in: cluster)
   }
 
   /// Returns whether the traffic policy allows a node to announce the address, for this Service or for one that shares

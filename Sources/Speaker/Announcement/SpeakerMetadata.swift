@@ -1,4 +1,3 @@
-import Layer2
 package import NetworkAddresses
 
 /// The gossip metadata of a speaker, encoded in at most ``maximumSize`` bytes. Upstream speakers neither send nor
@@ -10,11 +9,12 @@ package import NetworkAddresses
 /// | Type | Value |
 /// |---|---|
 /// | 1 | ``capabilities`` (1 byte) and ``flags`` (1 byte) |
-/// | 2 | one entry of ``failingNodes`` (4 bytes, big-endian) |
+/// | 2 | one entry of ``reports``: the node (4 bytes) and its classes of traffic (2 bytes each) |
 /// | 3 | ``handover`` |
 /// | 4 | one interface: families (1: IPv4, 2: IPv6), MAC address, name, number of links, and each link's address and prefix length |
+/// | 5 | ``latestTakeover``: the address and the term (8 bytes) |
 ///
-/// Names and addresses have a one-byte length prefix.
+/// Names, addresses and lists of classes have a one-byte length prefix. Numbers are big-endian.
 package struct SpeakerMetadata: Sendable, Hashable {
   /// The optional features of a speaker. Each takes effect only while all members have it.
   package struct Capabilities: OptionSet, Sendable, Hashable {
@@ -22,7 +22,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
 
     package init(rawValue: UInt8) { self.rawValue = rawValue }
 
-    /// The speaker ranks the eligible nodes by their ``NodeState``, and probes other nodes.
+    /// The speaker ranks the eligible nodes by their ``NodeState``.
     package static let ranking = Capabilities(rawValue: 1)
     /// The speaker records address owners in status objects. See ``AddressOwners``.
     package static let balancedOwnership = Capabilities(rawValue: 2)
@@ -30,8 +30,12 @@ package struct SpeakerMetadata: Sendable, Hashable {
     package static let gracefulRestart = Capabilities(rawValue: 4)
     /// Set in ``ClusterView/extensions`` if all members publish a ``SpeakerMetadata/handover`` status.
     package static let connectionHandover = Capabilities(rawValue: 8)
+    /// The speaker probes Services through other nodes while it postpones a move.
+    package static let serviceProbes = Capabilities(rawValue: 16)
     /// The capabilities that a speaker of this version can publish.
-    package static let supported: Capabilities = [.ranking, .balancedOwnership, .gracefulRestart]
+    package static let supported: Capabilities = [
+      .ranking, .balancedOwnership, .gracefulRestart, .serviceProbes,
+    ]
   }
 
   package struct Flags: OptionSet, Sendable, Hashable {
@@ -43,8 +47,8 @@ package struct SpeakerMetadata: Sendable, Hashable {
     package static let recentlyStarted = Flags(rawValue: 1)
     /// The speaker leaves its addresses to the others while they probe its node.
     package static let awaitingProbes = Flags(rawValue: 2)
-    /// The speaker has received SIGTERM, so the others should start probing its node.
-    package static let stopping = Flags(rawValue: 4)
+    /// The speaker has not taken all of its addresses yet, so ``SpeakerMetadata/reports`` can still delay them.
+    package static let returning = Flags(rawValue: 4)
     /// The speaker is not expected back, so its node does not keep its addresses.
     package static let leaving = Flags(rawValue: 8)
     /// The Node's `NetworkUnavailable` condition makes the node ineligible.
@@ -79,18 +83,26 @@ package struct SpeakerMetadata: Sendable, Hashable {
   package static let maximumSize = 512
   private static let magic = Array("MLB".utf8) + [2]
   private static let maximumLinksPerInterface = 8
+  /// The bytes that are kept free for ``reports`` and ``latestTakeover``, so that they never displace an interface.
+  private static let reservedSize = 64
+  /// A report with more classes than this applies to all traffic.
+  private static let maximumClassesPerReport = 12
 
   private enum Field: UInt8 {
     case state = 1
-    case failingNode, handover, interface
+    case report, handover, interface, takeover
   }
 
   package var capabilities: Capabilities
   package var flags: Flags = []
   /// The interfaces, most important first. Those that do not fit are not published.
   package var interfaces: [Interface]
-  /// The ``hash(ofNode:)`` of each node that fails this speaker's probes.
-  package var failingNodes: [UInt32] = []
+  /// The traffic that, according to this speaker's probes, should not use a node. The key is the ``hash(ofNode:)``. A
+  /// report has no effect on a healthy node.
+  package var reports: [UInt32: Set<TrafficClass>] = [:]
+  /// The last address that this node took over with recorded ownership. A speaker that has not seen this term knows
+  /// that its records are outdated.
+  package var latestTakeover: AddressOwners.Takeover?
   /// The node's handover status, or nil unless connection handover is enabled and works on the node.
   package var handover: HandoverStatus?
 
@@ -101,14 +113,11 @@ package struct SpeakerMetadata: Sendable, Hashable {
 
   /// Returns the 32-bit FNV-1a hash of a node's name.
   package static func hash(ofNode name: String) -> UInt32 {
-    name.utf8.reduce(0x811c_9dc5) { ($0 ^ UInt32($1)) &* 0x0100_0193 }
+    name.utf8.fnv1aHash
   }
 
-  /// The MAC addresses with which other nodes can answer on this node's behalf.
-  var macAddresses: NodeMACAddresses {
-    let usable = interfaces.filter { !$0.families.isEmpty && $0.macAddress != .zero }
-    return NodeMACAddresses(Dictionary(usable.map { ($0.name, $0.macAddress) }) { $1 })
-  }
+  /// The interfaces that have a carrier.
+  var usableInterfaces: [Interface] { interfaces.filter { !$0.families.isEmpty } }
 
   // MARK: Encoding
 
@@ -118,9 +127,8 @@ package struct SpeakerMetadata: Sendable, Hashable {
     }
     var flags = flags
     var fields = handover.map { field(.handover, $0.encoded) } ?? []
-    for hash in failingNodes.prefix(NodeProber.maximumMonitoredNodes) {
-      fields += field(.failingNode, withUnsafeBytes(of: hash.bigEndian) { Array($0) })
-    }
+    // The state field takes four bytes.
+    let capacity = Self.maximumSize - Self.magic.count - 4
     for interface in interfaces {
       let (families, links) = (
         interface.families, interface.links.prefix(Self.maximumLinksPerInterface)
@@ -128,12 +136,22 @@ package struct SpeakerMetadata: Sendable, Hashable {
       var value: [UInt8] = [(families.contains(.ipv4) ? 1 : 0) | (families.contains(.ipv6) ? 2 : 0)]
       value += interface.macAddress.bytes + Array(interface.name.utf8).lengthPrefixed
       value += [UInt8(links.count)] + links.flatMap(\.encoded)
-      // The state field takes four bytes, and the type and length of this field take two.
-      guard Self.magic.count + 4 + fields.count + 2 + value.count <= Self.maximumSize else {
+      let encoded = field(.interface, value)
+      guard fields.count + encoded.count <= capacity - Self.reservedSize else {
         flags.insert(.unknownInterfaces)
         break
       }
-      fields += field(.interface, value)
+      fields += encoded
+    }
+    if let takeover = latestTakeover {
+      fields += field(
+        .takeover, takeover.address.bytes.lengthPrefixed + takeover.term.bigEndianBytes)
+    }
+    for (node, traffic) in reports.sorted(by: { $0.key < $1.key }) {
+      let classes = traffic.count > Self.maximumClassesPerReport ? [.all] : traffic
+      let list = classes.map(\.rawValue).sorted().flatMap(\.bigEndianBytes)
+      let encoded = field(.report, node.bigEndianBytes + list.lengthPrefixed)
+      if fields.count + encoded.count <= capacity { fields += encoded }
     }
     return Self.magic + field(.state, [capabilities.rawValue, flags.rawValue]) + fields
   }
@@ -149,9 +167,18 @@ package struct SpeakerMetadata: Sendable, Hashable {
       case .state:
         guard let first = value.popFirst(), let second = value.popFirst() else { return nil }
         (capabilities, flags) = (Capabilities(rawValue: first), Flags(rawValue: second))
-      case .failingNode:
-        guard let hash = value.popFirst(4) else { return nil }
-        failingNodes.append(hash.reduce(0) { $0 << 8 | UInt32($1) })
+      case .report:
+        guard let node = value.popInteger(UInt32.self), var list = value.popLengthPrefixed() else {
+          return nil
+        }
+        while let traffic = list.popInteger(UInt16.self) {
+          reports[node, default: []].insert(TrafficClass(rawValue: traffic))
+        }
+      case .takeover:
+        guard let address = value.popLengthPrefixed().flatMap({ IPAddress(bytes: $0) }),
+          let term = value.popInteger(Int64.self)
+        else { return nil }
+        latestTakeover = AddressOwners.Takeover(address: address, term: term)
       case .handover:
         guard let status = HandoverStatus(consuming: &value) else { return nil }
         handover = status
@@ -175,6 +202,10 @@ extension LinkAddress {
   var encoded: [UInt8] { address.bytes.lengthPrefixed + [UInt8(subnet.prefixLength)] }
 }
 
+extension FixedWidthInteger {
+  fileprivate var bigEndianBytes: [UInt8] { withUnsafeBytes(of: bigEndian) { Array($0) } }
+}
+
 extension [UInt8] {
   /// The bytes with a one-byte length prefix.
   var lengthPrefixed: [UInt8] { [UInt8(clamping: count)] + prefix(255) }
@@ -186,6 +217,11 @@ extension ArraySlice<UInt8> {
     guard count >= length else { return nil }
     defer { self = dropFirst(length) }
     return prefix(length)
+  }
+
+  /// Removes and returns a big-endian integer. Returns nil if it is truncated.
+  fileprivate mutating func popInteger<Value: FixedWidthInteger>(_: Value.Type) -> Value? {
+    popFirst(Value.bitWidth / 8)?.reduce(0) { $0 << 8 | Value($1) }
   }
 
   /// Removes a length byte and the field that follows it, and returns the field. Returns nil if it is truncated.

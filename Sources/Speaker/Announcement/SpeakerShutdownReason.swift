@@ -1,32 +1,50 @@
 package import KubernetesAPI
 
-/// The reason why a speaker is being stopped, which determines whether it is expected to return.
-///
-/// | Node | Speaker Pod | Result |
-/// |---|---|---|
-/// | is shutting down | any | `nodeShutdown` |
-/// | matches a `DrainTrigger`, such as cordoned | has the DaemonSet's current revision | `nodeDrain` |
-/// | matches a `DrainTrigger` | has an older revision and is replaced by an update | `restart` |
-/// | any other state | any | `restart` |
-///
-/// A node that is being drained keeps announcing the Services that no other node announces, because it may return
-/// sooner than expected.
-package enum SpeakerShutdownReason: Sendable, Hashable {
-  case restart
-  case nodeDrain
-  /// The host is about to power off, so it stops announcing even the Services that no other node announces.
-  case nodeShutdown
+/// What Kubernetes shows about the Pod and the DaemonSet of a speaker that has received SIGTERM.
+package struct SpeakerWorkload: Sendable, Hashable {
+  /// Whether the Pod is known to be deleted or terminating.
+  package var isPodDeleted: Bool
+  /// Whether an update of the DaemonSet replaces the Pod.
+  package var isPodOutdated: Bool
+  package var isDaemonSetDeleted: Bool
 
-  /// Classifies the shutdown of a speaker.
-  ///
-  /// - Parameters:
-  ///   - node: The speaker's Node, or nil if it does not exist.
-  ///   - isReplaced: Whether the speaker is being stopped by an update.
-  package init(node: NodeState?, isReplaced: Bool) {
+  package init(isPodDeleted: Bool, isPodOutdated: Bool, isDaemonSetDeleted: Bool = false) {
+    self.isPodDeleted = isPodDeleted
+    self.isPodOutdated = isPodOutdated
+    self.isDaemonSetDeleted = isDaemonSetDeleted
+  }
+}
+
+/// The reason why a speaker is being stopped.
+///
+/// | Reason | Routers | Other speakers (layer 2) |
+/// |---|---|---|
+/// | `restart` | keep the routes until the speaker is back | answer on its behalf until then |
+/// | `containerStop`, `nodeDrain` | shift traffic, then drop the routes that other nodes also announce | take over |
+/// | `nodeShutdown` | shift traffic, then drop all routes | take over |
+/// | `uninstall` | drop the routes immediately | take over |
+package enum SpeakerShutdownReason: Sendable, Hashable {
+  /// The Pod is being replaced.
+  case restart
+  /// The Pod is not being deleted. The host may be shutting down without the kubelet's knowledge.
+  case containerStop
+  /// The Node matches a `DrainTrigger`, such as cordoned, and no update replaces the Pod.
+  case nodeDrain
+  /// The kubelet reports that the host is about to power off.
+  case nodeShutdown
+  /// The DaemonSet is being deleted.
+  case uninstall
+
+  /// - Parameter node: The speaker's Node, or nil if it does not exist.
+  package init(node: NodeState?, workload: SpeakerWorkload) {
     if node?.isShuttingDown == true {
       self = .nodeShutdown
+    } else if workload.isDaemonSetDeleted {
+      self = .uninstall
+    } else if node?.drainTriggers.isEmpty == false, !workload.isPodOutdated {
+      self = .nodeDrain
     } else {
-      self = node?.drainTriggers.isEmpty != false || isReplaced ? .restart : .nodeDrain
+      self = workload.isPodDeleted ? .restart : .containerStop
     }
   }
 }
@@ -38,13 +56,10 @@ extension Pod {
 
   /// Whether the Pod is being replaced by an update of its DaemonSet.
   ///
-  /// - Parameters:
-  ///   - daemonSet: The DaemonSet, or nil if it could not be read.
-  ///   - others: The Pods of the same DaemonSet.
-  package func isBeingReplaced(by daemonSet: DaemonSet?, among others: [Pod]) -> Bool {
+  /// - Parameter others: The Pods of the same DaemonSet.
+  package func isBeingReplaced(by daemonSet: DaemonSet, among others: [Pod]) -> Bool {
     let labels = metadata.labels
-    guard let daemonSet,
-      let template = daemonSet.metadata.annotations[Self.templateGenerationAnnotation]
+    guard let template = daemonSet.metadata.annotations[Self.templateGenerationAnnotation]
     else {
       // An update always deletes the Pod. If the Pod is not being deleted, the host or the container is stopping.
       return metadata.deletionTimestamp != nil

@@ -43,6 +43,8 @@ package struct UsableEndpoints: Sendable, Hashable {
 
   package static let none = UsableEndpoints(hasAny: false, nodes: [])
 
+  var nodeCount: Int { countsByNode.count }
+
   package func count(on node: String) -> Int { countsByNode[node, default: 0] }
 }
 

@@ -24,6 +24,8 @@ extension BGPStateMachine {
     case keepalive(ConnectionID)
     /// Closes the session if the peer stops reading (RFC 9687).
     case sendHold(ConnectionID)
+    /// Withdraws the routes whose next hop has not returned.
+    case nextHopLoss(ConnectionID)
     /// Ends the drain period, during which routers move traffic to other nodes.
     case drain
   }

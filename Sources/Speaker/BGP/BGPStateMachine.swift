@@ -244,8 +244,8 @@ package struct BGPStateMachine: Sendable {
   package mutating func updateLocalAddresses(
     of connection: ConnectionID, to addresses: ConnectionAddresses, now: ContinuousClock.Instant
   ) -> [Action] {
-    withPeer(connection.peer, now: now) { peer, routes, _ in
-      peer.updateAddresses(addresses, of: connection, routes)
+    withPeer(connection.peer, now: now) { peer, routes, context in
+      peer.updateAddresses(addresses, of: connection, routes, &context)
     }
   }
 
@@ -290,6 +290,10 @@ package struct BGPStateMachine: Sendable {
       withPeer(connection.peer, now: now) { $0.keepaliveTimerFired(connection, &$2) }
     case .sendHold(let connection):
       withPeer(connection.peer, now: now) { $0.sendHoldTimerFired(connection, &$2) }
+    case .nextHopLoss(let connection):
+      withPeer(connection.peer, now: now) { peer, routes, _ in
+        peer.applyPendingAddresses(of: connection, routes)
+      }
     case .drain: shutDown(.drain, now: now)
     }
   }

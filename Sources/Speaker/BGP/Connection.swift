@@ -33,6 +33,8 @@ struct Connection: Sendable {
   /// The time when the connection reached the Established state.
   var establishedAt: ContinuousClock.Instant?
   var addresses: ConnectionAddresses?
+  /// The current addresses, while a next hop that has just disappeared is still being advertised.
+  var pendingAddresses: ConnectionAddresses?
   var stream = MessageStream()
   var lastReceiveTime: ContinuousClock.Instant
   /// The number of bytes that the kernel has not accepted yet.

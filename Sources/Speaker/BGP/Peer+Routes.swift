@@ -43,11 +43,31 @@ extension Peer {
 
   // MARK: Next hops
 
-  /// Updates this node's addresses and resends the routes whose next hop changed.
+  /// How long a next hop may be missing before its routes are withdrawn. An address disappears briefly when the network
+  /// is reconfigured, and an IPv6 address is tentative after its link returns.
+  private static let nextHopLossDelay = Duration.milliseconds(3500)
+
+  /// Updates this node's addresses. The loss of a next hop takes effect only if it lasts.
   mutating func updateAddresses(
-    _ addresses: ConnectionAddresses, of connection: ConnectionID, _ table: RouteTable
+    _ addresses: ConnectionAddresses, of connection: ConnectionID, _ table: RouteTable,
+    _ context: inout BGPEventContext
   ) {
-    guard let index = index(of: connection), connections[index].addresses != nil else { return }
+    guard let index = index(of: connection), let old = connections[index].addresses else { return }
+    let wasPending = exchange(&connections[index].pendingAddresses, with: addresses) != nil
+    let losesNextHop =
+      old.ipv4 != nil && addresses.ipv4 == nil || old.ipv6 != nil && addresses.ipv6 == nil
+    if !losesNextHop {
+      applyPendingAddresses(of: connection, table)
+    } else if !wasPending {
+      context.setTimer(.nextHopLoss(connection), after: Self.nextHopLossDelay)
+    }
+  }
+
+  /// Starts using the latest addresses, and resends the routes whose next hop changed.
+  mutating func applyPendingAddresses(of connection: ConnectionID, _ table: RouteTable) {
+    guard let index = index(of: connection),
+      let addresses = connections[index].pendingAddresses.take()
+    else { return }
     connections[index].addresses = addresses
     guard case .established(let negotiated) = connections[index].state, let old = export else {
       return

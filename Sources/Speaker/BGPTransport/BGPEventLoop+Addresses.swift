@@ -47,8 +47,7 @@ extension BGPEventLoop {
   ) {
     guard let old = stateMachine.addresses(of: id),
       let settings = stateMachine.settings(of: id.peer),
-      let new = addresses(of: channel, settings: settings, previous: old, interfaces: interfaces),
-      new != old
+      let new = addresses(of: channel, settings: settings, previous: old, interfaces: interfaces)
     else { return }
     dispatch { $0.updateLocalAddresses(of: id, to: new, now: $1) }
   }

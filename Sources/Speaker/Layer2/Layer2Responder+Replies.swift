@@ -151,7 +151,7 @@ extension Layer2Responder {
     let owner: MACAddress?
     switch entry.stage {
     case .announced, .transferring: owner = interface.macAddress
-    case .respondingForOwner: owner = entry.ownerMACAddresses.address(onLinkOf: interface.name)
+    case .respondingForOwner: owner = entry.ownerMACAddresses[interface.name]
     case .probing, .confirmingConflict, .inUse: throw .probedAddress
     case .watched: throw .notAnnounced
     }

@@ -6,8 +6,10 @@ package import NetworkAddresses
 /// address, because switches would otherwise send the other node's traffic here. No gratuitous frames are sent.
 extension Layer2Responder {
   /// Replies to requests for an address with the MAC address of its owner.
+  ///
+  /// - Parameter owner: The owner's MAC addresses, keyed by the name of the local interface on the same network.
   package mutating func respond(
-    for address: IPAddress, on selection: NameSelection, onBehalfOf owner: NodeMACAddresses
+    for address: IPAddress, on selection: NameSelection, onBehalfOf owner: [String: MACAddress]
   ) {
     if let old = entries[address], old.stage == .respondingForOwner,
       old.interfaceSelection == selection,

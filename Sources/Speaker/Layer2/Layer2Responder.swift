@@ -64,8 +64,8 @@ package struct Layer2Responder: Sendable {
     var isRecheckScheduled = false
     /// The deadline of a transfer, and the first unknown host that claimed the address during it.
     var transfer: (end: ContinuousClock.Instant, claimant: MACAddress?)?
-    /// The owner's MAC addresses, used when this node replies on the owner's behalf.
-    var ownerMACAddresses = NodeMACAddresses()
+    /// The owner's MAC address for each local interface, used when this node replies on the owner's behalf.
+    var ownerMACAddresses: [String: MACAddress] = [:]
 
     /// The number of consecutive probes that must go unanswered before the address is announced.
     var requiredProbeCount: Int { wasInUse ? releaseProbeCount : probeCount }

@@ -113,7 +113,7 @@ package final class Layer2Daemon: Sendable {
 
   /// Replies for an address on behalf of a node whose speaker is temporarily down, using that node's MAC address.
   package func respond(
-    for address: IPAddress, interfaces: NameSelection, onBehalfOf owner: NodeMACAddresses
+    for address: IPAddress, interfaces: NameSelection, onBehalfOf owner: [String: MACAddress]
   ) {
     updateResponder { $0.respond(for: address, on: interfaces, onBehalfOf: owner) }
   }

@@ -234,6 +234,12 @@ extension MembershipStateMachine {
       accusation.incarnation < localMember.incarnation, let source
     {
       // The accusation has already been refuted, but the sender missed the refutation, so resend it.
+      if let accuser = table[accusation.accuser]?.member, accuser.state == .dead,
+        accuser.address == source
+      {
+        // The sender is back from an outage, and has yet to learn that it was declared dead.
+        return resendSuspicion(to: accuser, after: .alive(localMember.aliveMessage), &context)
+      }
       return send(
         [Message.alive(localMember.aliveMessage).encoded], to: source, receiver: nil, &context)
     }

@@ -53,7 +53,7 @@ actor ConfigurationReconciler: Reconciler {
       bgpType: options.bgpType.rawValue, time: manager.time)
     core.configurationChecks.subscribe { [queue] in queue.add(.configurationCheck) }
     core.serviceChanges.subscribe { [self] in scheduleDeferredChecks(for: $0) }
-    core.onNodesChange { [queue] affectsAllServices in
+    core.nodeChanges.subscribe { [queue] affectsAllServices in
       guard affectsAllServices else { return }
       queue.add(.allDeferredChecks, after: Self.deferredCheckDelay, priority: -1)
     }
@@ -117,6 +117,6 @@ actor ConfigurationReconciler: Reconciler {
         metadata: [LogKey.pools: "\(assessment.configuration.pools.map(\.name))"])
     }
     if update.hasPendingReports { queue.add(.configuration, after: DelayedProblems.delay) }
-    core.handle(.configuration(assessment.configuration))
+    core.submit(.configuration(assessment.configuration))
   }
 }

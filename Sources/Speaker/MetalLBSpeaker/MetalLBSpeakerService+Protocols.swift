@@ -22,8 +22,7 @@ extension MetalLBSpeakerService {
   /// method also adds it to the manager.
   func makeBGPReconciler(
     manager: Manager, informers: SpeakerInformers, core: SpeakerCore, statuses: StatusReconciler,
-    recorder: EventRecorder,
-    pod: CurrentPod
+    recorder: EventRecorder
   ) -> BGPReconciler? {
     let events = AnnouncementEventRecorder(
       protocolName: "bgp", node: options.nodeName, metrics: metrics, recorder: recorder,
@@ -48,6 +47,6 @@ extension MetalLBSpeakerService {
       manager: manager, backend: backend, bfdDaemon: backends.bfd, options: options, client: client,
       informers: informers, core: core, statuses: statuses,
       events: events,
-      pod: pod, connections: backends.readConnections)
+      connections: backends.readConnections)
   }
 }

@@ -12,7 +12,7 @@ package import Timekeeping
 ///
 /// ```
 ///  configuration, Nodes, Pods ─┐                  ┌─▶ Layer2Reconciler ─▶ Layer2Backend ─▶ ARP, NDP, probes
-///  Services, EndpointSlices ───┼─▶ SpeakerCore ───┼─▶ BGPReconciler ────▶ BGPBackend ────▶ routers
+///  Services, EndpointSlices ───┼─▶ CoreReconciler ┼─▶ BGPReconciler ────▶ BGPBackend ────▶ routers
 ///  gossip, probe results ──────┘                  └─▶ SpeakerGossip ────▶ metadata
 /// ```
 ///
@@ -91,8 +91,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     manager.add(services: [recorder] + informers.backgroundServices + [gossip])
 
     let core = SpeakerCore(
-      manager: manager, options: options, informers: informers, gossip: gossip, metrics: metrics,
-      fetchProxyStatus: backends.fetchKubeProxySyncStatus)
+      manager: manager, settings: .init(options, toleratedOutage: gossip.toleratedOutage))
     recorder.deferEvents { queued in
       core.isBusy || queued > AnnouncementBurst.backlogThreshold && core.shouldPauseBacklogs
     }
@@ -100,7 +99,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
       .speaker(node: options.nodeName), namespace: options.namespace,
       states: informers.configurationStates.store, client: client, time: time, logger: logger,
       owner: { try await pod.reference() })
-    let shutdown = ShutdownInspector(
+    let workload = WorkloadReader(
       client: client, pod: pod, podName: options.podName, namespace: options.namespace,
       speakerPods: informers.speakerPods, time: time)
 
@@ -130,7 +129,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     let bgp = makeBGPReconciler(
       manager: manager, informers: informers, core: core,
       statuses: statuses,
-      recorder: recorder, pod: pod)
+      recorder: recorder)
     let nodeState = NodeStateReconciler(
       manager: manager, options: options, client: client,
       informers: informers, core: core, layer2: layer2, bgp: bgp, handover: handover,
@@ -141,8 +140,9 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
         layer2: layer2, bgp: bgp, returnPaths: returnPaths,
         otherWarnings: { [hostRules?.warning, handover?.warning].compactMap(\.self) },
         stateWriter: stateWriter), recorder: recorder, metrics: metrics)
-    // The first input makes the state machine publish its metadata, which gossip needs before it joins.
-    core.handle(.handoverStatus(options.hasConnectionHandover ? HandoverStatus() : nil))
+    let coreReconciler = CoreReconciler(
+      manager: manager, core: core, informers: informers, gossip: gossip, layer2: layer2, bgp: bgp,
+      metrics: metrics, fetchProxyStatus: backends.fetchKubeProxySyncStatus)
 
     manager.add(services: layer2.backgroundServices + (bgp?.backgroundServices ?? []))
     manager.add(statuses, name: "status")
@@ -150,7 +150,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
       manager.add(services: [
         NftablesSupport.Cleanup(
           hostRules: hostRules, handover: handover, returnPaths: returnPaths, core: core,
-          inspector: shutdown)
+          workload: workload)
       ])
       manager.add(nftables, name: "proxyMode")
     }
@@ -161,11 +161,12 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     manager.add(configuration, name: "configuration")
     manager.add(layer2, name: "layer2")
     if let bgp { manager.add(bgp, name: "bgp") }
-    manager.add(core, name: "core")
+    manager.add(coreReconciler, name: "core")
     manager.add(services: [
       SpeakerLifecycle(
-        core: core, configuration: configuration, layer2: layer2, bgp: bgp, informers: informers,
-        gossip: gossip, handover: handover, shutdownInspector: shutdown, onReady: onReady)
+        core: core, coreReconciler: coreReconciler, configuration: configuration, layer2: layer2,
+        bgp: bgp, informers: informers,
+        gossip: gossip, handover: handover, workload: workload, onReady: onReady)
     ])
     return manager
   }

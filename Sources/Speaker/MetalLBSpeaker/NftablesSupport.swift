@@ -108,7 +108,7 @@ final class NftablesSupport: Reconciler {
     let handover: HandoverReconciler?
     let returnPaths: ReturnPathReconciler?
     let core: SpeakerCore
-    let inspector: ShutdownInspector
+    let workload: WorkloadReader
 
     func run() async throws {
       try await gracefulShutdown()
@@ -116,12 +116,13 @@ final class NftablesSupport: Reconciler {
         hostRules?.tableMayExist, handover?.tablesMayExist, returnPaths?.pathsMayExist,
       ]
       guard leftovers.contains(true) else { return }
-      let cause = await inspector.determineCause(core.view)
+      let reason = core.read { $0.shutdownReason }
       func keepsTable(enabledBy variable: String, onDeparture: Bool) async -> Bool {
-        switch cause {
-        case .uninstalled: false
-        case .departure(.restart): await inspector.replacementPodHas(environmentVariable: variable)
-        case .departure: onDeparture
+        switch reason {
+        case .uninstall: false
+        case .restart, .containerStop, nil:
+          await workload.replacementPodHas(environmentVariable: variable)
+        case .nodeDrain, .nodeShutdown: onDeparture
         }
       }
       if let hostRules,

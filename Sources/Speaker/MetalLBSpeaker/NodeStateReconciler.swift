@@ -22,8 +22,6 @@ actor NodeStateReconciler: Reconciler {
     case deadNodes
     /// Writes `status.extensions.nodeAddresses` and `status.extensions.nodeSubnets`.
     case nodeAddresses
-    /// Writes `status.extensions.failingNodes`.
-    case failingNodes
     /// Responds to a query in the object's annotations.
     case query
   }
@@ -63,13 +61,13 @@ actor NodeStateReconciler: Reconciler {
   }
 
   nonisolated var watches: [Watch<Key>] {
-    let failures: [Key] = [.failingNodes] + (options.reportsDeadNodes ? [.deadNodes] : [])
+    let failures: [Key] = options.reportsDeadNodes ? [.deadNodes] : []
     return [
       stateWriter.assessmentUpdates.watch.compactMap { _ in .configurationStatus },
       // A change of the interfaces also triggers a check of the configuration.
       core.configurationChecks.watch.compactMap { _ in .nodeAddresses },
       Watch { [informers, core] enqueue in
-        core.onNodesChange { _ in failures.forEach(enqueue) }
+        core.nodeChanges.subscribe { _ in failures.forEach(enqueue) }
         // Reconcile whenever the `ConfigurationState` changes, because it may be created late or still contain the
         // previous speaker's status.
         informers.configurationStates.onChange { _ in
@@ -83,19 +81,9 @@ actor NodeStateReconciler: Reconciler {
     try await cancelWhenGracefulShutdown { [informers] in
       try await informers.configurationStates.waitForSync()
     }
-    let extensions = configurationState?.status?.extensions
     switch key {
     case .configurationStatus: return try await stateWriter.reconcile()
-    case .deadNodes:
-      try await withRetry(key, within: .seconds(2)) {
-        try await write(
-          core.read { $0.deadNodes }, to: "deadNodes", replacing: extensions?.deadNodes)
-      }
-    case .failingNodes:
-      try await withRetry(key, within: .seconds(30)) {
-        try await write(
-          core.read { $0.failingNodes }, to: "failingNodes", replacing: extensions?.failingNodes)
-      }
+    case .deadNodes: try await writeDeadNodes()
     case .nodeAddresses: try await writeNodeAddresses()
     case .query:
       if let configurationState {
@@ -105,18 +93,6 @@ actor NodeStateReconciler: Reconciler {
     return .done
   }
 
-  /// Runs `body`. If it throws, requeues the key after at most `limit`, regardless of the key's backoff.
-  private func withRetry(
-    _ key: Key, within limit: Duration, _ body: () async throws -> Void
-  ) async throws {
-    do {
-      try await body()
-    } catch {
-      queue.add(key, after: limit)
-      throw error
-    }
-  }
-
   /// This speaker's `ConfigurationState`, or nil if it does not exist.
   private var configurationState: ConfigurationState? {
     informers.configurationStates.store[options.configurationStateName]
@@ -124,22 +100,26 @@ actor NodeStateReconciler: Reconciler {
 
   // MARK: Nodes
 
-  /// Writes the nodes that this speaker considers dead or failing.
+  /// Writes the nodes that this speaker considers dead.
   ///
   /// The list is written only when it changes, so a node failure costs two writes per speaker: one when the node fails
   /// and one when it returns. With `nodeFailure: Fast`, the controller counts how many speakers agree.
-  private func write(_ nodes: [String], to field: String, replacing old: [String]?) async throws {
-    guard configurationState != nil, nodes != old ?? [] else { return }
+  private func writeDeadNodes() async throws {
+    let nodes = core.read { $0.deadNodes }
+    guard let configurationState, nodes != configurationState.status?.extensions?.deadNodes ?? []
+    else { return }
     do {
       try await patchExtensions(
-        [field: nodes.isEmpty ? .null : .strings(nodes)],
+        ["deadNodes": nodes.isEmpty ? .null : .strings(nodes)],
         using: client.withTimeout(Self.reportTimeout))
     } catch let error as KubernetesError where error.isNotFound {
       return
+    } catch {
+      // Retry soon, regardless of the key's backoff.
+      queue.add(.deadNodes, after: .seconds(2))
+      throw error
     }
-    logger.info(
-      "reported failed nodes",
-      metadata: ["field": "\(field)", "nodes": "\(nodes.joined(separator: ","))"])
+    logger.info("reported failed nodes", metadata: ["nodes": "\(nodes.joined(separator: ","))"])
   }
 
   /// Writes this node's addresses and subnets, so that the controller does not automatically assign an address that is

@@ -92,14 +92,14 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     return members
   }
 
-  /// Turns kernel probes of silent nodes on or off. Turn them on only if all members support them.
-  func setKernelProbesEnabled(_ isEnabled: Bool) { daemon?.setKernelProbesEnabled(isEnabled) }
+  /// How long a node can be silent without being declared dead.
+  var toleratedOutage: Duration { parameters.unreachableTimeout }
 
-  /// Sets whether a silent node is declared dead within a second.
-  func setFastFailoverEnabled(_ isEnabled: Bool) { daemon?.setFastFailoverEnabled(isEnabled) }
-
-  /// Sets whether a node that was declared dead rejoins within about a second after its outage ends.
-  func setFastRejoinEnabled(_ isEnabled: Bool) { daemon?.setFastRejoinEnabled(isEnabled) }
+  func setFailureDetection(_ detection: FailureDetection) {
+    daemon?.setKernelProbesEnabled(detection.usesKernelProbes)
+    daemon?.setFastFailoverEnabled(detection.failsOverFast)
+    daemon?.setFastRejoinEnabled(detection.rejoinsFast)
+  }
 
   /// Returns whether a former member left gracefully, and when it was last seen.
   func departure(of node: String) -> Layer2Move.Departure {

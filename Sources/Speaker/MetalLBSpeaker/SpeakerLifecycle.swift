@@ -1,22 +1,18 @@
 import Announcement
+import ControllerRuntime
 import ServiceLifecycle
 
-/// Starts the announcements once all objects have been read, and coordinates the shutdown.
-///
-/// On shutdown, the speaker first stops making new announcements. It then leaves the gossip cluster, and keeps
-/// announcing until other nodes have taken over.
+/// Starts the announcements once all objects have been read, and performs the steps of the shutdown.
 struct SpeakerLifecycle: ServiceLifecycle.Service {
-  /// How long to keep announcing during a graceful shutdown while other nodes take over.
-  private static let transferTimeout = Duration.seconds(2)
-
   let core: SpeakerCore
+  let coreReconciler: CoreReconciler
   let configuration: ConfigurationReconciler
   let layer2: Layer2Reconciler
   let bgp: BGPReconciler?
   let informers: SpeakerInformers
   let gossip: SpeakerGossip
   let handover: HandoverReconciler?
-  let shutdownInspector: ShutdownInspector
+  let workload: WorkloadReader
   let onReady: @Sendable (MetalLBSpeakerService.ReadinessCheck) -> Void
 
   /// Runs until graceful shutdown or cancellation.
@@ -35,11 +31,11 @@ struct SpeakerLifecycle: ServiceLifecycle.Service {
     onReady(.caches)
     await configuration.loadConfiguration()
     try await gossip.waitForMembership()
-    core.load()
+    await coreReconciler.load()
     onReady(.configuration)
     try await handover?.waitForRules()
     try await layer2.waitUntilBackendIsReady()
-    await core.start()
+    await coreReconciler.start()
     layer2.didCompleteInitialSync()
   }
 
@@ -50,16 +46,24 @@ struct SpeakerLifecycle: ServiceLifecycle.Service {
   }
 
   private func shutDown() async {
-    // Tell the other speakers first. Determining the shutdown cause takes seconds if the API server is unreachable,
-    // and the node may power off in the meantime.
-    core.handle(.terminate)
-    let cause = await shutdownInspector.determineCause(core.view)
-    let timeout = core.view?.hasOtherMembers == true ? Self.transferTimeout : .zero
-    layer2.beginShutdown(within: timeout, cause: cause)
-    await gossip.leave()
+    core.submit(.terminate(isPodDeleted: workload.isPodDeletedInCache))
     await withDiscardingTaskGroup { group in
-      group.addTask { await layer2.finishShutdown(within: timeout, cause: cause) }
-      group.addTask { await bgp?.shutDown(cause: cause) }
+      for await step in coreReconciler.shutdownSteps.stream {
+        switch step {
+        case .readWorkload(let timeout):
+          group.addTask { core.submit(.workload(await workload.read(within: timeout))) }
+        case .leaveGossip:
+          group.addTask {
+            await gossip.leave()
+            core.submit(.leftGossip)
+          }
+        case .closeSessions(let mode, let timeout):
+          group.addTask { await bgp?.closeSessions(mode, within: timeout) }
+        case .updateStatuses(let services, let timeout):
+          group.addTask { await layer2.updateStatuses(of: services, within: timeout) }
+        case .exit: return
+        }
+      }
     }
   }
 }

@@ -38,6 +38,8 @@ package struct SpeakerOptions: Sendable, Hashable {
   package var runsBFDInRealTime = false
   /// `METALLB_NODE_FAILURE=Fast`: report dead nodes to the controller.
   package var reportsDeadNodes = false
+  /// `METALLB_SERVICE_PROBES`: unless this is `Disabled`, probe Services through a node while a move is postponed.
+  package var usesServiceProbes = true
   package static let hostRulesVariable = "METALLB_HOST_RULES"
   /// `METALLB_HOST_RULES=Enabled`: announced addresses respond to ping and reject connections to closed ports. Requires
   /// NET_ADMIN.

@@ -7,7 +7,4 @@ struct SpeakerView: Sendable, Hashable {
   var node: String
   var configuration: ValidatedConfiguration
   var cluster: ClusterView
-
-  /// Whether another speaker is alive and could take over addresses.
-  var hasOtherMembers: Bool { cluster.nodes.contains { $0.key != node && $0.value.isMember } }
 }

@@ -48,15 +48,6 @@ import Testing
     return pod
   }
 
-  private static func injectProbeFailure(
-    of nodes: [String] = ["worker-2"], into cluster: inout ClusterSnapshot
-  ) {
-    var state = ConfigurationState(metadata: ObjectMeta(name: "speaker-worker-1"), status: .init())
-    state.status?.extensions = .init()
-    state.status?.extensions?.failingNodes = nodes
-    cluster.configurationStates = .found([state])
-  }
-
   static let scenarios = [
     Scenario(
       testDescription: "the resource is degraded", expectedReason: .degraded,
@@ -161,13 +152,6 @@ import Testing
     ) {
       $0.kubeProxyPods = (1...3).map { kubeProxyPod(on: "worker-\($0)", isReady: $0 != 2) }
     },
-    Scenario(
-      testDescription: "a node fails the probes", expectedReason: .nodeNotServing,
-      expectedSubstring: "worker-2"
-    ) {
-      $0.kubeProxyPods = (1...3).map { kubeProxyPod(on: "worker-\($0)") }
-      injectProbeFailure(into: &$0)
-    },
   ]
 
   @Test(arguments: scenarios) func `Each problem is reported exactly once`(scenario: Scenario) {
@@ -194,29 +178,6 @@ import Testing
         shop.snapshot, inventory: survey, queryFailures: ["worker-1": queryFailure])
       #expect(report.result == result)
     }
-  }
-
-  @Test(arguments: [false, true])
-  func `The explanation of a Service names an announcing node that fails the probes`(isBGP: Bool) {
-    let shop = ShopCluster { if isBGP { $0.configureBGP() } }
-    var cluster = shop.snapshot
-    cluster.kubeProxyPods = (1...3).map { Self.kubeProxyPod(on: "worker-\($0)") }
-    // With BGP, a failing node keeps announcing only if no other node can replace it.
-    Self.injectProbeFailure(
-      of: isBGP ? ["worker-1", "worker-2", "worker-3"] : ["worker-2"], into: &cluster)
-    let explanation = ServiceExplanation(shop.serviceObjects, in: cluster)
-    #expect(explanation.result == .unclear)
-    #expect(
-      explanation.checks.contains {
-        $0.reason == .nodeNotServing && $0.message.contains("worker-2")
-      })
-  }
-
-  @Test func `A failing node that withdraws its routes does not affect the explanation`() {
-    let shop = ShopCluster { $0.configureBGP() }
-    var cluster = shop.snapshot
-    Self.injectProbeFailure(into: &cluster)
-    #expect(ServiceExplanation(shop.serviceObjects, in: cluster).result == .looksHealthy)
   }
 
   @Test(arguments: [false, true])

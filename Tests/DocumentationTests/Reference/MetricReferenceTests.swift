@@ -69,7 +69,6 @@ import Testing
             "The cause is `death`, `shutdown`, `drain`, `configuration`, `rebalance`, or `start`."),
         Metric(name: "metallb_layer2_failover_seconds", type: "histogram", labels: [], note: ""),
         counter("layer2_conflicts_total", "ip", "claimant"),
-        counter("layer2_unanswered_total", "ip"),
         counter("layer2_frames_ignored_total", "reason"), counter("layer2_failures_total"),
       ]
     ),

@@ -149,7 +149,7 @@ enum ReasonDescriptions {
     case .nodeNotServing:
       (
         .node, "Warning",
-        "Probes from another speaker show that Services no longer respond through the node, so other eligible nodes take over its addresses. Check the node's network and its service proxy."
+        "The node's speaker is down, and probes show that clients cannot reach some Services through the node, so other eligible nodes take over their addresses. Check the node's Pods, service proxy and network."
       )
     case .hostRulesRemoved:
       (

@@ -95,7 +95,7 @@ import Testing
 
   @Test func `Alerts and the dashboard use only metrics that some process exports`() throws {
     let alerts = try Self.alerts()
-    #expect(alerts.count == 17)
+    #expect(alerts.count == 16)
     let expressions =
       try Self.dashboardExpressions() + alerts.compactMap { $0["expr"]?.stringValue }
     for expression in expressions {

@@ -147,7 +147,7 @@ import Testing
     "speaker securitycontextconstraints.security.openshift.io": .source(
       "Operator/OperatorRendering/SpeakerDaemonSet.swift", "scc: ObjectName.speaker"),
     "speaker daemonsets.apps": .source(
-      "Speaker/MetalLBSpeaker/ShutdownInspector.swift", "DaemonSet.self"),
+      "Speaker/MetalLBSpeaker/WorkloadReader.swift", "DaemonSet.self"),
     "speaker bgpsessionstates.frrk8s.metallb.io": .source(
       "Speaker/MetalLBSpeaker/BGP/BGPReconciler.swift", "NodeStatusWriter<BGPSessionState>"),
     "speaker frrnodestates.frrk8s.metallb.io": .source(

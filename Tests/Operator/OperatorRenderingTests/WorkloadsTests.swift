@@ -76,6 +76,7 @@ import Testing
       spec.extensions = MetalLB.Extensions(
         gossipProfile: "Fast",
         bfdScheduling: "Realtime", nodeFailure: "Fast", hostRules: "Enabled")
+      spec.extensions?.serviceProbes = .disabled
     }
     try expectGolden(try renderedYAML(input), "every-field.yaml")
   }

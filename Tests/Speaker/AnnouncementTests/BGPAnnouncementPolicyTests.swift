@@ -205,6 +205,12 @@ extension ConfiguredBGPAdvertisement {
     BGPScenario("another node has the address", .drain(.node(.addressOfOtherNode))) {
       $0.cluster.nodeAddresses = .of("node2", "192.168.1.240")
     },
+    BGPScenario("the node that has the address has lost its network", .announce(hostRoutes)) {
+      $0.cluster.nodeAddresses = .of("node2", "192.168.1.240")
+      $0.cluster.nodes["node2"]?.isNetworkUnavailable = true
+      $0.cluster.nodes["node2"]?.metadata = SpeakerMetadata()
+      $0.cluster.failingNodes = ["node2"]
+    },
     BGPScenario("this node has the address", .announce(hostRoutes)) {
       $0.cluster.nodeAddresses = .of("node1", "192.168.1.240")
     },

@@ -1,4 +1,5 @@
 import Announcement
+import KubernetesAPI
 import NetworkAddresses
 
 extension ClusterView {
@@ -26,10 +27,10 @@ extension ClusterView {
 
   /// The nodes that do not serve traffic.
   var failingNodes: Set<String> {
-    get { Set(nodes.filter { $0.value.traffic == .failing }.keys) }
+    get { Set(nodes.filter { !$0.value.unservedTraffic.isEmpty }.keys) }
     set {
       for name in nodes.keys {
-        nodes[name]?.traffic = newValue.contains(name) ? .failing : .unknown
+        nodes[name]?.unservedTraffic = newValue.contains(name) ? [.all] : []
       }
     }
   }
@@ -42,5 +43,13 @@ extension SpeakerMetadata.Interface {
     return Self(
       name: name, macAddress: MACAddress(bytes: [2, 0] + address.bytes) ?? .zero, families: [.ipv4],
       links: [LinkAddress(address, prefixLength: 24)].compactMap(\.self))
+  }
+}
+
+extension Node {
+  static func ready(_ name: String, labels: [String: String] = [:]) -> Node {
+    var status = Node.Status()
+    status.conditions = [NodeCondition(type: "Ready", status: "True")]
+    return Node(metadata: ObjectMeta(name: name, labels: labels), status: status)
   }
 }

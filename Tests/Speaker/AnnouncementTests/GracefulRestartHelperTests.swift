@@ -10,15 +10,15 @@ import Testing
   private let start = ContinuousClock.now
   private let serviceKey = NamespacedName(namespace: "default", name: "web")
   private let address = IPAddress("192.168.1.240") ?? .v4(.unspecified)
-  private let ownerMACAddresses = NodeMACAddresses([
+  private let ownerMACAddresses = [
     "eth0": MACAddress("02:00:00:00:00:03") ?? .zero
-  ])
+  ]
 
   private func reconcile(
-    _ ownership: inout Layer2Ownership, restarting: [String: NodeMACAddresses] = [:],
+    _ ownership: inout Layer2Ownership, restarting: [String: [String: MACAddress]] = [:],
     members: Set<String> = ["node1", "node2", "node3"],
     advertisement: ConfiguredL2Advertisement = .everywhere,
-    interfaces: [String] = ["eth0"], after time: Duration = .zero
+    after time: Duration = .zero
   ) throws -> Layer2Ownership.Change {
     let names = ["node1", "node2", "node3"]
     var cluster = ClusterView(
@@ -27,10 +27,12 @@ import Testing
     for (node, macAddresses) in restarting {
       cluster.nodes[node]?.speaker = .restarting
       cluster.nodes[node]?.metadata = SpeakerMetadata(
-        interfaces: macAddresses.interfaces.map {
+        interfaces: macAddresses.map {
           .init(name: $0.key, macAddress: $0.value, families: [.ipv4])
         })
     }
+    var interfaces = LocalInterfaces(["eth0": .usable([.ipv4])])
+    interfaces.published = [.init(name: "eth0", families: [.ipv4])]
     ownership.resetElections(cluster)
     let change = ownership.reconcile(
       ServiceSnapshot(
@@ -42,8 +44,7 @@ import Testing
             ranges: ["192.168.1.0/24"].compactMap { AddressRange($0) },
             l2Advertisements: [advertisement])
         ])), cluster: cluster,
-      interfaces: LocalInterfaces(
-        Dictionary(uniqueKeysWithValues: interfaces.map { ($0, .usable([.ipv4])) })),
+      interfaces: interfaces,
       now: start + time)
     return try #require(change)
   }
@@ -90,7 +91,7 @@ import Testing
 
   @Test func `The third node answers when two speakers are down at the same time`() throws {
     var ownership = ownership("node2")
-    let restarting = ["node3": ownerMACAddresses, "node1": NodeMACAddresses(["eth0": .broadcast])]
+    let restarting = ["node3": ownerMACAddresses, "node1": ["eth0": .broadcast]]
     #expect(
       try reconcile(&ownership, restarting: restarting).commands == [
         .respond(address, .all, onBehalfOf: ownerMACAddresses)
@@ -109,7 +110,7 @@ import Testing
   @Test func `The node takes over if the owner's MAC address on its link is unknown`() throws {
     var ownership = ownership()
     let other = try #require(MACAddress("02:00:00:00:00:04"))
-    let unknown = NodeMACAddresses(["eth1": .broadcast, "eth2": other])
+    let unknown = ["eth1": .broadcast, "eth2": other]
     let change = try reconcile(&ownership, restarting: ["node3": unknown])
     #expect(change.commands == [.announce(address, .all, .init())])
   }

@@ -13,11 +13,7 @@ import Testing
   private var node = Self.node("b")
   private var metadata = SpeakerMetadata(interfaces: [.ethernet("10.0.0.2")])
 
-  private static func node(_ name: String) -> Node {
-    var status = Node.Status()
-    status.conditions = [NodeCondition(type: "Ready", status: "True")]
-    return Node(metadata: ObjectMeta(name: name, labels: ["rack": "1"]), status: status)
-  }
+  private static func node(_ name: String) -> Node { .ready(name, labels: ["rack": "1"]) }
 
   init() throws {
     var advertisement = ConfiguredL2Advertisement.everywhere
@@ -58,7 +54,8 @@ import Testing
   }
 
   enum Change: CaseIterable {
-    case unselectedLabel, annotation, condition, startedFlag, stoppingFlag, reportOfUnknownNode
+    case unselectedLabel, annotation, condition, startedFlag, takeover, reportOfUnknownNode,
+      reportOfHealthyNode
   }
 
   @Test(arguments: Change.allCases)
@@ -69,8 +66,9 @@ import Testing
     case .condition:
       node.status?.conditions?.append(NodeCondition(type: "DiskPressure", status: "True"))
     case .startedFlag: metadata.flags.insert(.recentlyStarted)
-    case .stoppingFlag: metadata.flags.insert(.stopping)
-    case .reportOfUnknownNode: metadata.failingNodes = [SpeakerMetadata.hash(ofNode: "c")]
+    case .takeover: metadata.latestTakeover = .init(address: .v4(.unspecified), term: 2)
+    case .reportOfUnknownNode: metadata.reports = [SpeakerMetadata.hash(ofNode: "c"): [.all]]
+    case .reportOfHealthyNode: metadata.reports = [SpeakerMetadata.hash(ofNode: "a"): [.all]]
     }
     #expect(publish() == (0, 0))
   }

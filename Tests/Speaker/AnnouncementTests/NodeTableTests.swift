@@ -36,7 +36,8 @@ import Testing
     arguments: [
       (.alive, [], .running), (.suspected, [], .running), (.alive, .awaitingProbes, .starting),
       (.speakerDown, [], .restarting), (.speakerDown, .leaving, .absent), (.departed, [], .absent),
-      (.lost, [], .absent), (.dead, [], .absent), (.otherFamily, [], .running),
+      (.alive, .leaving, .absent), (.lost, [], .absent), (.dead, [], .absent),
+      (.otherFamily, [], .running),
     ] as [(GossipMember.Status, SpeakerMetadata.Flags, NodeState.Speaker)])
   mutating func `Only a change of membership affects the candidates`(
     status: GossipMember.Status, flags: SpeakerMetadata.Flags, expected: NodeState.Speaker
@@ -45,7 +46,7 @@ import Testing
     let changes = table.takeChanges()
     #expect(table.view.nodes["b"]?.speaker == expected)
     #expect(changes.affectsCandidates == (expected == .absent))
-    #expect(table.ring == (expected == .absent ? ["c"] : ["b", "c"]))
+    #expect(table.monitors(of: "a") == (expected == .running ? ["b"] : ["c"]))
   }
 
   @Test
@@ -75,16 +76,19 @@ import Testing
     #expect(table.silentNodes == ["b"] && table.view.nodes["b"]?.isPartitioned == false)
     table.confirmRunning("b")
     #expect(table.view.nodes["b"]?.isPartitioned == true && table.view.members == ["a", "c"])
-    table.setServing("b", true)
+    table.setLocalVerdicts([.all: true], on: "b")
     #expect(table.view.nodes["b"]?.speaker == .unreachable)
-    table.setServing("b", false)
+    table.setLocalVerdicts([.all: false], on: "b")
     #expect(table.view.nodes["b"]?.speaker == .absent)
   }
 
-  @Test mutating func `A report of a failing node counts only while the reporter is connected`() {
+  @Test mutating func `A report counts only while a move is postponed and its sender is connected`()
+  {
     var reporter = Self.metadata(2)
-    reporter.failingNodes = [SpeakerMetadata.hash(ofNode: "c")]
+    reporter.reports = [SpeakerMetadata.hash(ofNode: "c"): [.all]]
     table.setMember("b", to: GossipMember(.alive, metadata: reporter.encoded))
+    #expect(table.view.failingNodes == [])
+    table.setMember("c", to: GossipMember(.speakerDown, metadata: Self.metadata(3).encoded))
     #expect(table.view.failingNodes == ["c"])
     table.setMember("b", to: GossipMember(.dead, metadata: reporter.encoded))
     #expect(table.view.failingNodes == [])

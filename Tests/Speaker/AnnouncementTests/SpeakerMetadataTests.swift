@@ -5,15 +5,17 @@ import Testing
 struct SpeakerMetadataTests {
   private static let example: SpeakerMetadata = {
     var metadata = SpeakerMetadata(interfaces: [.ethernet("10.0.0.1")])
-    metadata.flags = [.stopping, .bgpSessionsDown]
-    metadata.failingNodes = [0x0102_0304]
+    metadata.flags = [.returning, .bgpSessionsDown]
+    metadata.reports = [0x0102_0304: [TrafficClass(rawValue: 0x0506)]]
+    metadata.latestTakeover = .init(address: .v4(IPv4Address(rawValue: 0x0a00_0009)), term: 3)
     return metadata
   }()
 
   private static let header: [UInt8] = Array("MLB".utf8) + [2]
   private static let fields: [[UInt8]] = [
-    [1, 2, 7, 36], [2, 4, 1, 2, 3, 4],
+    [1, 2, 23, 36],
     [4, 19, 1, 2, 0, 10, 0, 0, 1, 4, 101, 116, 104, 48, 1, 4, 10, 0, 0, 1, 24],
+    [5, 13, 4, 10, 0, 0, 9, 0, 0, 0, 0, 0, 0, 0, 3], [2, 7, 1, 2, 3, 4, 2, 5, 6],
   ]
 
   @Test func `Encodes to and decodes from the documented format`() {
@@ -30,7 +32,7 @@ struct SpeakerMetadataTests {
     #expect(SpeakerMetadata(decoding: metadata.encoded) == metadata)
   }
 
-  @Test(arguments: 0..<3)
+  @Test(arguments: 0..<4)
   func `Skips unknown types and extra bytes from later versions`(index: Int) {
     var fields = Self.fields
     fields[index][1] += 2
@@ -40,7 +42,7 @@ struct SpeakerMetadataTests {
   }
 
   /// The interface names have the kernel's maximum length of 15 bytes.
-  @Test(arguments: [0, 1, 15, 16, 17, 300])
+  @Test(arguments: [0, 1, 13, 14, 15, 300])
   func `Never exceeds the size limit and flags omitted interfaces`(count: Int) throws {
     var metadata = Self.example
     metadata.interfaces = (0..<count).map {
@@ -48,10 +50,14 @@ struct SpeakerMetadataTests {
     }
     #expect(metadata.encoded.count <= 512)
     let read = try #require(SpeakerMetadata(decoding: metadata.encoded))
-    #expect(read.interfaces == Array(metadata.interfaces.prefix(15)))
-    #expect(read.flags.contains(.unknownInterfaces) == (count > 15))
+    #expect(read.interfaces == Array(metadata.interfaces.prefix(13)))
+    #expect(read.flags.contains(.unknownInterfaces) == (count > 13))
     #expect(read.capabilities == metadata.capabilities)
-    #expect(read.failingNodes == metadata.failingNodes)
+    #expect(read.reports == metadata.reports)
+    // Reports never displace an interface, because that could move addresses.
+    for node in 0..<100 as Range<UInt32> { metadata.reports[node] = [.all] }
+    #expect(metadata.encoded.count <= 512)
+    #expect(SpeakerMetadata(decoding: metadata.encoded)?.interfaces == read.interfaces)
   }
 
   @Test func `Rejects truncated fields and other formats`() {

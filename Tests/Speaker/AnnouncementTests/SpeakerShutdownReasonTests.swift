@@ -8,6 +8,8 @@ import Testing
     var testDescription: String
     var node: NodeState?
     var isReplaced = false
+    var isPodDeleted = true
+    var isDaemonSetDeleted = false
     var expected: SpeakerShutdownReason
   }
 
@@ -27,9 +29,18 @@ import Testing
       testDescription: "shutting down", node: .shuttingDown, isReplaced: true,
       expected: .nodeShutdown),
     Row(testDescription: "unknown", node: nil, expected: .restart),
+    Row(
+      testDescription: "the Pod is not deleted", node: NodeState(), isPodDeleted: false,
+      expected: .containerStop),
+    Row(
+      testDescription: "uninstalled", node: NodeState(), isDaemonSetDeleted: true,
+      expected: .uninstall),
   ])
   func `A stopped speaker is expected to return unless its node is leaving`(row: Row) {
-    #expect(SpeakerShutdownReason(node: row.node, isReplaced: row.isReplaced) == row.expected)
+    let workload = SpeakerWorkload(
+      isPodDeleted: row.isPodDeleted, isPodOutdated: row.isReplaced,
+      isDaemonSetDeleted: row.isDaemonSetDeleted)
+    #expect(SpeakerShutdownReason(node: row.node, workload: workload) == row.expected)
   }
 
   /// A test case that describes a stopping speaker Pod and its DaemonSet, which is at template generation 3.
@@ -39,7 +50,7 @@ import Testing
     var pod: (template: String, hash: String) = ("3", "c")
     var otherPods: [(template: String, hash: String)] = []
     var isRolloutComplete = false
-    var isDaemonSetReadable = true
+    var hasTemplateGeneration = true
     var isPodDeleted = true
     var expected: Bool
   }
@@ -58,10 +69,10 @@ import Testing
       isRolloutComplete: true,
       expected: false),
     RolloutCase(
-      testDescription: "unreadable DaemonSet", isDaemonSetReadable: false,
+      testDescription: "no template generation", hasTemplateGeneration: false,
       expected: true),
     RolloutCase(
-      testDescription: "unreadable DaemonSet, Pod not deleted", isDaemonSetReadable: false,
+      testDescription: "no template generation, Pod not deleted", hasTemplateGeneration: false,
       isPodDeleted: false, expected: false),
   ])
   func `An update replaces Pods of older revisions`(update: RolloutCase) {
@@ -84,9 +95,10 @@ import Testing
     status.observedGeneration = 7
     status.updatedNumberScheduled = update.isRolloutComplete ? 3 : 2
     daemonSet.status = status
+    if !update.hasTemplateGeneration { daemonSet.metadata.annotations = [:] }
     #expect(
       own.isBeingReplaced(
-        by: update.isDaemonSetReadable ? daemonSet : nil, among: update.otherPods.map(pod))
+        by: daemonSet, among: update.otherPods.map(pod))
         == update.expected)
   }
 }

@@ -14,7 +14,8 @@ import Testing
     var node = NodeState()
     node.isPartitioned = isPartitioned
     return resolver.rival(
-      of: "node1", for: [address], in: ClusterView(nodes: ["node2": node, "node3": node]),
+      of: "node1", for: [address], candidates: [], hasOutdatedRecords: false, hasYielded: false,
+      in: ClusterView(nodes: ["node2": node, "node3": node]),
       now: start + time)
   }
 

@@ -48,6 +48,16 @@ struct NextHopChangeTests {
     #expect(session.status.withheldFamilies.isEmpty)
   }
 
+  @Test func `A next hop that is briefly missing withdraws no route`() {
+    var session = session("2001:db8:1::1/128")
+    setIPv6Address(on: &session, to: Self.firstNextHop)
+    _ = session.takeUpdates()
+    setIPv6Address(on: &session, to: nil)
+    setIPv6Address(on: &session, to: Self.firstNextHop)
+    session.fire(.nextHopLoss(session.connection))
+    #expect(session.takeUpdates().isEmpty)
+  }
+
   @Test func `Next hops follow the node's addresses without resetting the session`() {
     var session = session("203.0.113.1/32", "2001:db8:1::1/128")
     _ = session.takeUpdates()
@@ -67,6 +77,7 @@ struct NextHopChangeTests {
     )
 
     setIPv6Address(on: &session, to: nil)
+    session.fire(.nextHopLoss(session.connection))
     #expect(session.takeUpdates().map(\.unreachable?.count) == [1])
     #expect(session.takeReports().last == .synchronized)
     #expect(session.status.withheldFamilies == [.ipv6])

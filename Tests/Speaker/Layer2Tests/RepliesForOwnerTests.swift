@@ -8,7 +8,7 @@ import Testing
   private let start = ContinuousClock.now
   private let ipv4Address = IPAddress("10.98.0.150") ?? .v4(.unspecified)
   private let ipv6Address = IPAddress("fd98::1000") ?? .v4(.unspecified)
-  private let owner = NodeMACAddresses(["eth0": mac(0x0e)])
+  private let owner = ["eth0": mac(0x0e)]
 
   private func responder() throws -> Layer2Responder {
     var responder = Layer2Responder()

@@ -56,7 +56,7 @@ import Timekeeping
     let reconciler = FRRReconciler(
       manager: manager, frr: frr, options: options,
       informers: SpeakerInformers(client: client, options: options, time: time, logger: logger),
-      core: try .idle(manager: manager, options: options, client: client),
+      core: .idle(manager: manager, options: options),
       events: AnnouncementEventRecorder(
         protocolName: "bgp", node: options.nodeName, metrics: speaker.metrics, recorder: recorder,
         logger: logger))

@@ -18,21 +18,19 @@ final class FakeLayer2Daemon: Layer2Backend {
     var watchedAddresses: Set<IPAddress> = []
     /// The addresses that this node answers for while their owner's speaker is down, mapped to the owner's MAC
     /// addresses.
-    var assistedAddresses: [IPAddress: NodeMACAddresses] = [:]
+    var assistedAddresses: [IPAddress: [String: MACAddress]] = [:]
     var defenseCounts: [IPAddress: Int] = [:]
     var peers = Layer2Peers()
     /// The addresses that have been among the peers at any time.
     var pastPeerAddresses: Set<IPAddress> = []
     /// The link probes that users requested.
     var probeRequests: [LinkProbeRequest] = []
-    /// The number of SYN probes that were sent to other nodes.
-    var synProbeCount = 0
     var isStopped = false
 
     /// Whether no operation has been performed on any address.
     var isUntouched: Bool {
       var untouched = State()
-      (untouched.peers, untouched.synProbeCount) = (peers, synProbeCount)
+      untouched.peers = peers
       untouched.pastPeerAddresses = pastPeerAddresses
       return self == untouched
     }
@@ -123,7 +121,7 @@ final class FakeLayer2Daemon: Layer2Backend {
   }
 
   func respond(
-    for address: IPAddress, interfaces: NameSelection, onBehalfOf owner: NodeMACAddresses
+    for address: IPAddress, interfaces: NameSelection, onBehalfOf owner: [String: MACAddress]
   ) {
     updateState { $0.assistedAddresses[address] = owner }
   }
@@ -160,12 +158,14 @@ final class FakeLayer2Daemon: Layer2Backend {
   /// The result that every probe returns.
   let probeResult = Mutex(LinkProbeResult())
 
+  /// The result of a SYN through the node that has each address.
+  let probeResultsByNode = Mutex<[IPAddress: LinkProbeResult]>([:])
+
   func probeLinks(_ request: LinkProbeRequest) async -> LinkProbeResult {
     guard request.destination == nil else {
-      defer { updateState { $0.synProbeCount += 1 } }
-      return probeResult.withLock { $0 }
+      return probeResultsByNode.withLock { $0[request.addresses[0]] } ?? LinkProbeResult()
     }
-    // Do not record the periodic owner checks, which no user requested.
+    // Do not record the repeated connections of a query.
     if !request.stopsAtFirstReply { updateState { $0.probeRequests.append(request) } }
     return probeResult.withLock { $0 }
   }

@@ -51,7 +51,7 @@ import Timekeeping
     return StatusReconciler(
       queue: manager.makeQueue(), client: client,
       pod: CurrentPod("", namespace: options.namespace, client: client),
-      core: try .idle(manager: manager, options: options, client: client),
+      core: .idle(manager: manager, options: options),
       time: time,
       logger: logger)
   }

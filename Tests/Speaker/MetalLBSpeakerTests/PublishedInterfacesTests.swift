@@ -10,49 +10,50 @@ import Testing
 @Suite struct PublishedInterfacesTests {
   private let start = ContinuousClock.now
 
-  private func makeMachine(gossipAddress: String = "192.0.2.1") -> SpeakerStateMachine {
-    var settings = SpeakerStateMachine.Settings(policy: Layer2Policy(node: "node1"))
-    settings.gossipAddress = IPAddress(gossipAddress)
-    return SpeakerStateMachine(settings)
+  private func makeMachine() -> SpeakerStateMachine {
+    SpeakerStateMachine(.init(policy: Layer2Policy(node: "node1")))
   }
 
-  private func input(_ names: [String], hasCarrier: Bool = true) throws -> SpeakerStateMachine.Input
-  {
+  /// Everything that a node observes about itself and publishes.
+  enum Fault: CaseIterable {
+    case noCarrier, noAddress, noLinkLocalAddress, down, removed, noBGPSession
+  }
+
+  private func input(_ names: [String], fault: Fault? = nil) throws -> SpeakerStateMachine.Input {
     var kernel = KernelAddresses()
-    kernel.primaryAddresses["eth0"] = [try #require(IPAddress("192.0.2.1")): 24]
-    let statuses = names.map { name in
-      var interface = ResponderInterface(index: 1, name: name, macAddress: .zero)
-      interface.hasCarrier = hasCarrier
-      return InterfaceStatus(index: 1, name: name, usability: .usable(interface))
+    if fault != .noAddress {
+      kernel.primaryAddresses["eth0"] = [try #require(IPAddress("192.0.2.1")): 24]
+    }
+    let statuses = (fault == .removed ? [] : names).map { name in
+      let interface = ResponderInterface(
+        index: 1, name: name, macAddress: .zero, hasCarrier: fault != .noCarrier,
+        linkLocalAddress: fault == .noLinkLocalAddress ? nil : IPv6Address("fe80::1"))
+      return InterfaceStatus(
+        index: 1, name: name, usability: fault == .down ? .unusable(.isDown) : .usable(interface))
     }
     return .interfaces(LocalInterfaces(statuses, kernel: kernel))
   }
 
-  /// Applies a series of (time in seconds, carrier state) changes to an interface that has carrier, and returns the
-  /// states that are published.
-  private func publishedStates(gossipAddress: String, changes: [(Int, Bool)]) throws -> [Bool] {
-    var machine = makeMachine(gossipAddress: gossipAddress)
-    _ = machine.handle(try input(["eth0"]), now: start)
-    return try changes.flatMap { second, hasCarrier in
-      machine.handle(try input(["eth0"], hasCarrier: hasCarrier), now: start + .seconds(second))
-    }.compactMap { effect in
-      guard case .publish(let bytes) = effect else { return nil }
-      return SpeakerMetadata(decoding: bytes)?.interfaces.first?.families.isEmpty == false
+  @Test(arguments: Fault.allCases)
+  func `A fault and its end are published only after they have outlasted a short outage`(
+    fault: Fault
+  ) throws {
+    var machine = makeMachine()
+    var now = start
+    /// Keeps the node in a state for some time, and returns the metadata at the end.
+    func metadata(after milliseconds: Int, with fault: Fault?) throws -> [UInt8] {
+      _ = machine.handle(try input(["eth0"], fault: fault), now: now)
+      _ = machine.handle(.bgpSessionsDown(fault == .noBGPSession), now: now)
+      now += .milliseconds(milliseconds)
+      _ = machine.handle(.timer, now: now)
+      return machine.encodedMetadata
     }
-  }
-
-  @Test func `Short carrier losses on the gossip interface are not published`() throws {
-    let changes = [(0, false), (2, true), (3, false), (6, false), (6, true)]
-    #expect(try publishedStates(gossipAddress: "192.0.2.1", changes: changes) == [])
-  }
-
-  @Test func `A lasting carrier loss on the gossip interface is published`() throws {
-    #expect(
-      try publishedStates(gossipAddress: "192.0.2.1", changes: [(0, false), (4, false)]) == [false])
-  }
-
-  @Test func `A carrier loss on another interface is published immediately`() throws {
-    #expect(try publishedStates(gossipAddress: "198.51.100.1", changes: [(0, false)]) == [false])
+    _ = machine.handle(.start, now: now)
+    let healthy = try metadata(after: 20_000, with: nil)
+    for state in [fault, nil, fault] { #expect(try metadata(after: 3000, with: state) == healthy) }
+    #expect(try metadata(after: 500, with: fault) != healthy)
+    for state in [nil, fault, nil] { #expect(try metadata(after: 3000, with: state) != healthy) }
+    #expect(try metadata(after: 500, with: nil) == healthy)
   }
 
   @Test func `A speaker warns once if its interfaces do not fit in the metadata`() throws {

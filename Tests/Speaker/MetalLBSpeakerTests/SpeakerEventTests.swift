@@ -23,15 +23,13 @@ import Timekeeping
       .filter { $0.reason == "serviceWithdrawn" }
   }
 
-  @Test func `Events are deferred while the effects of any input are reported`() async throws {
-    let core = try SpeakerCore.idle(
+  @Test func `Events are deferred while the effects of any input are reported`() {
+    let core = SpeakerCore.idle(
       manager: Manager(time: .system, logger: log.logger),
-      options: SpeakerOptions(namespace: "metallb-system", nodeName: "a"),
-      client: APIClient(configuration: ClientConfiguration(server: "https://127.0.0.1:1")))
-    let observed = Mutex<Set<Bool>>([])
-    core.performedEffects.subscribe { _ in observed.withLock { _ = $0.insert(core.isBusy) } }
-    await core.start()
-    #expect(observed.withLock { $0 } == [true])
+      options: SpeakerOptions(namespace: "metallb-system", nodeName: "a"))
+    var wasBusy = false
+    core.apply(.start) { _ in wasBusy = core.isBusy }
+    #expect(wasBusy)
     #expect(!core.isBusy)
   }
 

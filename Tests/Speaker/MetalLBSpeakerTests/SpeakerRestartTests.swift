@@ -22,7 +22,12 @@ import Testing
       InterfaceStatus(index: 1, name: "eth0", usability: .usable(interface))
     ])
     try await fixture.withSpeaker(
-      on: fixture.nodes[index], announcer: announcer, change: { $0.gossip = options }, body)
+      on: fixture.nodes[index], announcer: announcer,
+      change: {
+        $0.gossip = options
+        // A speaker whose Pod is gone expects to be replaced.
+        $0.podName = "deleted"
+      }, body)
   }
 
   private func macAddress(_ index: Int) throws -> MACAddress {
@@ -34,7 +39,7 @@ import Testing
   {
     try await SpeakerFixture.with { fixture in
       try await hosts.assignPodIPs(in: fixture)
-      let links = NodeMACAddresses(["eth0": try macAddress(0)])
+      let links = ["eth0": try macAddress(0)]
       try await withSpeaker(1, of: fixture) { second in
         try await second.waitUntilAnnouncing([fixture.address])
         for _ in 0..<2 {

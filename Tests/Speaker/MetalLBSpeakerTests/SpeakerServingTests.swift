@@ -6,6 +6,7 @@ import Layer2
 import Layer2Transport
 import MetalLBAPI
 import NetworkAddresses
+import PrometheusMetrics
 import Synchronization
 import Testing
 
@@ -17,7 +18,6 @@ import Testing
 
   private func withSpeaker(
     _ index: Int, of fixture: SpeakerFixture,
-    runProbe: @escaping TCPProbe.Runner = { _ in .notSent },
     _ body: (RunningSpeaker<FakeLayer2Daemon>) async throws -> Void
   ) async throws {
     var options = try hosts.options(forSpeaker: index)
@@ -29,70 +29,69 @@ import Testing
     announcer.setInterfaces([
       InterfaceStatus(index: 1, name: "eth0", usability: .usable(interface))
     ])
-    let address = try #require(IPAddress("203.0.113.\(251 + index)"))
-    announcer.kernelAddresses.primaryAddresses["eth0"] = [address: 24]
+    announcer.kernelAddresses.primaryAddresses["eth0"] = [try address(of: index): 24]
+    for node in fixture.nodes.indices {
+      try setOutcome(.open(after: .zero), through: node, on: announcer)
+    }
     try await fixture.withSpeaker(
-      on: fixture.nodes[index], announcer: announcer, runProbe: runProbe,
-      change: { $0.gossip = options }, body)
+      on: fixture.nodes[index], announcer: announcer,
+      change: {
+        $0.gossip = options
+        // A speaker whose Pod is gone expects to be replaced.
+        $0.podName = "deleted"
+      }, body)
   }
 
-  /// Sets the outcome of the SYNs that a speaker sends through the other node.
+  private func address(of node: Int) throws -> IPAddress {
+    try #require(IPAddress("203.0.113.\(251 + node)"))
+  }
+
+  /// Sets the outcome of the SYNs that a speaker sends through a node.
   private func setOutcome(
-    _ outcome: LinkProbe.Connection.Outcome, on speaker: RunningSpeaker<FakeLayer2Daemon>,
-    _ fixture: SpeakerFixture
-  ) {
-    speaker.announcer.probeResult.withLock {
-      $0.interfaces = ["eth0"]
-      $0.connections = [.init(address: fixture.address, port: 80, outcome: outcome)]
-    }
+    _ outcome: LinkProbe.Connection.Outcome, through node: Int, on announcer: FakeLayer2Daemon
+  ) throws {
+    let address = try address(of: node)
+    var result = LinkProbeResult()
+    result.interfaces = ["eth0"]
+    result.connections = [.init(address: address, port: 80, outcome: outcome)]
+    announcer.probeResultsByNode.withLock { [result] in $0[address] = result }
   }
 
   @Test func `A peer takes over when a stopped speaker's node no longer serves the Service`()
     async throws
   {
-    try await SpeakerFixture.with { fixture in
+    try await SpeakerFixture.with(nodes: 3) { fixture in
       try await hosts.assignPodIPs(in: fixture)
+      let successor = Layer2Election.leader(
+        of: fixture.address, among: fixture.nodes.dropFirst().map { .init(node: $0) })
       try await withSpeaker(1, of: fixture) { second in
-        setOutcome(.open(after: .zero), on: second, fixture)
-        try await withSpeaker(0, of: fixture) { first in
-          try await first.waitUntilAnnouncing([fixture.address])
-          try await second.announcer.eventually {
-            $0.announcedAddresses == [:] && $0.synProbeCount > 0
+        try await withSpeaker(2, of: fixture) { third in
+          let helper = successor == second.node ? second : third
+          try await helper.waitUntilAnnouncing([fixture.address])
+          try await withSpeaker(0, of: fixture) { first in
+            try await first.waitUntilAnnouncing([fixture.address])
+            try await helper.waitUntilAnnouncing([])
           }
+          try await helper.announcer.eventually { $0.assistedAddresses != [:] }
+          #expect(helper.announcer.current.announcedAddresses == [:])
+          for speaker in [second, third] {
+            try setOutcome(.refused(after: .zero), through: 0, on: speaker.announcer)
+          }
+          _ = try await fixture.waitForEvent(
+            EventReason.nodeNotServing.rawValue, namespace: "default", about: fixture.nodes[0])
+          try await helper.waitUntilAnnouncing([fixture.address])
         }
-        let count = second.announcer.current.synProbeCount
-        try await second.announcer.eventually {
-          $0.synProbeCount > count + 1 && $0.assistedAddresses != [:]
-        }
-        #expect(second.announcer.current.announcedAddresses == [:])
-        setOutcome(.refused(after: .zero), on: second, fixture)
-        _ = try await fixture.waitForEvent(
-          EventReason.nodeNotServing.rawValue, namespace: "default", about: fixture.nodes[0])
-        try await second.waitUntilAnnouncing([fixture.address])
       }
     }
   }
 
-  @Test func `When a node loses its kube-proxy rules, a peer reports it and takes over`()
-    async throws
-  {
+  @Test func `A speaker that starts late is not counted as dead`() async throws {
     try await SpeakerFixture.with { fixture in
       try await hosts.assignPodIPs(in: fixture)
-      // The Service works through the second node.
-      try await withSpeaker(1, of: fixture, runProbe: { _ in .success }) { second in
-        setOutcome(.open(after: .zero), on: second, fixture)
-        try await withSpeaker(0, of: fixture) { first in
-          try await first.waitUntilAnnouncing([fixture.address])
-          try await second.announcer.eventually { $0.synProbeCount > 0 }
-          setOutcome(.timedOut, on: second, fixture)
-          _ = try await fixture.waitForEvent(
-            EventReason.nodeNotServing.rawValue, namespace: "default", about: fixture.nodes[0])
-          try await first.waitUntilAnnouncing([])
-          try await second.waitUntilAnnouncing([fixture.address])
-          _ = try await fixture.cluster.eventually(
-            ConfigurationState.self, "speaker-\(fixture.nodes[1])"
-          ) { $0?.status?.extensions?.failingNodes == [fixture.nodes[0]] }
-        }
+      try await fixture.setSpeaker(on: fixture.nodes[0], ready: false)
+      try await withSpeaker(1, of: fixture) { second in
+        _ = try await fixture.waitForEvent(EventReason.nodeAssigned.rawValue)
+        #expect(!second.registry.render().contains("metallb_layer2_takeovers_total{"))
       }
     }
   }

@@ -171,7 +171,7 @@ import Testing
   func `No address moves when all speakers restart together`(nodes: Int) throws {
     var simulation = try makeConvergedCluster(nodes, seed: 1)
     let (before, time) = (ownersByAddress(in: simulation), simulation.now)
-    for node in 0..<nodes { simulation.terminate(node, after: .milliseconds(300)) }
+    for node in 0..<nodes { simulation.terminate(node) }
     simulation.run(for: .seconds(2))
     for node in 0..<nodes {
       try simulation.boot(node)
@@ -191,7 +191,7 @@ import Testing
   {
     var simulation = try makeConvergedCluster(3, seed: 1)
     let (before, time) = (ownersByAddress(in: simulation), simulation.now)
-    for node in [first, second] { simulation.terminate(node, after: .milliseconds(300)) }
+    for node in [first, second] { simulation.terminate(node) }
     simulation.run(for: .seconds(2))
     for node in [first, second] {
       try simulation.boot(node)
@@ -203,7 +203,7 @@ import Testing
 
   @Test func `A speaker takes over when the speakers that it waits for do not start`() throws {
     var simulation = try makeConvergedCluster(3, seed: 1)
-    for node in 0..<3 { simulation.terminate(node, after: .milliseconds(300)) }
+    for node in 0..<3 { simulation.terminate(node) }
     simulation.run(for: .seconds(2))
     try simulation.boot(0)
     simulation.run(for: .milliseconds(5100))

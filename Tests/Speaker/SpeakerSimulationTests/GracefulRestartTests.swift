@@ -52,7 +52,7 @@ import Testing
     let known = nodesCachedByClient(simulation)
     let time = simulation.now
     for node in 0..<nodes {
-      simulation.terminate(node, after: .milliseconds(300))
+      simulation.terminate(node)
       expectOutage(of: &simulation, for: .seconds(4), atMost: .milliseconds(20))
       try simulation.boot(node)
       expectOutage(of: &simulation, for: .seconds(6), atMost: .milliseconds(20))
@@ -99,7 +99,7 @@ import Testing
   @Test(arguments: 0..<sampleSize(of: 5 as UInt64))
   func `A node that fails while its speaker restarts is replaced immediately`(seed: UInt64) throws {
     var simulation = try makeConvergedCluster(3, seed: seed)
-    simulation.terminate(0, after: .milliseconds(300))
+    simulation.terminate(0)
     simulation.run(for: .seconds(3))
     simulation.cutPower(0)
     expectOutage(of: &simulation, for: .seconds(10), atMost: .milliseconds(600))
@@ -109,7 +109,7 @@ import Testing
   @Test(arguments: 0..<sampleSize(of: 5 as UInt64))
   func `A third node answers for a restarting speaker if its helper fails`(seed: UInt64) throws {
     var simulation = try makeConvergedCluster(4, seed: seed)
-    simulation.terminate(0, after: .milliseconds(300))
+    simulation.terminate(0)
     simulation.run(for: .seconds(3))
     simulation.cutPower(1)
     expectOutage(of: &simulation, for: .seconds(10), atMost: .seconds(1))
@@ -143,7 +143,7 @@ import Testing
   @Test(arguments: 0..<sampleSize(of: 5 as UInt64))
   func `The client learns the new MAC address of a node that restarts`(seed: UInt64) throws {
     var simulation = try makeConvergedCluster(3, seed: seed)
-    simulation.terminate(0, after: .milliseconds(300))
+    simulation.terminate(0)
     simulation.run(for: .seconds(2))
     simulation.setInterface(of: 0, isPresent: true)
     try simulation.boot(0)

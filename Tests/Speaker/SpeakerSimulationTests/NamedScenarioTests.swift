@@ -17,6 +17,17 @@ import Testing
     try ComparisonScenario.run(seed: seed)
   }
 
+  @Test func `No probe results cause a move that upstream would not make (long)`() throws {
+    for offset in 0..<SimulationSettings.count {
+      try AdversaryScenario.run(seed: SimulationSettings.firstSeed + offset)
+    }
+  }
+
+  /// With this seed, the other speakers change their metadata during the outage, after the node has suspected them.
+  @Test func `A node rejoins immediately although its suspicions are outdated`() throws {
+    try NamedScenario.balancedSilenceOfNodeWithoutAPIServer.run(seed: 3)
+  }
+
   /// Some mechanisms matter only for certain phases of the probe timers, which depend on the seed.
   @Test(arguments: Mechanism.allCases)
   func `Turning off a mechanism fails its scenario (long)`(mechanism: Mechanism) throws {

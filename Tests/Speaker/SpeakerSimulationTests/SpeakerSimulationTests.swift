@@ -84,7 +84,7 @@ import Testing
           simulation.owners(of: service.address)
             == [simulation.leader(of: service.address, among: [0, 2])]
         }
-      }, within: .milliseconds(300))
+      }, within: .milliseconds(800))
     #expect(isMoved, "\(simulation.ownershipSummary)")
     simulation.setLink(of: 1, isUp: true)
     runToConvergence(&simulation, within: .seconds(2))

@@ -58,7 +58,8 @@ extension SpeakerMetadata {
     var metadata = SpeakerMetadata(interfaces: [
       Interface(name: "eth0", macAddress: macAddress, families: [.ipv4, .ipv6], links: links)
     ])
-    metadata.failingNodes = [hash(ofNode: "node3")]
+    metadata.reports = [hash(ofNode: "node3"): [.all]]
+    metadata.latestTakeover = IPAddress("192.0.2.16").map { .init(address: $0, term: 2) }
     metadata.handover = HandoverStatus(
       links: links, addresses: AddressBitmap([IPAddress("192.0.2.16")].compactMap(\.self)))
     return metadata

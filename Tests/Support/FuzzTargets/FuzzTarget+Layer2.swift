@@ -61,7 +61,7 @@ private struct Layer2Harness {
       case 2: responder.watch(address, on: .all, now: now)
       default:
         responder.respond(
-          for: address, on: .all, onBehalfOf: NodeMACAddresses(["eth0": Self.macAddress(3)]))
+          for: address, on: .all, onBehalfOf: ["eth0": Self.macAddress(3)])
       }
     }
   }

@@ -4,7 +4,7 @@ import SpeakerSimulation
 // Usage: simulate-speakers [COUNT [FIRST-SEED]] [KIND...] [trace]
 //
 // Runs scenarios for clusters of speakers and reports the seeds that failed. A kind is `comparison`, `faults`,
-// `restarts`, `ownership`, `named`, `mechanisms` or the name of a scenario. The first three are the default.
+// `restarts`, `adversary`, `ownership`, `named`, `mechanisms` or the name of a scenario. The first four are the default.
 
 let arguments = CommandLine.arguments.dropFirst()
 let numbers = arguments.compactMap { UInt64($0) }
@@ -23,6 +23,7 @@ struct UnneededMechanism: Error {
 func scenarios(ofKind kind: String) -> [Scenario] {
   switch kind {
   case "comparison": return [{ try ComparisonScenario.run(seed: $0) }]
+  case "adversary": return [{ try AdversaryScenario.run(seed: $0) }]
   case "faults": return [{ _ = try FaultScenario.run(seed: $0) }]
   case "restarts": return [{ try RestartScenario.run(seed: $0) }]
   case "ownership": return [{ _ = try OwnershipScenario.run(seed: $0) }]
@@ -45,7 +46,7 @@ func scenarios(ofKind kind: String) -> [Scenario] {
 
 let kinds = arguments.filter { UInt64($0) == nil && $0 != "trace" }
 var hasFailed = false
-for kind in kinds.isEmpty ? ["comparison", "faults", "restarts"] : kinds {
+for kind in kinds.isEmpty ? ["comparison", "faults", "restarts", "adversary"] : kinds {
   let (selected, begin) = (scenarios(ofKind: kind), ContinuousClock.now)
   let violations = await withTaskGroup(of: [String].self) { group in
     for worker in 0..<UInt64(workers) {

@@ -110,7 +110,9 @@ package struct ComparisonScenario {
         !own.upstreamNodes.isEmpty && [.outage, .gossipPartition].contains(step.fault)
       for move in own.moves.dropFirst(moveCount) where !hasFalseFailures {
         guard let owner = owners[move.address], owner != move.node else { continue }
-        guard step.fault != .brokenService, owner == step.node || move.node == step.node else {
+        guard ![.brokenService, .lostProxyRules].contains(step.fault),
+          owner == step.node || move.node == step.node
+        else {
           throw violation(
             "\(move.address) moved from node\(owner) to node\(move.node) without a cause")
         }
@@ -151,22 +153,19 @@ package struct ComparisonScenario {
     cluster.downtimes = [:]
     if step.isAPIServerDown { cluster.stopAPIServer() }
     switch step.fault {
-    case .restart: cluster.terminate(node, after: .milliseconds(300))
+    case .restart: cluster.terminate(node)
     case .crash: cluster.kill(node)
     case .stall: cluster.pause(node)
     case .powerCut: cluster.cutPower(node)
     case .reboot:
       cluster.terminate(node, isReplaced: false)
-      cluster.measure(for: .milliseconds(2500))
+      cluster.measureUntilExit(of: node)
       cluster.cutPower(node)
     case .containersKilled: cluster.stopContainers(node, gracefully: false)
     case .hang: cluster.setHung(node, true)
     case .lostProxyRules: cluster.workloads.nodesWithoutProxyRules = [node]
     case .linkDown: cluster.setLink(of: node, isUp: false)
-    case .outage:
-      cluster.network.partition([node], from: Set(0..<cluster.nodeCount))
-      cluster.network.inboundBlockedNodes = [node]
-      cluster.network.outboundBlockedNodes = [node]
+    case .outage: cluster.isolate(node)
     case .gossipPartition: cluster.network.partition([node], from: Set(0..<cluster.nodeCount))
     case .networkUnavailable: cluster.updateNode(node) { $0.isNetworkUnavailable = true }
     case .cordon: cluster.updateNode(node) { $0.isCordoned = true }
@@ -176,6 +175,7 @@ package struct ComparisonScenario {
       }
     }
     cluster.measure(for: step.duration)
+    cluster.measureUntilExit(of: node)
     let problem = cluster.announcementProblem
     cluster.heal()
     cluster.workloads = SimulatedWorkloads()

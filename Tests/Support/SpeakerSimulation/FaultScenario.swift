@@ -183,7 +183,9 @@ package struct FaultScenario {
       // Let pending messages arrive and let the client send again. An earlier suspicion may still result in a node
       // being declared dead.
       simulation.run(for: .seconds(3))
-      if simulation.hasExpectedOwners { return }
+      let nodes = Array(0..<simulation.nodeCount)
+      let isMembershipComplete = nodes.allSatisfy { simulation.nodesThatCountAsMember($0) == nodes }
+      if simulation.hasExpectedOwners, isMembershipComplete, !simulation.hasSuspicions { return }
     }
     throw violation("did not last: \(simulation.ownershipSummary)")
   }

@@ -8,13 +8,13 @@ package enum Mechanism: String, Sendable, CaseIterable {
   case networkUnavailableTolerance, probeWindow, awaitingSpeakers
   case repliesForOwners, transfer, reannouncement, yielding
   case duplicateDetection, blockedAddresses, interfaceRanking, draining, proxySyncGate
-  case sessionReports, staleRoutes
+  case sessionReports, staleRoutes, debouncing, takeoverReports
 
   /// A scenario that fails without the mechanism.
   package var scenario: NamedScenario {
     switch self {
-    case .connectionProbes: .lostProxyRules
-    case .controlProbes: .brokenService
+    case .connectionProbes: .slowProxyAfterReboot
+    case .controlProbes: .restartBehindFilter
     case .healthCheckProbes: .hungNode
     case .neighborProbes: .filteredReplies
     case .kernelProbes, .repliesForOwners: .speakerCrash
@@ -28,6 +28,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case .interfaceRanking: .lostNetwork
     case .proxySyncGate: .newService
     case .sessionReports: .nextHopWithoutSession
+    case .debouncing: .shortLinkEvents
+    case .takeoverReports: .balancedSilenceOfNodeWithoutAPIServer
     case .staleRoutes: .bgpSpeakerRestart
     }
   }
@@ -48,6 +50,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case (.networkUnavailableTolerance, .members(let members?)):
       return .members(
         members.mapValues { $0?.updatingMetadata { $0.flags.insert(.networkUnavailable) } })
+    case (.takeoverReports, .members(let members?)):
+      return .members(members.mapValues { $0?.updatingMetadata { $0.latestTakeover = nil } })
     case (.interfaceRanking, .members(let members?)):
       return .members(
         members.mapValues {
@@ -63,7 +67,7 @@ package enum Mechanism: String, Sendable, CaseIterable {
   func filter(_ effect: SpeakerStateMachine.Effect) -> SpeakerStateMachine.Effect? {
     switch (self, effect) {
     case (.reannouncement, .layer2(.reannounce)): nil
-    case (.kernelProbes, .setKernelProbes), (.repliesForOwners, .layer2(.respond)): nil
+    case (.kernelProbes, .setFailureDetection), (.repliesForOwners, .layer2(.respond)): nil
     case (.transfer, .layer2(.transfer(let address, _))): .layer2(.withdraw(address))
     case (.duplicateDetection, .layer2(.announce(let address, let interfaces, _))):
       .layer2(.announce(address, interfaces, AddressOptions()))
@@ -76,8 +80,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     switch (self, probe.kind) {
     case (.connectionProbes, .connection), (.healthCheckProbes, .healthCheck),
       (.neighborProbes, .neighbor):
-      .notSent
-    case (.controlProbes, .control): .success
+      .success
+    case (.controlProbes, .connection) where probe.isControl: .success
     default: nil
     }
   }
@@ -87,6 +91,8 @@ extension GossipMember {
   fileprivate func updatingMetadata(_ change: (inout SpeakerMetadata) -> Void) -> Self {
     guard var decoded = SpeakerMetadata(decoding: metadata) else { return self }
     change(&decoded)
-    return GossipMember(status, metadata: decoded.encoded)
+    var member = self
+    member.metadata = decoded.encoded
+    return member
   }
 }

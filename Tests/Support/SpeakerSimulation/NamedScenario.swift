@@ -39,6 +39,40 @@ package enum NamedScenario: String, Sendable, CaseIterable {
   case silenceWithoutAPIServer
   /// The switch drops the replies that nodes send on behalf of a crashed speaker.
   case filteredReplies
+  /// Nothing happens for five minutes.
+  case idleCluster
+  /// In a cluster of two, the firewall of the node that has all Pods stops forwarding.
+  case firewallOnNodeWithOnlyPod
+  /// A firewall or a network policy starts to admit only the clients.
+  case filterAdmitsOnlyClients
+  /// Every speaker restarts behind such a filter.
+  case restartBehindFilter
+  /// One Service's Pods stop accepting connections, also while speakers restart.
+  case fullAcceptQueue
+  /// A backend allows six connections per source in 30 seconds, and a speaker restarts.
+  case rateLimitedBackend
+  /// The interface of the announced network, which gossip does not use, briefly loses its carrier, its address or both.
+  case shortLinkEvents
+  /// A link that has failed returns for moments at a time.
+  case flappingLink
+  /// A speaker restarts on a node whose interfaces have other names than on the remaining nodes.
+  case restartWithOtherInterfaceNames
+  /// A node is `NetworkUnavailable` and has lost its Pod routes, while its `Local` Services still work.
+  case lostPodRoutes, bgpLostPodRoutes
+  /// A node shuts down while the API server hangs.
+  case shutdownWithHangingAPIServer, bgpShutdownWithHangingAPIServer
+  /// With `ownership: Balanced`, the only node that cannot reach the API server is silent for six seconds.
+  case balancedSilenceOfNodeWithoutAPIServer
+  /// All speakers stop, and start again six seconds apart.
+  case staggeredStart
+  /// A node returns to a cluster of two, in which a filter drops all probes.
+  case returnBehindFilter
+  /// The same, but the node has the only Pod of `Local` Services until a second one becomes ready.
+  case returnWithOnlyPod
+  /// A speaker's container is stopped and started on a node that stays up.
+  case containerRestart
+  /// Probes are turned off, and a node goes through each state in which it would be probed.
+  case disabledProbes
   case lostProxyRules, hungNode, speakerCrash, simultaneousRestart, cordon, gossipPartition
   case newService, bgpSpeakerRestart
 
@@ -59,7 +93,10 @@ private struct Run {
 
   init(scenario: NamedScenario, seed: UInt64, mechanism: Mechanism?) {
     (self.scenario, self.seed) = (scenario, seed)
-    cluster = SpeakerSimulation(defaultsWithNodes: 3 + Int(seed % 3), services: 6, seed: seed)
+    let hasTwoNodes = [.firewallOnNodeWithOnlyPod, .returnBehindFilter, .returnWithOnlyPod]
+      .contains(scenario)
+    cluster = SpeakerSimulation(
+      defaultsWithNodes: hasTwoNodes ? 2 : 3 + Int(seed % 3), services: 6, seed: seed)
     cluster.disabledMechanism = mechanism
     address = cluster.services.values.map(\.address).min() ?? SpeakerSimulation.nodeAddress(0)
     node = cluster.leader(of: address, among: Array(0..<cluster.nodeCount)) ?? 0
@@ -80,7 +117,7 @@ private struct Run {
       try start(usesBGP: true)
       cluster.stopAPIServer()
       cluster.terminate(node, isReplaced: false)
-      cluster.measure(for: .seconds(3))
+      cluster.measureUntilExit(of: node)
       try reboot(after: 20) { $0.workloads.nodesWithoutProxyRules = [$1] }
       cluster.measure(for: .seconds(25))
       cluster.workloads.nodesWithoutProxyRules = []
@@ -92,7 +129,6 @@ private struct Run {
       cluster.workloads.brokenServices[cluster.addService()] = .refused
       cluster.run(for: .seconds(10))
       for key in cluster.services.keys { cluster.workloads.brokenServices[key] = .timedOut }
-      // The first node to notice would otherwise move addresses, and they would return when all nodes fail.
       try measure(seconds: 40, downtime: .zero, resets: 0)
     case .slowProxyAfterReboot, .staleEndpointsAfterReboot:
       let isProxySlow = scenario == .slowProxyAfterReboot
@@ -107,6 +143,9 @@ private struct Run {
       cluster.workloads = SimulatedWorkloads()
       try measure(seconds: 10, downtime: .zero)
       try check(cluster.hasExpectedOwners, cluster.ownershipSummary)
+      cluster.resetCount = 0
+      cluster.probes = []
+      try expectSilence(seconds: 30)
     case .briefNetworkUnavailable:
       try start()
       for node in nodes {
@@ -121,12 +160,12 @@ private struct Run {
       cluster.network.nodesWithoutInterface = [node]
       try start()
       cluster.setLink(of: cluster.leader(of: address, among: others) ?? 0, isUp: false)
-      try measure(seconds: 5, downtime: .milliseconds(500))
+      try measure(seconds: 8, downtime: .seconds(4))
     case .lostNetworkWithManyInterfaces:
       cluster.additionalInterfaceCount = 40
       try start()
       cluster.setLink(of: node, isUp: false)
-      try measure(seconds: 5, downtime: .milliseconds(500))
+      try measure(seconds: 8, downtime: .seconds(4))
     case .restartWhileAddressIsInUse:
       cluster.reassignsAddresses = false
       try start()
@@ -139,7 +178,7 @@ private struct Run {
         if crashes {
           cluster.kill(owner)
         } else {
-          cluster.terminate(owner, after: .milliseconds(300))
+          cluster.terminate(owner)
         }
         cluster.run(for: .seconds(3))
         try cluster.boot(owner)
@@ -166,9 +205,9 @@ private struct Run {
       cluster.stopAPIServer()
       try reboot(after: 20) { $0.workloads.nodesWithoutProxyRules = [$1] }
       try check(cluster.downtime <= .seconds(4), "the failover took \(cluster.downtime)")
-      // The node is still the recorded owner, so replies name it until its first probe has timed out.
+      // The node is still the recorded owner, so replies name it until its monitor has reported on it.
       cluster.downtimes = [:]
-      let limit = ProbeResult.connectTimeout + .milliseconds(100)
+      let limit = Duration.milliseconds(100)
       try measure(seconds: 20, downtime: limit)
       cluster.workloads.nodesWithoutProxyRules = []
       cluster.heal()
@@ -199,12 +238,115 @@ private struct Run {
     case .lostProxyRules:
       try start()
       cluster.workloads.nodesWithoutProxyRules = [node]
-      try measure(seconds: 15, downtime: .seconds(10))
+      try expectSilence(seconds: 40)
+    case .idleCluster:
+      cluster.localServices = Set(cluster.services.keys.sorted().prefix(3))
+      try start()
+      try expectSilence(seconds: 300)
+    case .firewallOnNodeWithOnlyPod:
+      cluster.podNodes = [node]
+      try start()
+      cluster.workloads.nodesWithoutForwarding = [node]
+      try expectSilence(seconds: 40)
+    case .filterAdmitsOnlyClients:
+      try start()
+      cluster.workloads.dropsProbes = true
+      try expectSilence(seconds: 40)
+    case .restartBehindFilter:
+      try start()
+      cluster.workloads.dropsProbes = true
+      try restartEverySpeaker(seconds: 10)
+    case .fullAcceptQueue:
+      try start()
+      for key in cluster.services.keys.sorted().prefix(1) {
+        cluster.workloads.brokenServices[key] = .timedOut
+      }
+      try expectSilence(seconds: 40)
+      try restartEverySpeaker(seconds: 10)
+    case .rateLimitedBackend:
+      for key in cluster.services.keys.sorted().dropFirst() { cluster.removeService(key) }
+      try start()
+      try expectSilence(seconds: 30)
+      try restart(node, seconds: 25)
+      try measure(seconds: 30, downtime: .zero, resets: 0)
+      let count = cluster.probes.count { $0.kind == .connection }
+      try check(count <= 3, "the backend received \(count) SYNs")
+    case .shortLinkEvents: try interruptLinkBriefly()
+    case .flappingLink:
+      try start()
+      cluster.setLink(of: node, isUp: false)
+      try measure(seconds: 5, downtime: .seconds(4))
+      let resets = cluster.resetCount
+      for tick in 0..<10 {
+        cluster.setLink(of: node, isUp: tick % 2 == 0)
+        try measure(seconds: 2, downtime: .seconds(4), resets: resets)
+      }
+    case .restartWithOtherInterfaceNames:
+      cluster.additionalInterfaceCount = 1
+      cluster.nodesWithSwappedNames = [node]
+      try start()
+      try restartEverySpeaker(seconds: 10)
+    case .lostPodRoutes, .bgpLostPodRoutes: try losePodRoutes()
+    case .shutdownWithHangingAPIServer, .bgpShutdownWithHangingAPIServer:
+      try shutDownWithHangingAPIServer()
+    case .balancedSilenceOfNodeWithoutAPIServer:
+      cluster.l2Advertisement.isBalanced = true
+      try start()
+      node = cluster.owners(of: address)[0]
+      cluster.network.apiDisconnectedNodes = [node]
+      cluster.run(for: .seconds(6), during: .bothDirections, of: node)
+      cluster.run(for: .seconds(4))
+      cluster.downtimes = [:]
+      let resets = cluster.resetCount
+      for second in 0..<30 {
+        if second == 20 { cluster.heal() }
+        try measure(seconds: 1, downtime: .zero, resets: resets)
+      }
+    case .staggeredStart:
+      try start()
+      for node in nodes { cluster.terminate(node, isReplaced: false) }
+      for node in nodes {
+        cluster.run(for: .seconds(6))
+        try cluster.boot(node)
+      }
+      cluster.run(for: .seconds(10))
+      try check(cluster.nodeWarningCount == 0, "a healthy node was reported as failing")
+      try check(cluster.hasExpectedOwners, cluster.ownershipSummary)
+    case .returnBehindFilter:
+      try start()
+      try reboot(after: 10) { cluster, _ in cluster.workloads.dropsProbes = true }
+      cluster.downtimes = [:]
+      try measure(seconds: 85, downtime: .zero, resets: cluster.resetCount)
+      try measure(seconds: 10, downtime: .zero)
+      try check(cluster.hasExpectedOwners, cluster.ownershipSummary)
+      try check(cluster.probes.count < 30, "\(cluster.probes.count) probes were sent")
+      cluster.resetCount = 0
+      cluster.probes = []
+      try expectSilence(seconds: 30)
+    case .returnWithOnlyPod:
+      cluster.hasLocalTrafficPolicy = true
+      cluster.podNodes = [node]
+      try start()
+      try reboot(after: 10) { cluster, _ in cluster.workloads.dropsProbes = true }
+      cluster.run(for: .seconds(10))
+      cluster.podNodes = nil
+      // Speakers read the endpoints again when any Service changes.
+      cluster.addService()
+      cluster.run(for: .seconds(5))
+      try check(cluster.hasExpectedOwners, cluster.ownershipSummary)
+    case .containerRestart:
+      try start(usesBGP: true)
+      cluster.terminate(node, isReplaced: false)
+      cluster.run(for: .seconds(5))
+      try cluster.boot(node)
+      try expectSilence(seconds: 10)
+    case .disabledProbes: try runWithoutProbes()
     case .hungNode:
       cluster.hasLocalTrafficPolicy = true
       try start()
       cluster.setHung(node, true)
-      try measure(seconds: 10, downtime: .seconds(5))
+      // The addresses move when gossip declares the speaker dead, as with upstream.
+      try measure(seconds: 10, downtime: .milliseconds(5200))
     case .speakerCrash:
       try start()
       cluster.kill(node)
@@ -213,7 +355,7 @@ private struct Run {
       try measure(seconds: 8, downtime: .seconds(1), resets: 0)
     case .simultaneousRestart:
       try start()
-      for node in nodes { cluster.terminate(node, after: .milliseconds(300)) }
+      for node in nodes { cluster.terminate(node) }
       cluster.run(for: .seconds(2))
       for node in nodes {
         try cluster.boot(node)
@@ -250,12 +392,86 @@ private struct Run {
     case .bgpSpeakerRestart:
       try start(usesBGP: true)
       for tick in 0..<150 {
-        if tick == 0 { cluster.terminate(node, after: .milliseconds(300)) }
+        if tick == 0 { cluster.terminate(node) }
         if tick == 50 { try cluster.boot(node) }
         cluster.run(for: .milliseconds(100))
         try check(cluster.nextHops.allSatisfy { $0 == Array(nodes) }, "the next hops changed")
       }
     }
+  }
+
+  private mutating func interruptLinkBriefly() throws {
+    cluster.additionalInterfaceCount = 1
+    try start()
+    for milliseconds in [200, 1000, 3000] {
+      for (hasCarrier, hasAddress) in [(false, true), (true, false), (false, false)] {
+        cluster.setLink(of: node, isUp: hasCarrier)
+        cluster.setLinkAddress(of: node, isPresent: hasAddress)
+        cluster.run(for: .milliseconds(milliseconds))
+        cluster.setLink(of: node, isUp: true)
+        cluster.setLinkAddress(of: node, isPresent: true)
+        try expectSilence(seconds: 1)
+      }
+    }
+  }
+
+  private mutating func losePodRoutes() throws {
+    let keys = cluster.services.keys.sorted()
+    cluster.localServices = Set(keys.dropFirst())
+    try start(usesBGP: scenario == .bgpLostPodRoutes)
+    cluster.workloads.nodesWithoutPodRoutes = [node]
+    cluster.updateNode(node) { $0.isNetworkUnavailable = true }
+    // Only the one `Cluster` Service moves.
+    try measure(seconds: 20, downtime: .seconds(2), resets: 1)
+    let movedRoutes = cluster.nextHops.count { !$0.contains(node) }
+    try check(!cluster.usesBGP || movedRoutes == 1, "\(movedRoutes) routes were withdrawn")
+  }
+
+  private mutating func shutDownWithHangingAPIServer() throws {
+    cluster.hasLocalTrafficPolicy = true
+    try start(usesBGP: scenario == .bgpShutdownWithHangingAPIServer)
+    let owned = cluster.lastAnnouncers.values.count { $0 == node }
+    cluster.stopAPIServer()
+    cluster.workloads.nodesWithStoppedPods = [node]
+    cluster.terminate(node, isReplaced: false)
+    try measure(seconds: 10, downtime: .milliseconds(600), resets: owned)
+  }
+
+  private mutating func runWithoutProbes() throws {
+    cluster.usesServiceProbes = false
+    try start()
+    try restartEverySpeaker(seconds: 10)
+    cluster.updateNode(node) { $0.isNetworkUnavailable = true }
+    cluster.run(for: .milliseconds(200))
+    try check(cluster.lastAnnouncers[address] != node, "an unavailable node kept its address")
+    cluster.updateNode(node) { $0.isNetworkUnavailable = false }
+    try reboot(after: 10) { _, _ in }
+    cluster.run(for: .seconds(3))
+    try check(cluster.hasExpectedOwners, cluster.ownershipSummary)
+    try check(cluster.probes.isEmpty, "\(cluster.probes.count) probes were sent")
+  }
+
+  private mutating func restart(_ node: Int, seconds: Int) throws {
+    cluster.terminate(node)
+    cluster.measure(for: .seconds(seconds))
+    try cluster.boot(node)
+  }
+
+  /// Restarts one speaker after another, and checks that nobody notices.
+  private mutating func restartEverySpeaker(seconds: Int) throws {
+    for node in nodes {
+      try restart(node, seconds: seconds)
+      try measure(seconds: 4, downtime: .zero, resets: 0)
+    }
+    try check(cluster.nodeWarningCount == 0, "a healthy node was reported as failing")
+  }
+
+  /// Runs the cluster, and checks that there has been no move, probe or warning since the start.
+  private mutating func expectSilence(seconds: Int) throws {
+    cluster.run(for: .seconds(seconds))
+    try check(cluster.resetCount == 0, "connections broke \(cluster.resetCount) times")
+    try check(cluster.probes.isEmpty, "\(cluster.probes.count) probes were sent")
+    try check(cluster.nodeWarningCount == 0, "a healthy node was reported as failing")
   }
 
   /// Boots all nodes, and waits until they have settled.
@@ -311,6 +527,7 @@ extension SpeakerSimulation {
     for node in speakers.indices { try boot(node) }
     run(for: .seconds(16) + randomDuration(milliseconds: 0...5000))
     resetCount = 0
+    probes = []
   }
 
   fileprivate var nextHops: [[Int]] { services.keys.map { router.nextHops(of: $0, now: now) } }

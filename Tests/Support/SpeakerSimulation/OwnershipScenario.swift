@@ -151,6 +151,8 @@ package struct OwnershipScenario {
 
   private mutating func runToConvergence() throws {
     simulation.run(for: Self.convergenceTimeout)
+    // If too few members remain to confirm a suspicion, memberlist waits for its longest timeout.
+    if simulation.hasSuspicions { simulation.run(for: Self.convergenceTimeout) }
     for address in addressesByService.joined() {
       let owners = simulation.owners(of: address)
       guard owners.count == 1 else { throw violation("\(address) is announced by nodes \(owners)") }

@@ -110,10 +110,7 @@ package struct RestartScenario {
     for event in events {
       watch(until: event.time)
       switch event.fault {
-      // With graceful restart, other speakers answer on this speaker's behalf, so it does not wait for a transfer.
-      case .terminate:
-        simulation.terminate(
-          event.node, after: usesGracefulRestart ? .milliseconds(300) : .seconds(2))
+      case .terminate: simulation.terminate(event.node)
       case .kill: simulation.kill(event.node)
       case .powerCut: simulation.cutPower(event.node)
       case nil: try simulation.boot(event.node)

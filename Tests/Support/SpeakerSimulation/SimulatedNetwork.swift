@@ -15,9 +15,11 @@ package struct SimulatedNetwork: Sendable {
   package var nodesWithLinkDown: Set<Int> = []
   /// Nodes that do not have the interface on which addresses are announced.
   package var nodesWithoutInterface: Set<Int> = []
+  /// Nodes whose own address is missing from that interface.
+  var nodesWithoutLinkAddress: Set<Int> = []
   /// Nodes whose kernel rejects outgoing gossip packets.
   package var sendRejectingNodes: Set<Int> = []
-  /// Nodes that receive no updates from the API server.
+  /// Nodes that receive no updates from the API server, and whose requests hang.
   package var apiDisconnectedNodes: Set<Int> = []
   /// Nodes that the API server reports as not ready, although they may be running.
   var notReadyNodes: Set<Int> = []

@@ -23,6 +23,9 @@ struct SimulatedRouter {
     if !rejectedNodes.contains(node) { routes[node, default: [:]][service] = route }
   }
 
+  /// Lowers the preference of all routes of a node.
+  mutating func drain(_ node: Int) { routes[node] = routes[node]?.mapValues { _ in .draining } }
+
   /// Ends a node's session, and keeps its routes until `expiry`.
   mutating func closeSession(to node: Int, expiry: ContinuousClock.Instant) {
     guard let current = routes.removeValue(forKey: node), !current.isEmpty else { return }

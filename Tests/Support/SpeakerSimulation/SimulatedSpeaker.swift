@@ -35,6 +35,8 @@ struct SimulatedSpeaker {
     case writeStatus(NamespacedName)
     case probeCompleted(Announcement.Probe, ProbeResult)
     case readProxyStatus
+    /// The reply to a step of the shutdown.
+    case reply(SpeakerStateMachine.Input)
     /// The process completes a graceful shutdown.
     case exit
 
@@ -57,6 +59,10 @@ struct SimulatedSpeaker {
   var queuedEvents: [Event] = []
   var hasStarted = false
   var isTerminating = false
+  /// Whether the Pod of a terminating speaker has been deleted.
+  var isPodDeleted = false
+  /// The time until which a terminating speaker drains its BGP sessions.
+  var drainEnd: ContinuousClock.Instant?
 
   /// The decision core, or nil for an upstream speaker.
   @Indirect var core: SpeakerStateMachine?

@@ -3,7 +3,7 @@ package import KubernetesAPI
 import MetalLBAPI
 package import NetworkAddresses
 
-/// A Service as stored on the API server. Every ready node runs one of its Pods.
+/// A Service as stored on the API server. By default, every ready node runs one of its Pods.
 package struct SimulatedService: Hashable, Sendable {
   package var address: IPAddress
   /// The other addresses of a Service that requests several.
@@ -127,7 +127,9 @@ extension SpeakerSimulation {
       handle(.speakerPods(Dictionary(uniqueKeysWithValues: pods)), at: index)
     }
     let readyNodes = Set(
-      speakers.indices.filter { new.nodes[$0].isReady }.map { speakers[$0].name })
+      speakers.indices.filter { new.nodes[$0].isReady && podNodes?.contains($0) != false }.map {
+        speakers[$0].name
+      })
     // A watch reports that an address was released before it reports its next Service.
     for key in old.services.keys.sorted() where new.services[key] == nil {
       handle(.service(key, nil, .none), at: index)
@@ -135,9 +137,9 @@ extension SpeakerSimulation {
     if old.nodes != new.nodes || old.services != new.services {
       for (key, service) in new.services.sorted(by: { $0.key < $1.key }) {
         var info = ServiceInfo(
-          key: key, addresses: service.addresses, hasLocalTrafficPolicy: hasLocalTrafficPolicy)
+          key: key, addresses: service.addresses, hasLocalTrafficPolicy: isLocal(key))
         info.hasMultipleAddresses = !service.additionalAddresses.isEmpty
-        info.ports = .init(tcp: 80, healthCheck: hasLocalTrafficPolicy ? 30_000 : nil)
+        info.ports = .init(tcp: 80, healthCheck: isLocal(key) ? 30_000 : nil)
         let endpoints =
           service.hasEndpoint ? UsableEndpoints(hasAny: true, nodes: readyNodes) : .none
         handle(.service(key, info, endpoints), at: index)

@@ -20,7 +20,9 @@ extension SpeakerSimulation {
       configuration.parameters.rejoinInterval = Self.upstreamRejoinInterval
     } else {
       var settings = SpeakerStateMachine.Settings(policy: Layer2Policy(node: node.name))
-      settings.gossipAddress = Self.nodeAddress(index)
+      settings.toleratedOutage =
+        disabledMechanism == .debouncing ? .zero : parameters.unreachableTimeout
+      settings.usesServiceProbes = usesServiceProbes
       settings.usesGracefulRestart = usesGracefulRestart
       settings.nodeFailureDetectionTime = nodeMonitorGracePeriod + .seconds(10)
       fresh.core = SpeakerStateMachine(settings)
@@ -68,7 +70,9 @@ extension SpeakerSimulation {
   package mutating func cutPower(_ index: Int) { stopProcess(index, power: .off) }
 
   private mutating func stopProcess(_ index: Int, power: SimulatedSpeaker.RunState) {
-    let usesStaleRoutes = speakers[index].core != nil && disabledMechanism != .staleRoutes
+    let usesStaleRoutes =
+      speakers[index].core != nil && disabledMechanism != .staleRoutes
+      && speakers[index].drainEnd == nil
     let retention = usesStaleRoutes ? SimulatedRouter.restartTime : .zero
     router.closeSession(
       to: index, expiry: now + (power == .off ? SimulatedRouter.holdTime : retention))
@@ -99,30 +103,26 @@ extension SpeakerSimulation {
     for event in waiting { deliver(event, to: index) }
   }
 
-  /// Shuts down the process gracefully. It leaves the gossip cluster and answers until other nodes have taken over.
+  /// Sends SIGTERM to the process.
   ///
-  /// - Parameter isReplaced: Whether the speaker knows that its Pod is being replaced.
-  package mutating func terminate(
-    _ index: Int, after grace: Duration = .seconds(2), isReplaced: Bool = true
-  ) {
+  /// - Parameter isReplaced: Whether the speaker's Pod has been deleted.
+  package mutating func terminate(_ index: Int, isReplaced: Bool = true) {
     guard speakers[index].runState == .running, !speakers[index].isTerminating else { return }
     speakers[index].isTerminating = true
-    if let core = speakers[index].core, !isReplaced {
-      for key in core.bgp.announcedServices
-      where core.bgp.policy.isAnnouncedElsewhere(core.snapshot(of: key), cluster: core.cluster) {
-        router.setRoute(nil, to: key, through: index)
-      }
+    speakers[index].isPodDeleted = isReplaced
+    if speakers[index].core == nil {
+      // Upstream's speaker exits as soon as it has told the others.
+      perform(.leaveGossip, at: index)
+      schedule(.exit, at: index, after: .milliseconds(300))
     }
-    handle(.terminate, at: index)
-    handle(.leave(isRestarting: isReplaced, within: grace), at: index)
-    updateMembership(index) { membership, now, generator in
-      membership.leave(now: now, using: &generator)
-    }
-    // Upstream's speaker exits as soon as it has told the others.
-    let delay = speakers[index].core == nil ? min(grace, .milliseconds(200)) : grace
-    schedule(.exit, at: index, after: delay + .milliseconds(100))
+    handle(.terminate(isPodDeleted: isReplaced), at: index)
     enqueue(.readiness(index), after: .zero)
     propagateChanges(on: index)
+  }
+
+  /// Runs the simulation until a terminating process has exited.
+  mutating func measureUntilExit(of index: Int) {
+    while isTerminating(index) { measure(for: .milliseconds(50)) }
   }
 
   // MARK: Link faults
@@ -134,6 +134,22 @@ extension SpeakerSimulation {
       network.nodesWithLinkDown.insert(index)
     }
     handleInterfaceChange(index)
+  }
+
+  mutating func setLinkAddress(of index: Int, isPresent: Bool) {
+    if isPresent {
+      network.nodesWithoutLinkAddress.remove(index)
+    } else {
+      network.nodesWithoutLinkAddress.insert(index)
+    }
+    handleInterfaceChange(index)
+  }
+
+  /// Drops everything that a node sends or receives, except for its API traffic.
+  mutating func isolate(_ index: Int) {
+    network.partition([index], from: Set(speakers.indices))
+    network.outboundBlockedNodes.insert(index)
+    network.inboundBlockedNodes.insert(index)
   }
 
   /// Removes the interface, or adds it with a new MAC address.
@@ -193,15 +209,17 @@ extension SpeakerSimulation {
       return publishInterfaces([], at: index)
     }
     let (macAddress, hasCarrier) = (speakers[index].macAddress, network.isOnLink(index))
+    let name = interfaceName(0, of: index)
     speakers[index].responder.update(
       ResponderInterface(
-        index: 1, name: Self.interfaceName, macAddress: macAddress, hasCarrier: hasCarrier),
+        index: 1, name: name, macAddress: macAddress, hasCarrier: hasCarrier),
       now: now)
     let link = LinkAddress(
       .v4(IPv4Address(rawValue: 0x0a63_ff01 + UInt32(index))), prefixLength: 16)
     let interface = SpeakerMetadata.Interface(
-      name: Self.interfaceName, macAddress: macAddress, families: hasCarrier ? [.ipv4] : [],
-      links: hasLinkAddresses ? [link].compactMap(\.self) : [])
+      name: name, macAddress: macAddress, families: hasCarrier ? [.ipv4] : [],
+      links: hasLinkAddresses && !network.nodesWithoutLinkAddress.contains(index)
+        ? [link].compactMap(\.self) : [])
     publishInterfaces([interface], at: index)
   }
 
@@ -210,7 +228,10 @@ extension SpeakerSimulation {
     interfaces.published = published
     let links = [LinkAddress(Self.nodeAddress(index), prefixLength: 24)].compactMap(\.self)
     interfaces.published += (0..<additionalInterfaceCount).map {
-      .init(name: "eth\($0 + 1)", families: [.ipv4], links: links)
+      .init(
+        name: interfaceName($0 + 1, of: index),
+        macAddress: MACAddress(number: 0x0200_0001_0000 + UInt64($0 << 8 + index)) ?? .zero,
+        families: [.ipv4], links: links)
     }
     for interface in interfaces.published {
       interfaces.supportByName[interface.name] = .usable([.ipv4])

@@ -1,3 +1,4 @@
+import Announcement
 import Membership
 import SeededRandomness
 
@@ -66,6 +67,7 @@ extension SpeakerSimulation {
       guard speakers[index].objects != nil else { return }
       if case .report(.peerJoined) = action { speakers[index].hasJoined = true }
       if speakers[index].pendingPeers.isEmpty { speakers[index].hasJoined = true }
+    case .report(.hasLeft): schedule(.reply(.leftGossip), at: index, after: .zero)
     case .report(let event): record(event, at: index)
     }
   }

@@ -19,10 +19,7 @@ extension SpeakerSimulation {
     let before = network
     let all = Set(speakers.indices)
     switch outage {
-    case .bothDirections:
-      network.partition([node], from: all)
-      network.outboundBlockedNodes.insert(node)
-      network.inboundBlockedNodes.insert(node)
+    case .bothDirections: isolate(node)
     case .outbound:
       network.blockedGossip.formUnion(all.map { SimulatedNetwork.Pair(from: node, to: $0) })
       network.outboundBlockedNodes.insert(node)

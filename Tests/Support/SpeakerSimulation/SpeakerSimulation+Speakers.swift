@@ -57,14 +57,12 @@ extension SpeakerSimulation {
     case .writeStatus(let key): return writeStatus(of: key, at: index)
     case .probeCompleted(let probe, let result):
       // A node that has recovered in the meantime responds late.
+      let isOutdated = result == .stalled && adversary == nil
       handle(
-        .probeResult(probe, result == .stalled ? self.result(of: probe, from: index) : result),
-        at: index)
+        .probeResult(probe, isOutdated ? self.result(of: probe, from: index) : result), at: index)
+    case .reply(let input): handle(input, at: index)
     case .readProxyStatus: handle(.proxyStatus(proxyStatus, wallTime: wallTime(of: now)), at: index)
-    case .exit:
-      handle(.stop, at: index)
-      for key in services.keys.sorted() { writeStatus(of: key, at: index) }
-      return kill(index)
+    case .exit: return kill(index)
     }
     // Gossip that does not change the membership affects no other component.
     if event.isGossip, !speakers[index].hasMembershipChanges, !speakers[index].hasSuspects {
@@ -146,9 +144,9 @@ extension SpeakerSimulation {
       for other in speakers.indices where other != index && peerIdentification == .nodeAddresses {
         speakers[index].responder.learn(speakers[other].macAddress, for: Self.nodeAddress(other))
       }
-    case .bgpChanged(let key, let change):
+    case .setRoutes(let key, let routes):
       let route: SimulatedRouter.Route? =
-        change.routes.first.map { $0.attributes.isDraining ? .draining : .preferred }
+        routes.first.map { $0.attributes.isDraining ? .draining : .preferred }
       router.setRoute(route, to: key, through: index)
     case .completeInitialRoutes: router.removeStaleRoutes(of: index)
     case .updateStatus(let key):
@@ -157,14 +155,19 @@ extension SpeakerSimulation {
       updateMembership(index) { membership, now, generator in
         (try? membership.setMetadata(metadata, now: now, using: &generator)) ?? []
       }
-    case .setKernelProbes(let isEnabled):
+    case .setFailureDetection(let detection):
+      let isEnabled = detection.usesKernelProbes
       guard isEnabled != speakers[index].usesKernelProbes else { return }
       speakers[index].usesKernelProbes = isEnabled
       updateMembership(index) { membership, now, generator in
         membership.setKernelProbesEnabled(isEnabled, now: now, using: &generator)
       }
     case .probe(let probe):
+      probes.append(probe)
       let result = result(of: probe, from: index)
+      if isTracing {
+        print("\(elapsed) node\(index): \(probe.kind) probe of \(probe.node): \(result)")
+      }
       let duration: Duration =
         switch result {
         case .timedOut, .unreachable: ProbeResult.connectTimeout
@@ -180,8 +183,33 @@ extension SpeakerSimulation {
       conflictCount += 1
       reassignAddress(replacing: claim.address)
     case .conflict(.addressConflict, _): conflictCount += 1
-    // The other effects only produce logs, events and metrics.
-    default: break
+    case .nodeFailed: nodeWarningCount += 1
+    case .shutdown(let step): perform(step, at: index)
+    case .conflict(.splitBrain, _), .layer2Changed, .bgpChanged, .nodesChanged, .interfacesOmitted,
+      .shutdownBegan, .stopped:
+      break
+    }
+  }
+
+  mutating func perform(_ step: SpeakerStateMachine.ShutdownStep, at index: Int) {
+    switch step {
+    case .readWorkload(let timeout):
+      let isDeleted = speakers[index].isPodDeleted
+      let workload = SpeakerWorkload(isPodDeleted: isDeleted, isPodOutdated: isDeleted)
+      let delay = network.apiDisconnectedNodes.contains(index) ? timeout : .milliseconds(5)
+      schedule(.reply(.workload(workload)), at: index, after: delay)
+    case .leaveGossip:
+      updateMembership(index) { membership, now, generator in
+        membership.leave(now: now, using: &generator)
+      }
+    case .closeSessions(.restart, _): break
+    case .closeSessions(.withdraw, _): router.closeSession(to: index, expiry: now)
+    case .closeSessions(.drain, let timeout):
+      router.drain(index)
+      speakers[index].drainEnd = now + timeout
+    case .updateStatuses(let services, _): for key in services { writeStatus(of: key, at: index) }
+    case .exit:
+      schedule(.exit, at: index, after: max(.zero, (speakers[index].drainEnd ?? now) - now))
     }
   }
 
@@ -201,7 +229,7 @@ extension SpeakerSimulation {
     case .reannounce(let address):
       speakers[index].responder.defend(address, isLimited: false, now: now)
     case .respond(let address, let interfaces, let owner):
-      speakers[index].proxiedMACAddresses[address] = owner.address(onLinkOf: Self.interfaceName)
+      speakers[index].proxiedMACAddresses[address] = owner[interfaceName(0, of: index)]
       speakers[index].responder.respond(for: address, on: interfaces, onBehalfOf: owner)
     case .stopRespondingForOwner(let address, let duration):
       speakers[index].responder.stopRespondingForOwner(of: address, deadline: now + duration)
@@ -253,7 +281,7 @@ extension SpeakerStateMachine.Effect {
       "\(change.routes.count) routes for \(key.name)"
     case .publish(let bytes):
       SpeakerMetadata(decoding: bytes).map {
-        "flags \($0.flags.rawValue), \($0.failingNodes.count) failing nodes"
+        "flags \($0.flags.rawValue), \($0.reports.count) reports"
       }
     case .nodeFailed(let node): "\(node) fails probes"
     default: nil

@@ -12,6 +12,12 @@ package struct SimulatedWorkloads: Sendable {
   package var nodesWithoutProxyRules: Set<Int> = []
   /// Whether a firewall rejects probes between nodes.
   package var rejectsProbes = false
+  /// Whether a firewall or a network policy drops everything that does not come from a client.
+  var dropsProbes = false
+  /// The nodes that cannot reach the Pods of other nodes.
+  var nodesWithoutPodRoutes: Set<Int> = []
+  /// The nodes whose firewall forwards nothing, not even to their own Pods.
+  var nodesWithoutForwarding: Set<Int> = []
   /// The Services whose application does not work, with the result of connecting to them.
   var brokenServices: [NamespacedName: ProbeResult] = [:]
   /// How long kube-proxy takes to write the rules of a new Service, or nil if the proxy is not kube-proxy.
@@ -23,7 +29,7 @@ extension SpeakerSimulation {
   /// Stops all containers of a node, including the speaker. The kernel keeps running.
   package mutating func stopContainers(_ index: Int, gracefully: Bool) {
     workloads.nodesWithStoppedPods.insert(index)
-    if gracefully { terminate(index, after: .milliseconds(300)) } else { kill(index) }
+    if gracefully { terminate(index) } else { kill(index) }
   }
 
   /// Freezes or thaws all processes of a node.
@@ -41,18 +47,19 @@ extension SpeakerSimulation {
 
   /// Whether the client sends the traffic of every Service to a node that serves it.
   package var isEverythingServed: Bool {
-    services.values.allSatisfy { nodeCachedByClient(for: $0.address).map(serves) ?? false }
+    services.allSatisfy { key, service in
+      nodeCachedByClient(for: service.address).map { serves(key, through: $0) } ?? false
+    }
   }
 
-  /// Returns whether the traffic that is sent to a node reaches a working Pod.
-  func serves(_ node: Int) -> Bool {
-    forwards(node)
-      && !(hasLocalTrafficPolicy
-        && (workloads.nodesWithStoppedPods.contains(node) || workloads.hungNodes.contains(node)))
-  }
-
-  private func forwards(_ node: Int) -> Bool {
-    isReachable(node) && !workloads.nodesWithoutProxyRules.contains(node)
+  /// Returns whether a client's traffic that is sent to a node reaches a working Pod.
+  func serves(_ key: NamespacedName, through node: Int) -> Bool {
+    guard isReachable(node), !workloads.nodesWithoutProxyRules.contains(node),
+      !workloads.nodesWithoutForwarding.contains(node)
+    else { return false }
+    return isLocal(key)
+      ? !workloads.nodesWithStoppedPods.contains(node) && !workloads.hungNodes.contains(node)
+      : !workloads.nodesWithoutPodRoutes.contains(node)
   }
 
   private func isReachable(_ node: Int) -> Bool {
@@ -63,8 +70,8 @@ extension SpeakerSimulation {
   /// address now, and those that follow only gratuitous announcements.
   func isReachable(_ key: NamespacedName, _ service: SimulatedService) -> Bool {
     let nodes = usesBGP ? router.nextHops(of: key, now: now) : nodesInReplies(for: service.address)
-    return !nodes.isEmpty && nodes.allSatisfy(serves)
-      && (usesBGP || lastAnnouncers[service.address].map(serves) == true)
+    return !nodes.isEmpty && nodes.allSatisfy { serves(key, through: $0) }
+      && (usesBGP || lastAnnouncers[service.address].map { serves(key, through: $0) } == true)
   }
 
   /// Runs the simulation, and adds the time for which each Service is unreachable to ``downtimes``.
@@ -90,41 +97,57 @@ extension SpeakerSimulation {
   // MARK: Probes
 
   mutating func result(of probe: Announcement.Probe, from index: Int) -> ProbeResult {
-    if let result = disabledMechanism?.result(of: probe) { return result }
-    guard
-      let target = probe.kind == .control
-        ? index : speakers.firstIndex(where: { $0.name == probe.node })
-    else { return .timedOut }
+    if let result = adversary?.result(of: probe) ?? disabledMechanism?.result(of: probe) {
+      return result
+    }
+    guard let target = speakers.firstIndex(where: { $0.name == probe.node }) else {
+      return .timedOut
+    }
     guard network.isOnLink(index) else { return .notSent }
     let isLost = shouldDropPacket()
-    let isConnected =
-      target == index
-      || isReachable(index) && isReachable(target)
-        && !isLost
+    let isConnected = isReachable(index) && isReachable(target) && !isLost
     switch probe.kind {
+    case .neighbor where probe.address == probe.path.nodeAddress:
+      return isConnected ? .success : .timedOut
     case .neighbor:
       return isReachable(index) && !nodesInReplies(for: probe.address, except: index).isEmpty
         ? .success : .timedOut
     case .healthCheck:
-      guard speakers[target].runState != .off, !network.isGossipBlocked(between: index, and: target)
+      guard speakers[target].runState != .off,
+        !network.isGossipBlocked(between: index, and: target),
+        !workloads.dropsProbes
       else { return .timedOut }
       if workloads.rejectsProbes { return .refused }
       return workloads.hungNodes.contains(target) ? .stalled : .success
-    case .connection, .control:
-      guard isConnected else { return probe.path.macAddress == nil ? .unreachable : .timedOut }
-      if workloads.rejectsProbes { return .refused }
-      guard let service = services[probe.service], service.programmingTime <= now
-      else { return .timedOut }
-      if workloads.nodesWithoutProxyRules.contains(target) {
-        // The node routes the SYN to the owner, whose response goes straight to the sender.
-        let owners = nodesInReplies(for: probe.address, except: target)
-        let isAnswered = probe.kind == .connection && owners.contains { $0 != index && serves($0) }
-        return isAnswered ? .answeredByOwner : .timedOut
-      }
-      if let result = workloads.brokenServices[probe.service] { return result }
-      return hasLocalTrafficPolicy && workloads.nodesWithStoppedPods.contains(target)
-        ? .refused : .success
+    case .connection:
+      return isConnected ? resultOfSYN(probe, from: index, through: target) : .unreachable
     }
+  }
+
+  /// Follows a SYN through a node's firewall and service proxy to the Pod that the proxy picks.
+  private mutating func resultOfSYN(_ probe: Announcement.Probe, from index: Int, through node: Int)
+    -> ProbeResult
+  {
+    if workloads.rejectsProbes { return .refused }
+    guard !workloads.dropsProbes, let service = services[probe.service],
+      service.programmingTime <= now
+    else { return .timedOut }
+    if workloads.nodesWithoutProxyRules.contains(node) {
+      // The node routes the SYN to the owner, whose response goes straight to the sender.
+      let owners = nodesInReplies(for: probe.address, except: node)
+      let isAnswered = owners.contains { $0 != index && serves(probe.service, through: $0) }
+      return isAnswered ? .answeredByOwner : .timedOut
+    }
+    let endpoints = speakers.indices.filter {
+      objects.nodes[$0].isReady && podNodes?.contains($0) != false
+    }
+    guard let pod = isLocal(probe.service) ? node : endpoints.randomElement(using: &generator),
+      speakers[pod].runState != .off,
+      workloads.nodesWithoutForwarding.isDisjoint(with: [node, pod]),
+      pod == node || workloads.nodesWithoutPodRoutes.isDisjoint(with: [node, pod])
+    else { return .timedOut }
+    return workloads.brokenServices[probe.service]
+      ?? (workloads.nodesWithStoppedPods.contains(pod) ? .refused : .success)
   }
 
   // MARK: kube-proxy

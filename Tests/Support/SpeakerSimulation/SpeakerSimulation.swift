@@ -49,6 +49,18 @@ package struct SpeakerSimulation {
   var disabledMechanism: Mechanism?
   /// Whether the Services have `externalTrafficPolicy: Local`.
   package var hasLocalTrafficPolicy = false
+  /// The Services that have that policy even if the others do not.
+  var localServices: Set<NamespacedName> = []
+  /// The nodes that run the Pods of the Services, or nil for all nodes.
+  var podNodes: Set<Int>?
+  /// The nodes on which the announced network is `eth1`, and the first additional interface is `eth0`.
+  var nodesWithSwappedNames: Set<Int> = []
+  var usesServiceProbes = true
+  var adversary: ProbeAdversary?
+  /// All probes that speakers have sent.
+  var probes: [Announcement.Probe] = []
+  /// The number of warnings that a node does not serve traffic.
+  var nodeWarningCount = 0
   /// Whether the controller replaces an address that another host uses.
   var reassignsAddresses = true
   /// The addresses that a host outside the cluster answers for.
@@ -100,7 +112,6 @@ package struct SpeakerSimulation {
 
   /// Whether new simulations print a trace.
   @TaskLocal package static var isTracing = false
-  static let interfaceName = "eth0"
   static let hostnameLabel = "kubernetes.io/hostname"
   /// How long a joining speaker waits for replies before it assumes that it is alone.
   static let joinTimeout = Duration.seconds(2)
@@ -137,6 +148,15 @@ package struct SpeakerSimulation {
     objects.nodes = speakers.map { _ in .init() }
     for _ in 0..<serviceCount { addService() }
     enqueue(.clientTick, after: Self.clientInterval)
+  }
+
+  func isLocal(_ service: NamespacedName) -> Bool {
+    hasLocalTrafficPolicy || localServices.contains(service)
+  }
+
+  /// Returns the name of a node's interface. Number 0 is on the announced network.
+  func interfaceName(_ number: Int, of node: Int) -> String {
+    "eth\(number < 2 && nodesWithSwappedNames.contains(node) ? 1 - number : number)"
   }
 
   var usesBGP: Bool { bgpAdvertisement != nil }
@@ -202,6 +222,9 @@ package struct SpeakerSimulation {
       speakers[$0].core?.cluster.nodes[speakers[node].name]?.isMember == true
     }
   }
+
+  /// Whether a running speaker suspects another one.
+  var hasSuspicions: Bool { speakers.contains { $0.runState == .running && $0.hasSuspects } }
 
   /// Whether a node's process is shutting down.
   package func isTerminating(_ node: Int) -> Bool {

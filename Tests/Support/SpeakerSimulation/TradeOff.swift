@@ -5,7 +5,7 @@ enum TradeOff: CaseIterable {
   /// the graceful restart time, so that a speaker's crash alone breaks no connection.
   case staleRoutes
   /// Layer 2 with the `Local` policy: the Pods of a node stop or hang together with its speaker, and the other nodes
-  /// cannot probe it. That looks like a speaker's restart, during which the node keeps its addresses.
+  /// cannot probe it, or there is no third node for the control. That looks like a speaker's restart, during which the node keeps its addresses.
   case unprobedNode
 
   /// The longest additional time for which a Service is unreachable.
@@ -20,8 +20,9 @@ enum TradeOff: CaseIterable {
     switch self {
     case .staleRoutes: cluster.usesBGP && fault == .containersKilled
     case .unprobedNode:
-      !cluster.usesBGP && cluster.hasLocalTrafficPolicy && !cluster.hasLinkAddresses
-        && [.containersKilled, .hang].contains(fault)
+      !cluster.usesBGP && cluster.hasLocalTrafficPolicy
+        && (!cluster.hasLinkAddresses && [.containersKilled, .hang].contains(fault)
+          || cluster.nodeCount == 2 && fault == .containersKilled)
     }
   }
 }

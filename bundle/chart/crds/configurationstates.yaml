@@ -139,12 +139,6 @@ spec:
                         manager:
                           type: string
                           description: Field manager of the other controller. Omitted if it is unknown.
-                  failingNodes:
-                    type: array
-                    description: Nodes through which Services do not respond to this speaker's probes, for example because kube-proxy's rules are missing. Other nodes take over their addresses where possible. Reported by speakers only.
-                    items:
-                      type: string
-                      description: Name of the node.
                   nodeAddresses:
                     type: array
                     description: IP addresses that are configured on the network interfaces of this speaker's node, including virtual IPs of keepalived or kube-vip. The controller assigns these addresses only to Services that request them. Reported by speakers only.

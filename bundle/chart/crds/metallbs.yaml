@@ -1357,6 +1357,12 @@ spec:
                     enum:
                     - Upstream
                     - Fast
+                  serviceProbes:
+                    type: string
+                    description: 'Whether speakers send a few TCP SYNs to Services through a node that has just returned, whose speaker is down or unreachable, or that is NetworkUnavailable: "Enabled" (the default) or "Disabled". The results only delay moves of addresses, and healthy nodes are never probed. With "Disabled", a node keeps its layer 2 addresses for up to 30 seconds while its speaker restarts, and addresses move without delay in the other cases.'
+                    enum:
+                    - Enabled
+                    - Disabled
                   sidecarResources:
                     type: object
                     description: CPU and memory requests and limits for each additional container of the frr and frr-k8s backends, in the same format as in a Pod. Applies to FRR, its sidecars, the init containers, and the status cleaner. Set this field if a ResourceQuota requires limits. If omitted, these containers have no limits.

@@ -869,9 +869,6 @@ spec:
         description: Field manager of the other controller. Omitted if it is unknown.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
-      - path: extensions.failingNodes
-        displayName: Failing Nodes
-        description: Nodes through which Services do not respond to this speaker's probes, for example because kube-proxy's rules are missing. Other nodes take over their addresses where possible. Reported by speakers only.
       - path: extensions.nodeAddresses
         displayName: Node Addresses
         description: IP addresses that are configured on the network interfaces of this speaker's node, including virtual IPs of keepalived or kube-vip. The controller assigns these addresses only to Services that request them. Reported by speakers only.
@@ -1360,6 +1357,13 @@ spec:
         description: Whether to pass the passwordSecret reference of a BGPPeer to frr-k8s instead of the password itself. The Secret must then exist in the namespace of frr-k8s. Applies only if bgpBackend is "frr-k8s-external". Defaults to false.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:booleanSwitch
+        - urn:alm:descriptor:com.tectonic.ui:advanced
+      - path: extensions.serviceProbes
+        displayName: Service Probes
+        description: 'Whether speakers send a few TCP SYNs to Services through a node that has just returned, whose speaker is down or unreachable, or that is NetworkUnavailable: "Enabled" (the default) or "Disabled". The results only delay moves of addresses, and healthy nodes are never probed. With "Disabled", a node keeps its layer 2 addresses for up to 30 seconds while its speaker restarts, and addresses move without delay in the other cases.'
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:select:Enabled
+        - urn:alm:descriptor:com.tectonic.ui:select:Disabled
         - urn:alm:descriptor:com.tectonic.ui:advanced
       - path: extensions.sidecarResources
         displayName: Sidecar Resources

@@ -1534,6 +1534,15 @@ spec:
                       reset their connections, and gossip traffic is about four times as high. The lowercase forms of
                       these values are deprecated but still accepted.
                     enum: [Upstream, Fast]
+                  serviceProbes:
+                    type: string
+                    description: >-
+                      Whether speakers send a few TCP SYNs to Services through a node that has just returned, whose
+                      speaker is down or unreachable, or that is NetworkUnavailable: "Enabled" (the default) or
+                      "Disabled". The results only delay moves of addresses, and healthy nodes are never probed. With
+                      "Disabled", a node keeps its layer 2 addresses for up to 30 seconds while its speaker restarts,
+                      and addresses move without delay in the other cases.
+                    enum: [Enabled, Disabled]
                   sidecarResources:
                     type: object
                     description: >-

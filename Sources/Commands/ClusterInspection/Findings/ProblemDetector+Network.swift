@@ -71,13 +71,13 @@ extension ProblemDetector {
         + (pool.map { ", or remove the address from pool \($0)" } ?? ""))
   }
 
-  /// Reports the nodes that stopped serving traffic within the last ten minutes, unless they are still failing.
+  /// Reports the nodes that stopped serving traffic within the last ten minutes.
   func nodeNotServingProblems() -> [Problem] {
     let events = Dictionary(grouping: cluster.nodeNotServingEvents) { $0.involvedObject.name ?? "" }
     return events.sorted { $0.key < $1.key }.compactMap { node, events in
       guard let last = events.max(by: { $0.time < $1.time }) else { return nil }
       let age = cluster.now.duration(since: last.time)
-      guard age < .seconds(600), !cluster.failingNodes.contains(node) else { return nil }
+      guard age < .seconds(600) else { return nil }
       return Problem(
         .warning, .nodeNotServing, "node \(node)", "\(age.ageText) ago: \(last.message ?? "")",
         advice: [commands.inspectAdvice(node: node)], nodes: [node])

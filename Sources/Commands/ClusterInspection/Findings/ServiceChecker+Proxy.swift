@@ -79,11 +79,10 @@ extension ServiceChecker {
 }
 
 extension ClusterSnapshot {
-  /// Returns a problem for each speaker node where kube-proxy is not working, or that fails the speakers' probes.
+  /// Returns a problem for each speaker node where kube-proxy is not working.
   func proxyProblems(commands: CommandBuilder) -> [Problem] {
-    let reported = failingNodes
     let pods = Dictionary(grouping: kubeProxyPods) { $0.spec?.nodeName ?? "" }
-    return liveSpeakerNodes.union(reported).sorted().compactMap { node in
+    return liveSpeakerNodes.sorted().compactMap { node in
       func problem(_ text: String, _ advice: Advice, _ state: CheckState = .failed) -> Problem {
         Problem(
           state, .proxyNotReady, "node \(node)", "on \(node), \(text)", advice: [advice],
@@ -93,13 +92,6 @@ extension ClusterSnapshot {
       if ready == nil, let pod = pods[node]?.first {
         return problem(
           "kube-proxy is not ready\(pod.notReadyReasonSuffix)", commands.inspectAdvice(for: pod))
-      }
-      if reported.contains(node) {
-        return Problem(
-          .failed, .nodeNotServing, "node \(node)", "Services do not respond through \(node)",
-          advice: [
-            .nextStep("check the network of \(node), and restart its service proxy (kube-proxy)")
-          ], nodes: [node])
       }
       guard ready == nil, !pods.isEmpty else { return nil }
       // Another proxy may replace kube-proxy on some nodes, as during a migration.

@@ -230,13 +230,6 @@ package struct ClusterSnapshot: Sendable {
     SpeakerMembership.members(nodes: nodes ?? [], speakers: speakers)
   }
 
-  /// The nodes that fail the probes of a live speaker.
-  var failingNodes: Set<String> {
-    let live = liveSpeakerNodes
-    let states = configurationStates.items.filter { live.contains($0.speakerNode ?? "") }
-    return Set(states.flatMap { $0.status?.extensions?.failingNodes ?? [] })
-  }
-
   /// The speakers' view of the cluster. Without ``reportedNodes``, it is an estimate that assumes that every node has
   /// the required interfaces.
   package var view: ClusterView {
@@ -246,7 +239,6 @@ package struct ClusterSnapshot: Sendable {
       extensions: components?.distribution == .ours && upstreamSpeakerNodes.isEmpty
         ? .supported : [])
     view.nodeAddresses = NodeAddresses(nodes ?? [])
-    for node in failingNodes { view.nodes[node]?.traffic = .failing }
     if let reportedNodes { view.apply(reportedNodes) }
     return view
   }

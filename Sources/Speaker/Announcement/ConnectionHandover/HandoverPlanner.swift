@@ -220,7 +220,7 @@ extension ServiceSnapshot {
     else { return }
     let ready = endpoints.nodes.subtracting(terminating)
     let successors = ready.compactMap { cluster.nodes[$0] }.filter {
-      $0.speaker == .running && $0.traffic != .failing
+      $0.speaker == .running && $0.unservedTraffic.isEmpty
         && $0.rejections(ignoresExclusionLabel: false).isEmpty
     }
     let offered = Set(successors.flatMap { service.protocols(onNodeWith: $0.labels) })

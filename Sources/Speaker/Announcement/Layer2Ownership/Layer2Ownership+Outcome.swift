@@ -54,8 +54,8 @@ extension Layer2Ownership {
     case defend(IPAddress)
     /// Repeat the gratuitous frames.
     case reannounce(IPAddress)
-    /// Answer on behalf of an owner whose speaker is down, using the owner's MAC addresses.
-    case respond(IPAddress, NameSelection, onBehalfOf: NodeMACAddresses)
+    /// Answer on behalf of an owner whose speaker is down, with the owner's MAC address for each local interface.
+    case respond(IPAddress, NameSelection, onBehalfOf: [String: MACAddress])
     /// Stop answering on the owner's behalf when the owner announces the address or the timeout expires.
     case stopRespondingForOwner(IPAddress, within: Duration)
   }

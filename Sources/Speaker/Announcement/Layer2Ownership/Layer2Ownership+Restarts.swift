@@ -9,12 +9,12 @@ import NetworkAddresses
 /// address. All speakers compute the same order, so there is exactly one helper.
 ///
 /// The helper announces an address as its own if the elected node did not have it before, or if that node has no known
-/// MAC address on the helper's links.
+/// MAC address on the address's network.
 extension Layer2Ownership {
   /// The settings for answering on behalf of an address's owner.
   struct ProxiedAddress: Sendable, Hashable {
     var owner: String
-    var macAddresses: NodeMACAddresses
+    var macAddresses: [String: MACAddress]
     var interfaces: NameSelection
   }
 
@@ -57,11 +57,9 @@ extension Layer2Ownership {
             of: key, among: election.candidates.filter { speaker($0.node).isInTransition }),
         owner != policy.node, speaker(owner).isInTransition
       else { continue }
-      let macAddresses = cluster.nodes[owner]?.metadata?.macAddresses ?? NodeMACAddresses()
-      let hasMACAddress = interfaces.supportByName.keys.contains {
-        interfaces.isSelected($0, by: announcement.settings.interfaces)
-          && macAddresses.address(onLinkOf: $0) != nil
-      }
+      let macAddresses = cluster.nodes[owner]?.metadata.map(interfaces.macAddresses) ?? [:]
+      let hasMACAddress = interfaces.names(facing: key, in: announcement.settings.interfaces)
+        .contains { macAddresses[$0] != nil }
       let mustProbe = group.contains { duplicateDetector.isNew($0, now: now) }
       let previous = outcomes[snapshot.key]
       let hadOtherOwner =

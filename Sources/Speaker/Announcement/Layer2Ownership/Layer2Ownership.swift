@@ -70,12 +70,9 @@ package struct Layer2Ownership: Sendable {
   /// The addresses that this node is announcing or probing, in ascending order.
   package var announcedAddresses: [IPAddress] { announcementTable.addresses.sorted() }
 
-  /// Returns the Services that another node owns, except for those that this node answers for on its behalf.
-  func services(ownedBy node: String) -> [NamespacedName] {
-    outcomes.filter {
-      $0.value == .withheld(.ownedByOtherNode(node)) && proxiedAddresses[$0.key] == nil
-    }
-    .map(\.key)
+  /// Returns whether a Service belongs to `owner`, and this node does not answer on the owner's behalf.
+  func isAnsweredByOtherNode(_ service: NamespacedName, for owner: String) -> Bool {
+    outcomes[service] == .withheld(.ownedByOtherNode(owner)) && proxiedAddresses[service] == nil
   }
 
   /// Returns the Services to reconcile after the speakers of some members have stopped or started.
@@ -133,7 +130,9 @@ package struct Layer2Ownership: Sendable {
     }
     if let announcement = outcome.announcement,
       let rival = splitBrainResolver.rival(
-        of: policy.node, for: announcement.addresses, in: cluster, now: now)
+        of: policy.node, for: announcement.addresses, candidates: election?.nodes ?? [],
+        hasOutdatedRecords: owners.hasOutdatedRecords(for: key),
+        hasYielded: previous?.watchedAddresses.isEmpty == false, in: cluster, now: now)
     {
       outcome = .yielded(announcement, to: rival)
     }

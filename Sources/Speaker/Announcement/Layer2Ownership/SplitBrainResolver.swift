@@ -47,8 +47,14 @@ struct SplitBrainResolver: Sendable {
   ///
   /// A node that is cut off from gossip suspects the other members only one by one. While it suspects any of them, it
   /// therefore also gives way to a member that keeps answering.
+  ///
+  /// - Parameters:
+  ///   - hasOutdatedRecords: Whether gossip shows that this node has missed changes of the recorded owners. It then
+  ///     gives way to any member.
+  ///   - hasYielded: Whether this node has already given way.
   func rival(
-    of localNode: String, for addresses: [IPAddress], in cluster: ClusterView,
+    of localNode: String, for addresses: [IPAddress], candidates: Set<String>,
+    hasOutdatedRecords: Bool, hasYielded: Bool, in cluster: ClusterView,
     now: ContinuousClock.Instant
   ) -> String? {
     guard !observations.isEmpty, let key = addresses.first else { return nil }
@@ -56,11 +62,19 @@ struct SplitBrainResolver: Sendable {
       guard let node = cluster.nodes[name], now - observation.lastSeen < Self.observationLifetime
       else { return false }
       let isPersistent = observation.lastSeen - observation.firstSeen >= Self.observationLifetime
+      // A probe that fails later must not take the address back from a node that still answers for it.
+      if hasYielded, node.gossip?.isMissing == true, node.hasReadyPod { return true }
       guard node.isPartitioned else {
-        return isPersistent && node.gossip?.isConnected == true
-          && cluster.nodes.values.contains { $0.gossip == .suspected }
+        guard node.gossip?.isConnected == true else { return false }
+        return hasOutdatedRecords
+          || isPersistent && cluster.nodes.values.contains { $0.gossip == .suspected }
       }
-      return node.isMember || isPersistent
+      if candidates.contains(name) { return true }
+      // With probes, the other node may still count this one as a candidate and give way at the first frame. Both would
+      // then stop answering, so wait until a later frame shows that it has not.
+      let mayGiveWay = node.metadata?.capabilities.contains(.serviceProbes) == true && !hasYielded
+      if mayGiveWay, observation.lastSeen < now || observation.firstSeen == now { return false }
+      return isPersistent
         || Layer2Election.leader(of: key, among: [.init(node: name), .init(node: localNode)])
           == name
     }.map(\.key).min()

@@ -1,3 +1,4 @@
+import Algorithms
 import ClusterConfiguration
 import KubernetesAPI
 import Layer2
@@ -15,6 +16,8 @@ struct NodeTable: Sendable {
     var nodes: Set<String> = []
     /// The nodes whose ``NodeState/speaker`` has changed.
     var speakers: Set<String> = []
+    /// The nodes whose speaker has started after traffic had moved away from them, with that traffic.
+    var returns: [String: Set<TrafficClass>] = [:]
   }
 
   private struct Record {
@@ -24,16 +27,21 @@ struct NodeTable: Sendable {
     var isPodReady: Bool?
     /// Whether Kubernetes shows that the speaker has been running since it went missing from gossip.
     var isConfirmed = false
-    /// Whether the node passes the local speaker's probes.
-    var isServing = false
+    var isInMemberlist = false
+    /// Whether the node may have rebooted since its speaker was last running.
+    var wasDown = true
+    /// Whether each class of traffic passes the local speaker's probes, while gossip is losing the node.
+    var verdicts: [TrafficClass: Bool] = [:]
+
+    var isServing: Bool { verdicts.values.contains(true) }
   }
 
   let localNode: String
   private(set) var view = ClusterView()
   /// The hosts that may legitimately reply for the same addresses as this node.
   private(set) var peers = Layer2Peers()
-  /// The other members that share a subnet with this node, in name order starting after this node.
-  private(set) var ring: [String] = []
+  /// The members, sorted by name.
+  private var sortedMembers: [String] = []
   /// The ready nodes whose speaker is suspected or missing from gossip.
   private(set) var silentNodes: Set<String> = []
 
@@ -48,8 +56,8 @@ struct NodeTable: Sendable {
 
   private var records: [String: Record] = [:]
   private var namesByHash: [UInt32: String] = [:]
-  /// The members that report each node as failing.
-  private var reporters: [UInt32: Set<String>] = [:]
+  /// The ``SpeakerMetadata/reports`` about each node, keyed by the reporting member.
+  private var reports: [UInt32: [String: Set<TrafficClass>]] = [:]
   /// The nodes that have a ready speaker Pod but no contact through gossip.
   private var disconnectedNodes: Set<String> = []
   /// The speakers that are expected to start shortly after this one, with the state that is assumed until then.
@@ -110,6 +118,9 @@ struct NodeTable: Sendable {
     if status == .departed, old.status?.isMissing == true { status = .lost }
     if !status.isMissing { records[name]?.isConfirmed = false }
     if status.isConnected { awaitedSpeakers[name] = nil }
+    let isInMemberlist = member?.isInMemberlist == true
+    records[name, default: Record()].isInMemberlist = isInMemberlist
+    if isInMemberlist != old.isInMemberlist { changes.nodes.insert(name) }
     set(status, member.map { SpeakerMetadata(decoding: $0.metadata) } ?? old.metadata, of: name)
   }
 
@@ -120,24 +131,31 @@ struct NodeTable: Sendable {
   private mutating func set(
     _ status: GossipMember.Status, _ metadata: SpeakerMetadata?, of name: String
   ) {
-    func reports(_ record: Record?) -> Set<UInt32> {
-      Set(record?.status?.isConnected == true ? record?.metadata?.failingNodes ?? [] : [])
+    func validReports(_ record: Record?) -> [UInt32: Set<TrafficClass>] {
+      record?.status?.isConnected == true ? record?.metadata?.reports ?? [:] : [:]
     }
-    let old = reports(records[name])
+    let old = validReports(records[name])
     records[name, default: Record()].status = status
     records[name]?.metadata = metadata
-    for hash in old.symmetricDifference(reports(records[name])) {
-      let names = reporters[hash, default: []].symmetricDifference([name])
-      reporters[hash] = names.isEmpty ? nil : names
+    let new = validReports(records[name])
+    for hash in Set(old.keys).union(new.keys) where old[hash] != new[hash] {
+      reports[hash, default: [:]][name] = new[hash]
+      if reports[hash]?.isEmpty == true { reports[hash] = nil }
       if let subject = namesByHash[hash] { update(subject) }
     }
     update(name)
   }
 
-  mutating func setServing(_ name: String, _ isServing: Bool) {
-    records[name]?.isServing = isServing
+  mutating func setLocalVerdicts(_ verdicts: [TrafficClass: Bool], on name: String) {
+    records[name]?.verdicts = verdicts
     update(name)
   }
+
+  /// Returns whether any traffic passes the local speaker's probes of a node that gossip is losing.
+  func isServing(_ name: String) -> Bool { records[name]?.isServing == true }
+
+  /// Returns whether a speaker has left gossip, or gossip has declared it dead.
+  func hasLeftGossip(_ name: String) -> Bool { records[name]?.isInMemberlist != true }
 
   /// Records that a missing speaker is running, because it has written to the API server or its Pod has stayed ready.
   /// Returns whether it now counts as partitioned.
@@ -202,13 +220,23 @@ struct NodeTable: Sendable {
     let isMissing = usesGossip && record.status?.isMissing != false
     (node.gossip, node.metadata) = (record.status, record.metadata)
     node.hasReadyPod = node.isReady && (tracksPods ? record.isPodReady == true : true)
-    node.traffic =
-      reporters[SpeakerMetadata.hash(ofNode: name)] != nil
-      ? .failing : record.isServing ? .serving : .unknown
     node.isPartitioned = isMissing && node.hasReadyPod && (record.isServing || record.isConfirmed)
     node.speaker = speaker(of: name, node, isServing: record.isServing)
+    if node.speaker == .unreachable {
+      node.unservedTraffic = Set(record.verdicts.filter { !$0.value }.keys)
+    } else if node.mayPostponeMoves {
+      node.unservedTraffic = Set(
+        reports[SpeakerMetadata.hash(ofNode: name), default: [:]].values.joined())
+    } else {
+      node.unservedTraffic = []
+    }
     view.nodes[name] = node
 
+    if node.speaker == .running {
+      records[name]?.wasDown = false
+    } else if isMissing || !node.isReady || node.isShuttingDown {
+      records[name]?.wasDown = true
+    }
     let isSilent =
       isMissing && (node.hasReadyPod || node.metadata != nil) || node.gossip == .suspected
     silentNodes.set(name, isMember: isSilent && node.isReady)
@@ -217,6 +245,12 @@ struct NodeTable: Sendable {
     guard node != old else { return }
     changes.nodes.insert(name)
     if node.speaker != old?.speaker { changes.speakers.insert(name) }
+    if node.speaker == .starting, old?.speaker != .starting {
+      // If only the speaker was gone, routers may still use the node, and a failed probe would withdraw its routes.
+      let isBack = record.wasDown && old?.isMember != true
+      let moved = isBack ? [.all] : old?.unservedTraffic ?? []
+      changes.returns[name] = moved.isEmpty ? nil : moved
+    }
     if old.map(Candidacy.init) != Candidacy(node) { changes.affectsCandidates = true }
   }
 
@@ -225,7 +259,7 @@ struct NodeTable: Sendable {
       return node.hasReadyPod ? .running : .absent
     }
     let flags = node.metadata?.flags ?? []
-    if node.gossip?.isConnected == true {
+    if node.gossip?.isConnected == true, !flags.contains(.leaving) {
       return flags.contains(.awaitingProbes) ? .starting : .running
     }
     if awaitedSpeakers[name] == .unreachable { return .unreachable }
@@ -233,7 +267,7 @@ struct NodeTable: Sendable {
       !flags.contains(.leaving), !node.isShuttingDown
     else { return .absent }
     if node.gossip == .speakerDown || awaitedSpeakers[name] == .restarting {
-      return metadata.macAddresses.interfaces.isEmpty ? .absent : .restarting
+      return metadata.usableInterfaces.contains { $0.macAddress != .zero } ? .restarting : .absent
     }
     return node.isPartitioned && isServing ? .unreachable : .absent
   }
@@ -251,9 +285,9 @@ struct NodeTable: Sendable {
       (node.gossip, node.speaker) = (nil, state.isMember ? .running : .absent)
       node.hasReadyPod = state.hasReadyPod && !state.isMember
       node.isPartitioned = state.isPartitioned && !state.isMember
-      if state.traffic == .serving { node.traffic = .unknown }
       node.metadata?.flags.formIntersection([.bgpSessionsDown, .unknownInterfaces])
-      node.metadata?.failingNodes = []
+      node.metadata?.reports = [:]
+      node.metadata?.latestTakeover = nil
       node.metadata?.handover = state.metadata?.handover.map {
         HandoverStatus(links: $0.addresses == nil ? [] : $0.links)
       }
@@ -266,10 +300,7 @@ struct NodeTable: Sendable {
       view.summarizeMetadata()
       if !usesGossip { view.extensions = [] }
       let sorted = view.nodes.sorted { $0.key < $1.key }
-      let neighbors = sorted.filter {
-        $0.key != localNode && $0.value.isMember && !probePaths(to: $0.value).isEmpty
-      }.map(\.key)
-      ring = neighbors.filter { $0 > localNode } + neighbors.filter { $0 < localNode }
+      sortedMembers = sorted.filter(\.value.isMember).map(\.key)
       peers = Layer2Peers()
       // If two nodes claim the same address, every speaker attributes it to the node whose name sorts first.
       for (name, node) in sorted.reversed() where name != localNode {
@@ -288,23 +319,46 @@ struct NodeTable: Sendable {
     return exchange(&changes, with: Changes())
   }
 
-  /// Returns a path for each subnet that this node shares with another node.
-  func probePaths(to node: NodeState) -> [Probe.Path] {
-    let published = (node.metadata?.interfaces ?? []).filter { !$0.families.isEmpty }
-    let addresses: [(IPAddress, MACAddress?)] =
-      node.metadata == nil
-      ? node.allAddresses.map { ($0, nil) }
-      : published.flatMap { interface in interface.links.map { ($0.address, interface.macAddress) }
-      }
-    return (records[localNode]?.metadata?.interfaces ?? []).filter { !$0.families.isEmpty }
-      .flatMap { interface in
-        interface.links.compactMap { link in
-          addresses.first { link.subnet.contains($0.0) && $0.0 != link.address }.map {
-            Probe.Path(
-              interface: interface.name, subnet: link.subnet, nodeAddress: $0.0, macAddress: $0.1)
-          }
+  // MARK: Probes
+
+  var memberCount: Int { sortedMembers.count }
+
+  /// Returns the other members in name order, starting after a node.
+  func members(after name: String) -> some Sequence<String> {
+    let position = sortedMembers.partitioningIndex { $0 > name }
+    return chain(sortedMembers[position...], sortedMembers[..<position]).lazy.filter { $0 != name }
+  }
+
+  /// Returns the speakers that probe a node when needed: the next running ones that share a subnet with it.
+  func monitors(of name: String, count: Int = 1) -> [String] {
+    let capable = members(after: name).lazy.filter { other in
+      view.nodes[other]?.speaker == .running && !probePaths(from: other, to: name).isEmpty
+    }
+    return Array(capable.prefix(count))
+  }
+
+  /// Returns a path for each subnet that two nodes share, starting with the subnets of the Node's own addresses.
+  ///
+  /// - Parameter source: The probing node. The default is this node.
+  func probePaths(from source: String? = nil, to name: String) -> [Probe.Path] {
+    guard let node = view.nodes[name] else { return [] }
+    let destinations = (node.metadata?.usableInterfaces ?? []).flatMap { interface in
+      interface.links.map { (link: $0, macAddress: interface.macAddress) }
+    }
+    var paths: [Probe.Path] = []
+    for interface in records[source ?? localNode]?.metadata?.usableInterfaces ?? [] {
+      for link in interface.links {
+        guard let other = destinations.first(where: { link.isNeighbor(of: $0.link) }) else {
+          continue
         }
+        paths.append(
+          Probe.Path(
+            interface: interface.name, subnet: link.subnet, nodeAddress: other.link.address,
+            macAddress: other.macAddress))
       }
+    }
+    let (secondary, primary) = paths.partitioned { node.addresses.contains($0.nodeAddress) }
+    return primary + secondary
   }
 }
 

@@ -3,14 +3,12 @@ package import NetworkAddresses
 
 /// A test of whether another node serves a Service.
 package struct Probe: Sendable, Hashable {
-  package enum Kind: Sendable, Hashable {
+  package enum Kind: Int, Sendable, Hashable {
     /// A SYN for the Service, sent to the node's MAC address as a client would send it.
     case connection
-    /// An ordinary connection from this node, which shows whether the Service works at all.
-    case control
     /// An HTTP request to the node's `healthCheckNodePort`, which shows whether processes on the node still run.
     case healthCheck
-    /// An ARP request or neighbor solicitation for an address that the node owns.
+    /// An ARP request or neighbor solicitation for the address.
     case neighbor
   }
 
@@ -21,20 +19,22 @@ package struct Probe: Sendable, Hashable {
     var subnet: CIDRBlock
     /// The probed node's own address in the subnet.
     package var nodeAddress: IPAddress
-    /// The probed node's MAC address, or nil if its speaker has not published one.
-    package var macAddress: MACAddress?
+    /// The probed node's MAC address.
+    package var macAddress: MACAddress
   }
 
-  package var kind: Kind
+  var check: NodeProber.Check
+  /// The node that receives the probe.
   package var node: String
   package var service: NamespacedName
-  /// The Service's address, or the node's address for a health check.
+  /// The Service's address, or the node's own address.
   package var address: IPAddress
-  package var port: UInt16 = 0
+  package var port: UInt16
   package var path: Path
-  /// The interfaces on which the Service is announced.
-  package var interfaces = NameSelection.all
-  var hasLocalTrafficPolicy = false
+
+  package var kind: Kind { check.kind }
+  /// Whether the probe goes through another node than the one that is being checked.
+  package var isControl: Bool { node != check.node }
 }
 
 /// The result of a ``Probe``.
@@ -55,7 +55,8 @@ package enum ProbeResult: Sendable, Hashable {
 
   /// The time to wait for a connection.
   package static let connectTimeout = Duration.milliseconds(500)
-  /// The timeout for an HTTP response. Gossip also takes at least 0.8 seconds to suspect a node, so a node can hang
-  /// for up to 3 seconds without losing its addresses.
+  /// The timeout for an HTTP response.
   package static let responseTimeout = Duration.milliseconds(2500)
+
+  var isTimeout: Bool { self == .timedOut || self == .unreachable }
 }

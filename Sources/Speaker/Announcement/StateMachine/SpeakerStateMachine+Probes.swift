@@ -1,142 +1,143 @@
-import Algorithms
 import KubernetesAPI
 import Layer2
 package import NetworkAddresses
 
-/// Chooses the nodes and Services that ``NodeProber`` probes.
+/// Chooses the nodes that `NodeProber` probes, and applies its decisions.
+///
+/// A node is probed by its monitor, which reports the decisions through gossip, so that all speakers elect the same
+/// owners. Only a node that gossip loses is probed by every speaker, because they may be unable to reach each other.
 extension SpeakerStateMachine {
-  /// The number of Services that are probed on a monitored node.
-  private static let sampleSize = 3
-  /// The interval at which the sample is chosen again, which replaces the Services whose probes never succeed.
-  private static let sampleInterval = Duration.seconds(60)
-
-  /// - Parameter resamples: Whether to choose the Services again for nodes whose role is unchanged.
-  mutating func updateProbeTargets(resamples: Bool, now: ContinuousClock.Instant) {
-    var roles: [String: NodeProber.Role] = [:]
-    if cluster.extensions.contains(.ranking) {
-      for name in table.silentNodes { roles[name] = role(of: name, position: nil) }
-      // Nodes in trouble cannot monitor their neighbors, so they do not count.
-      var position = 0
-      for name in table.ring.prefix(NodeProber.maximumMonitoredNodes) where position < 2 {
-        roles[name] = role(of: name, position: position)
-        if roles[name]?.situation == .healthy { position += 1 }
+  /// Starts, updates or stops the probing of some nodes.
+  ///
+  /// - Parameter returns: The nodes that have just returned, with the traffic that had moved away from them.
+  mutating func updateChecks(
+    of nodes: Set<String>, returns: [String: Set<TrafficClass>] = [:], now: ContinuousClock.Instant
+  ) {
+    prober.memberCount = table.memberCount
+    var targets: [TrafficClass: [ProbePlanner.Target]]?
+    for name in nodes {
+      let reasons = probeReasons(of: name, hasReturned: returns[name] != nil)
+      guard !reasons.isEmpty || prober.nodes.contains(name) else { continue }
+      var checks = ProbePlanner.Checks()
+      if !reasons.isEmpty {
+        targets = targets ?? probeTargets
+        let planner = ProbePlanner(node: name, table: table, targets: targets ?? [:])
+        for reason in reasons {
+          checks.merge(self.checks(of: name, reason, planner, movedTraffic: returns[name])) { $1 }
+        }
       }
+      // Most suspicions are refuted quickly, and the results are needed only when a suspicion expires.
+      let delay = cluster.nodes[name]?.gossip == .suspected ? toleratedOutage / 3 : .zero
+      prober.setChecks(checks, of: name, start: now + delay)
+      applyVerdicts(on: name)
     }
-    prober.memberCount = table.ring.count
-    let old = prober.roles
-    for name in Set(old.keys).union(roles.keys) where resamples || old[name] != roles[name] {
-      prober.setRole(roles[name], of: name, now: now)
-      if let role = roles[name] { prober.setProbes(probes(of: name, role), of: name, now: now) }
-      table.setServing(name, prober.isServing(name))
-    }
-    if resamples, !roles.isEmpty { setTimer(.sample, at: now + Self.sampleInterval) }
   }
 
   mutating func record(_ result: ProbeResult, of probe: Probe, now: ContinuousClock.Instant) {
-    if probe.kind == .neighbor, result == .timedOut, prober.probes(of: probe.node).contains(probe) {
-      effects.append(.addressUnanswered(probe.address))
-    }
     if let control = prober.record(result, of: probe, now: now) { effects.append(.probe(control)) }
-    table.setServing(probe.node, prober.isServing(probe.node))
+    applyVerdicts(on: probe.check.node)
   }
 
   /// Returns whether the response to a SYN came from the owner of the address instead of the probed node.
   package func isAnsweredByOwner(_ probe: Probe, from responder: MACAddress) -> Bool {
     guard let node = table.peers.macAddresses[responder], node != probe.node else { return false }
-    return layer2.services(ownedBy: node).contains(probe.service)
+    return layer2[probe.service]?.otherOwners.contains(node) == true
   }
 
-  private func role(of name: String, position: Int?) -> NodeProber.Role? {
-    guard let node = cluster.nodes[name] else { return nil }
-    let situation: NodeProber.Situation =
-      if node.gossip?.isMissing != false {
-        .missing
-      } else if node.speaker == .restarting || node.metadata?.flags.contains(.stopping) == true {
-        .speakerDown
-      } else if node.gossip == .suspected {
-        .suspected
-      } else if node.speaker == .starting {
-        .starting
-      } else {
-        node.isNetworkUnavailable ? .networkUnavailable : .healthy
-      }
-    return NodeProber.Role(situation: situation, position: position)
+  private func probeReasons(of name: String, hasReturned: Bool) -> [NodeProber.Reason] {
+    guard cluster.extensions.contains(.serviceProbes), name != table.localNode,
+      let node = cluster.nodes[name]
+    else { return [] }
+    // A speaker finishes the checks that it has begun, even if another one becomes the monitor.
+    func hasBegun(_ reason: NodeProber.Reason) -> Bool {
+      !prober.verdicts(on: name, reason).isEmpty
+    }
+    var reasons: [NodeProber.Reason] = []
+    let isSuspected = node.gossip == .suspected
+    if node.isReturning, hasBegun(.returned) || hasReturned && isMonitor(of: name) {
+      reasons.append(.returned)
+    }
+    // A speaker can neither test its own replies nor be its own control, so this case needs a second monitor.
+    if node.speaker == .restarting || isSuspected,
+      hasBegun(.speakerAway) || isMonitor(of: name, count: 2)
+    {
+      reasons.append(.speakerAway)
+    }
+    if node.isNetworkUnavailable, !node.hasLostNetwork,
+      hasBegun(.networkUnavailable) || isMonitor(of: name)
+    {
+      reasons.append(.networkUnavailable)
+    }
+    let isKeptWithoutGossip = node.gossip?.isMissing == true && table.isServing(name)
+    if node.isReady, isSuspected || isKeptWithoutGossip && node.hasReadyPod {
+      reasons.append(.gossipLost)
+    }
+    return reasons
   }
 
-  private func probes(of name: String, _ role: NodeProber.Role) -> [Probe] {
-    guard let node = cluster.nodes[name] else { return [] }
-    let paths = table.probePaths(to: node)
-    let primary = paths.filter { node.addresses.contains($0.nodeAddress) }
-    guard let firstPath = primary.first ?? paths.first else { return [] }
-    func probe(_ kind: Probe.Kind, _ service: EligibleService) -> Probe {
-      Probe(
-        kind: kind, node: name, service: service.info.key, address: service.primaryAddress,
-        path: paths.first { $0.subnet.contains(service.primaryAddress) }
-          ?? (primary + paths).first { service.layer2Interfaces.contains($0.interface) }
-          ?? firstPath)
-    }
-
-    var probes: [Probe] = []
-    let count = role.position == nil ? 1 : Self.sampleSize
-    for service in sample(on: name, primarySubnets: primary.map(\.subnet), count: count) {
-      var connection = probe(.connection, service)
-      connection.port = service.info.ports.tcp ?? 0
-      connection.hasLocalTrafficPolicy = service.info.hasLocalTrafficPolicy
-      probes.append(connection)
-      if let port = service.info.ports.healthCheck, role.position != nil,
-        let address = node.addresses.first(where: { $0.family == connection.address.family })
-      {
-        var check = probe(.healthCheck, service)
-        (check.address, check.port) = (address, port)
-        probes.append(check)
-      }
-    }
-    guard role.position != nil else { return probes }
-
-    // Take turns among the node's addresses, but stay with one that gets no reply.
-    let last = prober.probes(of: name).first { $0.kind == .neighbor }
-    let owned = layer2.services(ownedBy: name)
-    let next = owned.filter { key in
-      guard let last else { return true }
-      return prober.lastResult(of: last) == .success ? key > last.service : key >= last.service
-    }
-    guard let key = next.min() ?? owned.min(),
-      let service = try? snapshot(of: key).eligibility.get(),
-      service.l2Advertisements.respondsToAddressResolution
-    else { return probes }
-    var neighbor = probe(.neighbor, service)
-    neighbor.interfaces = service.layer2Interfaces
-    return probes + [neighbor]
+  private func isMonitor(of name: String, count: Int = 1) -> Bool {
+    table.monitors(of: name, count: count).contains(table.localNode)
   }
 
-  /// Returns Services that a node is expected to serve.
-  ///
-  /// Those on the node's primary network come first, because a node that has lost that network must not keep their
-  /// addresses by responding on another one. Next are those with the `Local` policy, whose responses prove that Pods on
-  /// the node are running. All nodes get the same Services where possible, so that a success through one node makes a
-  /// failure through another meaningful.
-  private func sample(on node: String, primarySubnets: [CIDRBlock], count: Int)
-    -> [EligibleService]
-  {
-    let candidates = services.lazy.filter { _, record in
-      // With session affinity, all probes through one node reach the same Pod, which may be the only broken one.
-      record.isAdvertised && record.info.ports.tcp != nil && record.info.ports.sourceRanges.isEmpty
-        && !record.info.hasSessionAffinity
-        && (record.info.hasLocalTrafficPolicy
-          ? record.endpoints.count(on: node) > 0
-            && !record.endpoints.terminatingNodes.contains(node)
-          : record.endpoints.hasAny)
-    }.map { key, record in
-      let baseline = prober.baseline(of: key)
-      let isPrimary = record.info.addresses.contains { address in
-        primarySubnets.contains { $0.contains(address) }
+  private func checks(
+    of name: String, _ reason: NodeProber.Reason, _ planner: ProbePlanner,
+    movedTraffic: Set<TrafficClass>?
+  ) -> ProbePlanner.Checks {
+    let isSuspected = cluster.nodes[name]?.gossip == .suspected
+    switch reason {
+    case .returned:
+      // A class that was added later could take an address from the node.
+      let held = movedTraffic ?? Set(prober.verdicts(on: name, reason).keys)
+      return planner.connectionChecks(reason).filter {
+        held.contains(.all) || held.contains($0.key.traffic)
       }
-      return (
-        baseline == false ? 1 : 0, isPrimary ? 0 : 1, record.info.hasLocalTrafficPolicy ? 0 : 1,
-        baseline == true ? 0 : 1, key
-      )
+    case .speakerAway:
+      guard !isSuspected else { return planner.hangCheck }
+      // Only layer 2 addresses can be taken over. With the `Cluster` policy, a Pod sees the same source address for
+      // probes as for clients, and may limit its rate, so the second monitor sends none.
+      let isFirstMonitor = isMonitor(of: name)
+      let connections = planner.connectionChecks(reason) {
+        !$0.service.l2Advertisements.isEmpty && (isFirstMonitor || $0.isLocal)
+      }
+      let helpers = planner.helperChecks { layer2.isAnsweredByOtherNode($0, for: name) }
+      return connections.merging(helpers) { $1 }.merging(planner.hangCheck) { $1 }
+    case .networkUnavailable: return planner.connectionChecks(reason)
+    case .gossipLost:
+      return planner.connectionChecks(reason).merging(isSuspected ? [:] : planner.livenessChecks) {
+        $1
+      }
     }
-    return Array(candidates).min(count: count) { $0 < $1 }
-      .compactMap { try? snapshot(of: $0.4).eligibility.get() }
+  }
+
+  /// The addresses of all advertised Services.
+  private var probeTargets: [TrafficClass: [ProbePlanner.Target]] {
+    var targets: [TrafficClass: [ProbePlanner.Target]] = [:]
+    for key in services.keys.sorted() {
+      let snapshot = snapshot(of: key)
+      guard let service = try? snapshot.eligibility.get(), service.protocolCount > 0 else {
+        continue
+      }
+      for address in service.addresses {
+        targets[TrafficClass(of: address, service, cluster), default: []]
+          .append(.init(address, of: service, snapshot.endpoints, in: cluster))
+      }
+    }
+    return targets
+  }
+
+  private mutating func applyVerdicts(on name: String) {
+    func unserved(_ reason: NodeProber.Reason) -> Set<TrafficClass> {
+      Set(prober.verdicts(on: name, reason).filter { !$0.value }.keys)
+    }
+    let gossip = cluster.nodes[name]?.gossip
+    if gossip?.isMissing == true { prober.abandonUnprovenChecks(of: name) }
+    table.setLocalVerdicts(prober.verdicts(on: name, .gossipLost), on: name)
+
+    // Upstream moves nothing if a crashed speaker is back before gossip gives up on it.
+    let failed = table.hasLeftGossip(name) ? unserved(.speakerAway) : []
+    let report = failed.union(unserved(.returned)).union(unserved(.networkUnavailable))
+    let hash = SpeakerMetadata.hash(ofNode: name)
+    let old = exchange(&localNode.metadata.reports[hash], with: report.isEmpty ? nil : report)
+    if old == nil, !failed.isEmpty { effects.append(.nodeFailed(name)) }
   }
 }

@@ -19,8 +19,7 @@ extension SpeakerStateMachine {
     let record = services[key]
     var snapshot = ServiceSnapshot(
       key, record?.info, endpoints: record?.endpoints ?? .none,
-      configuration: formerConfigurations.configuration(
-        for: record?.info.addresses ?? [], current: configuration),
+      configuration: gracePeriods[key]?.configuration ?? configuration,
       loadBalancerClass: settings.loadBalancerClass, servicesWithAddress: servicesWithAddress)
     snapshot.applySharingRanks(sharingRanks)
     snapshot.drainTerminatingEndpoints(cluster: cluster, servicesWithAddress: servicesWithAddress)
@@ -55,6 +54,11 @@ extension SpeakerStateMachine {
     let old = services[key]
     guard old?.info != info || old?.endpoints != endpoints else { return }
     services[key] = info.map { ServiceRecord(info: $0, endpoints: endpoints) }
+    if gracePeriods[key] != nil {
+      let isSameService = info != nil && info?.creationTimestamp == old?.info.creationTimestamp
+      let hasNewAddress = !Set(info?.addresses ?? []).isSubset(of: old?.info.addresses ?? [])
+      if !isSameService || hasNewAddress { gracePeriods[key] = nil }
+    }
     for address in old?.info.addresses ?? [] {
       servicesByAddress[address]?.removeAll { $0 == key }
       if servicesByAddress[address] == [] { servicesByAddress[address] = nil }
@@ -78,9 +82,10 @@ extension SpeakerStateMachine {
         })
       updateSharingRanks(of: address)
     }
-    if old?.info.ports != info?.ports { prober.removeBaselines(of: key) }
-    // A probe of an outdated Service is expected to fail, so it must stop immediately.
-    setTimer(.sample, at: prober.isProbing(key) ? now : now + .seconds(1))
+    scheduleCoverageCheck(now: now)
+    guard !prober.nodes.isEmpty else { return }
+    // A probe of an outdated Service is expected to fail, so it must stop before it can time out.
+    setTimer(.sample, at: now + .milliseconds(prober.isProbing(key) ? 200 : 1000))
   }
 
   /// Ranks the nodes for an address again. If the ranks have changed, all of its Services are reconciled.
@@ -92,7 +97,7 @@ extension SpeakerStateMachine {
       services: keys.lazy.compactMap { [services] in services[$0] }.map {
         (info: $0.info, endpoints: $0.endpoints)
       },
-      configuration: formerConfigurations.configuration(for: [address], current: configuration),
+      configuration: keys.compactMap { gracePeriods[$0]?.configuration }.first ?? configuration,
       loadBalancerClass: settings.loadBalancerClass)
     if exchange(&sharingRanks[address], with: ranks) != ranks { dirtyServices.formUnion(keys) }
   }
@@ -124,11 +129,8 @@ extension SpeakerStateMachine {
     snapshot.pendingAddresses = syncGate.pendingAddresses(
       of: snapshot, isPreexisting: false, now: now)
     if !snapshot.pendingAddresses.isEmpty, !isReadingProxyStatus { setTimer(.proxy, at: now) }
-    let pool = try? snapshot.eligibility.get().pool
-    services[key]?.isAdvertised =
-      pool.map { !$0.l2Advertisements.isEmpty || !$0.bgpAdvertisements.isEmpty } ?? false
 
-    let interfaces = localNode.interfaces ?? LocalInterfaces([:])
+    let interfaces = localNode.interfaces
     if let change = layer2.reconcile(snapshot, cluster: cluster, interfaces: interfaces, now: now) {
       effects += change.commands.map(Effect.layer2)
       if change.hasChanged { effects.append(.layer2Changed(key, change)) }
@@ -142,8 +144,20 @@ extension SpeakerStateMachine {
     }
 
     let change = bgp.reconcile(snapshot, cluster: cluster, now: now)
-    if change.outcome != change.previousOutcome { effects.append(.bgpChanged(key, change)) }
+    if change.outcome != change.previousOutcome {
+      if change.isRouteChange { effects.append(.setRoutes(key, change.routes)) }
+      effects.append(.bgpChanged(key, change))
+    }
     if case .draining(_, _, let deadline) = change.outcome { setTimer(.service(key), at: deadline) }
+  }
+
+  /// Repeats the announcements of some addresses, except for those that may have a new recorded owner.
+  mutating func reannounce(_ addresses: [IPAddress]) {
+    for address in addresses
+    where !servicesByAddress[address, default: []].contains(where: layer2.owners.hasOutdatedRecords)
+    {
+      effects.append(.layer2(.reannounce(address)))
+    }
   }
 
   mutating func handle(_ event: AddressEvent, now: ContinuousClock.Instant) {

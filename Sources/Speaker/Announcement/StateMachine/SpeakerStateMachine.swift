@@ -1,3 +1,4 @@
+package import BGP
 package import ClusterConfiguration
 package import KubernetesAPI
 package import Layer2
@@ -22,8 +23,13 @@ package struct SpeakerStateMachine: Sendable {
     package var policy: Layer2Policy
     /// The class of Services to handle, or nil for Services without a class.
     package var loadBalancerClass: String?
-    /// The address on which gossip listens, if any.
-    package var gossipAddress: IPAddress?
+    /// The longest outage of a node that moves no address, unless connection handover makes moves harmless.
+    package var toleratedOutage = Duration.seconds(3)
+    /// Whether this speaker probes Services through other nodes while it postpones a move.
+    package var usesServiceProbes = true
+    package var usesConnectionHandover = false
+    /// Whether the BGP sessions belong to another process, such as FRR.
+    package var sessionsOutliveSpeaker = false
     /// Whether this speaker probes the kernels of silent nodes and lets them keep their addresses.
     package var usesGracefulRestart = false
     /// The time after which Kubernetes has noticed that a node is down, which by default takes up to 50 seconds.
@@ -61,17 +67,19 @@ package struct SpeakerStateMachine: Sendable {
     case start
     /// The time that ``Effect/wake(at:)`` requested has come.
     case timer
-    /// The process has received SIGTERM. Announcements stay as they are.
-    case terminate
-    /// The speaker is about to leave gossip. Its addresses move unless it is restarting.
-    case leave(isRestarting: Bool, within: Duration)
-    /// The process is about to exit.
-    case stop
+    /// The process has received SIGTERM. The value is whether the cache shows that its Pod is being deleted.
+    case terminate(isPodDeleted: Bool)
+    /// The reply to ``ShutdownStep/readWorkload(within:)``.
+    case workload(SpeakerWorkload)
+    /// The reply to ``ShutdownStep/leaveGossip``.
+    case leftGossip
   }
 
   package enum Effect: Sendable {
     case layer2(Layer2Ownership.Command)
     case setPeers(Layer2Peers)
+    /// Replace the routes of a Service.
+    case setRoutes(NamespacedName, [RouteAnnouncement])
     /// The layer 2 decision about a Service has changed.
     case layer2Changed(NamespacedName, Layer2Ownership.Change)
     /// The BGP decision about a Service has changed.
@@ -82,7 +90,7 @@ package struct SpeakerStateMachine: Sendable {
     case updateStatus(NamespacedName)
     /// Publish encoded ``SpeakerMetadata`` through gossip.
     case publish([UInt8])
-    case setKernelProbes(isEnabled: Bool)
+    case setFailureDetection(FailureDetection)
     /// Send a probe, and reply with ``Input/probeResult(_:_:)``.
     case probe(Probe)
     /// Read kube-proxy's state, and reply with ``Input/proxyStatus(_:wallTime:)``.
@@ -90,29 +98,41 @@ package struct SpeakerStateMachine: Sendable {
     case wake(at: ContinuousClock.Instant)
     /// The state of some nodes has changed. If that affects the candidates, all Services have been reconciled.
     case nodesChanged(affectsCandidates: Bool)
-    /// This speaker's probes show that a node does not serve traffic.
+    /// This speaker's probes show that a node whose speaker is down does not serve traffic.
     case nodeFailed(String)
-    /// The owner of an address did not reply to an ARP request or neighbor solicitation.
-    case addressUnanswered(IPAddress)
     case conflict(Layer2Ownership.ConflictEvent, services: [NamespacedName])
     /// Not all of this node's interfaces fit in the gossip metadata.
     case interfacesOmitted
+    case shutdown(ShutdownStep)
+    /// The reason for the shutdown has been decided, and this many layer 2 addresses move to other nodes.
+    case shutdownBegan(SpeakerShutdownReason, transferCount: Int)
     /// The speaker has stopped announcing these Services because the process exits.
     case stopped(announced: [NamespacedName: [IPAddress]])
+
+    /// Whether the effect only produces logs, events, metrics or status objects, and can therefore wait for the others.
+    package var isReport: Bool {
+      switch self {
+      case .layer2Changed, .bgpChanged, .updateStatus, .nodeFailed, .conflict, .interfacesOmitted,
+        .shutdownBegan, .stopped:
+        true
+      case .layer2, .setPeers, .setRoutes, .completeInitialRoutes, .publish, .setFailureDetection,
+        .probe, .readProxyStatus, .wake, .nodesChanged, .shutdown:
+        false
+      }
+    }
   }
 
   enum Timer: Hashable {
     case service(NamespacedName)
     case silence(node: String)
     case claim(IPAddress)
-    case configuration, assignOwners, reannounce, awaitedSpeakers, metadata, sample, probes, proxy
+    case gracePeriods, assignOwners, reannounce, awaitedSpeakers, metadata, sample, probes, proxy
+    case handoverCoverage, takeover
   }
 
   struct ServiceRecord {
     var info: ServiceInfo
     var endpoints: UsableEndpoints
-    /// Whether an advertisement selects the Service.
-    var isAdvertised = false
   }
 
   /// How long a new speaker waits for the speakers that are about to start.
@@ -120,19 +140,22 @@ package struct SpeakerStateMachine: Sendable {
   /// The delay before this node repeats its announcements after a possible split brain. It gives members time to agree
   /// on owners.
   private static let reannounceDelay = Duration.seconds(1)
+  /// The delay before a takeover is published, so that a failover of many addresses causes few updates.
+  private static let takeoverPublicationDelay = Duration.milliseconds(500)
 
   let settings: Settings
   package private(set) var configuration = ValidatedConfiguration(pools: [])
   package internal(set) var layer2: Layer2Ownership
   package internal(set) var bgp: BGPAnnouncementTracker
   package private(set) var hasStarted = false
-  package private(set) var isTerminating = false
 
   var table: NodeTable
   var localNode: LocalNode
   var prober = NodeProber()
   var syncGate: KubeProxySyncGate
-  var formerConfigurations = FormerConfigurations()
+  var failureDetection = FailureDetection()
+  var shutdown: Shutdown?
+  var gracePeriods: [NamespacedName: GracePeriod] = [:]
   var services: [NamespacedName: ServiceRecord] = [:]
   var servicesByAddress: [IPAddress: [NamespacedName]] = [:]
   var sharingRanks: [IPAddress: SharingRanks] = [:]
@@ -140,7 +163,7 @@ package struct SpeakerStateMachine: Sendable {
   var dirtyServices: Set<NamespacedName> = []
   var effects: [Effect] = []
   var isReadingProxyStatus = false
-  private var needsFullPass = false
+  var needsFullPass = false
   private var hasMembership = false
   private var hasCompletedRoutes = false
   var timers: [Timer: ContinuousClock.Instant] = [:]
@@ -163,43 +186,40 @@ package struct SpeakerStateMachine: Sendable {
 
   package var cluster: ClusterView { table.view }
 
-  /// The nodes that this speaker's probes show as failing, sorted by name.
-  package var failingNodes: [String] { prober.failingNodes }
+  /// This speaker's encoded ``SpeakerMetadata``.
+  package var encodedMetadata: [UInt8] { localNode.metadata.encoded }
 
-  /// This speaker's probes that keep failing, including those that have never succeeded.
-  package var failingProbes: [Probe] { prober.failingProbes }
+  /// Returns whether a node's speaker was only expected to start, and never joined gossip. Taking its addresses is
+  /// then no failover.
+  package func hasNeverJoined(_ node: String) -> Bool {
+    table.usesGossip && cluster.nodes[node].map { $0.gossip == nil } == true
+  }
 
   /// The nodes that respond neither at their gossip address nor to probes of Services, sorted by name.
   package var deadNodes: [String] {
-    cluster.nodes.filter { $0.value.gossip == .dead && !prober.isServing($0.key) }.keys.sorted()
+    cluster.nodes.filter { $0.value.gossip == .dead && !table.isServing($0.key) }.keys.sorted()
   }
 
   /// Applies an input, and returns the effects to perform in order.
   package mutating func handle(_ input: Input, now: ContinuousClock.Instant) -> [Effect] {
     // Once the caller's timer has fired, it must be set again even if the deadline is unchanged.
     let oldWakeTime: ContinuousClock.Instant? = if case .timer = input { nil } else { wakeTime }
-    apply(input, now: now)
-    if !isTerminating { propagateChanges(now: now) }
-    publishMetadata(now: now)
-    if let wakeTime, wakeTime != oldWakeTime, !isTerminating { effects.append(.wake(at: wakeTime)) }
+    if shutdown == nil { apply(input, now: now) }
+    if shutdown == nil {
+      propagateChanges(now: now)
+      if let wakeTime, wakeTime != oldWakeTime { effects.append(.wake(at: wakeTime)) }
+    } else {
+      continueShutdown(input, now: now)
+    }
     return exchange(&effects, with: [])
   }
 
   private mutating func apply(_ input: Input, now: ContinuousClock.Instant) {
     switch input {
     case .address(let event): handle(event, now: now)
-    case .terminate:
-      isTerminating = true
-      localNode.metadata.flags.insert(.stopping)
-    case .leave(let isRestarting, let timeout):
-      if !isRestarting { localNode.metadata.flags.insert(.leaving) }
-      let keepsAddresses = isRestarting && cluster.extensions.contains(.gracefulRestart)
-      effects += layer2.beginShutdown(within: timeout, isRestarting: keepsAddresses)
-        .map(Effect.layer2)
-    case .stop:
-      let (commands, announced) = layer2.stop()
-      effects += commands.map(Effect.layer2) + [.stopped(announced: announced)]
-    case _ where isTerminating: break
+    case .terminate(let isPodDeleted): terminate(isPodDeleted: isPodDeleted, now: now)
+    case .workload(let workload): beginShutdown(workload, now: now)
+    case .leftGossip: break
     case .configuration(let new): setConfiguration(new, now: now)
     case .nodes(let nodes):
       table.setNodes(nodes) { [configuration] in configuration.treatsAlike($0, $1) }
@@ -208,7 +228,11 @@ package struct SpeakerStateMachine: Sendable {
       for (name, isReady) in pods ?? [:] { table.setPod(of: name, isReady: isReady) }
     case .members(let members):
       table.usesGossip = members != nil
-      for (name, member) in members ?? [:] { table.setMember(name, to: member) }
+      for (name, member) in members ?? [:] {
+        table.setMember(name, to: member)
+        let node = cluster.nodes[name].flatMap { $0.isMember ? $0 : nil }
+        layer2.owners.compareRecords(with: node?.metadata?.latestTakeover, of: name)
+      }
       if !exchange(&hasMembership, with: true), table.usesGossip {
         // A move caused by a wrong guess would be permanent with `ownership: Balanced`.
         table.awaitStartingSpeakers(includesReadyPods: configuration.balancesOwners)
@@ -221,6 +245,9 @@ package struct SpeakerStateMachine: Sendable {
       if layer2.setStatuses(statuses, for: key) {
         dirtyServices.insert(key)
         effects.append(.updateStatus(key))
+      }
+      if layer2.owners.latestTakeover != localNode.metadata.latestTakeover {
+        setTimer(.takeover, at: now + Self.takeoverPublicationDelay)
       }
     case .statusAccess(let isGranted):
       // Owners cannot be recorded without status objects, so all speakers must then follow upstream's order.
@@ -241,30 +268,19 @@ package struct SpeakerStateMachine: Sendable {
   private mutating func setConfiguration(
     _ new: ValidatedConfiguration, now: ContinuousClock.Instant
   ) {
-    let (old, oldFormer) = (exchange(&configuration, with: new), formerConfigurations)
-    if let expiry = formerConfigurations.update(from: old, to: new, now: now) {
-      setTimer(.configuration, at: expiry)
-    }
-    guard old != new || oldFormer != formerConfigurations else { return }
+    guard new != configuration else { return }
+    if hasStarted { updateGracePeriods(for: new, now: now) }
+    configuration = new
     localNode.namedInterfaces = Set(new.pools.flatMap(\.l2Advertisements).flatMap(\.interfaces))
     needsFullPass = true
   }
 
   private mutating func setInterfaces(_ interfaces: LocalInterfaces) {
-    let old = exchange(&localNode.interfaces, with: interfaces)
+    let old = exchange(&localNode.currentInterfaces, with: interfaces)
     table.kernelAnswersARP = interfaces.kernelAnswersARP
-    // If no subnet contains a node address, keep the previous subnets. An address that disappears briefly must not
-    // change the routes.
-    let own = cluster.nodes[table.localNode]?.allAddresses ?? []
-    if own.contains(where: { address in interfaces.subnets.contains { $0.contains(address) } })
-      || !hasStarted
-    {
-      bgp.policy.localNetworks = interfaces.subnets
-    }
     guard hasStarted,
       old?.supportByName != interfaces.supportByName || old?.published != interfaces.published
     else { return }
-    needsFullPass = true
     // If an advertisement selects interfaces by name, the status lists those that are usable.
     for (key, outcome) in layer2.outcomes
     where outcome.announcement.map({ $0.settings.interfaces != .all }) ?? false {
@@ -274,7 +290,8 @@ package struct SpeakerStateMachine: Sendable {
 
   private mutating func start(now: ContinuousClock.Instant) {
     localNode.start(
-      awaitsProbes: cluster.extensions.contains(.ranking) && table.hasEstablishedPeer, now: now)
+      awaitsProbes: cluster.extensions.contains(.serviceProbes) && table.hasEstablishedPeer,
+      now: now)
     publishMetadata(now: now)
     _ = table.takeChanges()
     for key in services.keys.sorted() { registerInitialService(key, now: now) }
@@ -299,16 +316,19 @@ package struct SpeakerStateMachine: Sendable {
         effects.append(.setPeers(table.peers))
       }
       if isFullPass {
-        effects.append(.setKernelProbes(isEnabled: cluster.extensions.contains(.gracefulRestart)))
+        failureDetection.usesKernelProbes = cluster.extensions.contains(.gracefulRestart)
+        effects.append(.setFailureDetection(failureDetection))
       }
       if hasStarted { reconcile(after: changes, isFullPass: isFullPass, now: now) }
       guard isFullPass || !changes.nodes.isEmpty else { break }
       effects.append(.nodesChanged(affectsCandidates: isFullPass))
       for name in changes.nodes { trackSilence(of: name, now: now) }
-      // The addresses that this node answers for on behalf of others cannot be probed from here.
-      if hasStarted {
-        updateProbeTargets(resamples: isFullPass || !changes.speakers.isEmpty, now: now)
-      }
+      scheduleCoverageCheck(now: now)
+      guard hasStarted else { continue }
+      // A change of the speakers can change the monitors, controls and helpers of other nodes.
+      let affectsAllNodes = isFullPass || !changes.speakers.isEmpty
+      let nodes = affectsAllNodes ? Set(cluster.nodes.keys).union(prober.nodes) : changes.nodes
+      updateChecks(of: nodes, returns: changes.returns, now: now)
     } while true
     if hasStarted, !hasCompletedRoutes, !localNode.metadata.flags.contains(.awaitingProbes) {
       hasCompletedRoutes = true
@@ -333,26 +353,31 @@ package struct SpeakerStateMachine: Sendable {
     setTimer(.silence(node: name), at: now + settings.nodeFailureDetectionTime)
   }
 
-  private mutating func publishMetadata(now: ContinuousClock.Instant) {
-    if !isTerminating {
-      let failing = prober.failingNodes
-      for node in failing
-      where !localNode.metadata.failingNodes.contains(SpeakerMetadata.hash(ofNode: node)) {
-        effects.append(.nodeFailed(node))
-      }
-      localNode.metadata.failingNodes = failing.map(SpeakerMetadata.hash(ofNode:))
-      let next = localNode.update(
-        isNetworkUnavailable: cluster.nodes[table.localNode]?.isNetworkUnavailable == true,
-        isMonitored: prober.hasBaseline, now: now)
-      if let next { setTimer(.metadata, at: next) }
+  private mutating func updateLocalNode(now: ContinuousClock.Instant) {
+    let node = cluster.nodes[table.localNode]
+    let isMonitored =
+      node?.isNetworkUnavailable == true && node?.speaker == .running
+      && cluster.extensions.contains(.serviceProbes) && !table.monitors(of: table.localNode).isEmpty
+    let old = localNode.interfaces
+    let context = LocalNode.Context(
+      node: node, isMonitored: isMonitored, toleratedOutage: toleratedOutage)
+    if let next = localNode.update(context, now: now) { setTimer(.metadata, at: next) }
+    let new = localNode.interfaces
+    bgp.policy.localNetworks = new.subnets
+    if old.supportByName != new.supportByName || old.published != new.published {
+      needsFullPass = true
     }
+  }
+
+  private mutating func publishMetadata(now: ContinuousClock.Instant) {
+    updateLocalNode(now: now)
     let (old, new) = (publishedMetadata, localNode.metadata)
     guard new != old else { return }
     publishedMetadata = new
     let encoded = new.encoded
     effects.append(.publish(encoded))
     // Decide on the basis of what the other speakers receive.
-    guard let received = SpeakerMetadata(decoding: encoded), !isTerminating else { return }
+    guard let received = SpeakerMetadata(decoding: encoded) else { return }
     if received.interfaces.count < new.interfaces.count,
       new.interfaces.count != old?.interfaces.count
     {
@@ -382,14 +407,14 @@ package struct SpeakerStateMachine: Sendable {
       setTimer(.reannounce, at: now + Self.reannounceDelay)
     }
     let claimed = due.compactMap { if case .claim(let address) = $0 { address } else { nil } }
-    effects += claimed.sorted().map { .layer2(.reannounce($0)) }
-    if due.contains(.configuration) { setConfiguration(configuration, now: now) }
+    reannounce(claimed.sorted())
+    if due.contains(.gracePeriods) { expireGracePeriods(now: now) }
+    if due.contains(.handoverCoverage) { checkHandoverCoverage() }
+    if due.contains(.takeover) { localNode.metadata.latestTakeover = layer2.owners.latestTakeover }
     if due.contains(.awaitedSpeakers) { table.stopAwaitingSpeakers() }
     if due.contains(.assignOwners) { dirtyServices.formUnion(layer2.assignOwners(cluster)) }
-    if due.contains(.reannounce) {
-      effects += layer2.announcedAddresses.map { .layer2(.reannounce($0)) }
-    }
-    if due.contains(.sample) { updateProbeTargets(resamples: true, now: now) }
+    if due.contains(.reannounce) { reannounce(layer2.announcedAddresses) }
+    if due.contains(.sample) { updateChecks(of: Set(prober.nodes), now: now) }
     if due.contains(.proxy), !exchange(&isReadingProxyStatus, with: true) {
       effects.append(.readProxyStatus)
     }

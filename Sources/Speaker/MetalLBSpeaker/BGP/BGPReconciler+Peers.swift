@@ -6,6 +6,7 @@ import ControllerRuntime
 import MetalLBAPI
 import NetworkAddresses
 import Synchronization
+import Timekeeping
 
 /// Passes the BGPPeers that select this node to the backend, and handles the events of their sessions.
 extension BGPReconciler {
@@ -31,6 +32,7 @@ extension BGPReconciler {
     }
     bfdState.withLock { $0.peers = peers }
     reconcileSessions()
+    peersLoaded.open()
   }
 
   /// Starts the BGP sessions. Call this only after all other processes have closed their sessions for this node.

@@ -68,7 +68,7 @@ extension BGPReconciler {
       -> NodeStatusWriter<ServiceBGPStatus>.DesiredStatus
     {
       let (isShuttingDown, isAnnounced) = reconciler.core.read {
-        ($0.isTerminating, $0.bgp[service].map { $0.announcement != nil })
+        ($0.shutdownReason != nil, $0.bgp[service].map { $0.announcement != nil })
       }
       let peers = reconciler.state.withLock { $0.advertisedPeers[service] }
       guard !isShuttingDown else { return .unknown }

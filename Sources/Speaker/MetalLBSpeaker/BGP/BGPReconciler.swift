@@ -16,7 +16,7 @@ import Timekeeping
 ///
 /// ```
 /// BGPPeer ─▶ updatePeers ──────▶ BGPBackend.setPeers ──┬─▶ BGPDaemon ─▶ BGPStateMachine ─▶ OPEN, UPDATE
-/// Effect ──▶ perform ──────────▶ BGPBackend.setRoutes ─┘   or FRRReconciler ─▶ FRR
+/// Effect ──▶ CoreReconciler ───▶ BGPBackend.setRoutes ─┘   or FRRReconciler ─▶ FRR
 ///
 /// peerReports ────────┬─▶ BGPEventRecorder ─▶ events
 ///                     ├─▶ reconcileSessions ─▶ BFDDaemon, BGPSessionState
@@ -65,21 +65,20 @@ final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
   let informers: SpeakerInformers
   let core: SpeakerCore
   let events: BGPEventRecorder
-  let pod: CurrentPod
   let time: TimeSource
   let serviceStatusWriter: NodeStatusWriter<ServiceBGPStatus>
   /// The writer of `BGPSessionState` objects, or nil if the backend writes them itself.
   let sessionStateWriter: NodeStatusWriter<BGPSessionState>?
   private let statusInformers: [any ServiceLifecycle.Service]
   private let frrK8sTakeover: FRRK8sTakeover
-  private let peersLoaded = Latch()
+  let peersLoaded = Latch()
 
   /// - Parameter connections: Returns this node's TCP connections.
   init(
     manager: Manager, backend: any BGPBackend, bfdDaemon: BFDDaemon?, options: SpeakerOptions,
     client: APIClient, informers: SpeakerInformers, core: SpeakerCore, statuses: StatusReconciler,
     events: AnnouncementEventRecorder,
-    pod: CurrentPod, connections: @escaping @Sendable () -> KernelConnections
+    connections: @escaping @Sendable () -> KernelConnections
   ) {
     self.backend = backend
     self.bfdDaemon = bfdDaemon
@@ -88,7 +87,6 @@ final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
     self.informers = informers
     self.core = core
     self.events = BGPEventRecorder(announcementRecorder: events, services: informers.services.store)
-    self.pod = pod
 
     time = manager.time
     queue = manager.makeQueue()
@@ -110,8 +108,6 @@ final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
     }
 
     state = Mutex(State(advertisedPeers: AdvertisedPeerTracker(start: time.now)))
-    core.effects.subscribe { [self] in perform($0) }
-    core.performedEffects.subscribe { [self] in report($0) }
   }
 
   var backgroundServices: [any ServiceLifecycle.Service] {
@@ -126,26 +122,20 @@ final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
     return .done
   }
 
-  private func perform(_ effect: SpeakerStateMachine.Effect) {
-    switch effect {
-    case .bgpChanged(let service, let change) where change.isRouteChange:
-      backend.setRoutes(change.routes, of: RouteSource(service))
-    case .completeInitialRoutes: backend.completeInitialRoutes()
-    case .nodesChanged(affectsCandidates: true):
-      guard let view = core.view else { return }
-      updatePeers(from: view)
-      peersLoaded.open()
-    default: break
-    }
+  func completeInitialRoutes() {
+    backend.completeInitialRoutes()
+    serviceStatusWriter.start(source: ServiceStatusSource(reconciler: self))
+    sessionStateWriter?.start(source: SessionStateSource(reconciler: self))
   }
 
-  private func report(_ effect: SpeakerStateMachine.Effect) {
-    switch effect {
-    case .bgpChanged(let service, let change): record(change, of: service)
-    case .completeInitialRoutes:
-      serviceStatusWriter.start(source: ServiceStatusSource(reconciler: self))
-      sessionStateWriter?.start(source: SessionStateSource(reconciler: self))
-    default: break
+  func closeSessions(_ mode: BGPShutdownMode, within timeout: Duration) async {
+    await backend.shutDown(mode, within: timeout)
+    // BFD stops last. Otherwise, some routers drop the routes that they retain for graceful restart.
+    await bfdDaemon?.shutDown(.adminDown)
+    let announcements = core.read { $0.bgp }
+    for service in announcements.announcedServices {
+      events.announcementRecorder.updateAnnouncedMetric(
+        for: service, from: announcements[service]?.announcement?.addresses ?? [], to: [])
     }
   }
 

@@ -59,7 +59,6 @@ final class HandoverReconciler: Reconciler {
     // The results of the last pass.
     var policies: [AddressFamily: [IPAddress: HandoverPolicy]] = [:]
     var probes: (sent: [HandoverProbe], received: [LinkAddress: IPAddress]) = ([], [:])
-    var coversLayer2Services = false
     var heldAddressBitmap = AddressBitmap([])
     var publishedStatus: HandoverStatus? = HandoverStatus()
   }
@@ -97,7 +96,7 @@ final class HandoverReconciler: Reconciler {
       state.withLock { _ = $0.changedServices.insert(service) }
       queue.add(.tables, after: Self.debounceInterval)
     }
-    core.onNodesChange { [queue] _ in queue.add(.tables) }
+    core.nodeChanges.subscribe { [queue] _ in queue.add(.tables) }
     nftables.proxyChanges.subscribe { [queue] in
       queue.add(.connections)
       queue.add(.tables)
@@ -135,10 +134,6 @@ final class HandoverReconciler: Reconciler {
       return exchange(&state.limitation, with: limitation)
     }
     if isFirstPass { queue.add(.connections) }
-    gossip.setFastFailoverEnabled(limitation == nil && rules.coversLayer2Services)
-    // After a short outage, a node must rejoin gossip before it is removed from the handover chains. Otherwise, its
-    // connections are reset.
-    gossip.setFastRejoinEnabled(limitation == nil)
     if limitation != .starting { started.open() }
     if limitation != previous {
       logger.log(
@@ -265,7 +260,6 @@ final class HandoverReconciler: Reconciler {
         if let port = service.info.ports.tcp { rules.tcpPorts[address] = port }
       }
     }
-    rules.coversLayer2Services = view.cluster.handoverCoversLayer2(services.values)
     let addresses = Set(rules.announcedServices.flatMap { services[$0]?.addresses ?? [] })
     let (isDraining, pause) = state.withLock { state in
       state.heldAddresses.setAnnounced(addresses, now: time.now)

@@ -57,13 +57,13 @@ final class HostRulesReconciler: Reconciler {
         node: node)
     }
     state.withLock { $0.rules.update(service, of: key, now: time.now) }
-    if core.hasSynced { queue.add(.table) }
+    if core.started.isOpen { queue.add(.table) }
   }
 
   func reconcile(_ key: Key) async throws -> ReconcileResult {
     if !state.withLock(\.isLoaded) {
       _ = try await time.withTimeout(Self.initialSyncTimeout) { [core] in
-        try await cancelWhenGracefulShutdown { try await core.waitForInitialSync() }
+        try await cancelWhenGracefulShutdown { try await core.started.wait() }
       }
       for name in nftables.informers.services.store.keys { updateHostRules(for: name) }
       state.withLock { $0.isLoaded = true }

@@ -28,7 +28,7 @@ protocol Layer2Backend: Sendable {
   func defend(_ address: IPAddress, isLimited: Bool)
   /// Answers on behalf of a node whose speaker is temporarily down, using that node's MAC addresses.
   func respond(
-    for address: IPAddress, interfaces: NameSelection, onBehalfOf owner: NodeMACAddresses)
+    for address: IPAddress, interfaces: NameSelection, onBehalfOf owner: [String: MACAddress])
   /// Stops answering on the owner's behalf when the owner announces the address or the timeout expires.
   func stopRespondingForOwner(of address: IPAddress, within duration: Duration)
   /// Sets the other nodes, which may legitimately answer for the same addresses.

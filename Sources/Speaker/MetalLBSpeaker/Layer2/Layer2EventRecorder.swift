@@ -174,11 +174,6 @@ struct Layer2EventRecorder: Sendable {
 
   // MARK: Probes
 
-  /// Counts a probe that the owner of an address did not answer.
-  func recordUnansweredProbe(_ address: IPAddress) {
-    incrementCounter("metallb_layer2_unanswered_total", dimensions: [("ip", "\(address)")])
-  }
-
   /// Reports that this speaker's probes show that a node does not serve traffic.
   func recordNodeNotServing(_ name: String, _ object: Node?) {
     announcementRecorder.logger.warning(
@@ -186,7 +181,7 @@ struct Layer2EventRecorder: Sendable {
     guard let object else { return }
     announcementRecorder.recorder.record(
       .warning, reason: EventReason.nodeNotServing.rawValue,
-      "Services do not respond through node \"\(name)\", so other nodes take over its addresses where possible: check the node's service proxy and network",
+      "the speaker on node \"\(name)\" is down, and clients cannot reach some Services through that node, so other nodes take over their addresses where possible: check the node's Pods, service proxy and network",
       on: object)
   }
 

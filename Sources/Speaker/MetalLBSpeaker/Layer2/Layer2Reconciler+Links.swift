@@ -8,8 +8,6 @@ import ServiceLifecycle
 
 extension Layer2Reconciler {
   /// Runs the backend and passes its events to the reconciler.
-  ///
-  /// The events bypass the queue, because they must be handled in order and cannot wait for the initial sync.
   struct BackendRunner: ServiceLifecycle.Service {
     let reconciler: Layer2Reconciler
 
@@ -33,13 +31,12 @@ extension Layer2Reconciler {
   }
 
   private func handle(_ addressEvent: AddressEvent) {
-    core.handle(.address(addressEvent))
-    if core.read({ $0.layer2.isTransferComplete }) { transferComplete.open() }
+    core.submit(.address(addressEvent))
     events.record(addressEvent)
   }
 
   private func handleInterfaceChange() {
-    core.handle(.interfaces(LocalInterfaces(backend.interfaces, kernel: backend.kernelAddresses)))
+    core.submit(.interfaces(LocalInterfaces(backend.interfaces, kernel: backend.kernelAddresses)))
     interfacesLoaded.open()
     core.configurationChecks.send(())
   }

@@ -13,12 +13,13 @@ extension Layer2Reconciler {
   func send(_ probe: Probe) async -> ProbeResult {
     var request: LinkProbeRequest
     switch probe.kind {
-    case .control: return await runProbe(TCPProbe(address: probe.address, port: probe.port))
     case .healthCheck:
       return await runProbe(TCPProbe(address: probe.address, port: probe.port, path: "/healthz"))
     case .neighbor:
       request = LinkProbeRequest(
-        addresses: [probe.address], ports: [], interfaces: probe.interfaces)
+        addresses: [probe.address], ports: [], interfaces: .named([probe.path.interface]))
+      // Request the node's own address with ordinary unicast requests, as before a SYN.
+      if probe.address == probe.path.nodeAddress { request.destination = probe.address }
     case .connection:
       request = LinkProbeRequest(
         addresses: [probe.path.nodeAddress], ports: [probe.port],
@@ -26,7 +27,7 @@ extension Layer2Reconciler {
       request.destination = probe.address
     }
     request.stopsAtFirstReply = true
-    request.knownMACAddresses[request.addresses[0]] = probe.path.macAddress
+    request.knownMACAddresses[probe.path.nodeAddress] = probe.path.macAddress
     let result = await backend.probeLinks(request)
     guard !result.interfaces.isEmpty else { return .notSent }
     guard probe.kind == .connection else { return result.replies.isEmpty ? .timedOut : .success }

@@ -79,6 +79,13 @@ extension Layer2Reconciler: NodeStatusSource {
     return node?.isReady == true ? .checkLater : .delete
   }
 
+  /// Writes the final status objects before the process exits.
+  func updateStatuses(of services: [NamespacedName], within timeout: Duration) async {
+    _ = try? await time.withTimeout(timeout) {
+      for name in services { _ = try await self.statusWriter.reconcile(name, source: self) }
+    }
+  }
+
   func didLoseAccess() { core.submit(.statusAccess(false)) }
 
   func didGainAccess() { core.submit(.statusAccess(true)) }

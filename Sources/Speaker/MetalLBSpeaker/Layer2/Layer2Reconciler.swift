@@ -8,10 +8,10 @@ import ServiceLifecycle
 import Synchronization
 import Timekeeping
 
-/// Performs the state machine's effects on the links: announcements with ARP and NDP, and probes of other nodes.
+/// Connects the state machine to the links: announcements with ARP and NDP, and probes of other nodes.
 ///
 /// ```
-///  SpeakerCore ─▶ effects ─▶ Layer2Reconciler ─┬─▶ Layer2Backend ───────▶ ARP, NDP, probes
+///  CoreReconciler ─────────▶ Layer2Reconciler ─┬─▶ Layer2Backend ───────▶ ARP, NDP, probes
 ///       ▲                                      ├─▶ NodeStatusWriter ────▶ ServiceL2Status
 ///       └─ interfaces, claims, probe results ──┴─▶ Layer2EventRecorder ─▶ logs, events, metrics
 /// ```
@@ -46,8 +46,6 @@ final class Layer2Reconciler: Reconciler {
   let runProbe: TCPProbe.Runner
   /// Opens once the backend has read the interfaces.
   let interfacesLoaded = Latch()
-  /// Opens during shutdown, once no address transfers are pending.
-  let transferComplete = Latch()
   let moveHistory: Mutex<Layer2MoveHistory>
   private let gossip: SpeakerGossip
 
@@ -68,8 +66,6 @@ final class Layer2Reconciler: Reconciler {
       of: .allNodes, options: options, client: client, time: time, logger: manager.logger)
     statusWriter = statuses.makeWriter(for: statusCache)
     moveHistory = Mutex(Layer2MoveHistory(startTime: time.wallClock))
-    core.effects.subscribe { [self] in perform($0) }
-    core.performedEffects.subscribe { [self] in report($0) }
     statusCache.informer.onChange { [self] in handleStatusChange($0) }
   }
 
@@ -101,36 +97,16 @@ final class Layer2Reconciler: Reconciler {
     return .done
   }
 
-  private func perform(_ effect: SpeakerStateMachine.Effect) {
-    switch effect {
-    case .layer2(let command): backend.perform(command)
-    case .setPeers(let peers): backend.setPeers(peers)
-    case .probe(let probe): queue.add(.probe(probe))
-    case .nodesChanged(affectsCandidates: true):
-      backend.setNamedInterfaces(core.read { $0.configuration.namedInterfaces })
-    default: break
-    }
-  }
-
-  private func report(_ effect: SpeakerStateMachine.Effect) {
-    switch effect {
-    case .layer2Changed(let service, let change): record(change, of: service)
-    case .updateStatus(let service): statusWriter.schedule(service)
-    case .nodeFailed(let name): events.recordNodeNotServing(name, informers.node(named: name))
-    case .addressUnanswered(let address): events.recordUnansweredProbe(address)
-    case .conflict(let event, let services): events.record(event, on: services)
-    case .interfacesOmitted: events.logOmittedInterfaces()
-    case .stopped(let announced):
-      events.recordShutdown(
-        withdrawing: announced, isLastSpeaker: core.view?.hasOtherMembers != true)
-    default: break
-    }
-  }
-
   /// Updates the move history and reports the change in logs, events and metrics.
-  private func record(_ change: Layer2Ownership.Change, of service: NamespacedName) {
+  func record(_ change: Layer2Ownership.Change, of service: NamespacedName) {
     let now = (time.now, time.wallClock)
-    let move = moveHistory.withLock { history in
+    var known = change
+    if change.outcome.announcement != nil, let owner = change.lastOwner,
+      core.read({ $0.hasNeverJoined(owner) })
+    {
+      known.previousOutcome = nil
+    }
+    let move = moveHistory.withLock { [change = known] history in
       history.record(change, of: service, now: now, departure: departure) { previous in
         core.read {
           let eligibility = try? $0.layer2.policy.eligibility(
@@ -154,10 +130,11 @@ final class Layer2Reconciler: Reconciler {
   /// Returns how a previous owner left, or nil if it is still a working member.
   private func departure(of name: String) -> Layer2Move.Departure? {
     let node = core.read { $0.cluster.nodes[name] }
-    // A restarting member counts as departed, because its addresses move if `onRestart` is `Move`.
-    guard node?.speaker == .running || node?.speaker == .starting else {
-      return gossip.departure(of: name)
+    if node?.gossip == .alive, node?.metadata?.flags.contains(.leaving) == true {
+      return Layer2Move.Departure(isGraceful: true, lastSeen: time.now)
     }
-    return node?.traffic == .failing ? Layer2Move.Departure() : nil
+    // A restarting member counts as departed, because its addresses move if `onRestart` is `Move`.
+    let isWorking = node?.speaker == .running || node?.speaker == .starting
+    return isWorking ? nil : gossip.departure(of: name)
   }
 }

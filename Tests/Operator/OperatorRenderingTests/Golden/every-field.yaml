@@ -361,6 +361,8 @@ spec:
           value: Realtime
         - name: METALLB_HOST_RULES
           value: Enabled
+        - name: METALLB_SERVICE_PROBES
+          value: Disabled
         - name: METALLB_NODE_FAILURE
           value: Fast
         - name: METALLB_POD_NAME

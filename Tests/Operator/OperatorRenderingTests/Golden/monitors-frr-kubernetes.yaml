@@ -168,14 +168,6 @@ spec:
         description: 'A device outside the cluster is claiming this address. To find its MAC address, run: kubectl metallb explain {{ $labels.ip }}'
         runbook_url: https://example.org/metallb/blob/HEAD/docs/operations/runbooks.md#metallbaddressconflict
         summary: Another host is using {{ $labels.ip }}
-    - alert: MetalLBAddressUnanswered
-      expr: sum by (ip) (increase(metallb_layer2_unanswered_total[10m]) > 0 or (metallb_layer2_unanswered_total unless metallb_layer2_unanswered_total offset 10m)) > 1
-      labels:
-        severity: critical
-      annotations:
-        description: 'A node announces this address, but another node gets no reply when it probes the address. To find the broken link, run: kubectl metallb explain {{ $labels.ip }}'
-        runbook_url: https://example.org/metallb/blob/HEAD/docs/operations/runbooks.md#metallbaddressunanswered
-        summary: ARP or NDP requests for {{ $labels.ip }} get no reply
     - alert: MetalLBAddressFlapping
       expr: sum by (ip) (increase(metallb_layer2_takeovers_total[30m])) > 5
       labels:

@@ -86,18 +86,6 @@ tests:
     - exp_labels: {severity: critical}
       exp_annotations:
         summary: "The MetalLB controller is down or is not being scraped"
-- name: one lost question is nothing, three are
-  interval: 30s
-  input_series:
-  - {series: 'metallb_layer2_unanswered_total{ip="192.0.2.10",pod="s1"}', values: '_x20 1x40'}
-  - {series: 'metallb_layer2_unanswered_total{ip="192.0.2.11",pod="s1"}', values: '_x20 1 2 3x40'}
-  alert_rule_test:
-  - alertname: MetalLBAddressUnanswered
-    eval_time: 13m
-    exp_alerts:
-    - exp_labels: {severity: critical, ip: 192.0.2.11}
-      exp_annotations:
-        summary: "ARP or NDP requests for 192.0.2.11 get no reply"
 - name: services by state
   interval: 30s
   input_series:
