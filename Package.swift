@@ -576,8 +576,8 @@ let groups: [[Target]] = [
       ],
       exclude: [
         "Kernels", "Releases", "chart.py", "connections.py", "diagnosis.py", "disruptions.py",
-        "handover.py", "host-rules.sh", "installers.py", "load.py", "release-faults.sh",
-        "requirements.txt", "second-network.sh", "shadow.py",
+        "faults.py", "handover.py", "host-rules.sh", "installers.py", "load.py", "quiet.py",
+        "release-faults.sh", "requirements.txt", "second-network.sh", "shadow.py",
       ],
       swiftSettings: settings),
   ],

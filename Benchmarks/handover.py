@@ -8,7 +8,6 @@ import argparse
 import collections
 import concurrent.futures
 import contextlib
-import ctypes
 import functools
 import ipaddress
 import itertools
@@ -16,7 +15,6 @@ import json
 import math
 import os
 import pathlib
-import re
 import select
 import socket
 import statistics
@@ -29,70 +27,22 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(ROOT / "Tests/EndToEndTests"))
 import handover as lab  # noqa: E402
+from faults import isolated  # noqa: E402
 from handover import NODES, on, run  # noqa: E402
+from lab_cluster import UPSTREAM, add_lab_options, cluster, install, network_namespace  # noqa: E402
 
-UPSTREAM = os.environ.get("METALLB_UPSTREAM")
 # Clients in these networks are behind a link with MTU 1400.
 REMOTE_NETWORKS = {"IPv4": "198.18.0.0/16", "IPv6": "2001:db8:1400::/64"}
 ROUND_TRIP_PORT = 9000
 client_numbers = itertools.count(1)
 
 
-@contextlib.contextmanager
-def network_namespace(path):
-    """Moves this thread to a network namespace. Sockets and processes stay in the namespace in which they were created."""
-    def enter(file):
-        if ctypes.CDLL(None, use_errno=True).setns(file.fileno(), 0) != 0:
-            raise OSError(ctypes.get_errno(), f"cannot enter {file.name}")
-
-    with open("/proc/thread-self/ns/net") as original, open(path) as target:
-        enter(target)
-        try:
-            yield
-        finally:
-            enter(original)
-
-
-@contextlib.contextmanager
-def cluster(proxy):
-    """Starts a lab and enters the network namespace of its client."""
-    command = [f"{options.binaries}/metallb-lab", "up", "--dual-stack", "--router", "bird", "--proxy", proxy,
-               "--kubernetes", options.kubernetes, *(["--upstream", UPSTREAM] if UPSTREAM else [])]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
-        try:
-            name = next((match[0] for line in process.stdout if (match := re.search("mlab-[0-9a-f]+", line))), None)
-            if not name:
-                sys.exit("error: the lab did not start")
-            variables = run(f"""eval "$(hack/lab env {name})"
-                CLIENT=/run/netns/$LAB_CLIENT_NETNS ADDRESSES=$LAB_ADDRESSES ADDRESSES6=$LAB_IPV6_ADDRESSES env -0""")
-            os.environ.update(variable.split("=", 1) for variable in variables.split("\0") if variable)
-            # Hash the five-tuple in the headers, like a hardware router. With policy 1, Linux reuses the hash that the
-            # sending socket attached to the packet, which crosses a veth and changes with each retransmission.
-            with network_namespace(lab.namespace("router")):
-                for family in "ipv4", "ipv6":
-                    pathlib.Path(f"/proc/sys/net/{family}/fib_multipath_hash_fields").write_text("0x37")
-                    pathlib.Path(f"/proc/sys/net/{family}/fib_multipath_hash_policy").write_text("3")
-            with network_namespace(os.environ["CLIENT"]):
-                yield
-        finally:
-            process.terminate()
-
-
 class Installation:
     """MetalLB and a Deployment with one Pod on each node, behind a layer 2 Service and two BGP Services."""
 
     def __init__(self, is_upstream):
-        manifest = (ROOT / "bundle/metallb-operator.yaml").read_text()
-        for component in ("controller", "speaker") if is_upstream else ():
-            image = f"localhost/{component}:{pathlib.Path(UPSTREAM).name}"
-            manifest = re.sub(rf"(name: {component.upper()}_IMAGE\n *value: ).*", rf"\g<1>{image}", manifest)
         lab.deploy("web", len(NODES))
-        run("""kubectl apply --server-side -f -
-            kubectl -n metallb-system wait --for=condition=Available deployment --all --timeout=3m
-            kubectl apply -f samples/metallb.yaml
-            kubectl -n metallb-system wait --for=condition=Available metallb/metallb --timeout=3m""", input=manifest)
-        # Upstream's native backend does not support IPv6.
-        lab.configure(["IPv4"] if is_upstream else ["IPv4", "IPv6"])
+        install(is_upstream)
         self.layer2 = lab.expose("web", "layer2", "Cluster")
         self.cluster_policy = lab.expose("web", "bgp", "Cluster")
         self.local_policy = lab.expose("web", "bgp", "Local", [{"name": "round-trip", "port": ROUND_TRIP_PORT}])
@@ -108,17 +58,6 @@ class Installation:
     def name(self, address):
         mode = "Layer 2" if address in self.layer2 else "BGP, `Local`" if address in self.local_policy else "BGP, `Cluster`"
         return f"{mode}, {lab.family(address)}"
-
-
-@contextlib.contextmanager
-def disconnected(node):
-    """Drops the node's frames in the switch. The link stays up."""
-    rules = f"type filter hook forward priority 0; iifname {node} drop; oifname {node} drop;"
-    on("switch", "nft -f -", input=f"table bridge outage {{ chain forward {{ {rules} }}; }}\n")
-    try:
-        yield
-    finally:
-        on("switch", "nft delete table bridge outage")
 
 
 # Each scenario yields rows. A row consists of a name, the text of the result, and whether the result is within its threshold.
@@ -143,7 +82,7 @@ def silence(installation):
     for seconds in 2, 7:
         node = lab.owner(installation.layer2)
         requests = lab.Requests(installation.layer2, options.connections)
-        with disconnected(node):
+        with isolated(node):
             time.sleep(seconds)
             has_moved = node not in lab.owners(installation.layer2)
         installation.settle()
@@ -167,7 +106,7 @@ def streams(installation, rounds=5, count=50):
     for _ in range(rounds):
         node, requests = lab.owner(installation.layer2), lab.Requests(installation.layer2, count)
         send(requests, b"Padding: ")
-        with disconnected(node):
+        with isolated(node):
             stream(requests, 2)
         stream(requests, 3)
         send(requests, b"\r\n")
@@ -237,7 +176,7 @@ def crash(installation):
     stale = {address: lab.tracked_connections(node, address) for address in addresses}
     requests = lab.Requests(addresses, options.connections)
     shares = {address: lab.tracked_connections(node, address) - stale[address] for address in addresses}
-    with disconnected(node):
+    with isolated(node):
         lab.wait_for_routes(addresses, len(NODES) - 1)
         time.sleep(2)
         failures = requests.finish(patience=5)
@@ -379,7 +318,7 @@ def measure(proxy):
     own = [variant for variant in options.variants if variant != "Upstream"]
     # Upstream gets its own lab, because the pools and peers differ.
     for variants in filter(None, [own, ["Upstream"] * ("Upstream" in options.variants)]):
-        with cluster(proxy):
+        with cluster(options, "--proxy", proxy):
             installation = Installation(is_upstream=variants is not own)
             for variant in variants:
                 lab.set_handover("Enabled" if variant == "Enabled" else "Disabled")
@@ -411,14 +350,9 @@ def main():
 
 VARIANTS = ["Enabled", "Disabled", *(["Upstream"] if UPSTREAM else [])]
 parser = argparse.ArgumentParser(prog="hack/bench handover", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-for option, choices in ("--scenarios", [*SCENARIOS, "overhead"]), ("--proxies", ["nftables", "iptables"]), ("--variants", VARIANTS):
-    parser.add_argument(option, nargs="+", choices=choices, default=choices, metavar="NAME", help=f"any of {', '.join(choices)} (default: all)")
 parser.add_argument("--connections", type=int, default=1000, metavar="COUNT", help="open connections to each address (default: 1000)")
 parser.add_argument("--pairs", type=int, default=10, metavar="COUNT", help="paired runs of the scenario overhead (default: 10)")
-parser.add_argument("--binaries", type=os.path.abspath, required=True, metavar="DIRECTORY",
-                    help="directory with metallb and metallb-lab (default in hack/bench: a new release build)")
-parser.add_argument("--kubernetes", type=os.path.abspath, default=ROOT / ".build/kubernetes/bin", metavar="DIRECTORY",
-                    help="directory with the Kubernetes binaries (default: .build/kubernetes/bin)")
+add_lab_options(parser, scenarios=[*SCENARIOS, "overhead"], proxies=["nftables", "iptables"], variants=VARIANTS)
 options = parser.parse_args()
 if options.connections < 1 or options.pairs < 2:
     parser.error("--connections must be at least 1, and --pairs must be at least 2")

@@ -10,6 +10,9 @@ extension SharedLabTests {
       "released_address", "speakers_deleted", "address_on_node", "bound_addresses",
       "pool_of_node_address", "bgp_shutdown_without_api_server", "broken_service", "slow_proxy",
       "network_unavailable", "lost_network", "restart_while_in_use", "balanced_without_api_server",
+      "balanced_node_without_api_server", "endpoint_node_stops_forwarding",
+      "different_interface_names", "lost_pod_routes", "shutdown_with_hung_api_server",
+      "staggered_start", "unadvertised_pool", "pool_returns_first",
     ]
 
     @Test(.timeLimit(.minutes(60)))

@@ -61,6 +61,7 @@ def main(event):
 
 
 EVENTS = {event.__name__: event for event in (rollout, crash, outage)}
-if len(sys.argv) != 2 or sys.argv[1] not in EVENTS:
-    sys.exit(f"usage: connections.py {'|'.join(EVENTS)}")
-main(EVENTS[sys.argv[1]])
+if __name__ == "__main__":
+    if len(sys.argv) != 2 or sys.argv[1] not in EVENTS:
+        sys.exit(f"usage: connections.py {'|'.join(EVENTS)}")
+    main(EVENTS[sys.argv[1]])

@@ -9,9 +9,11 @@ describes. Prints one line per measurement: its name, its value and its goal, se
 import concurrent.futures
 import contextlib
 import ipaddress
+import itertools
 import json
 import os
 import pathlib
+import re
 import signal
 import socket
 import subprocess
@@ -19,18 +21,12 @@ import sys
 import threading
 import time
 
+from faults import (SECOND_ADDRESS, NodeWarnings, advertised_pool, applied, capturing, dropping, filtering, isolated, named, paused,
+                    processes, recording, second_network, send, without_api_server)
+from handover import NODES, apply, namespace, node_of, on, run
+
 ADDRESS = os.environ["ADDRESSES"].split("-")[0]
-NAMESPACES = os.environ["CLIENT"].removesuffix("client")
-NODES = ["node-1", "node-2", "node-3"]
 STREAMS = 200
-
-
-def run(command, **options):
-    return subprocess.run(["bash", "-ec", command], check=True, text=True, stdout=subprocess.PIPE, **options).stdout
-
-
-def on(host, command, **options):
-    return run(f"nsenter --net={NAMESPACES}{host} {command}", **options)
 
 
 def report(name, value, goal):
@@ -78,47 +74,6 @@ def settle():
     time.sleep(10)  # Lets the speakers finish handing addresses back.
 
 
-def processes(node):
-    """Returns the command name and cgroups of each process on the node, including those in containers."""
-    namespace, found = os.stat(NAMESPACES + node).st_ino, {}
-    for directory in pathlib.Path("/proc").glob("[0-9]*"):
-        with contextlib.suppress(OSError):
-            cgroups = (directory / "cgroup").read_text()
-            if f"/{node}/kubepods" in cgroups or (directory / "ns/net").stat().st_ino == namespace:
-                found[int(directory.name)] = ((directory / "comm").read_text().strip(), cgroups)
-    return found
-
-
-def named(node, *names):
-    return [pid for pid, (name, _) in processes(node).items() if name in names]
-
-
-def send(number, pids):
-    for pid in pids:
-        with contextlib.suppress(ProcessLookupError):
-            os.kill(pid, number)
-
-
-@contextlib.contextmanager
-def paused(pids):
-    send(signal.SIGSTOP, pids)
-    try:
-        yield
-    finally:
-        send(signal.SIGCONT, pids)
-
-
-@contextlib.contextmanager
-def dropping(*matches):
-    """Drops the matching frames in the switch. The links stay up."""
-    rules = "".join(f"{match} drop;" for match in matches)
-    on("switch", "nft -f -", input=f"table bridge outage {{ chain forward {{ type filter hook forward priority 0; {rules} }}; }}\n")
-    try:
-        yield
-    finally:
-        on("switch", "nft delete table bridge outage")
-
-
 @contextlib.contextmanager
 def counting_resets(name):
     """Keeps streams open during the event, and reports how many of them broke."""
@@ -156,14 +111,19 @@ def timing_failures(name, goal):
     report(f"{name}: seconds of failed connections", failures[-1] - failures[0] + 0.05 if failures else 0, goal)
 
 
-@contextlib.contextmanager
-def policy_local():
-    """Runs one Pod on each node, behind a Service with externalTrafficPolicy: Local."""
+def spread_pods():
+    """Runs one Pod on each node."""
     spread = {"maxSkew": 1, "topologyKey": "kubernetes.io/hostname", "whenUnsatisfiable": "DoNotSchedule",
               "labelSelector": {"matchLabels": {"app": "web"}}, "matchLabelKeys": ["pod-template-hash"]}
     patch = {"spec": {"replicas": len(NODES), "template": {"spec": {"topologySpreadConstraints": [spread]}}}}
-    run(f"""kubectl patch deployment web -p '{json.dumps(patch)}'
-        kubectl patch service web -p '{{"spec":{{"externalTrafficPolicy":"Local"}}}}'""")
+    run(f"kubectl patch deployment web -p '{json.dumps(patch)}'")
+
+
+@contextlib.contextmanager
+def policy_local():
+    """Runs one Pod on each node, behind a Service with externalTrafficPolicy: Local."""
+    spread_pods()
+    run("""kubectl patch service web -p '{"spec":{"externalTrafficPolicy":"Local"}}'""")
     settle()
     yield
     run("""kubectl patch service web -p '{"spec":{"externalTrafficPolicy":"Cluster"}}'""")
@@ -211,12 +171,15 @@ def crash():
         report("The owner crashes: seconds until another node has the address", wait_until(lambda: mac_address() not in (old, None)), 4)
 
 
+def containers(node):
+    return [pid for pid, (_, cgroups) in processes(node).items() if "/kubepods" in cgroups]
+
+
 def containers_stop():
     with policy_local():
         node = owner()
-        containers = [pid for pid, (_, cgroups) in processes(node).items() if "/kubepods" in cgroups]
         with paused(named(node, "kubelet")), timing_failures("Policy Local, the owner's kubelet and containers stop", 1) as has_recovered:
-            send(signal.SIGTERM, containers)
+            send(signal.SIGTERM, containers(node))
             wait_until(has_recovered)
 
 
@@ -242,12 +205,12 @@ def speakers_deleted():
 
 
 @contextlib.contextmanager
-def second_service(address, options="--target-port=http"):
-    run(f"kubectl expose deployment web --name=second --type=LoadBalancer --port=80 {options}" + (f" --load-balancer-ip={address}" if address else ""))
+def second_service(address, options="--target-port=http", name="second"):
+    run(f"kubectl expose deployment web --name={name} --type=LoadBalancer --port=80 {options}" + (f" --load-balancer-ip={address}" if address else ""))
     try:
         yield
     finally:
-        run("kubectl delete service second")
+        run(f"kubectl delete service {name}")
 
 
 @contextlib.contextmanager
@@ -259,17 +222,10 @@ def configured(address, host):
         on(host, f"ip address delete {address}/32 dev eth0")
 
 
-def isolated(node):
-    return dropping(f"iifname {node}", f"oifname {node}")
-
-
-def without_api_server():
-    return paused(named("control", "kube-apiserver"))
-
-
 def responders(address=ADDRESS, interface="eth0"):
     """Returns the nodes that answer an ARP request."""
-    output = run(f"arping -b -c 1 -w 1 -I {interface} {address} || true").lower()
+    # With a count, arping would exit after the first reply.
+    output = run(f"arping -b -w 1 -I {interface} {address} || true").lower()
     return {node for node in NODES if json.loads(on(node, f"ip -json link show {interface}"))[0]["address"] in output}
 
 
@@ -305,23 +261,27 @@ def pool_of_node_address():
     run("kubectl -n metallb-system delete ipaddresspool own")
 
 
-def bgp_shutdown_without_api_server():
-    """The speaker waits 3 s for the API server, and gives routers 2.5 s to shift traffic. The node keeps forwarding meanwhile."""
-    run('kubectl apply -f "$ROUTER_OBJECTS"')
+@contextlib.contextmanager
+def routed_service():
+    """Advertises a second Service over BGP, and yields a function that counts the router's next hops for it."""
+    # BFD would remove the route of a stopped speaker in any case.
+    run('sed /bfdProfile/d "$ROUTER_OBJECTS" | kubectl apply -f -')
     annotation = json.dumps({"metadata": {"annotations": {"metallb.io/address-pool": "router"}}})
     with second_service(None, f"--target-port=http --overrides='{annotation}'"):
         run("kubectl wait service second --for=jsonpath={.status.loadBalancer.ingress[0].ip}")
         address = run("kubectl get service second -o jsonpath={.status.loadBalancer.ingress[0].ip}")
         next_hops = lambda: on("router", f"ip route show {address}").count("via")
         wait_until(lambda: next_hops() == len(NODES))
-        # BFD would remove the route in any case.
-        run("""kubectl -n metallb-system patch $(kubectl -n metallb-system get bgppeers -o name) --type=merge -p '{"spec":{"bfdProfile":null}}'""")
-        time.sleep(15)
-        wait_until(lambda: next_hops() == len(NODES))
+        yield next_hops
+    run('kubectl delete -f "$ROUTER_OBJECTS"')
+
+
+def bgp_shutdown_without_api_server():
+    """The speaker waits 3 s for the API server, and gives routers 2.5 s to shift traffic. The node keeps forwarding meanwhile."""
+    with routed_service() as next_hops:
         with without_api_server(), paused(named(NODES[0], "kubelet")):
             send(signal.SIGTERM, named(NODES[0], "speaker"))
             report("BGP, a node shuts down without the API server: seconds until its route is gone", wait_until(lambda: next_hops() < len(NODES)), 6)
-    run('kubectl delete -f "$ROUTER_OBJECTS"')
 
 
 def broken_service():
@@ -346,37 +306,33 @@ def slow_proxy():
     report("The same: seconds until the node has the address again", wait_until(lambda: responders() == {node}), 15)
 
 
+def set_network_unavailable(node, status):
+    patch = {"status": {"conditions": [{"type": "NetworkUnavailable", "status": status, "reason": "Test"}]}}
+    run(f"kubectl patch node {node} --subresource=status -p '{json.dumps(patch)}'")
+
+
 def network_unavailable():
     with counting_resets("Each node is NetworkUnavailable for 5 s"):
         for node in NODES:
             for status, seconds in (("True", 5), ("False", 1)):
-                patch = {"status": {"conditions": [{"type": "NetworkUnavailable", "status": status, "reason": "Test"}]}}
-                run(f"kubectl patch node {node} --subresource=status -p '{json.dumps(patch)}'")
+                set_network_unavailable(node, status)
                 time.sleep(seconds)
 
 
+@contextlib.contextmanager
+def service_on_second_network():
+    """Yields the owner of an address in the subnet of a second interface, which the advertisement does not list."""
+    with second_network(), second_service(SECOND_ADDRESS):
+        wait_until(lambda: fetch_with_arp(SECOND_ADDRESS))
+        time.sleep(6)  # The speakers report a new interface after 3 s.
+        [node] = responders(SECOND_ADDRESS, "eth1")
+        yield node
+
+
 def lost_network():
-    """The pool is in the subnet of a second interface, which the advertisement does not list."""
-    address = "198.18.0.200"
-    pool = {"apiVersion": "metallb.io/v1beta1", "kind": "IPAddressPool", "metadata": {"name": "second", "namespace": "metallb-system"},
-            "spec": {"addresses": [f"{address}/32"], "autoAssign": False}}
-    with contextlib.ExitStack() as cleanup:
-        on("switch", "ip link add name second up type bridge")
-        cleanup.callback(on, "switch", "ip link delete second")
-        for number, host in enumerate(["client", *NODES], 1):
-            on("switch", f"ip link add name second{number} master second up type veth peer name eth1 netns {NAMESPACES}{host}")
-            cleanup.callback(on, "switch", f"ip link delete second{number}")
-            on(host, f"ip address add 198.18.0.{number}/24 dev eth1")
-            on(host, "ip link set eth1 up")
-        for resource in pool, pool | {"kind": "L2Advertisement", "spec": {"ipAddressPools": ["second"]}}:
-            run("kubectl apply -f -", input=json.dumps(resource))
-            cleanup.callback(run, "kubectl delete -f -", input=json.dumps(resource))
-        with second_service(address):
-            wait_until(lambda: fetch_with_arp(address))
-            time.sleep(3)
-            [node] = responders(address, "eth1")
-            on("switch", f"ip link set second{NODES.index(node) + 2} down")
-            report("The owner loses the pool's network: seconds until the address is reachable", wait_until(lambda: fetch_with_arp(address)), 2)
+    with service_on_second_network() as node:
+        on("switch", f"ip link set {node}-eth1 down")
+        report("The owner loses the pool's network: seconds until the address is reachable", wait_until(lambda: fetch_with_arp(SECOND_ADDRESS)), 4)
 
 
 def restart_while_in_use():
@@ -389,11 +345,12 @@ def restart_while_in_use():
         report("Speakers restart while another host has a requested address: nodes that answer", len(responders(address)), 0)
 
 
-def balanced_without_api_server():
-    def set_ownership(value):
-        patch = json.dumps({"spec": {"extensions": {"ownership": value}}})
-        run(f"kubectl -n metallb-system patch $(kubectl -n metallb-system get l2advertisements -o name) --type=merge -p '{patch}'")
+def set_ownership(value):
+    patch = json.dumps({"spec": {"extensions": {"ownership": value}}})
+    run(f"kubectl -n metallb-system patch $(kubectl -n metallb-system get l2advertisements -o name) --type=merge -p '{patch}'")
 
+
+def balanced_without_api_server():
     set_ownership("Balanced")
     time.sleep(3)
     node = owner()
@@ -408,10 +365,188 @@ def balanced_without_api_server():
     set_ownership(None)
 
 
+def balanced_node_without_api_server():
+    set_ownership("Balanced")
+    for role, offset in ("another node", 1), ("the owner", 0):
+        time.sleep(5)
+        node = NODES[NODES.index(owner()) - offset]
+        with dropping(f"iifname {node} oifname control", f"iifname control oifname {node}"):
+            with isolated(node):
+                time.sleep(6)
+            start = last = time.monotonic()
+            while (now := time.monotonic()) < start + 12:
+                if len(responders()) != 1:
+                    last = now
+        report(f"Balanced, only {role} has no API server, and is silent for 6 s: seconds until exactly one node replies", last - start, 3)
+    set_ownership(None)
+
+
+@contextlib.contextmanager
+def only_endpoint_on(node):
+    """Restricts the Service to the Pods on one node."""
+    run(f"""kubectl label pods -l app=web --field-selector spec.nodeName={node} selected=true
+        kubectl patch service web -p '{{"spec":{{"selector":{{"selected":"true"}}}}}}'""")
+    time.sleep(3)
+    yield
+    run("""kubectl patch service web -p '{"spec":{"selector":{"selected":null}}}'
+        kubectl label pods -l app=web selected-""")
+
+
+def owner_and_other_node():
+    """Runs one Pod on each node, and returns the owner and another node."""
+    spread_pods()
+    settle()
+    node = owner()
+    return node, NODES[NODES.index(node) - 1]
+
+
+@contextlib.contextmanager
+def arp_replies():
+    """Yields a function that returns the node that each ARP reply for the address points to, in order."""
+    with capturing("client", "-i", "eth0", "arp") as read:
+        yield lambda: [node_of(mac) for mac in re.findall(rf"Reply {ADDRESS} is-at ([0-9a-f:]+)", " ".join(read()))]
+
+
+def endpoint_node_stops_forwarding():
+    """The Service fails through every node, but still works for processes on the broken node."""
+    node, broken = owner_and_other_node()
+    name, warnings = "The node with the only Pod stops forwarding", NodeWarnings()
+    with only_endpoint_on(broken), arp_replies() as replies, filtering(namespace(broken), "forward", "drop"):
+        time.sleep(20)
+        report(f"{name}: other nodes that announce the address", len((responders() | set(replies())) - {node}), 0)
+        report(f"{name}: warnings about nodes", len(warnings.read()), 0)
+
+
+def failed_connections(address, seconds):
+    """Connects repeatedly, each time with an empty ARP cache, and returns the number of failures."""
+    failures, end = 0, time.monotonic() + seconds
+    while time.monotonic() < end:
+        run(f"ip neighbour flush to {address}")
+        failures += not fetch(address, timeout=1.5)
+        time.sleep(0.2)
+    return failures
+
+
+@contextlib.contextmanager
+def unschedulable(node):
+    """Keeps new Pods, including speakers, off the node."""
+    run(f"kubectl taint node {node} disruption:NoSchedule")
+    try:
+        yield
+    finally:
+        run(f"kubectl taint node {node} disruption-")
+
+
+def different_interface_names():
+    """The pool's network is eth2 on the owner and eth1 on the other nodes. The owner's eth1 is on an unrelated network."""
+    with service_on_second_network() as node:
+        on(node, "ip -batch -", input=f"""link set eth1 down
+            link set eth1 name eth2 up
+            link add name eth1 up type veth peer name unrelated netns {namespace("switch")}
+            address add 198.19.0.1/24 dev eth1\n""")
+        on("switch", "ip link set unrelated up")
+        time.sleep(8)
+        with unschedulable(node):
+            run(f"kubectl -n metallb-system delete pods -l component=speaker --field-selector spec.nodeName={node}")
+            report("A speaker restarts on a node with different interface names: failed connections", failed_connections(SECOND_ADDRESS, 8), 0)
+        on(node, "ip link delete eth1")
+
+
+def lost_pod_routes():
+    """Services with the Local policy still work through the node, and outnumber the Service with the Cluster policy."""
+    spread_pods()
+    with contextlib.ExitStack() as cleanup:
+        overrides = json.dumps({"spec": {"externalTrafficPolicy": "Local"}})
+        for number in range(3):
+            cleanup.enter_context(second_service(None, f"--target-port=http --overrides='{overrides}'", f"local-{number}"))
+        # New speakers have no probe results from before the Services were ready.
+        run("kubectl -n metallb-system delete pods -l component=speaker")
+        node, other = owner_and_other_node()
+        routes = [route for route in on(node, "ip route show").splitlines() if re.match(r"\S+/\d+ via ", route)]
+        cleanup.enter_context(only_endpoint_on(other))
+        cleanup.callback(set_network_unavailable, node, "False")
+        for route in routes:
+            cleanup.callback(on, node, f"ip route replace {route}")
+            on(node, f"ip route replace blackhole {route.split()[0]}")
+        set_network_unavailable(node, "True")
+        report("The owner is NetworkUnavailable and has lost its Pod routes: seconds until a Cluster Service is reachable",
+               wait_until(lambda: fetch(timeout=0.2)), 2)
+
+
+def shutdown_with_hung_api_server():
+    name = "The owner shuts down while the API server hangs"
+    with routed_service() as next_hops, policy_local():
+        node = owner()
+        with arp_replies() as replies, without_api_server(), paused(named(node, "kubelet")), concurrent.futures.ThreadPoolExecutor() as pool:
+            send(signal.SIGTERM, containers(node))
+            withdrawal = pool.submit(wait_until, lambda: next_hops() < len(NODES))
+            run(f"arping -b -c 6 -I eth0 {ADDRESS} || true")
+            report(f"{name}: seconds until its route is gone", withdrawal.result(), 2)
+            after_move = list(itertools.dropwhile(lambda other: other == node, replies()))
+        if not after_move:
+            sys.exit(f"the address did not leave {node}")
+        report(f"{name}: ARP replies that point to it after the move", after_move.count(node), 0)
+
+
+def staggered_start():
+    """The speaker of the address's owner starts last."""
+    name = "The MetalLB resource is recreated, and the speakers start 6 s apart"
+    last = owner()
+    first, second = sorted(set(NODES) - {last})
+    run("kubectl -n metallb-system delete metallb metallb")
+    wait_until(lambda: not run("kubectl -n metallb-system get pods -l component=speaker -o name"))
+    warnings = NodeWarnings()
+    moves = "-ojsonpath={.status.extensions.previous}{'\\n'}"
+    with recording("client", "kubectl", "-n", "metallb-system", "get", "servicel2statuses", "--watch-only", moves) as read:
+        # The Pods exist from the beginning, as they do while their nodes pull the image.
+        with paused(named(last, "kubelet")):
+            with paused(named(second, "kubelet")):
+                # The speakers wait for the controller, so it must run on the first node.
+                run(f"kubectl cordon {second} {last}; kubectl apply -f samples/metallb.yaml")
+                wait_until(lambda: named(first, "speaker"))
+                run(f"kubectl uncordon {second} {last}")
+                time.sleep(5)
+            time.sleep(6)
+        settle()
+        report(f"{name}: moves attributed to a node failure", len({move for move in read() if "Death" in move}), 0)
+    report(f"{name}: warnings about nodes", len(warnings.read()), 0)
+
+
+def unpooled_address():
+    """Returns an address in the nodes' subnet that the default pool does not contain."""
+    return str(ipaddress.ip_address(ADDRESS) - 1)
+
+
+def unadvertised_pool():
+    address = unpooled_address()
+    with applied(*advertised_pool("old", address)):
+        time.sleep(2)
+    pool, _ = advertised_pool("new", address)
+    with applied(pool), second_service(address):
+        run("kubectl wait service second --for=jsonpath={.status.loadBalancer.ingress[0].ip}")
+        report("A pool without an advertisement replaces an advertised pool: nodes that announce a new Service",
+               len({node for _ in range(5) for node in responders(address)}), 0)
+
+
+def pool_returns_first():
+    address = unpooled_address()
+    pool, advertisement = advertised_pool("recreated", address)
+    with applied(pool, advertisement), second_service(address):
+        wait_until(lambda: fetch_with_arp(address))
+        run("kubectl -n metallb-system delete ipaddresspool/recreated l2advertisement/recreated")
+        failures = failed_connections(address, 1)
+        for resource in pool, advertisement:
+            apply(resource)
+            failures += failed_connections(address, 4)
+        report("A deleted pool returns 4 s before its advertisement: failed connections", failures, 0)
+
+
 SCENARIOS = {scenario.__name__: scenario for scenario in (
     no_health_port, short_outages, partition, crash, containers_stop, hang, released_address, speakers_deleted, address_on_node,
     bound_addresses, pool_of_node_address, bgp_shutdown_without_api_server, broken_service, slow_proxy, network_unavailable,
-    lost_network, restart_while_in_use, balanced_without_api_server)}
+    lost_network, restart_while_in_use, balanced_without_api_server, balanced_node_without_api_server,
+    endpoint_node_stops_forwarding, different_interface_names, lost_pod_routes, shutdown_with_hung_api_server, staggered_start,
+    unadvertised_pool, pool_returns_first)}
 if len(sys.argv) != 2 or sys.argv[1] not in SCENARIOS:
     sys.exit(f"usage: disruptions.py {'|'.join(SCENARIOS)}")
 settle()

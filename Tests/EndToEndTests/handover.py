@@ -4,8 +4,8 @@
 Usage: handover.py METALLB
 
 METALLB is the path of the binary. Run the script in the client's network namespace of a dual-stack lab with a router, after
-installing MetalLB, with the variables CLIENT, ADDRESSES and ADDRESSES6 that Shell.swift describes. connections.py
-and Benchmarks/handover.py import this file.
+installing MetalLB, with the variables CLIENT, ADDRESSES and ADDRESSES6 that Shell.swift describes. Other test
+scripts and benchmarks import this file.
 """
 import contextlib
 import json
@@ -58,12 +58,13 @@ def lan_address(host, family_name):
     return network + separator + {"client": "2", "router": "3"}[host]
 
 
+def metallb_object(kind, name, version="v1beta1", **spec):
+    return {"apiVersion": f"metallb.io/{version}", "kind": kind, "spec": spec,
+            "metadata": {"name": name, "namespace": "metallb-system"}}
+
+
 def configure(routed_families=tuple(ROUTED)):
     """Creates the pools `layer2` and `bgp`, and routes the client through the router."""
-    def metallb_object(kind, name, version="v1beta1", **spec):
-        return {"apiVersion": f"metallb.io/{version}", "kind": kind, "spec": spec,
-                "metadata": {"name": name, "namespace": "metallb-system"}}
-
     on("router", f"ip address replace {lan_address('router', 'IPv6')}/64 dev eth0 nodad")
     for name, prefix in ROUTED.items():
         on("client", f"ip route replace {prefix} via {lan_address('router', name)}")
@@ -82,9 +83,9 @@ def deploy(name, replicas, **container):
     """Creates a Deployment of the lab's HTTP server, with at most one Pod on each node."""
     selector = {"matchLabels": {"app": name}}
     anti_affinity = [{"labelSelector": selector, "topologyKey": "kubernetes.io/hostname"}]
-    container |= {"name": "web", "image": "docker.io/nginxinc/nginx-unprivileged:stable", "args": ["--host", "::"],
-                  "resources": {"requests": {"cpu": "200m"}},
-                  "readinessProbe": {"httpGet": {"port": 8080}, "periodSeconds": 1, "timeoutSeconds": 30}}
+    container = {"name": "web", "image": "docker.io/nginxinc/nginx-unprivileged:stable", "args": ["--host", "::"],
+                 "resources": {"requests": {"cpu": "200m"}},
+                 "readinessProbe": {"httpGet": {"port": 8080}, "periodSeconds": 1, "timeoutSeconds": 30}} | container
     apply({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": {
         "replicas": replicas, "selector": selector, "strategy": {"rollingUpdate": {"maxSurge": 1, "maxUnavailable": 0}},
         "template": {"metadata": {"labels": {"app": name}}, "spec": {
@@ -125,11 +126,15 @@ def fetch(address):
     return False
 
 
+def node_of(mac_address):
+    """Returns the node that has a MAC address. The last byte of the address is the number of the node."""
+    return f"node-{int(mac_address[-2:], 16)}"
+
+
 def owners(addresses):
     """Returns the nodes to which the client sends packets for the layer 2 addresses."""
     entries = [entry for entry in json.loads(run("ip -json neighbour")) if entry["dst"] in addresses]
-    # The last byte of a node's MAC address is the number of the node.
-    return {f"node-{int(entry['lladdr'][-2:], 16)}" for entry in entries if "lladdr" in entry}
+    return {node_of(entry["lladdr"]) for entry in entries if "lladdr" in entry}
 
 
 def wait_for_routes(addresses, count):
