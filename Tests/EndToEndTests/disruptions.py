@@ -184,8 +184,9 @@ def containers_stop():
 
 
 def hang():
+    """The address moves when gossip declares the speaker dead, as with upstream. A probe must not move it any sooner."""
     with policy_local():
-        with paused(list(processes(owner()))), timing_failures("Policy Local, all processes of the owner hang", 5) as has_recovered:
+        with paused(list(processes(owner()))), timing_failures("Policy Local, all processes of the owner hang", 6) as has_recovered:
             wait_until(has_recovered)
 
 

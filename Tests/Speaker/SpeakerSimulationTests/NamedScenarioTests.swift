@@ -23,6 +23,12 @@ import Testing
     }
   }
 
+  /// A probe fails after a node has given way in a partition.
+  @Test(arguments: [2_080_800_020, 2_080_800_106] as [UInt64])
+  func `Probe results that once moved an address back do not`(seed: UInt64) throws {
+    try AdversaryScenario.run(seed: seed)
+  }
+
   /// With this seed, the other speakers change their metadata during the outage, after the node has suspected them.
   @Test func `A node rejoins immediately although its suspicions are outdated`() throws {
     try NamedScenario.balancedSilenceOfNodeWithoutAPIServer.run(seed: 3)
