@@ -193,7 +193,6 @@ let groups: [[Target]] = [
       pure(
         "LegacyConfiguration",
         ["NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI"]),
-      pure("ChartValues", ["KubernetesAPI", "KubernetesYAML", "MetalLBAPI"]),
       pure(
         "ClusterConfiguration",
         ["NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "LegacyConfiguration", algorithms]),
@@ -209,12 +208,11 @@ let groups: [[Target]] = [
         "LegacyConfiguration",
         ["NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI", "GoldenFiles"],
         exclude: ["Golden"]),
-      tests("ChartValues", ["KubernetesAPI", "KubernetesYAML", "MetalLBAPI"]),
       tests(
         "ClusterConfiguration",
         [
           "NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "LegacyConfiguration",
-          "SeededRandomness", "GoldenFiles",
+          "KubernetesYAML", "SeededRandomness", "GoldenFiles",
         ], exclude: ["Golden"]),
     ]),
   group(
@@ -385,7 +383,7 @@ let groups: [[Target]] = [
         "OperatorRendering",
         [
           "CEmbeddedFiles", "NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI",
-          "LegacyConfiguration", "ChartValues",
+          "LegacyConfiguration",
         ], exclude: ["Resources"]),
       shell(
         "MetalLBOperator",
@@ -399,7 +397,7 @@ let groups: [[Target]] = [
       tests(
         "OperatorRendering",
         [
-          "ChartValues", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI", "PrometheusMetrics",
+          "KubernetesAPI", "KubernetesYAML", "MetalLBAPI", "PrometheusMetrics",
           "GoldenFiles", subprocess,
         ], exclude: ["Golden", "Monitoring", "Recordings"]),
       tests(
@@ -428,7 +426,7 @@ let groups: [[Target]] = [
         "KubectlPlugin",
         [
           "ErrorText", "NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI",
-          "LegacyConfiguration", "ChartValues", "OperatorRendering", "KubernetesClient",
+          "LegacyConfiguration", "OperatorRendering", "KubernetesClient",
           "ClusterInspection", argumentParser,
         ]),
       .executableTarget(
@@ -575,7 +573,8 @@ let groups: [[Target]] = [
         "TestEnvironment", subprocess,
       ],
       exclude: [
-        "Kernels", "Releases", "chart.py", "connections.py", "diagnosis.py", "disruptions.py",
+        "Kernels", "Releases", "chart.py", "chart_values.py", "connections.py", "diagnosis.py",
+        "disruptions.py",
         "faults.py", "handover.py", "host-rules.sh", "installers.py", "load.py", "quiet.py",
         "release-faults.sh", "requirements.txt", "second-network.sh", "shadow.py",
       ],

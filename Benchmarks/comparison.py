@@ -14,6 +14,7 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 BINARIES = ROOT / ".build/kubernetes/bin"
 NAMESPACE, SERVER = "metallb-system", "198.51.100.1"
+DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 MERGE_PATCH = "application/merge-patch+json"
 
 
@@ -40,11 +41,11 @@ class API:
 
     def __call__(self, method, path, body=None, content_type="application/json"):
         text = body if body is None or isinstance(body, str) else json.dumps(body)
-        self.connection.request(method, path, text, {"Authorization": "Bearer token", "Content-Type": content_type})
+        self.connection.request(method, path, text and text.encode(), {"Authorization": "Bearer token", "Content-Type": content_type})
         response = self.connection.getresponse()
         data = response.read()
         if response.status >= 300:
-            raise OSError(f"{method} {path}: {response.status} {data[:300]}")
+            raise OSError(f"{method} {path}: {response.status} {data[:1000]}")
         return json.loads(data) if data.startswith(b"{") else data
 
 
@@ -78,12 +79,17 @@ def create_resource(api, kind, name, spec, version="v1beta1"):
     return f"{path}/{name}"
 
 
+def create_definitions(api, directory):
+    """Creates the CRDs in a directory, without their conversion webhooks."""
+    for file in directory.glob("*.yaml"):
+        without_conversion = re.sub(r"(?ms)^  conversion:.*?(?=^  \w|\Z)", "", file.read_text())
+        api("POST", DEFINITIONS, without_conversion, "application/yaml")
+
+
 def install_metallb(api, addresses):
     """Creates the namespace, the CRDs, the gossip key, and a pool named "pool" that is advertised in layer 2."""
     api("POST", "/api/v1/namespaces", {"metadata": {"name": NAMESPACE}})
-    for file in (ROOT / "crds").glob("*.yaml"):
-        without_conversion = re.sub(r"(?ms)^  conversion:.*?(?=^  \w|\Z)", "", file.read_text())
-        api("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", without_conversion, "application/yaml")
+    create_definitions(api, ROOT / "crds")
     time.sleep(3)  # The API server establishes the CRDs.
     create_resource(api, "IPAddressPool", "pool", {"addresses": [addresses]})
     create_resource(api, "L2Advertisement", "pool", {})

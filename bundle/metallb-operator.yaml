@@ -480,6 +480,15 @@ spec:
                 format: int64
                 minimum: 0
                 maximum: 4294967295
+              asPathPrepend:
+                type: integer
+                description: >-
+                  Number of extra times to prepend the local ASN to the AS path, up to 10. Routers prefer shorter
+                  paths, so use this to mark a backup site. Applies to eBGP sessions only. Not supported by the frr-k8s
+                  backends. A value of 0 is the same as omitting the field.
+                format: int32
+                minimum: 0
+                maximum: 10
               communities:
                 type: array
                 description: >-
@@ -622,15 +631,6 @@ spec:
                 description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
                 nullable: true
                 properties:
-                  asPathPrepend:
-                    type: integer
-                    description: >-
-                      Number of extra times to prepend the local ASN to the AS path, from 1 to 10. Routers prefer
-                      shorter paths, so use this to mark a backup site. Applies to eBGP sessions only. Not supported by
-                      the frr-k8s backends.
-                    format: int32
-                    minimum: 1
-                    maximum: 10
                   med:
                     type: integer
                     description: >-
@@ -799,7 +799,8 @@ spec:
                 type: string
                 description: >-
                   Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults
-                  to one third of the hold time. The native backend never uses an interval longer than that.
+                  to one third of the hold time. The native backend never uses an interval longer than that. A value of
+                  0s is the same as omitting the field.
               connectTime:
                 type: string
                 description: >-
@@ -859,7 +860,8 @@ spec:
               password:
                 type: string
                 description: >-
-                  Password for TCP MD5 authentication (RFC 2385), up to 80 bytes without spaces. Anyone who can read
+                  Password for TCP MD5 authentication (RFC 2385), up to 80 bytes. The FRR backends do not allow
+                  spaces. Anyone who can read
                   this resource can read the password, so prefer passwordSecret. Cannot be combined with passwordSecret.
               passwordSecret:
                 type: object
@@ -1030,7 +1032,8 @@ spec:
                 type: string
                 description: >-
                   Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults
-                  to one third of the hold time. The native backend never uses an interval longer than that.
+                  to one third of the hold time. The native backend never uses an interval longer than that. A value of
+                  0s is the same as omitting the field.
               routerID:
                 type: string
                 description: >-
@@ -1077,7 +1080,8 @@ spec:
               password:
                 type: string
                 description: >-
-                  Password for TCP MD5 authentication (RFC 2385), up to 80 bytes without spaces. To keep the password in
+                  Password for TCP MD5 authentication (RFC 2385), up to 80 bytes. The FRR backends do not allow
+                  spaces. To keep the password in
                   a Secret, use passwordSecret in v1beta2.
               bfdProfile:
                 type: string
@@ -3572,6 +3576,26 @@ spec:
                       rules and has the NET_ADMIN capability. Requires kube-proxy in nftables or iptables mode, and the
                       nodes that announce an address must share a subnet.
                     enum: [Enabled, Disabled]
+                  speakers:
+                    type: string
+                    description: >-
+                      Whether the operator deploys speakers: "Enabled" (the default) or "Disabled". Without speakers,
+                      MetalLB only assigns addresses, and other software such as Calico must announce them.
+                    enum: [Enabled, Disabled]
+                  speakerLabels:
+                    type: object
+                    description: >-
+                      Additional labels for the speaker Pods. The labels "app" and "component" cannot be changed.
+                    nullable: true
+                    additionalProperties:
+                      type: string
+                  controllerLabels:
+                    type: object
+                    description: >-
+                      Additional labels for the controller Pods. The labels "app" and "component" cannot be changed.
+                    nullable: true
+                    additionalProperties:
+                      type: string
                   exclusionLabelPolicy:
                     type: string
                     description: >-

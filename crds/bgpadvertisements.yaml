@@ -82,6 +82,15 @@ spec:
                 format: int64
                 minimum: 0
                 maximum: 4294967295
+              asPathPrepend:
+                type: integer
+                description: >-
+                  Number of extra times to prepend the local ASN to the AS path, up to 10. Routers prefer shorter
+                  paths, so use this to mark a backup site. Applies to eBGP sessions only. Not supported by the frr-k8s
+                  backends. A value of 0 is the same as omitting the field.
+                format: int32
+                minimum: 0
+                maximum: 10
               communities:
                 type: array
                 description: >-
@@ -224,15 +233,6 @@ spec:
                 description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
                 nullable: true
                 properties:
-                  asPathPrepend:
-                    type: integer
-                    description: >-
-                      Number of extra times to prepend the local ASN to the AS path, from 1 to 10. Routers prefer
-                      shorter paths, so use this to mark a backup site. Applies to eBGP sessions only. Not supported by
-                      the frr-k8s backends.
-                    format: int32
-                    minimum: 1
-                    maximum: 10
                   med:
                     type: integer
                     description: >-

@@ -121,7 +121,8 @@ spec:
                 type: string
                 description: >-
                   Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults
-                  to one third of the hold time. The native backend never uses an interval longer than that.
+                  to one third of the hold time. The native backend never uses an interval longer than that. A value of
+                  0s is the same as omitting the field.
               connectTime:
                 type: string
                 description: >-
@@ -181,7 +182,8 @@ spec:
               password:
                 type: string
                 description: >-
-                  Password for TCP MD5 authentication (RFC 2385), up to 80 bytes without spaces. Anyone who can read
+                  Password for TCP MD5 authentication (RFC 2385), up to 80 bytes. The FRR backends do not allow
+                  spaces. Anyone who can read
                   this resource can read the password, so prefer passwordSecret. Cannot be combined with passwordSecret.
               passwordSecret:
                 type: object
@@ -352,7 +354,8 @@ spec:
                 type: string
                 description: >-
                   Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults
-                  to one third of the hold time. The native backend never uses an interval longer than that.
+                  to one third of the hold time. The native backend never uses an interval longer than that. A value of
+                  0s is the same as omitting the field.
               routerID:
                 type: string
                 description: >-
@@ -399,7 +402,8 @@ spec:
               password:
                 type: string
                 description: >-
-                  Password for TCP MD5 authentication (RFC 2385), up to 80 bytes without spaces. To keep the password in
+                  Password for TCP MD5 authentication (RFC 2385), up to 80 bytes. The FRR backends do not allow
+                  spaces. To keep the password in
                   a Secret, use passwordSecret in v1beta2.
               bfdProfile:
                 type: string

@@ -33,8 +33,8 @@ import Testing
       name: "convert with a directory", arguments: ["convert", "-f", "/proc"],
       expectedTexts: ["/proc"]),
     ErrorCase(
-      name: "render with a missing values file",
-      arguments: ["render", "install", "--values", "/nonexistent"],
+      name: "render with a missing file",
+      arguments: ["render", "install", "--file", "/nonexistent"],
       expectedTexts: ["/nonexistent", "no such file"]),
     ErrorCase(
       name: "render with a wrong field type", arguments: ["render", "workloads", "-f", "FILE"],

@@ -87,19 +87,25 @@ enum InstallationScenario {
     [Step(uninstallPage, "Remove the CRDs of frr-k8s")],
     [Step(uninstallPage, "Verify the removal")],
     [Step(helmPage, "Create the namespace")],
+    [
+      Step(
+        helmPage, "Add pools and peers",
+        check: #"sed -i "s/192.0.2.240-192.0.2.250/$ADDRESSES/" values.yaml"#)
+    ],
     [Step(helmPage, "From a release")],
     [
       Step(
         helmPage, "Verify the installation",
         check: """
-          kubectl apply -f samples/ipaddresspool.yaml
           helm -n metallb-system list | grep metallb-\(ProductVersion.current)
           \(releaseImageCheck)
           \(serviceResponseCheck)
           """)
     ],
     // The Helm release being replaced comes from this project's chart, not upstream's, so it leaves few objects behind.
-    [Step(migrationPage, "Replace the release", check: serviceResponseCheck)],
+    [Step(migrationPage, "Save the release")],
+    [Step(migrationPage, "Check the values")],
+    [Step(migrationPage, "Replace the speakers", check: serviceResponseCheck)],
     [Step(migrationPage, "Verify the migration")],
   ]
 
@@ -135,11 +141,12 @@ enum InstallationScenario {
     (uninstallPage, "Helm", "ChartTests uninstalls the chart"),
     (uninstallPage, "OLM", "needs OLM"),
     (uninstallPage, "If the namespace is stuck in Terminating", "needs a broken installation"),
+    (migrationPage, "List the unused objects", "needs upstream's manifest"),
     (migrationPage, "Keep custom settings", "needs upstream's workloads"),
     (migrationPage, "Create the MetalLB resource", "needs upstream's workloads"),
     (migrationPage, "Remove unused objects", "needs upstream's manifest"),
-    (migrationPage, "Convert your values", "needs a release of upstream's chart"),
-    (migrationPage, "Apply the converted values", "needs a release of upstream's chart"),
+    (migrationPage, "Upgrade the release", "needs a release of upstream's chart"),
+    (migrationPage, "Convert a vendor pack", "ChartTests converts the sample packs"),
     (migrationPage, "Convert a legacy ConfigMap", "needs a legacy ConfigMap"),
   ].map { (page: String, heading: String, reason: String) in
     (Section(page: page, heading: heading), reason)

@@ -7,16 +7,15 @@ import Testing
     MetalLBBinary.checkout.appending(path: "samples/\(name)").path
   }
 
-  @Test func `Helm values are rendered as an installation and its custom resources`() async throws {
+  @Test func `An installation includes the MetalLB resource of a file`() async throws {
     let outcome = try await MetalLBBinary.run([
-      "render", "install", "--values", samplePath("values/pack-chart.yaml"), "--namespace", "lb",
+      "render", "install", "--file", samplePath("metallb-advanced.yaml"), "--namespace", "lb",
       "--image", "example.org/metallb:1@sha256:\(String(repeating: "a", count: 64))",
     ])
     #expect(outcome.isSuccess, "\(outcome.errorOutput)")
     let documents = outcome.output.split(separator: "---\n")
     #expect(!outcome.output.contains("\nkind: Namespace\n"))
-    #expect(documents.contains { $0.contains("kind: MetalLB\n") && $0.contains("bgpBackend: frr") })
-    #expect(documents.last?.contains("kind: L2Advertisement") == true)
+    #expect(documents.last?.contains("kind: MetalLB") == true)
     #expect(documents.last?.contains("namespace: lb") == true)
     #expect(outcome.output.contains("example.org/metallb:1@sha256:aaaa"))
   }
@@ -51,50 +50,8 @@ import Testing
     #expect(outcome.output.contains("\nkind: Namespace\n") == hasNamespace)
   }
 
-  @Test func `Values that keep a vendor's image or change the backend cause warnings`() async throws
-  {
-    let file = FileManager.default.temporaryDirectory.appending(
-      path: "metallb-values-\(UUID().uuidString).yaml")
-    defer { try? FileManager.default.removeItem(at: file) }
-    let image = "vendor.example/metallb-speaker"
-    let values = "speaker: {image: {repository: \(image), tag: v0.15.2}}\n"
-    try Data((values + "controller: {tolerations: [{key: tainted}]}").utf8).write(to: file)
-    let command = ["render", "install", "--values", file.path]
-    let warned = try await MetalLBBinary.run(command)
-    #expect(warned.isSuccess)
-    #expect(warned.errorOutput.contains("\(image):v0.15.2"))
-    #expect(warned.errorOutput.contains("helm get values --all"))
-    // The operator, the webhook server and the MetalLB resource have the toleration.
-    #expect(warned.output.ranges(of: "key: tainted").count == 3)
-
-    try Data((values + "frrk8s: {enabled: true}").utf8).write(to: file)
-    let silent = try await MetalLBBinary.run(
-      command + ["--speaker-image", "example.org/metallb:1"])
-    #expect(silent.isSuccess && !silent.errorOutput.contains("warning"), "\(silent.errorOutput)")
-  }
-
-  @Test func `Ignored values are reported, and contradictory values are rejected`() async throws {
-    let file = FileManager.default.temporaryDirectory.appending(
-      path: "metallb-values-\(UUID().uuidString).yaml")
-    defer { try? FileManager.default.removeItem(at: file) }
-    try Data("speaker: {colour: red, tolerateMaster: false}".utf8).write(to: file)
-    let tolerated = try await MetalLBBinary.run(["render", "install", "--values", file.path])
-    #expect(tolerated.isSuccess)
-    #expect(tolerated.errorOutput.contains("warning: \(file.path): speaker.colour: "))
-    #expect(tolerated.errorOutput.contains("warning: \(file.path): speaker.tolerateMaster: "))
-    try Data("speaker: {frr: {enabled: true}}\nfrrk8s: {enabled: true}".utf8).write(to: file)
-    let rejected = try await MetalLBBinary.run(["render", "install", "--values", file.path])
-    #expect(!rejected.isSuccess)
-    #expect(rejected.output.isEmpty)
-    #expect(rejected.errorOutput.contains("error: \(file.path): speaker.frr.enabled: "))
-    #expect(rejected.errorOutput.contains("frrk8s"))
-  }
-
   /// Each case passes the wrong kind of file to a subcommand, which must reject it instead of treating it as empty.
   @Test(arguments: [
-    (
-      ["install", "--values"], "{apiVersion: v1, kind: Pod, metadata: {name: a}}", "Helm values"
-    ),
     (
       ["install", "--file"], "{apiVersion: v1, kind: Pod, metadata: {name: a}}", "MetalLB resource"
     ),

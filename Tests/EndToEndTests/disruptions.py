@@ -278,11 +278,10 @@ def routed_service():
 
 
 def bgp_shutdown_without_api_server():
-    """The speaker waits 3 s for the API server, and gives routers 2.5 s to shift traffic. The node keeps forwarding meanwhile."""
     with routed_service() as next_hops:
         with without_api_server(), paused(named(NODES[0], "kubelet")):
             send(signal.SIGTERM, named(NODES[0], "speaker"))
-            report("BGP, a node shuts down without the API server: seconds until its route is gone", wait_until(lambda: next_hops() < len(NODES)), 6)
+            report("BGP, a node shuts down without the API server: seconds until its route is gone", wait_until(lambda: next_hops() < len(NODES)), 2)
 
 
 def broken_service():

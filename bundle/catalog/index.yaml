@@ -340,6 +340,6 @@ relatedImages:
 - name: metallb
   image: localhost/metallb:v1.1.0
 - name: frr
-  image: quay.io/frrouting/frr:10.5.3
+  image: quay.io/frrouting/frr:10.6.2
 - name: frr-k8s
-  image: quay.io/metallb/frr-k8s:v0.0.25
+  image: quay.io/metallb/frr-k8s:v0.0.27

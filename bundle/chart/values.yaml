@@ -14,6 +14,21 @@ replicas: 1
 # Spec of the MetalLB resource. Run `kubectl explain metallb.spec` for its fields.
 spec: {}
 
+# Pools, advertisements and peers to create with the release. Each entry can have `spec`, `labels` and `annotations`.
+configuration:
+  # IPAddressPool resources, keyed by name.
+  ipaddresspools: {}
+  # L2Advertisement resources, keyed by name.
+  l2advertisements: {}
+  # BGPAdvertisement resources, keyed by name.
+  bgpadvertisements: {}
+  # BGPPeer resources, keyed by name.
+  bgppeers: {}
+  # Community resources, keyed by name.
+  communities: {}
+  # BFDProfile resources, keyed by name.
+  bfdprofiles: {}
+
 # Additional environment variables for the operator, such as `METRICS_PORT`.
 environment: {}
 

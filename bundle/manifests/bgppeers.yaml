@@ -92,7 +92,7 @@ spec:
                 description: BGP hold time to propose, as a duration such as 90s. The session uses the lower of this value and the router's hold time, and closes if no message arrives within that time. Must be from 3s to 65535s, or 0s to disable the timer. Defaults to three times keepaliveTime. If both holdTime and keepaliveTime are omitted, the native backend uses 90s, and the FRR backends use FRR's default.
               keepaliveTime:
                 type: string
-                description: Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults to one third of the hold time. The native backend never uses an interval longer than that.
+                description: Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults to one third of the hold time. The native backend never uses an interval longer than that. A value of 0s is the same as omitting the field.
               connectTime:
                 type: string
                 description: Time to wait between connection attempts, as a duration in whole seconds from 1s to 65535s. If omitted, the native backend retries within 1 second, or within 5 seconds after a configuration error, and the FRR backends use FRR's default.
@@ -140,7 +140,7 @@ spec:
                               type: string
               password:
                 type: string
-                description: Password for TCP MD5 authentication (RFC 2385), up to 80 bytes without spaces. Anyone who can read this resource can read the password, so prefer passwordSecret. Cannot be combined with passwordSecret.
+                description: Password for TCP MD5 authentication (RFC 2385), up to 80 bytes. The FRR backends do not allow spaces. Anyone who can read this resource can read the password, so prefer passwordSecret. Cannot be combined with passwordSecret.
               passwordSecret:
                 type: object
                 description: Secret whose "password" key contains the password for TCP MD5 authentication. The Secret must have the type kubernetes.io/basic-auth and be in MetalLB's namespace. Cannot be combined with the "password" field.
@@ -270,7 +270,7 @@ spec:
                 description: BGP hold time to propose, as a duration such as 90s. The session uses the lower of this value and the router's hold time, and closes if no message arrives within that time. Must be from 3s to 65535s, or 0s to disable the timer. Defaults to three times keepaliveTime. If both holdTime and keepaliveTime are omitted, the native backend uses 90s, and the FRR backends use FRR's default.
               keepaliveTime:
                 type: string
-                description: Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults to one third of the hold time. The native backend never uses an interval longer than that.
+                description: Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults to one third of the hold time. The native backend never uses an interval longer than that. A value of 0s is the same as omitting the field.
               routerID:
                 type: string
                 description: BGP router ID of the node, written as an IPv4 address. If omitted, the native backend uses the node's first IPv4 address, or a hash of the node name if the node has no IPv4 address. With the FRR backends, all peers of a node must use the same router ID.
@@ -304,7 +304,7 @@ spec:
                               type: string
               password:
                 type: string
-                description: Password for TCP MD5 authentication (RFC 2385), up to 80 bytes without spaces. To keep the password in a Secret, use passwordSecret in v1beta2.
+                description: Password for TCP MD5 authentication (RFC 2385), up to 80 bytes. The FRR backends do not allow spaces. To keep the password in a Secret, use passwordSecret in v1beta2.
               bfdProfile:
                 type: string
                 description: Name of the BFDProfile to use for fast failure detection. The router must also have BFD enabled. If omitted, the session does not use BFD.

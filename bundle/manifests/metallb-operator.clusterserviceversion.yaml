@@ -413,6 +413,11 @@ spec:
         description: BGP LOCAL_PREF attribute of the routes. Routers prefer the route with the highest value. Applies to iBGP sessions only and has no effect on eBGP sessions. A value of 0 is the same as omitting the field.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
+      - path: asPathPrepend
+        displayName: AS Path Prepend
+        description: Number of extra times to prepend the local ASN to the AS path, up to 10. Routers prefer shorter paths, so use this to mark a backup site. Applies to eBGP sessions only. Not supported by the frr-k8s backends. A value of 0 is the same as omitting the field.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:number
       - path: communities
         displayName: Communities
         description: BGP communities to attach to the routes. Each entry is a standard community, such as 64512:7, a large community, such as large:64512:1:2, or a name that is defined in a Community resource.
@@ -491,11 +496,6 @@ spec:
       - path: extensions
         displayName: Extensions
         description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
-      - path: extensions.asPathPrepend
-        displayName: AS Path Prepend
-        description: Number of extra times to prepend the local ASN to the AS path, from 1 to 10. Routers prefer shorter paths, so use this to mark a backup site. Applies to eBGP sessions only. Not supported by the frr-k8s backends.
-        x-descriptors:
-        - urn:alm:descriptor:com.tectonic.ui:number
       - path: extensions.med
         displayName: MED
         description: BGP MULTI_EXIT_DISC (MED) attribute of the routes. Among routes from the same AS, routers prefer the lowest value. If omitted, MetalLB does not set a MED. Not supported by the frr-k8s backends.
@@ -571,7 +571,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: keepaliveTime
         displayName: Keepalive Time
-        description: Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults to one third of the hold time. The native backend never uses an interval longer than that.
+        description: Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults to one third of the hold time. The native backend never uses an interval longer than that. A value of 0s is the same as omitting the field.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: connectTime
@@ -608,7 +608,7 @@ spec:
         description: Label values to compare with. Required for In and NotIn, and must be empty for Exists and DoesNotExist.
       - path: password
         displayName: Password
-        description: Password for TCP MD5 authentication (RFC 2385), up to 80 bytes without spaces. Anyone who can read this resource can read the password, so prefer passwordSecret. Cannot be combined with passwordSecret.
+        description: Password for TCP MD5 authentication (RFC 2385), up to 80 bytes. The FRR backends do not allow spaces. Anyone who can read this resource can read the password, so prefer passwordSecret. Cannot be combined with passwordSecret.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: passwordSecret
@@ -716,7 +716,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: keepaliveTime
         displayName: Keepalive Time
-        description: Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults to one third of the hold time. The native backend never uses an interval longer than that.
+        description: Interval between BGP KEEPALIVE messages, as a duration such as 30s. Must not exceed holdTime. Defaults to one third of the hold time. The native backend never uses an interval longer than that. A value of 0s is the same as omitting the field.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: routerID
@@ -748,7 +748,7 @@ spec:
         description: Label values to compare with. This API version requires at least one value, but ignores the values for Exists and DoesNotExist.
       - path: password
         displayName: Password
-        description: Password for TCP MD5 authentication (RFC 2385), up to 80 bytes without spaces. To keep the password in a Secret, use passwordSecret in v1beta2.
+        description: Password for TCP MD5 authentication (RFC 2385), up to 80 bytes. The FRR backends do not allow spaces. To keep the password in a Secret, use passwordSecret in v1beta2.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: bfdProfile
@@ -1420,6 +1420,23 @@ spec:
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Enabled
         - urn:alm:descriptor:com.tectonic.ui:select:Disabled
+        - urn:alm:descriptor:com.tectonic.ui:advanced
+      - path: extensions.speakers
+        displayName: Speakers
+        description: 'Whether the operator deploys speakers: "Enabled" (the default) or "Disabled". Without speakers, MetalLB only assigns addresses, and other software such as Calico must announce them.'
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:select:Enabled
+        - urn:alm:descriptor:com.tectonic.ui:select:Disabled
+        - urn:alm:descriptor:com.tectonic.ui:advanced
+      - path: extensions.speakerLabels
+        displayName: Speaker Labels
+        description: Additional labels for the speaker Pods. The labels "app" and "component" cannot be changed.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:advanced
+      - path: extensions.controllerLabels
+        displayName: Controller Labels
+        description: Additional labels for the controller Pods. The labels "app" and "component" cannot be changed.
+        x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:advanced
       - path: extensions.exclusionLabelPolicy
         displayName: Exclusion Label Policy
@@ -2650,6 +2667,6 @@ spec:
   - name: metallb
     image: localhost/metallb:v1.1.0
   - name: frr
-    image: quay.io/frrouting/frr:10.5.3
+    image: quay.io/frrouting/frr:10.6.2
   - name: frr-k8s
-    image: quay.io/metallb/frr-k8s:v0.0.25
+    image: quay.io/metallb/frr-k8s:v0.0.27

@@ -1,4 +1,4 @@
-# Values for the upstream Helm chart. Use them with `metallb render install --values`.
+# Values for the upstream Helm chart. The chart in bundle/chart accepts them too.
 loadBalancerClass: example.com/metallb
 prometheus:
   metricsPort: 7472

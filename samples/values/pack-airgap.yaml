@@ -1,7 +1,6 @@
 # Values for an air-gapped installation of the Spectro Cloud Palette pack. The
 # namespace labels allow the speaker Pods under Pod Security admission.
-# MetalLB ignores the enforce-version label with a warning, because only Palette can
-# evaluate its template.
+# `metallb convert` prints a warning, because the Helm chart does not label the namespace.
 pack:
   content:
     images:

@@ -65,6 +65,9 @@ static const struct embedded_file chart_templates[] = {
   {"_helpers.tpl", (const unsigned char[]){
 #embed "../../Operator/OperatorRendering/Resources/chart/_helpers.tpl" suffix(, 0)
   }},
+  {"configuration.yaml", (const unsigned char[]){
+#embed "../../Operator/OperatorRendering/Resources/chart/configuration.yaml" suffix(, 0)
+  }},
   {"crds.yaml", (const unsigned char[]){
 #embed "../../Operator/OperatorRendering/Resources/chart/crds.yaml" suffix(, 0)
   }},

@@ -2,8 +2,11 @@ package import ArgumentParser
 import ClusterInspection
 import ErrorText
 import FoundationEssentials
+import KubernetesAPI
 import KubernetesClient
+import KubernetesYAML
 import LegacyConfiguration
+import OperatorRendering
 
 package struct ConvertCommand: AsyncParsableCommand {
   package static let configuration = CommandConfiguration(
@@ -14,9 +17,14 @@ package struct ConvertCommand: AsyncParsableCommand {
       treats a ConfigMap entry and an equivalent resource as the same configuration. If a pool name is not a valid \
       Kubernetes name, the pool is renamed and the Services that request it are listed.
 
+      If the file contains the values of a Spectro Cloud Palette pack, prints values for the Helm chart instead.
+
       Examples:
         # Convert a ConfigMap manifest
         kubectl metallb convert -f config.yaml -o resources.yaml
+
+        # Convert a vendor pack to Helm values
+        kubectl metallb convert -f pack.yaml -o values.yaml
 
         # Migrate a running cluster, and check that the ConfigMap can be deleted
         kubectl metallb convert --from-cluster | kubectl apply -f -
@@ -27,7 +35,7 @@ package struct ConvertCommand: AsyncParsableCommand {
   @Option(
     name: [.customShort("f"), .long],
     help: ArgumentHelp(
-      "Manifest that contains the ConfigMap or AddressPools. Use - for standard input.",
+      "File that contains the ConfigMap, AddressPools or a vendor pack. Use - for standard input.",
       valueName: "file"))
   var filename: String?
 
@@ -64,22 +72,30 @@ package struct ConvertCommand: AsyncParsableCommand {
 
   package func run() async throws {
     do {
-      try await readInput().writeConvertedResources(
-        namespace: namespace, createsSecrets: secrets, to: output.map { URL(filePath: $0) })
+      let text = try filename.map(readText)
+      let file = output.map { URL(filePath: $0) }
+      if let text, let document = try? JSONValue(yaml: text), VendorPack.isPack(document) {
+        let pack = try VendorPack(document)
+        for warning in pack.warnings { writeToStandardError("warning: \(warning)") }
+        try writeOutput(pack.values.yamlText(), to: file)
+      } else {
+        try await readInput(text).writeConvertedResources(
+          namespace: namespace, createsSecrets: secrets, to: file)
+      }
     } catch {
       writeToStandardError("error: \(error.plainText)")
       throw ExitCode.failure
     }
   }
 
-  private func readInput() async throws -> ConversionInput {
-    guard let filename else {
+  /// Parses the contents of the input file, or reads the cluster if there is no file.
+  private func readInput(_ text: String?) async throws -> ConversionInput {
+    guard let text else {
       let client = try cluster.makeClient("convert")
       return try await ConversionInput(
         reading: client,
         namespace: try await cluster.resolveNamespace(client, preferring: namespace))
     }
-    let text = try readText(filename)
     return onlyData ? ConversionInput(data: text) : try ConversionInput(manifests: text)
   }
 }
@@ -166,7 +182,12 @@ extension ConversionInput {
     options.createsSecrets = createsSecrets
     let result = try convert(options)
     for message in result.messages { writeToStandardError(message) }
-    guard let file else { return print(result.manifestYAML, terminator: "") }
-    try Data(result.manifestYAML.utf8).write(to: file, options: .atomic)
+    try writeOutput(result.manifestYAML, to: file)
   }
+}
+
+/// Replaces a file atomically, or writes to standard output if `file` is nil.
+private func writeOutput(_ text: String, to file: URL?) throws {
+  guard let file else { return print(text, terminator: "") }
+  try Data(text.utf8).write(to: file, options: .atomic)
 }

@@ -73,7 +73,7 @@ package struct ExplainCommand: AsyncParsableCommand {
       kinds: [
         Service.resource, EndpointSlice.resource, IPAddressPool.resource,
         L2Advertisement.resource, BGPAdvertisement.resource, ServiceL2Status.resource,
-        BGPSessionState.resource, Node.resource,
+        BGPSessionState.resource, ConfigurationState.resource, Node.resource,
       ])
     let inspect = { @Sendable (inspector: Inspector) async throws -> InspectionOutput in
       var explanations: [Inspector.Explanation] = []

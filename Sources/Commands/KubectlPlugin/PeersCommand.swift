@@ -44,7 +44,10 @@ package struct PeersCommand: AsyncParsableCommand {
     let namespace = scope.allNamespaces ? nil : scope.namespace
     let style = TerminalStyle.standardOutput()
     let changes = ClusterWatcher(
-      client: inspector.client, kinds: [BGPSessionState.resource, BGPPeer.resource, Node.resource])
+      client: inspector.client,
+      kinds: [
+        BGPSessionState.resource, ConfigurationState.resource, BGPPeer.resource, Node.resource,
+      ])
     try await options.present("Querying the speakers", watcher: changes) {
       let (sessions, readIssues) = try await inspector.sessions()
       var report = sessions

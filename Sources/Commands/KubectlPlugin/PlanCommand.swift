@@ -1,5 +1,4 @@
 package import ArgumentParser
-import ChartValues
 import ClusterInspection
 import KubernetesAPI
 import KubernetesClient
@@ -120,8 +119,7 @@ package struct PlanCommand: AsyncParsableCommand {
     for path in filename {
       let text = try readText(path)
       changes += try ConfigurationChange.changes(manifest: text)
-      for object in try JSONValue.objects(manifest: text) where ChartValues.describesRelease(object)
-      {
+      for object in try JSONValue.objects(manifest: text) where object.declaresHelmRelease {
         let name = object[path: ["metadata", "name"]]?.stringValue ?? ""
         writeToStandardError(
           "warning: \(path): skipping \(object["kind"]?.stringValue ?? "") \(name): cannot preview a Helm release; pass the rendered manifests instead"

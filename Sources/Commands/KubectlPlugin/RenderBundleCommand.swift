@@ -17,7 +17,7 @@ struct RenderBundleCommand: ParsableCommand {
 
   func run() throws {
     try destination.write(
-      OperatorBundle.files(options.makeInstallation(values: options.readValues())))
+      OperatorBundle.files(options.makeInstallation()))
   }
 }
 

@@ -1,6 +1,4 @@
 package import ArgumentParser
-import ChartValues
-import ErrorText
 import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
@@ -26,7 +24,7 @@ package struct RenderCommand: ParsableCommand {
   package init() {}
 }
 
-/// The common options of `render`: platform, images and values.
+/// The common options of `render`: platform, images and the MetalLB resource.
 struct RenderOptions: ParsableArguments {
   @Option(help: "Target platform.")
   var platform: Platform = .kubernetes
@@ -62,12 +60,6 @@ struct RenderOptions: ParsableArguments {
       valueName: "count"))
   var replicas = 1
 
-  @Option(
-    help: ArgumentHelp(
-      "Values file for the upstream MetalLB Helm chart, or for a vendor pack that wraps the chart.",
-      valueName: "file"))
-  var values: String?
-
   @Option(name: .shortAndLong, help: "Manifest that contains a MetalLB resource.")
   var file: String?
 
@@ -78,53 +70,23 @@ struct RenderOptions: ParsableArguments {
     guard replicas > 0 else { throw ValidationError("--replicas must be at least 1.") }
   }
 
-  /// Reads the Helm values file, if one was specified. Values that have no effect are reported on standard error.
-  func readValues() throws -> ChartValues? {
-    guard let path = values else { return nil }
-    let values = try parseFile(path) { text in
-      try ChartValues(yaml: text, namespace: namespace ?? Installation.defaultNamespace)
-    }
-    for problem in values.problems {
-      writeToStandardError("\(problem.isError ? "error" : "warning"): \(path): \(problem)")
-    }
-    guard values.isUsable else { throw ExitCode.failure }
-    return values
-  }
-
-  /// Returns the installation to render. Command-line options override the Helm values.
-  func makeInstallation(values: ChartValues?) throws -> Installation {
-    let options = values?.options ?? .init()
+  /// Returns the installation to render.
+  func makeInstallation() throws -> Installation {
     var installation = Installation(
-      platform: platform,
-      namespace: namespace ?? options.namespace ?? Installation.defaultNamespace,
+      platform: platform, namespace: namespace ?? Installation.defaultNamespace,
       image: try image ?? ImageReference(Installation.defaultImage))
-    installation.imageOverrides.controller =
-      try controllerImage ?? parseImage(options.controllerImage)
-    installation.imageOverrides.speaker = try speakerImage ?? parseImage(options.speakerImage)
-    installation.imageOverrides.frr = try frrImage ?? parseImage(options.frrImage)
-    installation.imageOverrides.frrK8s = try frrK8sImage ?? parseImage(options.frrK8sImage)
+    installation.imageOverrides.controller = controllerImage
+    installation.imageOverrides.speaker = speakerImage
+    installation.imageOverrides.frr = frrImage
+    installation.imageOverrides.frrK8s = frrK8sImage
     installation.replicas = replicas
-    installation.additionalVariables = options.environment
-    installation.namespaceLabels = options.namespaceLabels
-    installation.validationFailurePolicy = options.validationFailurePolicy
     installation.apiServerPorts = apiPorts
-    for (component, option, used) in [
-      (ComponentName.controller, controllerImage, installation.imageOverrides.controller),
-      (ComponentName.speaker, speakerImage, installation.imageOverrides.speaker),
-    ] {
-      guard option == nil, let used, used != installation.image else { continue }
-      writeToStandardError(
-        """
-        warning: \(self.values ?? ""): the \(component) will run \(used) instead of \(installation.image); \
-        unless you intend to run that image, remove the \(component) image from the values
-        """)
-    }
     return installation
   }
 
-  /// Returns the MetalLB resource from `--file`, falling back to the Helm values and then to an empty resource.
-  func makeMetalLB(values: ChartValues?, namespace: String) throws -> MetalLB {
-    var object = values?.metalLB ?? MetalLB(metadata: ObjectMeta(name: MetalLB.singletonName))
+  /// Returns the MetalLB resource from `--file`, or an empty resource.
+  func makeMetalLB(namespace: String) throws -> MetalLB {
+    var object = MetalLB(metadata: ObjectMeta(name: MetalLB.singletonName))
     if let path = file {
       try parseFile(path) { text in
         let objects = try JSONValue.objects(manifest: text)
@@ -146,15 +108,6 @@ struct RenderOptions: ParsableArguments {
     }
     object.metadata.namespace = namespace
     return object
-  }
-
-  private func parseImage(_ text: String?) throws -> ImageReference? {
-    guard let text else { return nil }
-    do {
-      return try ImageReference(text)
-    } catch {
-      throw ValidationError("invalid image \"\(text)\": \(error.plainText)")
-    }
   }
 }
 

@@ -1,5 +1,4 @@
 import ArgumentParser
-import ChartValues
 import KubernetesAPI
 import KubernetesYAML
 import OperatorRendering
@@ -27,7 +26,7 @@ struct RenderLeftoversCommand: ParsableCommand {
 
   func run() throws {
     let objects = try readObjects()
-    let installation = try options.makeInstallation(values: options.readValues())
+    let installation = try options.makeInstallation()
     for reference in try installation.obsoleteObjects(in: objects) {
       print("---\n\(try reference.yamlText())", terminator: "")
     }
@@ -48,7 +47,7 @@ struct RenderLeftoversCommand: ParsableCommand {
       guard let kind = object["kind"]?.stringValue else {
         throw ValidationError("\(manifest): not a Kubernetes manifest: a document has no kind")
       }
-      guard !ChartValues.describesRelease(object) else {
+      guard !object.declaresHelmRelease else {
         throw ValidationError(
           "\(manifest): a \(kind) only references a Helm release; pass the output of \"helm get manifest\" instead"
         )

@@ -1,5 +1,4 @@
 import ArgumentParser
-import ChartValues
 import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
@@ -20,9 +19,8 @@ struct RenderWorkloadsCommand: ParsableCommand {
   @OptionGroup var options: RenderOptions
 
   func run() throws {
-    let values = try options.readValues()
-    let installation = try options.makeInstallation(values: values)
-    let metalLB = try options.makeMetalLB(values: values, namespace: installation.namespace)
+    let installation = try options.makeInstallation()
+    let metalLB = try options.makeMetalLB(namespace: installation.namespace)
     let environment: OperatorEnvironment
     do {
       environment = try OperatorEnvironment(variables: installation.operatorVariables)

@@ -10,7 +10,8 @@ package struct ShadowCommand: AsyncParsableCommand {
     abstract: "Compare this version's decisions with those of the running MetalLB.",
     discussion: """
       Run this command before you migrate from upstream MetalLB. It reports Services that would get a different \
-      address or layer 2 node, and objects that would be rejected. It only reads from the Kubernetes API, and does \
+      address or layer 2 node, objects that would be rejected, and stored fields that this version's CRDs would \
+      prune. It only reads from the Kubernetes API, and does \
       not announce addresses or take part in elections.
 
       The comparison uses the workloads that the operator would create for the MetalLB resource. If the running \

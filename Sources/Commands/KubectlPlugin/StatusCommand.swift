@@ -54,7 +54,7 @@ package struct StatusCommand: AsyncParsableCommand {
       kinds: [
         Service.resource, IPAddressPool.resource, L2Advertisement.resource,
         BGPAdvertisement.resource, ServiceL2Status.resource, ServiceBGPStatus.resource,
-        BGPSessionState.resource, Node.resource,
+        BGPSessionState.resource, ConfigurationState.resource, Node.resource,
       ])
     try await options.present("Reading cluster state", watcher: changes) {
       let report = try await inspector.status(

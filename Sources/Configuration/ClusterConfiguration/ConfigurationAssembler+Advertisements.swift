@@ -78,7 +78,7 @@ extension ConfigurationAssembler {
     }
     // FRR does not support BFD echo mode for IPv6.
     let echoModePeers =
-      sources.backend == .frr ? peers.filter { $0.bfdProfile?.echoMode == true } : []
+      sources.backend.usesFRR ? peers.filter { $0.bfdProfile?.echoMode == true } : []
     let peerNames = Set(peers.map(\.name))
     let storedPeers = sources.bgpPeers.map { Set($0.map(\.metadata.name)) }
     let storedPools = Set(sources.ipAddressPools.map(\.metadata.name))

@@ -81,7 +81,8 @@ extension ConfigurationAssembler {
     profiles: [String: ConfiguredBFDProfile], nodes: inout NodeSelection,
     assessment: inout ConfigurationAssessment
   ) -> [ConfiguredPeer] {
-    let references = ConfiguredPeer.References(profiles: profiles, secrets: sources.secrets)
+    let references = ConfiguredPeer.References(
+      profiles: profiles, secrets: sources.secrets, backend: sources.backend)
     var candidates: [Candidate<ConfiguredPeer>] = []
     if let legacy {
       candidates = legacy.document.peers.map { peer in

@@ -83,6 +83,7 @@ package struct ConfigurationAssembler: Sendable {
     }
     assessment.warnings += warnings(about: pools, peers: peers, sources: sources)
     assessment.warnings += sources.occupiedAddresses.warnings(about: assessment.configuration)
+    assessment.warnings += sources.unsupportedFieldWarnings
     if sources.hasHostRules == false {
       assessment.warnings += assessment.configuration.returnPathWarningsWithoutHostRules(
         nodeLabels: nil)

@@ -66,6 +66,7 @@ package struct FieldError: Error, Hashable {
     case conflictingPeers = "ConflictingPeers"
     /// FRR or frr-k8s rejects the resulting configuration.
     case refusedByFRR = "RefusedByFRR"
+    case invalidASPathPrepend = "InvalidASPathPrepend"
     /// A value under `spec.extensions` is invalid.
     case invalidExtension = "InvalidExtension"
     /// The BGP advertisements of an AddressPool are invalid.
@@ -201,6 +202,8 @@ package struct ConfigurationWarning: Sendable, Hashable {
     case noHostRules = "NoHostRules"
     /// Replies cannot be sent through a gateway or a peer with `returnPath`.
     case noReturnPath = "NoReturnPath"
+    /// A field has no effect with the selected BGP backend.
+    case unsupportedByBackend = "UnsupportedByBackend"
 
     /// Whether the warning is typically resolved by a later change, such as creating a referenced object.
     var mayResolveLater: Bool {
@@ -210,7 +213,7 @@ package struct ConfigurationWarning: Sendable, Hashable {
         true
       case .selfAnnouncedPool, .unknownInterface, .noInterface, .duplicateDefinition,
         .suspiciousAddresses, .occupiedAddresses, .differentOwnership, .nothingMovesAddresses,
-        .portTaken, .noHostRules, .noReturnPath, .emptyPassword:
+        .portTaken, .noHostRules, .noReturnPath, .emptyPassword, .unsupportedByBackend:
         false
       }
     }

@@ -36,9 +36,12 @@ package struct ConfigurationSources: Sendable {
   package enum Backend: Sendable, Hashable {
     /// The built-in BGP implementation, which adds no restrictions.
     case native
-    /// FRR, as a sidecar of the speaker or through frr-k8s. It allows one router per VRF on a node and one session per
-    /// address.
+    /// FRR, as a sidecar of the speaker. It allows one router per VRF on a node and one session per address.
     case frr
+    /// FRR, configured through frr-k8s, which cannot express all route attributes.
+    case frrK8s
+
+    var usesFRR: Bool { self != .native }
   }
 
   package init(

@@ -55,7 +55,7 @@ struct PeerConflictChecker {
       excludedNodeSelectors.append(other.nodeSelectors)
       if sharesNodes == true { overlap = overlap ?? error }
     }
-    if backend == .frr,
+    if backend.usesFRR,
       let error = frrConflict(for: peer, excluding: excludedNodeSelectors, nodes: &nodes)
     {
       return .rejected(error)

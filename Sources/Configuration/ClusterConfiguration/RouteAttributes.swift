@@ -27,7 +27,7 @@ package struct RouteAttributes: Sendable, Hashable {
     [
       ("localPref", "\(localPref ?? 0)"),
       ("extensions.med", med.map(String.init) ?? "unset"),
-      ("extensions.asPathPrepend", "\(asPathPrepend)"),
+      ("asPathPrepend", "\(asPathPrepend)"),
       ("extensions.linkBandwidth", linkBandwidth?.rawValue ?? "unset"),
     ]
   }

@@ -105,7 +105,11 @@ extension ConfigurationSources.Backend {
   package init(_ metalLB: MetalLB?, bgpType: String) {
     let configured = metalLB?.spec?.bgpBackend ?? ""
     let backend = configured.isEmpty ? bgpType : configured
-    self = backend.hasPrefix("frr") ? .frr : .native
+    if backend.hasPrefix("frr-k8s") {
+      self = .frrK8s
+    } else {
+      self = backend == "frr" ? .frr : .native
+    }
   }
 }
 

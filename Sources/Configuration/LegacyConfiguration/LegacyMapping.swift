@@ -112,7 +112,9 @@ struct LegacyMapping {
   /// Reads a duration in Go's format, such as `1m30s`.
   mutating func readDuration(_ key: String) throws(LegacyProblem) -> Duration? {
     guard let node = read(key) else { return nil }
-    guard let value = Duration(goDuration: try string(node, keyPath(key))), value >= .zero else {
+    let text = try string(node, keyPath(key))
+    guard !text.isEmpty else { return nil }
+    guard let value = Duration(goDuration: text), value >= .zero else {
       throw typeMismatch(node, at: keyPath(key), expected: "a duration such as 90s or 1m30s")
     }
     return value

@@ -94,7 +94,7 @@ extension LegacyPool {
     of arpNetwork: String?, around addresses: [String], in mapping: LegacyMapping
   ) throws(LegacyProblem) -> [IPAddress] {
     var network: CIDRBlock?
-    if let arpNetwork {
+    if let arpNetwork, !arpNetwork.isEmpty {
       network = CIDRBlock(arpNetwork)
       guard let network, network.family == .ipv4 else {
         throw mapping.problem(
@@ -121,7 +121,9 @@ extension LegacyAdvertisement {
   fileprivate init(reading mapping: inout LegacyMapping) throws(LegacyProblem) {
     self.init(
       aggregationLength: try mapping.readInteger("aggregation-length"),
-      aggregationLengthV6: try mapping.readInteger("aggregation-length-v6"),
+      aggregationLengthV6: try mapping.readInteger("aggregation-length-v6").flatMap {
+        $0 == 0 ? nil : $0
+      },
       localPref: try mapping.readInteger("localpref"),
       communities: try mapping.readStrings("communities") ?? [])
   }

@@ -16,6 +16,8 @@ package struct BGPAdvertisement: KubernetesResource {
     package var aggregationLengthV6: Int32?
     /// The LOCAL_PREF. If omitted or 0, none is set.
     package var localPref: UInt32?
+    /// The number of times to prepend the local ASN to the AS path, from 1 to 10. Applies only to eBGP sessions.
+    package var asPathPrepend: Int32?
     /// Community literals, or names defined in a `Community` object.
     package var communities: [String]?
     package var ipAddressPools: [String]?
@@ -30,8 +32,6 @@ package struct BGPAdvertisement: KubernetesResource {
 
   /// Fields that upstream does not have. If they are omitted, the behavior matches upstream.
   package struct Extensions: Codable, Sendable, Hashable {
-    /// The number of times to prepend the local ASN to the AS path, from 1 to 10. Applies only to eBGP sessions.
-    package var asPathPrepend: Int32?
     /// The MULTI_EXIT_DISC. A router prefers the lowest value from the same neighboring AS. If omitted, none is sent.
     package var med: UInt32?
     /// With `Endpoints`, routers weight each node by its number of ready endpoints. Applies to Services with

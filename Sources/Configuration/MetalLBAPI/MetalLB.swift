@@ -66,6 +66,12 @@ package struct MetalLB: KubernetesResource {
     package var exclusionLabelPolicy: ExclusionLabelPolicy?
     /// Regular expressions for interfaces that speakers do not use in layer 2 mode, in addition to the defaults.
     package var excludedInterfaces: [String]?
+    /// Whether the operator deploys speakers. The default is `Enabled`.
+    package var speakers: FeatureState?
+    /// Additional labels for the speaker Pods.
+    package var speakerLabels: [String: String]?
+    /// Additional labels for the controller Pods.
+    package var controllerLabels: [String: String]?
     /// The mark bits, routing tables and rule priorities that return paths use on the nodes.
     package var returnPathRouting: ReturnPathRouting?
 

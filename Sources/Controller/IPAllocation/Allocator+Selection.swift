@@ -11,15 +11,26 @@ extension Allocator {
     if !request.requestedAddresses.isEmpty {
       return try requestedPlacement(for: request, held: held)
     }
-    if let preferred = preferredPlacement(for: request, held: held) { return preferred }
+    if let preferred = preferredPlacement(for: request, held: held) {
+      // A previous address never outranks the request, so a pool with both families wins over half of a pair.
+      guard !hasAllFamilies(preferred, for: request), let other = try? newPlacement(for: request),
+        hasAllFamilies(other, for: request)
+      else { return preferred }
+      return other
+    }
     do throws(AllocationError) {
-      guard let name = request.requestedPool else { return try automaticPlacement(for: request) }
-      guard let pool = table.index(ofPool: name) else { throw .unknownPool(name) }
-      return try firstPlacement(for: request, in: pool)
+      return try newPlacement(for: request)
     } catch {
       if let placement = placementFromRetainedAddresses(for: request) { return placement }
       throw error.details.reason == .poolsFull ? retentionError(for: request) ?? error : error
     }
+  }
+
+  /// Chooses addresses regardless of those that the Service had before.
+  private func newPlacement(for request: ServiceRequest) throws(AllocationError) -> Placement {
+    guard let name = request.requestedPool else { return try automaticPlacement(for: request) }
+    guard let pool = table.index(ofPool: name) else { throw .unknownPool(name) }
+    return try firstPlacement(for: request, in: pool)
   }
 
   /// Chooses the Service's retained addresses if they are available. Falls back to its preferred addresses. If an IP
@@ -66,7 +77,11 @@ extension Allocator {
   /// Returns whether the placement has all IP families that the Service requires.
   func hasRequiredFamilies(_ placement: Placement, for request: ServiceRequest) -> Bool {
     guard case .requireDual = request.families else { return true }
-    return Set(table.addresses(at: placement).map(\.family)).count == 2
+    return hasAllFamilies(placement, for: request)
+  }
+
+  private func hasAllFamilies(_ placement: Placement, for request: ServiceRequest) -> Bool {
+    Set(table.addresses(at: placement).map(\.family)).count == request.families.families.count
   }
 
   /// Returns a pool's first available addresses for a Service that does not request specific addresses. If none are

@@ -177,10 +177,8 @@ extension ServiceConvergence {
       return .released
     }
     guard allocator.poolCount > 0 || mayBeMissingPools else {
-      // The pools may be about to be restored, so the Service keeps its addresses.
       releaseClaim(context.key)
-      context.keepsStatus = true
-      records[context.key]?.hasKeptAddressesWithoutPools = true
+      context.keepsStatus = waitForAnyPool(&context)
       return recordFailure(.noPools, &context)
     }
     switch context.intent.families {
@@ -420,7 +418,7 @@ extension ServiceConvergence {
       (assignment, isNew) = (extended, isNew || extended != assignment)
     }
     pendingRequests[context.key] = nil
-    records[context.key]?.hasKeptAddressesWithoutPools = false
+    records[context.key]?.withoutPoolsSince = nil
     records[context.key]?.waitingSince = nil
     records[context.key]?.poolSelection = (
       context.service.metadata.labels, context.intent.annotations.pool

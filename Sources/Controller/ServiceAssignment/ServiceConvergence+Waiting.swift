@@ -22,7 +22,7 @@ extension ServiceConvergence {
     let intent = context.intent
     guard let now, let pool = intent.annotations.allocatedFromPool,
       allocator.assignment(of: context.key) == nil, let record = records[context.key],
-      record.hasKeptAddressesWithoutPools || context.statusView.addresses == .none,
+      record.withoutPoolsSince != nil || context.statusView.addresses == .none,
       !intent.previousAddresses.isEmpty
     else { return nil }
     let isRestored = context.statusView.addresses == .none
@@ -60,7 +60,25 @@ extension ServiceConvergence {
     else { return false }
     let since = record.waitingSince ?? now
     records[context.key]?.waitingSince = since
-    let period = ValidatedConfiguration.gracePeriod
+    return wait(ValidatedConfiguration.gracePeriod, since: since, &context)
+  }
+
+  /// Returns whether a Service keeps its addresses although no pool exists, because a restore may be in progress.
+  mutating func waitForAnyPool(_ context: inout DecisionContext) -> Bool {
+    guard let now, context.statusView.addresses != .none else {
+      records[context.key]?.withoutPoolsSince = nil
+      return true
+    }
+    let since = records[context.key]?.withoutPoolsSince ?? now
+    records[context.key]?.withoutPoolsSince = since
+    return wait(Self.maximumRestoreWait, since: since, &context)
+  }
+
+  /// Returns false once the configuration is known to have been current at the end of a period. Until then, schedules
+  /// the next decision.
+  private func wait(_ period: Duration, since: Timestamp, _ context: inout DecisionContext) -> Bool
+  {
+    guard let now else { return false }
     if let confirmed = configurationConfirmedAt, confirmed.duration(since: since) >= period {
       return false
     }

@@ -63,8 +63,8 @@ package struct ServiceConvergence: Sendable {
     /// The warnings already reported about settings that have no effect.
     var reportedWarnings: [ServiceEvent] = []
     var pendingWarnings: [ServiceEvent] = []
-    /// Whether the Service kept its addresses because no pool existed.
-    var hasKeptAddressesWithoutPools = false
+    /// The time since which the Service has kept its addresses because no pool existed.
+    var withoutPoolsSince: Timestamp?
     /// The time at which the Service started waiting for its current or previous addresses to become valid.
     var waitingSince: Timestamp?
     /// The addresses whose removal has been decided. They get no second grace period if the write fails.
@@ -123,7 +123,8 @@ package struct ServiceConvergence: Sendable {
   /// - Returns: The waiting Services, which must be reconciled.
   package mutating func confirmConfiguration(at time: Timestamp) -> [ServiceKey] {
     configurationConfirmedAt = time
-    return records.values.filter { $0.waitingSince != nil }.map(\.creationOrder).sorted().map(\.key)
+    let waiting = records.values.filter { $0.waitingSince != nil || $0.withoutPoolsSince != nil }
+    return waiting.map(\.creationOrder).sorted().map(\.key)
   }
 
   /// Claims the current addresses of Services, oldest first. ``converge(_:)`` handles addresses that cannot be claimed.

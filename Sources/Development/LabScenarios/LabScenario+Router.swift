@@ -1,3 +1,4 @@
+internal import ClusterInspection
 internal import KubernetesAPI
 internal import KubernetesClient
 internal import LabCluster
@@ -60,11 +61,10 @@ extension LabScenario {
   /// Waits until the BFD sessions between the nodes and the router are up. They come up a few seconds after the BGP
   /// sessions.
   private func waitForBFD() async throws {
-    try await poll(for: "BFD sessions to come up on all nodes", every: .milliseconds(100)) {
-      let sessions = try await client.list(
-        BGPSessionState.self, namespace: objects.operatorNamespace
-      ).items
-      let upCount = sessions.count { $0.status?.bfdStatus == .up }
+    try await poll(for: "BFD sessions to come up on all nodes", every: .milliseconds(500)) {
+      let inspector = Inspector(
+        client: client, sendsProbes: false, metalLBNamespace: objects.operatorNamespace)
+      let upCount = try await inspector.sessions().report.sessions.count(where: \.isBFDUp)
       return upCount == session.topology.nodes.count ? nil : "sessions that are up: \(upCount)"
     }
   }

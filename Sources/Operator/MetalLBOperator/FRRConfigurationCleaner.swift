@@ -14,6 +14,8 @@ import Synchronization
 ///
 /// Upstream's speakers never delete these objects. With upstream's images, the cleanup therefore also runs before
 /// the first speaker of the new backend starts. The cleanup always runs when there is no MetalLB resource.
+///
+/// While the backend uses frr-k8s, this type deletes the objects of nodes that should no longer have a speaker.
 final class FRRConfigurationCleaner: Sendable {
   private let client: APIClient
   /// The operator's namespace.
@@ -29,6 +31,8 @@ final class FRRConfigurationCleaner: Sendable {
     /// The external frr-k8s namespaces that the operator's environment specifies. They may contain FRRConfigurations
     /// left by earlier speakers, and are searched only when there is no MetalLB resource.
     var configuredNamespaces: Set<String>
+    /// The nodes with a speaker at the last cleanup. The objects are large, so they are listed only if this set changes.
+    var speakerNodes: Set<String>?
   }
 
   /// - Parameters:
@@ -67,9 +71,23 @@ final class FRRConfigurationCleaner: Sendable {
 
   /// Deletes the speakers' remaining FRRConfigurations, unless the backend uses frr-k8s. Call this after the
   /// speaker rollout has completed.
-  func finishRollout(for backend: BGPBackend) async throws {
+  ///
+  /// - Parameter isFinal: Whether the last speaker of the old backend has exited.
+  func finishRollout(for backend: BGPBackend, isFinal: Bool) async throws {
     guard backend == .native || backend == .frr else { return }
-    try await cleanUpPendingNamespaces(isFinal: true)
+    try await cleanUpPendingNamespaces(isFinal: isFinal)
+  }
+
+  /// Deletes the FRRConfigurations of nodes without a speaker. Otherwise, frr-k8s would advertise their last routes
+  /// indefinitely.
+  ///
+  /// - Parameter speakerNodes: The nodes that have a speaker, or `nil` if they are unknown.
+  func cleanUpNodes(except speakerNodes: Set<String>?, in namespace: String) async throws {
+    if let speakerNodes, speakerNodes != state.withLock({ $0.speakerNodes }) {
+      try await deleteSpeakerConfigurations(
+        in: namespace, keeping: Set(speakerNodes.map { "metallb-\($0)" }))
+    }
+    state.withLock { $0.speakerNodes = speakerNodes }
   }
 
   /// Deletes the speakers' FRRConfigurations. Call this when there is no MetalLB resource.
@@ -103,10 +121,13 @@ final class FRRConfigurationCleaner: Sendable {
     }
   }
 
-  private func deleteSpeakerConfigurations(in namespace: String) async throws {
+  private func deleteSpeakerConfigurations(in namespace: String, keeping names: Set<String> = [])
+    async throws
+  {
     do {
       let list = try await client.list(FRRConfiguration.self, namespace: namespace)
-      for object in list.items where Self.isWrittenBySpeaker(object) {
+      for object in list.items
+      where Self.isWrittenBySpeaker(object) && !names.contains(object.metadata.name) {
         guard try await client.deleteIfPresent(object) else { continue }
         logger.info(
           "deleted unused speaker FRRConfiguration",

@@ -150,13 +150,13 @@ final class InstallationReconciler: SingletonReconciler {
     guard invalid.isEmpty else {
       let text = invalid.map(\.description).joined(separator: "; ")
       try await reporter.report(
-        metalLB, rollout: try installer.rolloutState(of: nil),
+        metalLB, rollout: try installer.rolloutState(of: metalLB, backend: nil),
         problem: .init(reason: .invalidSpec, message: text))
       return .done
     }
     do {
       let settingsConflicts = try await webhookServerSettings.apply()
-      let running = try await speakers.daemonSet()
+      var running = try await speakers.daemonSet()
       let backend = BGPBackend.effective(for: metalLB, environment: environment, speaker: running)
       if let blocked = try await takeoverCheck.prepareTakeover(for: metalLB, backend: backend) {
         try await reporter.report(metalLB, problem: blocked)
@@ -167,14 +167,19 @@ final class InstallationReconciler: SingletonReconciler {
       guard environmentProblems.isEmpty else {
         let text = environmentProblems.joined(separator: "; ")
         try await reporter.report(
-          metalLB, rollout: try installer.rolloutState(of: backend),
+          metalLB, rollout: try installer.rolloutState(of: metalLB, backend: backend),
           problem: .init(reason: .invalidEnvironment, message: text))
         return .done
       }
       try await frrK8sCRDInstaller.install(for: backend)
-      try await frrConfigurationCleaner.prepareRollout(
-        replacing: running, for: backend,
-        targetNamespace: environment.frrK8sNamespace(of: spec, backend: backend))
+      if !isMigrating(metalLB) {
+        try await frrConfigurationCleaner.prepareRollout(
+          replacing: running, for: backend,
+          targetNamespace: environment.frrK8sNamespace(of: spec, backend: backend))
+      }
+      if !metalLB.runsSpeakers, let unwanted = running.take() {
+        try await speakers.removeIfUnmanaged(unwanted)
+      }
       let pull =
         restart.pausesSpeakerRollout
         ? .finished : try await imagePullTracker.progress(runningSpeakers: running)
@@ -185,7 +190,7 @@ final class InstallationReconciler: SingletonReconciler {
       let nameConflict = MetalLBConditions.Problem.nameConflict(
         outcome.nameConflicts + settingsConflicts)
       let diagnosis = try await podDiagnoser.diagnose(backend)
-      let progress = try installer.rolloutState(of: backend).addingPendingSteps(
+      let progress = try installer.rolloutState(of: metalLB, backend: backend).addingPendingSteps(
         restart.pendingRestarts + [outcome.speakerHold?.rawValue].compactMap(\.self))
       let rolloutState = progress.addingCauses(
         diagnosis.causes + diagnosis.unreadyNodes.map { "node \($0) is not ready" })
@@ -195,9 +200,10 @@ final class InstallationReconciler: SingletonReconciler {
         ?? installer.nodeFailureProblem(for: metalLB, backend: backend).map {
           .init(reason: .nodeFailureUnavailable, message: $0)
         }
-      if progress.isRolledOut, nameConflict?.effect != .blocksRollout {
-        try await frrConfigurationCleaner.finishRollout(for: backend)
-      }
+      let areSpeakersUpdated = progress.isRolledOut || !metalLB.runsSpeakers
+      let isCleanupPending = try await cleanUpFRRConfigurations(
+        for: metalLB, backend: backend,
+        isRolledOut: areSpeakersUpdated && nameConflict?.effect != .blocksRollout)
       let conflict = conflictProblem()
       let problems: [MetalLBConditions.Problem] = [
         nameConflict, restart.problem, diagnosis.rejection,
@@ -213,7 +219,8 @@ final class InstallationReconciler: SingletonReconciler {
       // Poll, because the operator gets no event when an image is pulled, a Pod is rejected, a missing CRD is
       // installed, or another application's object is deleted.
       if pull != .finished { return .requeue(after: min(.seconds(5), podDiagnoser.interval)) }
-      if !progress.isRolledOut || diagnosis.needsPolling || nameConflict != nil {
+      if !progress.isRolledOut || diagnosis.needsPolling || nameConflict != nil || isCleanupPending
+      {
         return .requeue(after: podDiagnoser.interval)
       }
       let isKindMissing =
@@ -223,6 +230,32 @@ final class InstallationReconciler: SingletonReconciler {
       await reportFailure(error, on: metalLB)
       throw error
     }
+  }
+
+  private var hasOtherSpeakers: Bool {
+    reporter.platformScanner.platformInfo.otherSpeakerDaemonSet != nil
+  }
+
+  /// A migration from upstream's chart disables the speakers while upstream's speakers still advertise the routes.
+  private func isMigrating(_ metalLB: MetalLB) -> Bool { hasOtherSpeakers && !metalLB.runsSpeakers }
+
+  /// Deletes the FRRConfigurations that no speaker maintains anymore.
+  ///
+  /// - Returns: Whether the cleanup must be repeated, because disabled speakers have not exited yet.
+  private func cleanUpFRRConfigurations(
+    for metalLB: MetalLB, backend: BGPBackend, isRolledOut: Bool
+  ) async throws -> Bool {
+    let spec = metalLB.spec ?? MetalLB.Spec()
+    if let namespace = settings.environment.frrK8sNamespace(of: spec, backend: backend) {
+      // The speakers of another installation may run on the remaining nodes.
+      guard !hasOtherSpeakers else { return false }
+      try await frrConfigurationCleaner.cleanUpNodes(except: speakers.nodes(), in: namespace)
+      return false
+    }
+    guard isRolledOut, !isMigrating(metalLB) else { return false }
+    let isFinal = metalLB.runsSpeakers ? true : try await speakers.haveExited()
+    try await frrConfigurationCleaner.finishRollout(for: backend, isFinal: isFinal)
+    return !isFinal
   }
 
   /// Removes the installation when there is no MetalLB resource.

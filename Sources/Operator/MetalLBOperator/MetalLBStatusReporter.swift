@@ -2,6 +2,7 @@ import ControllerRuntime
 import KubernetesAPI
 import Logging
 import MetalLBAPI
+import OperatorRendering
 
 /// Writes the status of MetalLB resources, and reports status changes as Kubernetes events and log messages.
 struct MetalLBStatusReporter: Sendable {
@@ -46,7 +47,9 @@ struct MetalLBStatusReporter: Sendable {
       available.status == .true
     {
       recorder.record(
-        .normal, reason: EventReason.available.rawValue, "the controller and speakers are running",
+        .normal, reason: EventReason.available.rawValue,
+        metalLB.runsSpeakers
+          ? "the controller and speakers are running" : "the controller is running",
         on: metalLB)
     }
     let trueTypes = change.conditions.filter { $0.status == .true }.map(\.type)

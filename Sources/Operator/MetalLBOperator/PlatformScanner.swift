@@ -43,6 +43,11 @@ final class PlatformScanner: ServiceLifecycle.Service {
 
   var platformInfo: PlatformInfo { state.withLock { $0.platformInfo } }
 
+  /// Whether the namespace still contains the speakers of upstream's chart, which a migration is about to delete.
+  private var isMigrating: Bool {
+    platformInfo.otherSpeakerDaemonSet?.hasPrefix("DaemonSet \(namespace)/") == true
+  }
+
   /// A watch on the findings. It counts as synced after the first scan, even if that scan failed.
   var watch: Watch<Void> {
     Watch(waitForSync: { try await self.firstScanLatch.wait() }) { self.changes.subscribe($0) }
@@ -51,8 +56,9 @@ final class PlatformScanner: ServiceLifecycle.Service {
   func run() async throws {
     try? await cancelWhenGracefulShutdown {
       while true {
-        let delay =
-          try await self.updateFindings() ? self.interval : min(self.interval, .seconds(30))
+        let succeeded = try await self.updateFindings()
+        let isSettled = succeeded && !self.isMigrating
+        let delay = isSettled ? self.interval : min(self.interval, .seconds(30))
         self.firstScanLatch.open()
         try await self.time.sleep(for: delay)
       }

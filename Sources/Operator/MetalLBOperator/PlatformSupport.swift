@@ -45,6 +45,9 @@ extension PlatformSupport {
     extensions: MetalLB.Extensions? = nil, hostRulesFailures: [String] = [],
     contestedServices: [ConfigurationState.ContestedService] = []
   ) {
+    var platformInfo = platformInfo
+    // Only layer 2 mode needs strict ARP.
+    if extensions?.speakers == .disabled { platformInfo.isStrictARPMissing = false }
     let findings =
       Self.platformFindings(platformInfo, hasLoadBalancerClass: loadBalancerClass?.isEmpty == false)
       + (rejections.isEmpty ? [] : [Self.priorityClassFinding(rejections)])

@@ -25,11 +25,15 @@ struct TakeoverCheck: Sendable {
       if let name = speaker?.excludedInterfacesConfigMap {
         configMap = try await client.find(ConfigMap.self, name, namespace: settings.namespace)
       }
-      let takeover = try WorkloadTakeover(
+      var takeover = try WorkloadTakeover(
         of: [speaker, controller].compactMap(\.self), excludedInterfaces: configMap,
         by: RenderingInput(
           metalLB: metalLB, environment: settings.environment, platform: platform, backend: backend)
       )
+      if speaker != nil {
+        takeover.recordImageDowngrades(
+          in: try await client.list(DaemonSet.self, namespace: settings.namespace).items)
+      }
       guard takeover.lostSettings.isEmpty else { return Self.lostSettingsProblem(for: takeover) }
     }
     if let source = speaker?.gossipKeySource {

@@ -63,7 +63,9 @@ struct WorkloadInstaller: Sendable {
 
     outcome.speakerHold = RolloutPlan(state).speakerHold
     // The writes may have started a rollout, which the removal of old objects must wait for.
-    if outcome.speakerHold == nil {
+    if !metalLB.runsSpeakers {
+      state.speakers = .rolledOut
+    } else if outcome.speakerHold == nil {
       (state.speakers, state.runningBackend) = (try phase(of: ComponentName.speaker), backend)
     }
     state.controller = try phase(of: ComponentName.controller)
@@ -199,14 +201,16 @@ struct WorkloadInstaller: Sendable {
   /// Returns the combined rollout state of the workloads.
   ///
   /// - Parameter backend: The backend in use, or `nil` if it is unknown.
-  func rolloutState(of backend: BGPBackend?) throws -> RolloutState {
+  func rolloutState(of metalLB: MetalLB, backend: BGPBackend?) throws -> RolloutState {
     func object<R: KubernetesResource>(_ name: String) throws -> R? {
       try objects.object(name, namespace: namespace)
     }
     var workloads: [RolloutState.Workload] = [
-      .deployment(ComponentName.controller, try object(ComponentName.controller)),
-      .daemonSet(ComponentName.speaker, try object(ComponentName.speaker)),
+      .deployment(ComponentName.controller, try object(ComponentName.controller))
     ]
+    if metalLB.runsSpeakers {
+      workloads.append(.daemonSet(ComponentName.speaker, try object(ComponentName.speaker)))
+    }
     if let imagePull: DaemonSet = try object(ComponentName.speakerImage) {
       workloads.append(.daemonSet(ComponentName.speakerImage, imagePull))
     }

@@ -23,10 +23,11 @@ package enum BGPBackend: String, Sendable, Hashable, CaseIterable {
 
   /// Returns the backend that the resource specifies. Falls back to the backend of the running speakers, and then to
   /// the platform's default. Keeping the running backend avoids resetting BGP sessions when the operator takes over
-  /// an existing installation.
+  /// an existing installation. Without speakers, the result is `native`, which needs no other workloads.
   package static func effective(
     for metalLB: MetalLB, environment: OperatorEnvironment, speaker: DaemonSet?
   ) -> BGPBackend {
+    guard metalLB.runsSpeakers else { return .native }
     if let named = metalLB.spec?.bgpBackend, let backend = BGPBackend(rawValue: named) {
       return backend
     }

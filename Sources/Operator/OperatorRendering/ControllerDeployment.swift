@@ -29,7 +29,9 @@ enum ControllerDeployment {
     var spec = Deployment.Spec(
       selector: LabelSelector(matchLabels: labels),
       template: PodTemplateSpec(
-        labels: labels, annotations: configuration?.annotations ?? [:], spec: pod,
+        labels: ObjectLabels.podTemplate(
+          ComponentName.controller, adding: input.spec.extensions?.controllerLabels),
+        annotations: configuration?.annotations ?? [:], spec: pod,
         scc: SecurityContextConstraints.restricted, on: input.platform))
     spec.strategy = ["type": "RollingUpdate"]
     if input.usesFastNodeFailure { spec.replicas = 2 }

@@ -40,7 +40,8 @@ enum FRRK8sDaemonSet {
     var spec = DaemonSet.Spec(
       selector: LabelSelector(matchLabels: labels),
       template: PodTemplateSpec(
-        labels: labels, spec: pod, scc: SecurityContextConstraints.privileged, on: input.platform))
+        labels: labels.merging(["app.kubernetes.io/name": "frr-k8s"]) { $1 }, spec: pod,
+        scc: SecurityContextConstraints.privileged, on: input.platform))
     spec.updateStrategy = input.updateStrategy(ofDaemonSet: ComponentName.frrK8s)
     return DaemonSet(
       metadata: ObjectMeta(

@@ -44,8 +44,10 @@ extension Installation {
   private static func isExemptFromCleanup(_ object: JSONValue) -> Bool {
     let group = (object["apiVersion"]?.stringValue ?? "").prefix { $0 != "/" }
     let kind = object["kind"]?.stringValue ?? ""
+    // A chart that wraps upstream's chart may contain the passwords of its peers.
+    let isPassword = kind == "Secret" && object["type"] == "kubernetes.io/basic-auth"
     // PodSecurityPolicies are skipped, because the kind no longer exists in any supported Kubernetes version.
-    return group.hasSuffix(metalLBGroup) || kind.isEmpty
+    return group.hasSuffix(metalLBGroup) || kind.isEmpty || isPassword
       || ["CustomResourceDefinition", "Namespace", "PodSecurityPolicy"].contains(kind)
   }
 

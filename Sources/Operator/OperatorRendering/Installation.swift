@@ -24,17 +24,11 @@ package struct Installation: Sendable {
   package var imageOverrides = ImageOverrides()
   /// The replica count for both the operator and the webhook server. Only one operator replica is the leader.
   package var replicas = 1
-  /// Additional environment variables for the operator's container, such as `METRICS_PORT`.
-  package var additionalVariables: [String: String] = [:]
-  /// Additional labels for the namespace.
-  package var namespaceLabels: [String: String] = [:]
   /// Whether the manifest contains the Namespace. Deleting such a manifest deletes everything in the namespace.
   package var createsNamespace = true
   /// The spec of the MetalLB resource. Its scheduling settings and resource requirements for the controller also
   /// apply to the operator and the webhook server.
   package var metalLBSpec = MetalLB.Spec()
-  /// The failure policy for the webhooks that validate the configuration, or `nil` to use each webhook's default.
-  package var validationFailurePolicy: WebhookFailurePolicy?
   /// The API server ports to allow in the network policies of the operator and the webhook server.
   ///
   /// If empty, all TCP ports are allowed. Allowing only the Service's port is not enough: a network plugin may match
@@ -93,10 +87,6 @@ package struct Installation: Sendable {
       ]
   }
 
-  func failurePolicy(of webhook: ValidatingWebhookDescriptor) -> WebhookFailurePolicy {
-    (webhook.isFailurePolicyConfigurable ? validationFailurePolicy : nil) ?? webhook.failurePolicy
-  }
-
   /// The image of each component.
   var images: OperatorEnvironment.Images {
     OperatorEnvironment.Images(
@@ -113,7 +103,7 @@ package struct Installation: Sendable {
     ]
     variables["FRR_IMAGE"] = images.frr?.description
     variables["FRRK8S_IMAGE"] = images.frrK8s?.description
-    return variables.merging(platformVariables) { $1 }.merging(self.additionalVariables) { $1 }
+    return variables.merging(platformVariables) { $1 }
   }
 
   /// The platform-specific environment variables. OpenShift needs different ports, because its nodes already use some
@@ -171,6 +161,6 @@ package struct Installation: Sendable {
       labels["security.openshift.io/scc.podSecurityLabelSync"] = "false"
     }
     return Namespace(
-      metadata: ObjectMeta(name: namespace, labels: labels.merging(namespaceLabels) { $1 }))
+      metadata: ObjectMeta(name: namespace, labels: labels))
   }
 }

@@ -42,7 +42,8 @@ enum MetricsTarget: String, CaseIterable {
   case frrK8s = "frr-k8s"
 
   static func all(_ input: RenderingInput) -> [MetricsTarget] {
-    input.backend == .frrK8s ? allCases : [.controller, .speaker]
+    guard input.runsSpeakers else { return [.controller] }
+    return input.backend == .frrK8s ? allCases : [.controller, .speaker]
   }
 
   var serviceName: String { "\(rawValue)-monitor-service" }

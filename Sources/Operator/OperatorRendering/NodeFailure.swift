@@ -142,7 +142,7 @@ extension NodeFailure {
 
 extension RenderingInput {
   fileprivate var requestsFastNodeFailure: Bool {
-    spec.extensions?.nodeFailure == .fast
+    runsSpeakers && spec.extensions?.nodeFailure == .fast
   }
 
   /// Whether Pods on failed nodes are removed from Service endpoints immediately. Upstream's controller does not

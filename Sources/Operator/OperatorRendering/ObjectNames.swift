@@ -85,13 +85,23 @@ enum ObjectLabels {
     ["app": "metallb", "component": component]
   }
 
+  /// Returns all labels of a component's Pod template: the selector, the labels by which scrape jobs select the Pods of
+  /// upstream's chart, and the user's labels. The user's labels cannot override the selector.
+  static func podTemplate(_ component: String, adding labels: [String: String]?) -> [String: String]
+  {
+    let recommended = [
+      "app.kubernetes.io/name": "metallb", "app.kubernetes.io/component": component,
+    ]
+    return recommended.merging(labels ?? [:]) { $1 }.merging(pod(component)) { $1 }
+  }
+
   /// The labels for objects that belong to frr-k8s.
   static let frrK8sObject = [
     "app": "frr-k8s",
     "app.kubernetes.io/component": "frr-k8s",
     "app.kubernetes.io/managed-by": "Helm",
-    "app.kubernetes.io/version": "v0.0.25",
-    "helm.sh/chart": "frr-k8s-0.0.25",
+    "app.kubernetes.io/version": "v0.0.27",
+    "helm.sh/chart": "frr-k8s-0.0.27",
   ]
 
   /// The frr-k8s Pod labels, which also serve as the selector and must never change.

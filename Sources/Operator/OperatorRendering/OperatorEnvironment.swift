@@ -43,7 +43,7 @@ package struct OperatorEnvironment: Sendable, Hashable {
     "https://example.org/metallb/blob/HEAD/docs/operations/runbooks.md"
 
   /// The FRR image that upstream's charts use.
-  package static let defaultFRRImage = "quay.io/frrouting/frr:10.5.3"
+  package static let defaultFRRImage = "quay.io/frrouting/frr:10.6.2"
 
   package struct Images: Sendable, Hashable {
     package var controller: ImageReference
@@ -82,7 +82,7 @@ package struct OperatorEnvironment: Sendable, Hashable {
 
     /// The configured FRR image, or the default image if none is configured.
     var effectiveFRRImage: String { frr?.description ?? OperatorEnvironment.defaultFRRImage }
-    var effectiveFRRK8sImage: String { frrK8s?.description ?? "quay.io/metallb/frr-k8s:v0.0.25" }
+    var effectiveFRRK8sImage: String { frrK8s?.description ?? "quay.io/metallb/frr-k8s:v0.0.27" }
   }
 
   /// The ports that the components listen on. All components except the controller use the host network.

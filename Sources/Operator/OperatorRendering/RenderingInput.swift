@@ -47,6 +47,8 @@ package struct RenderingInput: Sendable, Hashable {
   var namespace: String { environment.namespace }
   var spec: MetalLB.Spec { metalLB.spec ?? MetalLB.Spec() }
 
+  var runsSpeakers: Bool { metalLB.runsSpeakers }
+
   /// Whether the speakers' Pods contain FRR.
   var runsFRRInSpeaker: Bool { backend == .frr }
 
@@ -76,4 +78,9 @@ extension RenderingInput {
       "type": "RollingUpdate", "rollingUpdate": ["maxUnavailable": .integer(Int64(stuck + 1))],
     ]
   }
+}
+
+extension MetalLB {
+  /// Whether the operator deploys speakers. Without speakers, MetalLB only assigns addresses.
+  package var runsSpeakers: Bool { spec?.extensions?.speakers != .disabled }
 }

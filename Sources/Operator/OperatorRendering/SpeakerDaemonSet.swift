@@ -27,7 +27,9 @@ enum SpeakerDaemonSet {
     var spec = DaemonSet.Spec(
       selector: LabelSelector(matchLabels: labels),
       template: PodTemplateSpec(
-        labels: labels, annotations: annotations, spec: pod,
+        labels: ObjectLabels.podTemplate(
+          ComponentName.speaker, adding: input.spec.extensions?.speakerLabels),
+        annotations: annotations, spec: pod,
         scc: ObjectName.speakerSecurityContextConstraints, on: input.platform))
     spec.updateStrategy = input.updateStrategy(ofDaemonSet: ComponentName.speaker)
     let name = ComponentName.speaker

@@ -44,7 +44,7 @@ enum WebhookRegistrations {
     let webhooks = names.webhooks.map { descriptor in
       var entry = webhook(
         name: descriptor.name, service: service, path: descriptor.path,
-        failurePolicy: installation.failurePolicy(of: descriptor),
+        failurePolicy: descriptor.failurePolicy,
         rule: rule(for: descriptor.resource, operations: descriptor.operations))
       entry["timeoutSeconds"] = descriptor.timeoutSeconds.map { .integer(Int64($0)) }
       return entry

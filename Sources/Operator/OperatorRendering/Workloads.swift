@@ -18,7 +18,7 @@ import KubernetesAPI
 package enum Workloads {
   package static func render(_ input: RenderingInput) throws -> [RenderedObject] {
     var objects: [RenderedObject] = []
-    if input.platform == .openshift {
+    if input.platform == .openshift, input.runsSpeakers {
       objects.append(SecurityContextConstraints.speaker(input))
     }
     if input.environment.createsNetworkPolicies {
@@ -26,7 +26,9 @@ package enum Workloads {
     }
     objects += try NodeFailure.render(input) + WriteRestrictions.render(input)
     objects += try secrets(input).map { try RenderedObject($0) }
-    objects.append(try RenderedObject(ExcludedInterfaces.configMap(input)))
+    if input.runsSpeakers {
+      objects.append(try RenderedObject(ExcludedInterfaces.configMap(input)))
+    }
     if input.runsFRRInSpeaker || input.backend == .frrK8s {
       objects.append(try RenderedObject(FRRStartup.configMap(input)))
     }
@@ -38,7 +40,7 @@ package enum Workloads {
     if input.prepullsSpeakerImage {
       objects.append(try RenderedObject(SpeakerImagePull.render(input)))
     }
-    objects.append(try RenderedObject(SpeakerDaemonSet.render(input)))
+    if input.runsSpeakers { objects.append(try RenderedObject(SpeakerDaemonSet.render(input))) }
     objects.append(try RenderedObject(ControllerDeployment.render(input)))
     objects += Monitors.render(input)
     if input.backend == .frrK8s { objects.append(FRRK8sWebhook.render(input)) }

@@ -22,6 +22,8 @@ actor NodeStateReconciler: Reconciler {
     case deadNodes
     /// Writes `status.extensions.nodeAddresses` and `status.extensions.nodeSubnets`.
     case nodeAddresses
+    /// Writes the annotation with the state of the BGP sessions.
+    case bgpSessions
     /// Responds to a query in the object's annotations.
     case query
   }
@@ -39,6 +41,7 @@ actor NodeStateReconciler: Reconciler {
   private nonisolated let core: SpeakerCore
   private let client: APIClient
   private let layer2: Layer2Reconciler
+  private nonisolated let bgp: BGPReconciler?
   private nonisolated let stateWriter: ConfigurationStateWriter
   private let queryResponder: QueryResponder
   private let logger: Logger
@@ -53,6 +56,7 @@ actor NodeStateReconciler: Reconciler {
     self.informers = informers
     self.core = core
     self.layer2 = layer2
+    self.bgp = bgp
     self.stateWriter = stateWriter
     (queue, logger) = (manager.makeQueue(), manager.logger)
     queryResponder = QueryResponder(
@@ -66,12 +70,13 @@ actor NodeStateReconciler: Reconciler {
       stateWriter.assessmentUpdates.watch.compactMap { _ in .configurationStatus },
       // A change of the interfaces also triggers a check of the configuration.
       core.configurationChecks.watch.compactMap { _ in .nodeAddresses },
-      Watch { [informers, core] enqueue in
+      Watch { [informers, core, bgp] enqueue in
+        bgp?.sessionChanges.subscribe { _ in enqueue(.bgpSessions) }
         core.nodeChanges.subscribe { _ in failures.forEach(enqueue) }
         // Reconcile whenever the `ConfigurationState` changes, because it may be created late or still contain the
         // previous speaker's status.
         informers.configurationStates.onChange { _ in
-          (failures + [.configurationStatus, .nodeAddresses, .query]).forEach(enqueue)
+          (failures + [.configurationStatus, .nodeAddresses, .bgpSessions, .query]).forEach(enqueue)
         }
       },
     ]
@@ -85,6 +90,7 @@ actor NodeStateReconciler: Reconciler {
     case .configurationStatus: return try await stateWriter.reconcile()
     case .deadNodes: try await writeDeadNodes()
     case .nodeAddresses: try await writeNodeAddresses()
+    case .bgpSessions: try await writeBGPSessions()
     case .query:
       if let configurationState {
         return try await queryResponder.handleQuery(in: configurationState)
@@ -96,6 +102,24 @@ actor NodeStateReconciler: Reconciler {
   /// This speaker's `ConfigurationState`, or nil if it does not exist.
   private var configurationState: ConfigurationState? {
     informers.configurationStates.store[options.configurationStateName]
+  }
+
+  /// Writes the state of the BGP sessions, which `metallb status` reads instead of querying every speaker.
+  private func writeBGPSessions() async throws {
+    let sessions = bgp?.sessionStatuses ?? []
+    let text = sessions.isEmpty ? nil : try JSONValue(encoding: sessions).jsonText
+    let key = ConfigurationState.bgpSessionsAnnotation
+    guard let configurationState, text != configurationState.metadata.annotations[key] else {
+      return
+    }
+    let value: JSONValue = if let text { .string(text) } else { .null }
+    do {
+      _ = try await client.patch(
+        ConfigurationState.resource, configurationState.metadata.name, namespace: options.namespace,
+        .merge(["metadata": ["annotations": [key: value]]]))
+    } catch let error as KubernetesError where error.isNotFound {
+      // `ConfigurationStateWriter` recreates a missing object.
+    }
   }
 
   // MARK: Nodes

@@ -134,7 +134,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   /// The delay before recreating a deleted object. It prevents a hot loop if two nodes keep deleting each other's
   /// objects.
   private static var recreationDelay: Duration { .seconds(5) }
-  /// The interval for rechecking an object that may have to be deleted later.
+  /// The interval for rechecking an object that may have to be deleted later, or whose CRD is not installed.
   private static var recheckInterval: Duration { .seconds(30) }
   /// The retry backoff for a subject whose writes keep failing.
   private static var backoff: Backoff {
@@ -269,6 +269,11 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
   func reconcile(
     _ subject: Object.Subject, source: any NodeStatusSource<Object>
   ) async throws -> ReconcileResult {
+    let isCRDMissing = cache.informer.unavailableError?.isNotFound == true
+    if isCRDMissing {
+      return source.desiredStatus(of: subject) == .absent
+        ? .done : .requeue(after: Self.recheckInterval)
+    }
     defer { if permission.isDeniedPersistently { recordAccess(false, source: source) } }
     return try await permission.run {
       switch source.desiredStatus(of: subject) {

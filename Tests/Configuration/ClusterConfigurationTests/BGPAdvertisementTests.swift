@@ -108,8 +108,8 @@ struct BGPAdvertisementTests {
     Row("three parts", .invalidCommunity, "spec.communities[0]", "invalid community format") {
       $0.communities = ["1:2:3"]
     },
-    Row("prepend", .invalidExtension, "spec.extensions.asPathPrepend", "11") {
-      $0.extensions = extensions { $0.asPathPrepend = 11 }
+    Row("prepend", .invalidASPathPrepend, "spec.asPathPrepend", "11") {
+      $0.asPathPrepend = 11
     },
     Row("next hops", .invalidExtension, "spec.extensions.maxNextHops", "0") {
       $0.extensions = extensions { $0.maxNextHops = 0 }
@@ -152,8 +152,8 @@ struct BGPAdvertisementTests {
         ipAddressPools: [pool("a", ["10.0.0.0/24"])],
         bgpAdvertisements: [
           bgpAdvertisement("x") {
+            $0.asPathPrepend = 3
             $0.extensions = Self.extensions {
-              $0.asPathPrepend = 3
               $0.med = 0
               $0.linkBandwidth = "Endpoints"
               $0.maxNextHops = 2
@@ -324,31 +324,51 @@ struct BGPAdvertisementTests {
     #expect(sources == (pair.expectsConflict ? ["z"] : ["z", "a"]))
   }
 
-  @Test(arguments: ["med", "asPathPrepend", "linkBandwidth"])
+  private static let singleValuedFields = [
+    "extensions.med", "asPathPrepend", "extensions.linkBandwidth",
+  ]
+
+  private static func set(_ field: String, in spec: inout BGPAdvertisement.Spec) {
+    switch field {
+    case "asPathPrepend": spec.asPathPrepend = 5
+    case "extensions.med": spec.extensions = extensions { $0.med = 5 }
+    case "extensions.linkBandwidth": spec.extensions = extensions { $0.linkBandwidth = "Endpoints" }
+    default: spec.extensions = extensions { $0.extendedCommunities = ["rt:64512:7"] }
+    }
+  }
+
+  @Test(
+    arguments: singleValuedFields + ["extensions.extendedCommunities"],
+    [ConfigurationSources.Backend.native, .frr, .frrK8s])
+  func `An attribute that the backend cannot send causes a warning`(
+    field: String, backend: ConfigurationSources.Backend
+  ) {
+    let sources = ConfigurationSources(
+      bgpAdvertisements: [bgpAdvertisement("x") { Self.set(field, in: &$0) }], backend: backend)
+    let warnings = assess(sources).warnings.filter { $0.reason == .unsupportedByBackend }
+    #expect(
+      warnings.map { $0.message.prefix { $0 != " " } }
+        == (backend == .frrK8s ? ["spec.\(field)"] : []))
+  }
+
+  @Test(arguments: singleValuedFields)
   func `Advertisements that differ in another single-valued attribute also conflict`(
     field: String
   ) throws {
-    let extensions = Self.extensions {
-      switch field {
-      case "med": $0.med = 5
-      case "asPathPrepend": $0.asPathPrepend = 5
-      default: $0.linkBandwidth = "Endpoints"
-      }
-    }
     let assessment = assess(
       ConfigurationSources(
         ipAddressPools: [pool("a", ["10.0.0.0/16"])],
         bgpAdvertisements: [
           bgpAdvertisement("old", created: 1),
-          bgpAdvertisement("young", created: 2) { $0.extensions = extensions },
+          bgpAdvertisement("young", created: 2) { Self.set(field, in: &$0) },
           bgpAdvertisement("some services", created: 3) {
-            $0.extensions = extensions
+            Self.set(field, in: &$0)
             $0.serviceSelectors = [LabelSelector(matchLabels: ["a": "b"])]
           },
         ]))
     #expect(assessment.reasons == [.conflictingAttribute])
     let error = try #require(assessment.problems.first?.error)
-    #expect(error.field == "spec.extensions.\(field)")
+    #expect(error.field == "spec.\(field)")
     #expect(
       error.message.contains("BGPAdvertisement metallb-system/old")
         && error.message.contains("pool \"a\""))

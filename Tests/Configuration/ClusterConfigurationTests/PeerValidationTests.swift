@@ -80,7 +80,7 @@ struct PeerValidationTests {
     Row("connect time", .invalidTimer, "spec.connectTime", "1500ms") {
       $0.connectTime = "1500ms"
     },
-    Row("connect time", .invalidTimer, "spec.connectTime", "65535s") { $0.connectTime = "0s" },
+    Row("connect time", .invalidTimer, "spec.connectTime", "65535s") { $0.connectTime = "65536s" },
     Row("node selector", .duplicateSelector, "spec.nodeSelectors[1]", "duplicate definition") {
       $0.nodeSelectors = [
         LabelSelector(matchLabels: ["a": "b"]), LabelSelector(matchLabels: ["a": "b"]),
@@ -108,7 +108,6 @@ struct PeerValidationTests {
     Row("binary password", .invalidPassword, "spec.passwordSecret", "password") {
       $0.passwordSecret = SecretReference(name: "binary")
     },
-    Row("two words", .invalidPassword, "spec.password", "password") { $0.password = "a b" },
     Row("two lines", .invalidPassword, "spec.password", "password") {
       $0.password = "a\nrouter bgp 1"
     },
@@ -172,6 +171,8 @@ struct PeerValidationTests {
     TimerCase(
       hold: "1m", keepalive: "1m", expected: .init(hold: .seconds(60), keepalive: .seconds(60))),
     TimerCase(hold: "0s", keepalive: "0s", expected: .init(hold: .zero, keepalive: .zero)),
+    TimerCase(
+      hold: "1m30s", keepalive: "0s", expected: .init(hold: .seconds(90), keepalive: .seconds(30))),
     TimerCase(hold: "900ms", expected: .init(hold: .zero, keepalive: .zero)),
     TimerCase(hold: "3.7s", expected: .init(hold: .seconds(3), keepalive: .seconds(1))),
   ])
@@ -291,6 +292,43 @@ struct PeerValidationTests {
     #expect(peer.password == nil)
     #expect(peer.passwordSecret == nil)
     #expect(peer.emptyPasswordWarning?.reason == .emptyPassword)
+  }
+
+  private static let durations: [String?] = [
+    nil, "", "0", "0s", "1ns", "999ms", "1s", "2.9s", "3s", "4s", "1m30s", "21845s", "65535s",
+  ]
+
+  @Test(arguments: durations, durations)
+  func `Accepted timers send keepalives unless the hold timer is off`(
+    hold: String?, keepalive: String?
+  ) throws {
+    let router = peer("a") {
+      $0.holdTime = hold
+      $0.keepaliveTime = keepalive
+    }
+    let accepted = assess(ConfigurationSources(bgpPeers: [router])).configuration.peers
+    for timers in accepted.map(\.timers) where timers != .init() && timers.hold != .zero {
+      #expect((.seconds(1)...(timers.hold ?? .seconds(1))).contains(try #require(timers.keepalive)))
+    }
+  }
+
+  @Test(arguments: [ConfigurationSources.Backend.native, .frr, .frrK8s])
+  func `Only FRR rejects a space in a password`(backend: ConfigurationSources.Backend) {
+    let peers = [
+      peer("inline") { $0.password = "two words" },
+      peer("secret") {
+        $0.peerAddress = "192.0.2.2"
+        $0.passwordSecret = SecretReference(name: "s")
+      },
+    ]
+    let secrets = ["s": secret("s", ["password": "dHdvIHdvcmRz"])]
+    let assessment = assess(
+      ConfigurationSources(bgpPeers: peers, secrets: secrets, backend: backend))
+    if backend == .native {
+      #expect(assessment.configuration.peers.map(\.password?.text) == ["two words", "two words"])
+    } else {
+      #expect(assessment.problems.map(\.error.field) == ["spec.password", "spec.passwordSecret"])
+    }
   }
 
   @Test func `A component that does not read Secrets does not report them as missing`() throws {

@@ -562,7 +562,7 @@ import WebhookTesting
     }
     #expect(ConfigurationSources.Backend(nil, bgpType: "") == .native)
     #expect(ConfigurationSources.Backend(nil, bgpType: "native") == .native)
-    #expect(ConfigurationSources.Backend(nil, bgpType: "frr-k8s") == .frr)
+    #expect(ConfigurationSources.Backend(nil, bgpType: "frr-k8s") == .frrK8s)
   }
 
   @Test(.needsExclusiveCluster)

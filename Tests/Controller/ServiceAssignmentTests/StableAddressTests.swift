@@ -129,6 +129,41 @@ extension ServiceConvergence {
     }
   }
 
+  @Test func `A Service loses its address five minutes after the last pool is deleted`() {
+    var convergence = ServiceConvergence(gold)
+    convergence.now = Timestamp(seconds: 100)
+    let web = convergence.settle(service(addresses: ["203.0.113.3"], pool: "gold")).service
+    convergence.configure([])
+    #expect(convergence.settle(web).decision.retryAfter == .seconds(300))
+    convergence.now = Timestamp(seconds: 400)
+    let unconfirmed = convergence.settle(web).decision
+    #expect(unconfirmed.needsConfigurationCheck && unconfirmed.update == nil)
+    #expect(convergence.confirmConfiguration(at: Timestamp(seconds: 400)).map(\.name) == ["web"])
+    let released = convergence.settle(web).service
+    #expect(released.ingressIPs == [])
+    #expect(convergence.settle(released).decision.retryAfter == nil)
+    convergence.configure([gold])
+    #expect(convergence.settledAddresses(of: released) == ["203.0.113.3"])
+  }
+
+  @Test(arguments: ["203.0.113.0/29", "2001:db8::/125"], [false, true])
+  func `A PreferDualStack Service that loses one family moves to a pool with both`(
+    remainingRange: String, isRestored: Bool
+  ) {
+    var convergence = ServiceConvergence(pool("gold", ["203.0.113.0/29", "2001:db8::/125"]))
+    var web = convergence.settle(dualStackService()).service
+    let pools = [
+      pool("gold", [remainingRange]), pool("silver", ["198.51.100.1/32", "2001:db8:1::1/128"]),
+    ]
+    if isRestored {
+      convergence.delete("web")
+      web.status = nil
+    }
+    convergence.configure(pools)
+    convergence.adopt([web])
+    #expect(convergence.settledAddresses(of: web) == ["198.51.100.1", "2001:db8:1::1"])
+  }
+
   @Test func `A restored Service waits only briefly for a missing pool`() {
     var convergence = ServiceConvergence(gold)
     let web = restoredService("web", "198.51.100.3", pool: "silver")

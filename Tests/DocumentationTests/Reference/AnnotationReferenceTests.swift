@@ -54,6 +54,10 @@ import Testing
       "Contains the speaker's response to that request."
     ),
     (
+      "metallb.io/bgp-sessions", "on ConfigurationState",
+      "Contains the state of a speaker's BGP sessions for `metallb status` and `metallb peers`. It is absent with the frr-k8s backends."
+    ),
+    (
       "metallb.io/successors", "on ServiceL2Status",
       "Names the nodes that addresses move to next. `metallb rebalance` sets this annotation."
     ),

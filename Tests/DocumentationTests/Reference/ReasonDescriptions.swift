@@ -212,8 +212,10 @@ enum ReasonDescriptions {
       "The router ID of a BGPPeer is not an IPv4 address."
     case .invalidTimer:
       "The hold time, keepalive time, or connect time of a BGPPeer is invalid."
+    case .invalidASPathPrepend:
+      "`asPathPrepend` is not between 0 and 10."
     case .invalidPassword:
-      "A BGP password is too long or contains whitespace, or both `password` and `passwordSecret` are set."
+      "A BGP password is too long, contains a control character, or contains a space while an FRR backend is selected. Also used if both `password` and `passwordSecret` are set."
     case .secretNotFound:
       "The Secret that a BGPPeer refers to does not exist in MetalLB's namespace."
     case .invalidSecret:
@@ -271,6 +273,8 @@ enum ReasonDescriptions {
       "A pool contains addresses of nodes or the API server, or overlaps the Pod network or the Service network."
     case .differentOwnership:
       "Two L2Advertisements for the same Services differ in `ownership`, `addressResolution`, or `floatingIPHook`."
+    case .unsupportedByBackend:
+      "A field has no effect with the selected BGP backend."
     case .emptyPassword:
       "The Secret that a BGPPeer refers to has an empty password, so the session does not use TCP MD5 authentication."
     case .portTaken:

@@ -234,6 +234,103 @@ import Testing
     }
   }
 
+  @Test(.needsExclusiveCluster)
+  func `An FRRConfiguration is deleted when its node should have no speaker`() async throws {
+    try await withOperatorFixture(isExclusive: true) { fixture in
+      let client = fixture.client
+      func names() async throws -> [String] {
+        try await client.list(FRRConfiguration.self, namespace: fixture.namespace).items.map(
+          \.metadata.name
+        ).sorted()
+      }
+      try await createFRRConfigurations(in: fixture.namespace, fixture)
+      try await fixture.createMetalLB { spec in
+        spec.bgpBackend = "frr-k8s-external"
+        spec.frrk8sConfig = .init()
+        spec.frrk8sConfig?.namespace = fixture.namespace
+      }
+      try await fixture.withOperator {
+        try await fixture.eventuallyCondition("Progressing", "True")
+        var speaker = try await fixture.eventuallyExists(DaemonSet.self, "speaker")
+        speaker.spec?.template.spec.nodeName = "a"
+        try await fixture.createPod("speaker-a", of: speaker, state: [:])
+        // Two nodes should have a speaker, so the Pod on node b may be about to be recreated.
+        try await fixture.reportWorkloadsReady()
+        try await fixture.eventuallyCondition("Available", "True")
+        #expect(try await names() == ["metallb-a", "metallb-b", "metallb-mine"])
+
+        try await fixture.patchStatus(DaemonSet.self, "speaker", ["desiredNumberScheduled": 1])
+        try await fixture.cluster.waitForDeletion(FRRConfiguration.self, "metallb-b")
+        #expect(try await names() == ["metallb-a", "metallb-mine"])
+
+        _ = try await client.patch(
+          MetalLB.self, "metallb", namespace: fixture.namespace,
+          .merge(["spec": ["extensions": ["speakers": "Disabled"]]]))
+        try await fixture.cluster.waitForDeletion(DaemonSet.self, "speaker")
+        try await fixture.cluster.waitForDeletion(FRRConfiguration.self, "metallb-a")
+      }
+    }
+  }
+
+  @Test(.needsExclusiveCluster)
+  func `Disabling the speakers removes those of a previous installation`() async throws {
+    try await withOperatorFixture(isExclusive: true) { fixture in
+      let labels = ["app": "metallb", "component": "speaker"]
+      var pod = PodSpec()
+      pod.containers = [Container(name: "speaker", image: "example.org/speaker")]
+      _ = try await fixture.client.create(
+        DaemonSet(
+          metadata: ObjectMeta(name: "speaker", namespace: fixture.namespace, labels: labels),
+          spec: .init(
+            selector: LabelSelector(matchLabels: labels),
+            template: PodTemplateSpec(metadata: ObjectMeta(labels: labels), spec: pod))))
+      try await fixture.createMetalLB { spec in
+        spec.bgpBackend = "frr-k8s"
+        spec.extensions = .init()
+        spec.extensions?.speakers = .disabled
+      }
+      try await fixture.withOperator {
+        try await fixture.eventuallyCondition("Progressing", "True")
+        try await fixture.reportControllerReady()
+        try await fixture.eventuallyCondition("Available", "True")
+        try await fixture.eventuallyCondition("Degraded", "False")
+        #expect(
+          try await fixture.client.list(DaemonSet.self, namespace: fixture.namespace).items.isEmpty)
+      }
+    }
+  }
+
+  @Test(.needsExclusiveCluster)
+  func `Disabled speakers leave the FRRConfigurations of upstream's chart in place`() async throws {
+    try await withOperatorFixture(isExclusive: true) { fixture in
+      let client = fixture.client
+      let labels = ["app.kubernetes.io/name": "metallb", "app.kubernetes.io/component": "speaker"]
+      var pod = PodSpec()
+      pod.containers = [Container(name: "speaker", image: "example.org/speaker")]
+      _ = try await client.create(
+        DaemonSet(
+          metadata: ObjectMeta(name: "metallb-speaker", namespace: fixture.namespace),
+          spec: .init(
+            selector: LabelSelector(matchLabels: labels),
+            template: PodTemplateSpec(metadata: ObjectMeta(labels: labels), spec: pod))))
+      try await createFRRConfigurations(in: fixture.namespace, fixture)
+      try await fixture.createMetalLB { spec in
+        spec.extensions = .init()
+        spec.extensions?.speakers = .disabled
+      }
+      try await fixture.withOperator {
+        try await fixture.eventuallyCondition("Progressing", "True")
+        try await fixture.reportControllerReady()
+        try await fixture.eventuallyCondition("Available", "True")
+        let remaining = try await client.list(FRRConfiguration.self, namespace: fixture.namespace)
+        #expect(remaining.items.count == 3)
+
+        try await client.delete(DaemonSet.self, "metallb-speaker", namespace: fixture.namespace)
+        try await fixture.cluster.waitForDeletion(FRRConfiguration.self, "metallb-a")
+      }
+    }
+  }
+
   /// Creates two FRRConfigurations that belong to speakers and one that belongs to a user.
   private func createFRRConfigurations(in namespace: String, _ fixture: OperatorFixture)
     async throws

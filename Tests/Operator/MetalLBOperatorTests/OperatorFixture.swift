@@ -118,6 +118,11 @@ struct OperatorFixture {
   /// Writes the status that kubelets and workload controllers would report once all Pods run. Cancels the test on an
   /// external cluster, where real controllers write the status.
   func reportWorkloadsReady() async throws {
+    try await reportControllerReady()
+    try await reportDaemonSetReady("speaker")
+  }
+
+  func reportControllerReady() async throws {
     if cluster.kind == .external { try Test.cancel("the cluster itself says what is ready") }
     let deployment = try await client.get(Deployment.self, "controller", namespace: namespace)
     try await patchStatus(
@@ -126,7 +131,6 @@ struct OperatorFixture {
         "observedGeneration": .integer(deployment.metadata.generation ?? 0), "replicas": 1,
         "readyReplicas": 1, "updatedReplicas": 1, "availableReplicas": 1,
       ])
-    try await reportDaemonSetReady("speaker")
   }
 
   /// Writes the status that the DaemonSet controller would report once the Pods run.

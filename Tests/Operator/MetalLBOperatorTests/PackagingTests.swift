@@ -50,26 +50,30 @@ struct PackagingTests {
     }
   }
 
-  @Test func `The operator installs the frr-k8s CRDs and overwrites only those that it needs`()
+  @Test func `Only the frr-k8s backend installs CRDs, and it keeps newer ones`()
     async throws
   {
     try await withOperatorFixture(withoutCRD: "frrconfigurations", isExclusive: true) { fixture in
       let resource = CustomResourceDefinitions.resource
-      let (foreign, written) = ("frrnodestates.\(frrK8sGroup)", "bgpsessionstates.\(frrK8sGroup)")
-      for name in [foreign, written] {
+      let missing = "frrconfigurations.\(frrK8sGroup)"
+      let newer = "frrnodestates.\(frrK8sGroup)"
+      let outdated = "bgpsessionstates.\(frrK8sGroup)"
+      for name in [newer, outdated] {
         _ = try await fixture.client.patch(
           resource, name,
           .json([["op": "add", "path": "/spec/versions/0/deprecated", "value": true]]))
       }
+      // The bundled CRD would prune this field.
+      let field = "/spec/versions/0/schema/openAPIV3Schema/properties/future"
+      _ = try await fixture.client.patch(
+        resource, newer,
+        .json([["op": "add", "path": .string(field), "value": ["type": "string"]]]))
       var installation = try installation(fixture)
       installation.createsNamespace = false
       try await apply(installation, fixture)
       let account = try await ShippedInstallationTests().client(
         forAccount: "manager-account", fixture)
       try await fixture.withOperator(usesLeaderElection: true, as: account) {
-        try await fixture.cluster.eventually(resource, "frrconfigurations.\(frrK8sGroup)") {
-          $0 != nil
-        }
         try await fixture.createMetalLB { $0.extensions = .init(nodeFailure: "Fast") }
         let binding = try await fixture.cluster.eventually(
           ClusterRoleBinding.self, "metallb-node-failure"
@@ -77,7 +81,15 @@ struct PackagingTests {
         // This manifest does not include the namespace, so the webhook configuration owns the cluster-scoped objects
         // instead.
         #expect(binding?.metadata.ownerReferences.map(\.kind) == ["ValidatingWebhookConfiguration"])
-        for (name, isKept) in [(foreign, true), (written, false)] {
+        await #expect(throws: KubernetesError.self) {
+          try await fixture.client.get(resource, missing)
+        }
+        _ = try await fixture.client.patch(
+          MetalLB.self, "metallb", namespace: fixture.namespace,
+          .merge(["spec": ["bgpBackend": "frr-k8s"]]))
+        try await fixture.eventuallyExists(DaemonSet.self, "frr-k8s")
+        _ = try await fixture.client.get(resource, missing)
+        for (name, isKept) in [(newer, true), (outdated, false)] {
           let versions = try await fixture.client.get(resource, name)[path: ["spec", "versions"]]
           #expect((versions?[0]?["deprecated"] == true) == isKept, "\(name)")
         }
@@ -145,7 +157,13 @@ struct PackagingTests {
       while (try? await fixture.client.create(definition, resource, options: dryRun)) != nil {
         try await Task.sleep(for: .milliseconds(20))
       }
-      try await fixture.withOperator { try await fixture.installMetalLB() }
+      try await fixture.withOperator {
+        try await fixture.createMetalLB { $0.bgpBackend = "frr-k8s" }
+        try await fixture.eventuallyCondition("Progressing", "True")
+        try await fixture.reportWorkloadsReady()
+        try await fixture.reportFRRK8sReady()
+        try await fixture.eventuallyCondition("Available", "True")
+      }
       // Remove the policy, because the next test reuses the API server.
       for (kind, _) in objects { try await fixture.client.delete(kind, "no-crds") }
       while (try? await fixture.client.create(definition, resource, options: dryRun)) == nil {

@@ -27,8 +27,8 @@ import Testing
     input.environment.images = .init(
       controller: try ImageReference("quay.io/metallb/controller:v0.16.1"),
       speaker: try ImageReference("quay.io/metallb/speaker:v0.16.1"),
-      frr: try ImageReference("quay.io/frrouting/frr:10.5.3"),
-      frrK8s: try ImageReference("quay.io/metallb/frr-k8s:v0.0.25"))
+      frr: try ImageReference("quay.io/frrouting/frr:10.6.2"),
+      frrK8s: try ImageReference("quay.io/metallb/frr-k8s:v0.0.27"))
     input.environment.externalFRRK8sNamespace = "frr-k8s-system"
     return input
   }

@@ -1,4 +1,3 @@
-import ChartValues
 import Foundation
 import KubernetesAPI
 import Testing
@@ -14,7 +13,7 @@ import Testing
 
   @Test func `Every supported upstream chart value has a type`() throws {
     let schema = try Self.schema()
-    for value in DocumentedValue.all {
+    for value in UpstreamChart.values {
       let path = value.path.split(separator: ".").flatMap { ["properties", String($0)] }
       let form = try #require(schema[path: path], "\(value.path)")
       guard value.ignored == nil else { continue }

@@ -129,20 +129,6 @@ import Testing
     }
   }
 
-  @Test func `The failure policy Fail also applies to creations, but not to the MetalLB resource`()
-    throws
-  {
-    var installation = try Self.installation(.kubernetes)
-    installation.validationFailurePolicy = .fail
-    for webhook in try installation.objects().flatMap({ $0.value["webhooks"]?.arrayValue ?? [] }) {
-      let rule = try #require(webhook["rules"]?[0])
-      let isFree =
-        rule["resources"] == ["metallbs"]
-        || rule["operations"]?.arrayValue?.contains("DELETE") == true
-      #expect(webhook["failurePolicy"] == (isFree ? "Ignore" : "Fail"), "\(rule)")
-    }
-  }
-
   @Test func `Reapplying the manifest does not remove certificates`() throws {
     for secret in try Self.installation(.kubernetes).objects()
     where secret.resource == Secret.resource {
@@ -165,13 +151,7 @@ import Testing
     var installation = try Self.installation(.kubernetes)
     installation.imageOverrides.controller = try ImageReference("example.org/c:1")
     installation.imageOverrides.frr = try ImageReference("example.org/frr:1")
-    installation.additionalVariables = ["METRICS_PORT": "7472"]
-    installation.namespaceLabels = ["team": "network"]
-    installation.validationFailurePolicy = .ignore
     let objects = try installation.objects()
-    #expect(objects.first?.value[path: ["metadata", "labels", "team"]] == "network")
-    let webhooks = objects.flatMap { $0.value["webhooks"]?.arrayValue ?? [] }
-    #expect(Set(webhooks.map { $0["failurePolicy"]?.stringValue }) == ["Ignore"])
     let deployments = try objects.filter { $0.resource == Deployment.resource }
       .map { try $0.value.decode(Deployment.self) }
     let containers = deployments.compactMap { $0.spec?.template.spec.containers?.first }
@@ -183,7 +163,6 @@ import Testing
     #expect(variables["CONTROLLER_IMAGE"] == "example.org/c:1")
     #expect(variables["SPEAKER_IMAGE"] == Installation.defaultImage)
     #expect(variables["FRR_IMAGE"] == "example.org/frr:1")
-    #expect(variables["METRICS_PORT"] == "7472")
   }
 
   private static func policies(_ installation: Installation) throws -> [NetworkPolicy] {

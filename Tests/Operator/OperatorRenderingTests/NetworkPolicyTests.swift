@@ -25,7 +25,10 @@ import Testing
     }
   }
 
-  private static let controllerLabels = ["app": "metallb", "component": "controller"]
+  private static let controllerLabels = [
+    "app": "metallb", "component": "controller", "app.kubernetes.io/name": "metallb",
+    "app.kubernetes.io/component": "controller",
+  ]
   private static let webhookServerLabels = ["app": "metallb", "component": "webhook-server"]
   private static let operatorLabels = [
     "app": "metallb", "component": "operator", "control-plane": "controller-manager",

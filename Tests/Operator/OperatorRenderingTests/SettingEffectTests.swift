@@ -53,6 +53,16 @@ import Testing
     )
   }
 
+  @Test func `No speaker objects are rendered if the speakers are disabled`() throws {
+    var input = try WorkloadsTests.input(.openshift) { spec in
+      spec.extensions = .init(nodeFailure: "Fast")
+      spec.extensions?.speakers = .disabled
+    }
+    input.environment.monitors = .services
+    let names = try Workloads.render(input).map(\.name.name)
+    #expect(Set(names.filter { !$0.contains("controller") }) == [WriteRestrictions.name])
+  }
+
   @Test func `Our speaker gets the gratuitous ARP interval as a flag`() throws {
     let before = try WorkloadsTests.input()
     let after = try WorkloadsTests.input { $0.speakerGratuitousARPInterval = "1m30s" }
@@ -253,7 +263,7 @@ import Testing
           "initContainers.cp-frr-files", "containers.frr", "containers.reloader",
           "containers.frr-metrics",
         ].map {
-          "\(speakerTemplate).spec.\($0).image: \"quay.io/frrouting/frr:10.5.3\" > \"frr:1\""
+          "\(speakerTemplate).spec.\($0).image: \"quay.io/frrouting/frr:10.6.2\" > \"frr:1\""
         })
     ) { $0.images.frr = try ImageReference("frr:1") },
     environment("FRR_IMAGE", changes: []) { $0.images.frr = try ImageReference("frr:1") },

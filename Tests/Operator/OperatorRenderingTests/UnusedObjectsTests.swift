@@ -15,6 +15,12 @@ import Testing
     }
   }
 
+  @Test func `The password of a peer is never listed`() throws {
+    let secret =
+      "{apiVersion: v1, kind: Secret, type: kubernetes.io/basic-auth, metadata: {name: bgp}}"
+    #expect(try Self.obsoleteObjects(secret) == [])
+  }
+
   /// The input is a Helm release that has prefixed names, omits most namespaces, and includes a CRD and a pool.
   @Test func `Lists unused objects, with webhooks first`() throws {
     let release = """

@@ -116,6 +116,11 @@ import Testing
       Customization(env: "[{name: METALLB_CONNECTION_HANDOVER, value: Enabled}]"),
       "{extensions: {connectionHandover: Enabled}}"
     ),
+    (Customization(metadata: "{labels: {team: a}}"), "{extensions: {speakerLabels: {team: a}}}"),
+    (
+      Customization(component: "controller", metadata: "{labels: {team: a}}"),
+      "{extensions: {controllerLabels: {team: a}}}"
+    ),
     (Customization(args: ["--log-level=debug"]), "{logLevel: debug}"),
     (Customization(args: ["--gratuitous-arp-interval=9"]), "{speakerGratuitousARPInterval: 9s}"),
     (
@@ -172,7 +177,7 @@ import Testing
       Customization(pod: "{hostAliases: [{ip: 192.0.2.1}]}"),
       Customization(pod: "{imagePullSecrets: [{name: a}]}"),
       Customization(pod: "{initContainers: [{name: setup}]}"),
-      Customization(pod: "{tolerations: []}"), Customization(metadata: "{labels: {team: a}}"),
+      Customization(pod: "{tolerations: []}"),
       Customization(component: "controller", pod: "{hostNetwork: true}"),
       Customization(excludedInterfaces: ExcludedInterfaces.patterns.filter { $0 != "^veth.*" }),
     ]

@@ -137,12 +137,17 @@ import Testing
     try expectGolden(try renderedYAML(input), "environment.yaml")
   }
 
-  @Test(arguments: Platform.allCases) func `Never changes a selector`(platform: Platform) throws {
+  @Test(arguments: Platform.allCases) func `Adds Pod labels, but never changes a selector`(
+    platform: Platform
+  ) throws {
     for backend in BGPBackend.allCases {
       var input = try Self.input(platform) { spec in
         spec.nodeSelector = ["a": "b"]
         spec.speakerConfig = .init()
         spec.speakerConfig?.annotations = ["c": "d"]
+        spec.extensions = .init()
+        spec.extensions?.controllerLabels = ["team": "controller", "app": "other"]
+        spec.extensions?.speakerLabels = ["team": "speaker", "component": "other"]
       }
       input.backend = backend
       input.environment.namespace = "elsewhere"
@@ -153,10 +158,12 @@ import Testing
           == ["matchLabels": ["app": "metallb", "component": "controller"]])
       #expect(
         speaker["spec"]?["selector"] == ["matchLabels": ["app": "metallb", "component": "speaker"]])
-      for object in [controller, speaker] {
-        #expect(
-          object[path: ["spec", "template", "metadata", "labels"]]
-            == object[path: ["spec", "selector", "matchLabels"]])
+      for (name, object) in [("controller", controller), ("speaker", speaker)] {
+        let labels = JSONValue.strings([
+          "app": "metallb", "component": name, "team": name,
+          "app.kubernetes.io/name": "metallb", "app.kubernetes.io/component": name,
+        ])
+        #expect(object[path: ["spec", "template", "metadata", "labels"]] == labels)
       }
     }
   }

@@ -1,3 +1,4 @@
+import Announcement
 import BGP
 import BGPMessages
 import KubernetesAPI
@@ -59,6 +60,28 @@ import Timekeeping
         on: fixture.nodes[0], announcer: announcer, bgp: routers, logger: log.logger
       ) { _ in try await log.waitForLine { $0.event == "serviceAnnounced" } }
       #expect(counts.withLock { $0 } == [others.count + 1])
+    }
+  }
+
+  @Test(.needsExclusiveCluster) func `Sessions are reported without the CRD of frr-k8s`()
+    async throws
+  {
+    try await SpeakerFixture.with(nodes: 1, isExclusive: true, withoutCRD: "bgpsessionstates") {
+      fixture in
+      let peer = try await fixture.client.create(
+        BGPPeer(
+          metadata: ObjectMeta(name: "router", namespace: fixture.namespace),
+          spec: BGPPeer.Spec(myASN: 64_500, peerASN: 64_501, peerAddress: "192.0.2.1")))
+      try await fixture.withSpeaker(
+        on: fixture.nodes[0], announcer: FakeLayer2Daemon(), bgp: FakeBGPBackend()
+      ) { _ in
+        let state = try await fixture.waitForObject(ConfigurationState.self) {
+          $0.bgpSessions.first?.bgpStatus == .established
+        }
+        #expect(state.bgpSessions.first?.peer == "192.0.2.1")
+        try await fixture.client.delete(peer)
+        _ = try await fixture.waitForObject(ConfigurationState.self) { $0.bgpSessions.isEmpty }
+      }
     }
   }
 

@@ -22,11 +22,12 @@ struct SpeakerFixture {
   /// Runs `body` in a fixture with `count` ready Nodes, each of which has a ready speaker Pod.
   static func with(
     nodes count: Int = 2, advertisement: L2Advertisement.Spec? = L2Advertisement.Spec(),
-    isExclusive: Bool = false,
+    isExclusive: Bool = false, withoutCRD plural: String? = nil,
     _ body: (SpeakerFixture) async throws -> Void
   ) async throws {
     try await withTestCluster(
-      isExclusive: isExclusive, crds: CustomResourceDefinitions.yaml.map(\.text)
+      isExclusive: isExclusive,
+      crds: CustomResourceDefinitions.yaml.filter { $0.plural != plural }.map(\.text)
     ) { cluster in
       let nodes = (0..<count).map { _ in cluster.uniqueName("node") }
       let candidates = nodes.map { Layer2Election.Candidate(node: $0) }

@@ -45,7 +45,7 @@ struct ClusterObjects {
           {"kind": "BGPAdvertisement", "metadata": {"name": "bgp"},
            "spec": {"aggregationLength": 32, "aggregationLengthV6": 128, "localPref": 100,
                     "communities": ["64512:1", "large:1:2:3", "blue"],
-                    "extensions": {"asPathPrepend": 2, "med": 5, "maxNextHops": 2, "linkBandwidth": "Endpoints"}}},
+                    "asPathPrepend": 2, "extensions": {"med": 5, "maxNextHops": 2, "linkBandwidth": "Endpoints"}}},
           {"kind": "Community", "metadata": {"name": "colors"},
            "spec": {"communities": [{"name": "blue", "value": "64512:2"}]}},
           {"kind": "BFDProfile", "metadata": {"name": "fast"},

@@ -70,6 +70,12 @@ spec:
                 format: int64
                 minimum: 0
                 maximum: 4294967295
+              asPathPrepend:
+                type: integer
+                description: Number of extra times to prepend the local ASN to the AS path, up to 10. Routers prefer shorter paths, so use this to mark a backup site. Applies to eBGP sessions only. Not supported by the frr-k8s backends. A value of 0 is the same as omitting the field.
+                format: int32
+                minimum: 0
+                maximum: 10
               communities:
                 type: array
                 description: BGP communities to attach to the routes. Each entry is a standard community, such as 64512:7, a large community, such as large:64512:1:2, or a name that is defined in a Community resource.
@@ -192,12 +198,6 @@ spec:
                 description: Settings that upstream MetalLB does not have. Upstream MetalLB ignores them.
                 nullable: true
                 properties:
-                  asPathPrepend:
-                    type: integer
-                    description: Number of extra times to prepend the local ASN to the AS path, from 1 to 10. Routers prefer shorter paths, so use this to mark a backup site. Applies to eBGP sessions only. Not supported by the frr-k8s backends.
-                    format: int32
-                    minimum: 1
-                    maximum: 10
                   med:
                     type: integer
                     description: BGP MULTI_EXIT_DISC (MED) attribute of the routes. Among routes from the same AS, routers prefer the lowest value. If omitted, MetalLB does not set a MED. Not supported by the frr-k8s backends.

@@ -1451,6 +1451,24 @@ spec:
                     enum:
                     - Enabled
                     - Disabled
+                  speakers:
+                    type: string
+                    description: 'Whether the operator deploys speakers: "Enabled" (the default) or "Disabled". Without speakers, MetalLB only assigns addresses, and other software such as Calico must announce them.'
+                    enum:
+                    - Enabled
+                    - Disabled
+                  speakerLabels:
+                    type: object
+                    description: Additional labels for the speaker Pods. The labels "app" and "component" cannot be changed.
+                    nullable: true
+                    additionalProperties:
+                      type: string
+                  controllerLabels:
+                    type: object
+                    description: Additional labels for the controller Pods. The labels "app" and "component" cannot be changed.
+                    nullable: true
+                    additionalProperties:
+                      type: string
                   exclusionLabelPolicy:
                     type: string
                     description: How speakers treat the node label node.kubernetes.io/exclude-from-external-load-balancers, which kubeadm and Talos add to control plane nodes. With "Honor", labeled nodes do not announce addresses. With "Ignore", the label has no effect. The default is "Honor", unless the operator runs with IGNORE_EXCLUDE_LB=true.

@@ -7,15 +7,23 @@
 {{- $value | toJson -}}
 {{- end -}}
 
-{{/* Returns the image configured at a path. Arguments: values, path, default tag, default repository. The result is empty if
-neither repository nor tag is set, or if only a tag is set and there is no default repository. */}}
+{{/* Returns the image configured at a path, or nothing if it is the default image. Arguments: values, path, default image. */}}
 {{- define "metallb.named" -}}
 {{- $image := include "metallb.at" . | fromJson -}}
-{{- $repository := $image.repository | default (and $image.tag (index . 3)) -}}
-{{- with $repository -}}
-{{- $tag := $image.tag | default (index $ 2) | toString -}}
-{{- . }}{{ hasPrefix "sha256:" $tag | ternary "@" ":" }}{{ $tag -}}
+{{- $default := splitn ":" 2 (index . 2) -}}
+{{- $tag := $image.tag | default $default._1 | toString -}}
+{{- $name := print ($image.repository | default $default._0) (hasPrefix "sha256:" $tag | ternary "@" ":") $tag -}}
+{{- if ne $name (index . 2) -}}{{- $name -}}{{- end -}}
 {{- end -}}
+
+{{/* Returns the image of the controller or the speaker. Upstream's repository stands for the image of this chart, because
+it is in the values of every release of upstream's chart. Arguments: root context, component. */}}
+{{- define "metallb.componentImage" -}}
+{{- $root := index . 0 -}}
+{{- $upstream := print "quay.io/metallb/" (index . 1) -}}
+{{- $image := include "metallb.named" (list $root.Values (print (index . 1) ".image") (print $upstream ":v0.16.1")) -}}
+{{- $isCustom := and $image (not (regexMatch (print "^" $upstream "[:@]") $image)) -}}
+{{- if $isCustom -}}{{- $image -}}{{- else -}}{{- include "metallb.image" $root -}}{{- end -}}
 {{- end -}}
 
 {{/* Returns the default image for all MetalLB components. */}}
@@ -38,18 +46,26 @@ neither repository nor tag is set, or if only a tag is set and there is no defau
 {{/* Returns the operator's environment variables that depend on chart values. */}}
 {{- define "metallb.variables" -}}
 {{- $values := .Values -}}
+{{- $frrImages := list "speaker.frr.image" "frr-k8s.frrk8s.frr.image" -}}
+{{- if eq ((include "metallb.spec" . | fromYaml).bgpBackend | toString) "frr-k8s" -}}{{- $frrImages = reverse $frrImages -}}{{- end -}}
+{{- $frrImage := include "metallb.at" (list $values (first $frrImages)) | fromJson | empty | ternary (last $frrImages) (first $frrImages) -}}
 {{- $variables := dict
-  "CONTROLLER_IMAGE" (include "metallb.named" (list $values "controller.image" "v0.16.1" "") | default (include "metallb.image" .))
-  "SPEAKER_IMAGE" (include "metallb.named" (list $values "speaker.image" "v0.16.1" "") | default (include "metallb.image" .))
-  "FRR_IMAGE" (include "metallb.named" (list $values "speaker.frr.image" "10.5.3" "quay.io/frrouting/frr"))
-  "FRRK8S_IMAGE" (include "metallb.named" (list $values "frr-k8s.frrk8s.image" "v0.0.25" "quay.io/metallb/frr-k8s"))
+  "CONTROLLER_IMAGE" (include "metallb.componentImage" (list . "controller"))
+  "SPEAKER_IMAGE" (include "metallb.componentImage" (list . "speaker"))
+  "FRR_IMAGE" (include "metallb.named" (list $values $frrImage "quay.io/frrouting/frr:10.6.2"))
+  "FRRK8S_IMAGE" (include "metallb.named" (list $values "frr-k8s.frrk8s.image" "quay.io/metallb/frr-k8s:v0.0.27"))
   "FRRK8S_EXTERNAL_NAMESPACE" "frr-k8s-system" -}}
-{{- range $path, $name := (dict "controller.livenessProbe.port" "OPERAND_LIVENESS_PORT" "controller.readinessProbe.port" "OPERAND_LIVENESS_PORT" "networkpolicies.apiPort" "KUBERNETES_API_PORT" "prometheus.metricsPort" "METRICS_PORT" "prometheus.podMonitor.enabled" "DEPLOY_PODMONITORS" "prometheus.prometheusRule.enabled" "DEPLOY_PROMETHEUSRULES" "prometheus.serviceMonitor.enabled" "DEPLOY_SERVICEMONITORS" "speaker.frr.metricsPort" "FRR_METRICS_PORT" "speaker.ignoreExcludeLB" "IGNORE_EXCLUDE_LB" "speaker.livenessProbe.port" "OPERAND_LIVENESS_PORT" "speaker.memberlist.mlBindPort" "MEMBER_LIST_BIND_PORT" "speaker.readinessProbe.port" "OPERAND_LIVENESS_PORT" "tls.cipherSuites" "TLS_CIPHER_SUITES" "tls.curvePreferences" "TLS_CURVE_PREFERENCES" "tls.minVersion" "TLS_MIN_VERSION") -}}
+{{- range $path, $name := (dict "controller.livenessProbe.port" "OPERAND_LIVENESS_PORT" "controller.readinessProbe.port" "OPERAND_LIVENESS_PORT" "controller.tlsCipherSuites" "TLS_CIPHER_SUITES" "controller.tlsMinVersion" "TLS_MIN_VERSION" "networkpolicies.apiPort" "KUBERNETES_API_PORT" "prometheus.metricsPort" "METRICS_PORT" "prometheus.podMonitor.enabled" "DEPLOY_PODMONITORS" "prometheus.prometheusRule.enabled" "DEPLOY_PROMETHEUSRULES" "prometheus.serviceMonitor.enabled" "DEPLOY_SERVICEMONITORS" "speaker.frr.metricsPort" "FRR_METRICS_PORT" "speaker.ignoreExcludeLB" "IGNORE_EXCLUDE_LB" "speaker.livenessProbe.port" "OPERAND_LIVENESS_PORT" "speaker.memberlist.mlBindPort" "MEMBER_LIST_BIND_PORT" "speaker.readinessProbe.port" "OPERAND_LIVENESS_PORT" "tls.cipherSuites" "TLS_CIPHER_SUITES" "tls.curvePreferences" "TLS_CURVE_PREFERENCES" "tls.minVersion" "TLS_MIN_VERSION") -}}
   {{- $value := include "metallb.at" (list $values $path) | trimAll "\"" -}}
   {{- if not (has $value (list "null" "false" "")) -}}
     {{- if hasPrefix "[" $value -}}{{- $value = $value | fromJsonArray | join "," -}}{{- end -}}
     {{- $_ := set $variables $name $value -}}
   {{- end -}}
+{{- end -}}
+{{- /* Upstream's default port may be wrong for this cluster, so let the operator detect the port. */ -}}
+{{- if eq (get $variables "KUBERNETES_API_PORT") "6443" -}}{{- $_ := unset $variables "KUBERNETES_API_PORT" -}}{{- end -}}
+{{- if and $variables.DEPLOY_PODMONITORS $variables.DEPLOY_SERVICEMONITORS -}}
+  {{- fail "prometheus.podMonitor.enabled cannot be combined with prometheus.serviceMonitor.enabled; disable one of them" -}}
 {{- end -}}
 {{- $monitors := list "serviceMonitor" "serviceMonitor.controller" "serviceMonitor.speaker" -}}
 {{- if hasKey $variables "DEPLOY_PODMONITORS" -}}{{- $monitors = list "podMonitor" "podMonitor.controller" "podMonitor.speaker" -}}{{- end -}}
@@ -68,23 +84,40 @@ neither repository nor tag is set, or if only a tag is set and there is no defau
 {{- define "metallb.spec" -}}
 {{- $values := .Values -}}
 {{- $spec := dict -}}
-{{- range $path, $field := (dict "controller.affinity" "controllerConfig.affinity" "controller.nodeSelector" "controllerNodeSelector" "controller.podAnnotations" "controllerConfig.annotations" "controller.priorityClassName" "controllerConfig.priorityClassName" "controller.resources" "controllerConfig.resources" "controller.runtimeClassName" "controllerConfig.runtimeClassName" "controller.tolerations" "controllerTolerations" "frr-k8s.alwaysBlock" "frrk8sConfig.alwaysBlock" "frr-k8s.frrk8s.alwaysBlock" "frrk8sConfig.alwaysBlock" "frrk8s.namespace" "frrk8sConfig.namespace" "frrk8s.secretPassthrough" "frrk8sConfig.secretPassthrough" "loadBalancerClass" "loadBalancerClass" "speaker.affinity" "speakerConfig.affinity" "speaker.frr.resources" "extensions.sidecarResources" "speaker.gratuitousARPInterval" "speakerGratuitousARPInterval" "speaker.nodeSelector" "nodeSelector" "speaker.podAnnotations" "speakerConfig.annotations" "speaker.priorityClassName" "speakerConfig.priorityClassName" "speaker.resources" "speakerConfig.resources" "speaker.runtimeClassName" "speakerConfig.runtimeClassName" "speaker.tolerations" "speakerTolerations") -}}
+{{- if eq (include "metallb.at" (list $values "speaker.enabled")) "false" -}}{{- $_ := set $spec "extensions" (dict "speakers" "Disabled") -}}{{- end -}}
+{{- range $path, $field := (dict "controller.affinity" "controllerConfig.affinity" "controller.labels" "extensions.controllerLabels" "controller.nodeSelector" "controllerNodeSelector" "controller.podAnnotations" "controllerConfig.annotations" "controller.priorityClassName" "controllerConfig.priorityClassName" "controller.resources" "controllerConfig.resources" "controller.runtimeClassName" "controllerConfig.runtimeClassName" "controller.tolerations" "controllerTolerations" "frr-k8s.alwaysBlock" "frrk8sConfig.alwaysBlock" "frr-k8s.frrk8s.alwaysBlock" "frrk8sConfig.alwaysBlock" "frrk8s.namespace" "frrk8sConfig.namespace" "frrk8s.secretPassthrough" "frrk8sConfig.secretPassthrough" "loadBalancerClass" "loadBalancerClass" "speaker.affinity" "speakerConfig.affinity" "speaker.frr.resources" "extensions.sidecarResources" "speaker.gratuitousARPInterval" "speakerGratuitousARPInterval" "speaker.labels" "extensions.speakerLabels" "speaker.nodeSelector" "nodeSelector" "speaker.podAnnotations" "speakerConfig.annotations" "speaker.priorityClassName" "speakerConfig.priorityClassName" "speaker.resources" "speakerConfig.resources" "speaker.runtimeClassName" "speakerConfig.runtimeClassName" "speaker.tolerations" "speakerTolerations") -}}
   {{- $value := (printf "{\"value\":%s}" (include "metallb.at" (list $values $path)) | fromJson).value -}}
   {{- if $value -}}
     {{- if and (hasSuffix "alwaysBlock" $field) (kindIs "string" $value) -}}{{- $value = $value | nospace | splitList "," -}}{{- end -}}
+    {{- if eq $field "speakerGratuitousARPInterval" -}}{{- $value = regexReplaceAll "^([0-9]+)$" (toJson $value | trimAll "\"") "${1}s" -}}{{- end -}}
+    {{- if hasSuffix "Labels" $field -}}
+      {{- range $key, $label := $value -}}{{- $_ := set $value $key (toJson $label | trimAll "\"") -}}{{- end -}}
+    {{- end -}}
+    {{- if hasSuffix ".resources" $path -}}
+      {{- range $quantities := pick $value "limits" "requests" -}}
+        {{- range $name, $quantity := $quantities -}}
+          {{- if kindIs "invalid" $quantity -}}{{- $_ := unset $quantities $name -}}
+          {{- else if contains "." (toJson $quantity) -}}{{- $_ := set $quantities $name (toString $quantity) -}}{{- end -}}
+        {{- end -}}
+      {{- end -}}
+    {{- end -}}
     {{- $parts := splitList "." $field -}}
     {{- if eq (len $parts) 1 -}}{{- $_ := set $spec $field $value -}}
     {{- else -}}{{- $_ := set $spec (first $parts) (merge (dict (last $parts) $value) (get $spec (first $parts) | default dict)) -}}{{- end -}}
   {{- end -}}
 {{- end -}}
 {{- $levels := list (include "metallb.at" (list $values "controller.logLevel")) (include "metallb.at" (list $values "speaker.logLevel")) -}}
-{{- range list "error" "warn" "debug" "all" -}}
+{{- range list "none" "error" "warn" "info" "debug" "all" -}}
   {{- if has (quote .) $levels -}}{{- $_ := set $spec "logLevel" . -}}{{- end -}}
 {{- end -}}
 {{- $frrk8s := include "metallb.at" (list $values "frrk8s") | fromJson -}}
-{{- if $frrk8s.external -}}{{- $_ := set $spec "bgpBackend" "frr-k8s-external" -}}
+{{- $frr := include "metallb.at" (list $values "speaker.frr.enabled") -}}
+{{- if and (eq $frr "true") (or $frrk8s.enabled $frrk8s.external) -}}
+  {{- fail "speaker.frr.enabled cannot be combined with frrk8s.enabled or frrk8s.external; disable one of them" -}}
+{{- else if $frrk8s.external -}}{{- $_ := set $spec "bgpBackend" "frr-k8s-external" -}}
 {{- else if $frrk8s.enabled -}}{{- $_ := set $spec "bgpBackend" "frr-k8s" -}}
-{{- else if eq (include "metallb.at" (list $values "speaker.frr.enabled")) "true" -}}{{- $_ := set $spec "bgpBackend" "frr" -}}
+{{- else if eq $frr "true" -}}{{- $_ := set $spec "bgpBackend" "frr" -}}
+{{- else if and (eq $frr "false") (kindIs "bool" $frrk8s.enabled) -}}{{- $_ := set $spec "bgpBackend" "native" -}}
 {{- else -}}
   {{- /* When a release of upstream's chart is upgraded to this chart, keep the backend that was that chart's default. */ -}}
   {{- range (lookup "apps/v1" "DaemonSet" .Release.Namespace "").items -}}
@@ -130,6 +163,19 @@ Arguments: root context, name of the workload's values. */}}
 {{- (include "metallb.pod" . | fromJson).resources | default (fromJson `{"requests":{"cpu":"50m","memory":"20Mi"}}`) | toJson -}}
 {{- end -}}
 
+{{/* Returns an objectSelector that exempts the resources in the "configuration" value from a webhook that would reject
+them only because its server is not installed yet. Arguments: root context, default failure policy of the webhook. */}}
+{{- define "metallb.creationExemption" -}}
+{{- $root := index . 0 -}}
+{{- $isRequired := eq (($root.Values.crds).validationFailurePolicy | default (index . 1)) "Fail" -}}
+{{- $hasResources := $root.Values.configuration | default dict | values | compact -}}
+{{- if and $isRequired $hasResources (not (lookup "apps/v1" "Deployment" $root.Release.Namespace "metallb-operator-webhook-server")) }}
+  objectSelector:
+    matchExpressions:
+    - {key: app.kubernetes.io/component, operator: NotIn, values: [metallb-configuration]}
+{{- end -}}
+{{- end -}}
+
 {{/* Returns one line for each value that is unknown or has no effect. */}}
 {{- define "metallb.ignored" -}}
 {{- $path := .path -}}
@@ -144,6 +190,8 @@ Arguments: root context, name of the workload's values. */}}
   {{- range $key, $value := .value -}}
     {{- include "metallb.ignored" (dict "known" $known "value" $value "path" (printf "%s.%s" $path $key | trimPrefix ".")) -}}
   {{- end -}}
+{{- else if hasPrefix "frr-k8s." $path }}
+  frr-k8s: only alwaysBlock and the images can be set for the frr-k8s subchart
 {{- else if not (kindIs "invalid" .value) }}
   {{ $path }}: unknown value
 {{- end -}}

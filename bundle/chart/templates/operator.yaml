@@ -1668,6 +1668,7 @@ webhooks:
     - bfdprofiles
     scope: '*'
   sideEffects: None
+  {{- include "metallb.creationExemption" (list . "Fail") }}
 - name: bgpadvertisementvalidationwebhook.metallb.io
   admissionReviewVersions:
   - v1
@@ -1709,6 +1710,7 @@ webhooks:
     - communities
     scope: '*'
   sideEffects: None
+  {{- include "metallb.creationExemption" (list . "Fail") }}
 - name: ipaddresspoolvalidationwebhook.metallb.io
   admissionReviewVersions:
   - v1
@@ -1876,6 +1878,7 @@ webhooks:
     scope: '*'
   sideEffects: None
   timeoutSeconds: 3
+  {{- include "metallb.creationExemption" (list . "Ignore") }}
 - name: bgpadvertisementcreationwebhook.metallb.io
   admissionReviewVersions:
   - v1
@@ -1897,6 +1900,7 @@ webhooks:
     scope: '*'
   sideEffects: None
   timeoutSeconds: 3
+  {{- include "metallb.creationExemption" (list . "Ignore") }}
 - name: ipaddresspoolcreationwebhook.metallb.io
   admissionReviewVersions:
   - v1
@@ -1918,6 +1922,7 @@ webhooks:
     scope: '*'
   sideEffects: None
   timeoutSeconds: 3
+  {{- include "metallb.creationExemption" (list . "Ignore") }}
 - name: l2advertisementcreationwebhook.metallb.io
   admissionReviewVersions:
   - v1
@@ -1939,6 +1944,7 @@ webhooks:
     scope: '*'
   sideEffects: None
   timeoutSeconds: 3
+  {{- include "metallb.creationExemption" (list . "Ignore") }}
 ---
 apiVersion: apps/v1
 kind: Deployment

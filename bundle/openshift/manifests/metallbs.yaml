@@ -1660,6 +1660,26 @@ spec:
                       rules and has the NET_ADMIN capability. Requires kube-proxy in nftables or iptables mode, and the
                       nodes that announce an address must share a subnet.
                     enum: [Enabled, Disabled]
+                  speakers:
+                    type: string
+                    description: >-
+                      Whether the operator deploys speakers: "Enabled" (the default) or "Disabled". Without speakers,
+                      MetalLB only assigns addresses, and other software such as Calico must announce them.
+                    enum: [Enabled, Disabled]
+                  speakerLabels:
+                    type: object
+                    description: >-
+                      Additional labels for the speaker Pods. The labels "app" and "component" cannot be changed.
+                    nullable: true
+                    additionalProperties:
+                      type: string
+                  controllerLabels:
+                    type: object
+                    description: >-
+                      Additional labels for the controller Pods. The labels "app" and "component" cannot be changed.
+                    nullable: true
+                    additionalProperties:
+                      type: string
                   exclusionLabelPolicy:
                     type: string
                     description: >-

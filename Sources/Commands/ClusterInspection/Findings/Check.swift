@@ -123,6 +123,8 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case unevenTraffic = "UnevenTraffic"
   // Announcement
   case notAdvertised = "NotAdvertised"
+  /// MetalLB does not announce the address, but other software does or is expected to.
+  case announcedExternally = "AnnouncedExternally"
   case otherServicesOnly = "OtherServicesOnly"
   case sharedWithSelector = "SharedWithSelector"
   case advertisementRejected = "AdvertisementRefused"

@@ -57,6 +57,7 @@ struct ProblemDetector {
     where warning.reason != .duplicateDefinition
       && (isComplete || warning.reason == .noNodeSelected)
     {
+      if cluster.areSpeakersDisabled, warning.reason == .poolNotAdvertised { continue }
       let reference = warning.object.reference
       let name = reference.kindAndName
       problems.append(

@@ -7,6 +7,11 @@ import NetworkAddresses
 /// Checks whether the addresses are advertised.
 extension ServiceChecker {
   func advertisementCheck() -> Check {
+    guard !cluster.areSpeakersDisabled else {
+      return Check(
+        .advertised, .unknown, .announcedExternally,
+        "the speakers are disabled, so other software must announce \(formattedAddresses)")
+    }
     guard cluster.canReadPools else {
       return readFailureCheck(.advertised, "address pools", IPAddressPool.resource)
     }
@@ -77,6 +82,16 @@ extension ServiceChecker {
       return Check(
         .advertised, .failed, .advertisementRejected, "\(rejected)",
         advice: [commands.editAdvice(for: rejected.object.reference)], headline: headline)
+    }
+    if isReachableThroughRoute {
+      return Check(
+        .advertised, .warning, .announcedExternally,
+        "no L2Advertisement or BGPAdvertisement selects pool \(pool.name), but connections succeed, so other software probably announces the pool",
+        advice: [
+          .nextStep(
+            "unless other software announces the pool, advertise it",
+            command: advertiseCommand(forPool: pool.name))
+        ])
     }
     let others = cluster.sources.advertisementPoolLists
     let list = others.prefix(3).map { "\($0.kindAndName) selects only \($0.pools.formattedList())" }

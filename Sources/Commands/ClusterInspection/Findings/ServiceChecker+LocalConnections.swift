@@ -37,6 +37,22 @@ extension ServiceChecker {
     }
   }
 
+  /// Whether all connections from this machine succeeded through a route to the address. A connection to an on-link
+  /// address does not count, because it may use a stale ARP or NDP cache entry.
+  var isReachableThroughRoute: Bool {
+    let attempts = probeReport.connectionAttempts
+    return !attempts.isEmpty
+      && attempts.allSatisfy { attempt in
+        guard attempt.isOpen, let source = attempt.source, !cluster.isInsideCluster(source) else {
+          return false
+        }
+        let isOnLink =
+          source.probablySharesSubnet(with: attempt.address)
+          || cluster.nodeAddresses.contains { $0.probablySharesSubnet(with: attempt.address) }
+        return !isOnLink
+      }
+  }
+
   /// Lists the outcome of the first attempt for each port.
   private static func portList(_ attempts: [ProbeReport.ConnectionAttempt]) -> String {
     Dictionary(attempts.map { ($0.port, $0) }) { first, _ in first }.sorted { $0.key < $1.key }
@@ -77,6 +93,13 @@ extension ServiceChecker {
         .outsideSourceRanges,
         "its address \(source) is outside loadBalancerSourceRanges (\(sourceRanges.formattedList()))",
         [.nextStep("test from an allowed client, or extend the ranges", command: edit)]
+      )
+    }
+    guard !cluster.areSpeakersDisabled else {
+      let advice = Advice.nextStep(
+        "check that the network plugin or other software announces \(target)")
+      return (
+        .unreachableFromLocalHost, "MetalLB's speakers are disabled", [advice] + networkPolicyAdvice
       )
     }
     // A node translates its own connections before they reach an interface.

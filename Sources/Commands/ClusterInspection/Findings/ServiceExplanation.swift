@@ -131,6 +131,9 @@ struct ServiceChecker {
     guard !checks.contains(where: { $0.state == .failed }) else {
       return checks + [Check(.owner, .skipped, "")] + localConnectionChecks(after: checks)
     }
+    if checks.contains(where: { $0.reason == .announcedExternally }) {
+      return checks + localConnectionChecks(after: checks)
+    }
     if addressChecker.pool == nil || !l2Advertisements.isEmpty { checks += layer2Checks() }
     checks += bgpChecks()
     // The nodes' observations explain a failed connection, so they replace that check.

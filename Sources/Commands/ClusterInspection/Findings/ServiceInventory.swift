@@ -14,6 +14,8 @@ package struct ServiceInventory: Sendable {
     case waiting
     case withoutEndpoints = "without endpoints"
     case notAnnounced = "not announced"
+    /// The speakers are disabled, so other software has to announce the address.
+    case assigned
     /// The objects that identify the announcing nodes cannot be read.
     case unknown
   }
@@ -57,6 +59,7 @@ package struct ServiceInventory: Sendable {
     let announcements = ReportedAnnouncement.byService(in: cluster)
     let order = handled.indices.map { (name: handled[$0].namespacedName, index: $0) }
       .sorted { $0.name < $1.name }
+    let unannounced: State = cluster.areSpeakersDisabled ? .assigned : .notAnnounced
     rows = order.map { name, index in
       let service = handled[index]
       // Without the pools, MetalLB's addresses cannot be distinguished from other addresses.
@@ -69,7 +72,7 @@ package struct ServiceInventory: Sendable {
         owners: announcement?.nodes.sorted() ?? [], announcedSince: announcement?.since,
         announcementAge: announcement?.since.map { cluster.now.duration(since: $0) },
         usesBGP: announcement?.isBGP ?? false,
-        state: addresses.isEmpty ? .waiting : announcement == nil ? .notAnnounced : .announced)
+        state: addresses.isEmpty ? .waiting : announcement == nil ? unannounced : .announced)
     }
   }
 

@@ -23,6 +23,7 @@ extension SessionReport {
 
     package var peer: String { settings.name }
     package var isEstablished: Bool { reportedState?.state == .established }
+    package var isBFDUp: Bool { reportedState?.bfd == .up }
   }
 }
 

@@ -90,7 +90,9 @@ package struct StatusReport: Sendable {
     unresponsiveNodes = cluster.liveSpeakerNodes.intersection(timeouts.keys).sorted()
     pools = cluster.configuration.pools.map { poolRow(for: $0) }
     let sessions = SessionReport(cluster, responses: responses, queryFailures: timeouts)
-    nodes = nodeRows(sessions: sessions, responses: responses, plan: plan)
+    if !cluster.areSpeakersDisabled {
+      nodes = nodeRows(sessions: sessions, responses: responses, plan: plan)
+    }
     problems = ProblemDetector(
       cluster: cluster, inventory: inventory, pools: pools, sessionReport: sessions,
       speakerResponses: responses,

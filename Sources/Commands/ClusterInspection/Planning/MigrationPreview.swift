@@ -27,9 +27,12 @@ struct MigrationPreview: Sendable {
     let speaker = Self.workload(ComponentName.speaker, in: daemonSets)
     let controller = Self.workload(ComponentName.controller, in: deployments)
     existingSpeakerPodSpec = speaker?.template.spec
-    takeover = try WorkloadTakeover(
+    var takeover = try WorkloadTakeover(
       of: [speaker, controller].compactMap(\.self), excludedInterfaces: excludedInterfaces,
       by: renderingInput)
+    takeover.recordImageDowngrades(in: try daemonSets.map { try $0.decode(DaemonSet.self) })
+    if let controller, daemonSet == nil { takeover.recordMissingSpeakers(of: controller) }
+    self.takeover = takeover
   }
 
   /// A MetalLB resource that preserves settings that the migration would otherwise drop. Nil if no such setting can
@@ -53,7 +56,10 @@ struct MigrationPreview: Sendable {
       $0.resource == DaemonSet.resource && $0.name.name == ComponentName.speaker
     }
     guard let template = try rendered?.value.decode(DaemonSet.self).spec?.template
-    else { return result }
+    else {
+      result.pods = []
+      return result
+    }
     let members = cluster.liveSpeakerNodes
     result.pods = (cluster.nodes ?? []).compactMap { node in
       guard

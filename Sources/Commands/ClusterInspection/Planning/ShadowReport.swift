@@ -31,6 +31,8 @@ package struct ShadowReport: Sendable {
   package private(set) var unhandledServices: [NamespacedName] = []
   /// The workload settings that would be lost when the operator takes over.
   private(set) var lostSettings: [WorkloadTakeover.LostSetting] = []
+  /// The stored fields that this version's CRDs would prune.
+  fileprivate(set) var prunedFields: [PrunedField] = []
   /// A MetalLB resource that preserves the settings in ``lostSettings`` where possible.
   private(set) var suggestedResource: JSONValue?
   /// The most recent Service address moves observed on a link.
@@ -46,7 +48,9 @@ package struct ShadowReport: Sendable {
     _ services: [Service], endpoints: [NamespacedName: UsableEndpoints],
     in cluster: ClusterSnapshot, migrated: ClusterSnapshot
   ) {
-    rejectionMessages = cluster.assessment.problems.map(\.description)
+    let unsupported = cluster.assessment.warnings.filter { $0.reason == .unsupportedByBackend }
+    rejectionMessages =
+      cluster.assessment.problems.map(\.description) + unsupported.map(\.description)
     let plan = AssignmentPlan(
       takingOver: services, by: cluster.assessment,
       loadBalancerClass: migrated.loadBalancerClass ?? "")
@@ -90,7 +94,7 @@ package struct ShadowReport: Sendable {
   package var hasDifferences: Bool {
     !addressChanges.isEmpty || !moves.isEmpty || !rejectionMessages.isEmpty
       || !unhandledServices.isEmpty
-      || !lostSettings.isEmpty
+      || !lostSettings.isEmpty || !prunedFields.isEmpty
   }
 
   /// Records the moves observed on a link, ignoring addresses that do not belong to a Service.
@@ -121,6 +125,11 @@ package struct ShadowReport: Sendable {
         "\(rejectionMessages.count.counted("object")) would be fully or partially rejected:")
       lines += rejectionMessages.map { "  \($0)" }
     }
+    if !prunedFields.isEmpty {
+      lines.append(
+        "\(prunedFields.count.counted("stored field")) would be pruned by this version's CRDs:")
+      lines += prunedFields.map { "  \($0)" }
+    }
     lines += observedMoves.suffix(20).map { "\($1.time.rfc3339)  Service \($0): \($1)" }
     if !lostSettings.isEmpty {
       lines.append(
@@ -140,6 +149,7 @@ package struct ShadowReport: Sendable {
       "addresses": addressChanges.json, "refused": .strings(rejectionMessages),
       "abandoned": .strings(unhandledServices.map(\.description)),
       "lostSettings": .strings(lostSettings.map(\.description)),
+      "prunedFields": prunedFields.json,
       "metalLB": suggestedResource ?? .null,
       "heard": .array(observedMoves.map { $1.json(of: $0) }),
       "nodes": .array(
@@ -174,6 +184,9 @@ extension Inspector {
       Service.resource, Node.resource, Namespace.resource, EndpointSlice.resource,
       IPAddressPool.resource, L2Advertisement.resource, ServiceL2Status.resource)
     let preview = try await MigrationPreview(reader, cluster: cluster, proposed: proposed)
-    return try ShadowReport(services, endpoints: endpoints, in: cluster, preview: preview)
+    var report = try ShadowReport(services, endpoints: endpoints, in: cluster, preview: preview)
+    report.prunedFields = try await ClusterReader(client: client).prunedFields(
+      in: cluster.location.namespace)
+    return report
   }
 }

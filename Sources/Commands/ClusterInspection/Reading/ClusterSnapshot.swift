@@ -27,6 +27,7 @@ package struct ClusterSnapshot: Sendable {
   package var layer2Statuses: ReadResult<[ServiceL2Status]>
   package var bgpStatuses: ReadResult<[ServiceBGPStatus]>
   package var configurationStates: ReadResult<[ConfigurationState]>
+  /// The sessions that the speakers report in their ConfigurationStates, followed by the BGPSessionState objects.
   package var bgpSessionStates: ReadResult<[BGPSessionState]>
   /// The webhooks that the API server cannot call. Empty if webhooks were not checked.
   package var unavailableWebhooks: [UnavailableWebhook] = []
@@ -72,8 +73,13 @@ package struct ClusterSnapshot: Sendable {
     self.layer2Statuses = layer2Statuses
     self.bgpStatuses = bgpStatuses
     self.configurationStates = configurationStates
-    self.bgpSessionStates = bgpSessionStates
+    let reported = configurationStates.items.flatMap(\.bgpSessions).map {
+      BGPSessionState(metadata: ObjectMeta(), status: $0)
+    }
+    self.bgpSessionStates =
+      reported.isEmpty ? bgpSessionStates : .found(reported + bgpSessionStates.items)
     self.now = now
+    if areSpeakersDisabled { self.components?.expectNoSpeakers() }
   }
 
   /// - Throws: An error if the API server is unreachable or rejects the user's credentials.
@@ -104,12 +110,15 @@ package struct ClusterSnapshot: Sendable {
       bgpStatuses: bgpStatuses, configurationStates: states, bgpSessionStates: sessions, now: now)
     kubeProxyPods = try await proxyPods.items
     copyReadFailures(from: reader)
-    if case .found(let configMap?) = try await proxy {
+    if case .found(let configMap?) = try await proxy, !areSpeakersDisabled {
       isStrictARPMissing = KubeProxySettings(configMap)?.isStrictARPMissing ?? false
     }
   }
 
   package var configuration: ValidatedConfiguration { assessment.configuration }
+
+  /// Whether MetalLB only assigns addresses, and other software announces them.
+  var areSpeakersDisabled: Bool { metalLB?.spec?.extensions?.speakers == .disabled }
 
   /// The configuration errors. Dangling references are omitted if Communities or BFDProfiles could not be read.
   var configurationProblems: [ConfigurationProblem] {

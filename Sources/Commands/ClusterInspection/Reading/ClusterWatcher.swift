@@ -1,5 +1,7 @@
+import Announcement
 package import KubernetesAPI
 package import KubernetesClient
+import MetalLBAPI
 package import Timekeeping
 
 /// Watches the API objects that a report depends on, and signals when the report should be refreshed.
@@ -67,10 +69,23 @@ package struct ClusterWatcher: Sendable {
   }
 
   private func watch(_ kind: ResourceKind, onChange signal: @Sendable () -> Void) async throws {
+    var sessionsByName: [String: String] = [:]
     while true {
       do {
         let options = WatchOptions(timeoutSeconds: 300, representation: .metadata)
-        for try await _ in try await client.watch(kind, options: options) { signal() }
+        for try await event in try await client.watch(kind, options: options) {
+          // A refresh writes queries to the ConfigurationStates, so only their BGP sessions count as a change.
+          if kind == ConfigurationState.resource {
+            guard case .modified(let object) = event, let metadata = try? object.metadata() else {
+              continue
+            }
+            let sessions = metadata.annotations[ConfigurationState.bgpSessionsAnnotation]
+            guard exchange(&sessionsByName[metadata.name], with: sessions) != sessions else {
+              continue
+            }
+          }
+          signal()
+        }
       } catch let error as KubernetesError where !error.isTransient && !error.isGone {
         return
       } catch is KubernetesError {

@@ -84,6 +84,9 @@ package struct InstalledComponents: Sendable, Hashable {
     }
   }
 
+  /// Stops treating the absence of speakers as a problem.
+  mutating func expectNoSpeakers() { missingComponents.removeAll { $0 == "speaker" } }
+
   /// Updates the settings to reflect a migration to this version.
   mutating func simulateMigration(loadBalancerClass: String, ignoresExclusionLabel: Bool) {
     distribution = .ours

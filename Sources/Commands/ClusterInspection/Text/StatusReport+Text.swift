@@ -31,13 +31,15 @@ extension StatusReport {
       text += truncationNotice(rowCount: nodes.count, view: .nodes, commands: commands) + "\n"
     }
     if let inventory {
-      var table = TextTable(
-        header: ["SERVICES", "ANNOUNCED", "WAITING", "WITHOUT ENDPOINTS", "NOT ANNOUNCED"])
-      let states: [ServiceInventory.State] = [
-        .announced, .waiting, .withoutEndpoints, .notAnnounced,
-      ]
+      let states: [ServiceInventory.State] =
+        cluster.areSpeakersDisabled
+        ? [.assigned, .waiting] : [.announced, .waiting, .withoutEndpoints, .notAnnounced]
+      var table = TextTable(header: ["SERVICES"] + states.map { $0.rawValue.uppercased() })
       table.add(["\(inventory.rows.count)"] + states.map { "\(inventory.count($0))" })
       text += table.text(style)
+      if cluster.areSpeakersDisabled {
+        text += "The speakers are disabled, so other software must announce the addresses.\n"
+      }
       let unknown = inventory.count(.unknown)
       if unknown > 0 {
         text += "Cannot determine the announcing node of \(unknown.counted("Service")).\n"
@@ -296,6 +298,7 @@ extension StatusReport {
         "waiting": count(.waiting), "withoutEndpoints": count(.withoutEndpoints),
         "notAnnounced": count(.notAnnounced),
       ]
+      if cluster.areSpeakersDisabled { object["services"]?["assigned"] = count(.assigned) }
     }
     object["problems"] = problems.json
     object["unreadable"] = readIssues.json

@@ -13,7 +13,9 @@ struct ParsedBGPAdvertisement: Sendable, Hashable {
     _ advertisement: BGPAdvertisement, communities: [String: BGPCommunity]
   ) throws(FieldError) {
     let spec = advertisement.spec ?? BGPAdvertisement.Spec()
-    let lengths = (spec.aggregationLength ?? 32, spec.aggregationLengthV6 ?? 128)
+    // Upstream's schema allows 0 only for IPv6.
+    let lengthV6 = spec.aggregationLengthV6 == 0 ? nil : spec.aggregationLengthV6
+    let lengths = (spec.aggregationLength ?? 32, lengthV6 ?? 128)
     try AggregationLength.check(lengths.0, .ipv4, field: "spec.aggregationLength")
     try AggregationLength.check(lengths.1, .ipv6, field: "spec.aggregationLengthV6")
     try checkUnique(spec.communities, "community", .duplicateEntry, field: "spec.communities")
@@ -35,6 +37,8 @@ struct ParsedBGPAdvertisement: Sendable, Hashable {
       nodeSelectors: spec.nodeSelectors ?? [], peers: spec.peers ?? [],
       serviceSelectors: spec.serviceSelectors ?? [])
     configured.attributes.localPref = spec.localPref.flatMap { $0 == 0 ? nil : $0 }
+    try checkRange(spec.asPathPrepend, 0...10, .invalidASPathPrepend, field: "spec.asPathPrepend")
+    configured.attributes.asPathPrepend = Int(spec.asPathPrepend ?? 0)
     if let extensions = spec.extensions { try configured.apply(extensions) }
   }
 
@@ -72,9 +76,6 @@ extension ConfiguredBGPAdvertisement {
     _ extensions: BGPAdvertisement.Extensions
   ) throws(FieldError) {
     let field = "spec.extensions"
-    try checkRange(
-      extensions.asPathPrepend, 1...10, .invalidExtension, field: "\(field).asPathPrepend")
-    attributes.asPathPrepend = Int(extensions.asPathPrepend ?? 0)
     attributes.med = extensions.med
     // Ignore unknown values. Only a newer version's schema could have allowed them.
     attributes.linkBandwidth = extensions.linkBandwidth.flatMap(RouteAttributes.LinkBandwidth.init)

@@ -2,8 +2,7 @@ import NetworkAddresses
 
 /// Reads a session password from an object or a Secret, in the same way for all backends.
 ///
-/// FRR does not allow spaces in a password. Leading and trailing whitespace is removed, because a Secret created from a
-/// file ends with a newline. A password that contains spaces is invalid.
+/// Leading and trailing whitespace is removed, because a Secret created from a file ends with a newline.
 extension BGPPassword {
   /// The maximum length of a TCP MD5 key on Linux, in bytes.
   private static let maximumLength = 80
@@ -16,12 +15,12 @@ extension BGPPassword {
       let last = bytes.lastIndex(where: \.isNonSpacePrintable)
     else { return nil }
     let trimmed = bytes[first...last]
-    guard trimmed.allSatisfy(\.isNonSpacePrintable),
+    guard trimmed.allSatisfy({ $0.isNonSpacePrintable || $0 == UInt8(ascii: " ") }),
       let text = String(validating: trimmed, as: UTF8.self)
     else {
       throw FieldError(
         .invalidPassword, field: field,
-        "the password contains a space, a line break or a non-printable byte, which some backends and routers reject: choose a different password and set it on the router as well"
+        "the password contains a line break or a non-printable byte, which some backends and routers reject: choose a different password and set it on the router as well"
       )
     }
     guard trimmed.count <= Self.maximumLength else {

@@ -4,11 +4,12 @@ import MetalLBAPI
 import NetworkAddresses
 
 extension ConfiguredPeer {
-  /// The objects that a peer may refer to.
+  /// The objects that a peer may refer to, and the backend that runs its sessions.
   struct References {
     var profiles: [String: ConfiguredBFDProfile]
     /// The Secrets by name, or nil if passwords are not read.
     var secrets: [String: Secret]?
+    var backend: ConfigurationSources.Backend
   }
 
   /// Validates a peer without considering other peers, and resolves its references.
@@ -29,12 +30,12 @@ extension ConfiguredPeer {
         "ebgpMultiHop applies only to eBGP sessions, but the peer is in the local AS: remove ebgpMultiHop"
       )
     }
-    localASN = spec.localASN
+    localASN = spec.localASN == 0 ? nil : spec.localASN
     endpoint = try Self.endpoint(of: spec)
     vrf = spec.vrf ?? ""
     port = spec.peerPort.flatMap { $0 == 0 ? nil : $0 } ?? 179
     if let text = spec.routerID, !text.isEmpty {
-      guard case .v4(let id)? = IPAddress(text) else {
+      guard case .v4(let id)? = IPAddress(text)?.unmapped else {
         throw FieldError(
           .invalidRouterID, field: "spec.routerID",
           "invalid router ID \"\(text)\": must be an IPv4 address\(text.strayCharacterHint)")
@@ -53,6 +54,12 @@ extension ConfiguredPeer {
     nodeSelectors = spec.nodeSelectors ?? []
     try SelectorValidation.check(nodeSelectors, field: "spec.nodeSelectors")
     (password, passwordSecret) = try Self.password(for: spec, secrets: references.secrets)
+    if references.backend.usesFRR, password?.text.utf8.contains(UInt8(ascii: " ")) == true {
+      throw FieldError(
+        .invalidPassword, field: passwordSecret == nil ? "spec.password" : "spec.passwordSecret",
+        "the password contains a space, which FRR does not allow: use the native backend, or choose a different password and set it on the router as well"
+      )
+    }
     if password == nil, references.secrets != nil {
       (emptyPasswordSecret, passwordSecret) = (passwordSecret, nil)
     }
@@ -234,6 +241,8 @@ extension ConfiguredPeer.Timers {
   fileprivate init(_ spec: BGPPeer.Spec) throws(FieldError) {
     hold = try Self.parseWholeSeconds(spec.holdTime, field: "spec.holdTime")
     keepalive = try Self.parseWholeSeconds(spec.keepaliveTime, field: "spec.keepaliveTime")
+    // Upstream's converters write 0s for an unset interval. Without keepalives, the router's hold timer would expire.
+    if keepalive == .zero { keepalive = nil }
     // The hold time is a 16-bit value that must be zero or at least three seconds (RFC 4271 §4.2).
     if let hold, hold != .zero, !(.seconds(3) ... .seconds(65_535) ~= hold) {
       throw FieldError(
@@ -259,7 +268,7 @@ extension ConfiguredPeer.Timers {
   }
 
   private static func parseConnectTime(_ text: String?) throws(FieldError) -> Duration? {
-    guard let text, !text.isEmpty else { return nil }
+    guard let text, !text.isEmpty, Duration(goDuration: text) != .zero else { return nil }
     guard let duration = Duration(goDuration: text), .seconds(1) ... .seconds(65_535) ~= duration,
       duration.components.attoseconds == 0
     else {

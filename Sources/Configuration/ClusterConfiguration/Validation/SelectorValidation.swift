@@ -11,7 +11,10 @@ enum SelectorValidation {
     for (index, selector) in (selectors ?? []).enumerated() {
       let fieldPath = "\(field)[\(index)]"
       try check(selector, field: fieldPath)
-      guard seen.insert(selector.normalized).inserted else {
+      // As in upstream, the order of values is ignored, but the order of expressions is not.
+      var comparable = selector
+      comparable.matchExpressions = selector.matchExpressions?.map(\.normalized)
+      guard seen.insert(comparable).inserted else {
         throw FieldError(
           .duplicateSelector, field: fieldPath,
           "duplicate definition of the label selector: remove the duplicate")

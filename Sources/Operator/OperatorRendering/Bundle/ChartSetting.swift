@@ -57,6 +57,17 @@ struct ChartSetting {
           "Spec of the MetalLB resource. Run `kubectl explain metallb.spec` for its fields.",
         defaultValue: [:]),
       ChartSetting(
+        name: "configuration",
+        description: """
+          Pools, advertisements and peers to create with the release. Each entry can have \
+          `spec`, `labels` and `annotations`.
+          """,
+        members: HelmChart.configurationKinds.map { kind in
+          ChartSetting(
+            name: kind.plural, description: "\(kind.kind) resources, keyed by name.",
+            defaultValue: [:], schema: ["type": ["object", "null"]])
+        }),
+      ChartSetting(
         name: "environment",
         description: "Additional environment variables for the operator, such as `METRICS_PORT`.",
         defaultValue: [:],

@@ -117,7 +117,7 @@ struct ClusterServiceVersion {
         var definition = Self.webhookDefinition(
           name: webhook.name, path: webhook.path, deployment: deployment)
         definition["type"] = "ValidatingAdmissionWebhook"
-        definition["failurePolicy"] = .string(installation.failurePolicy(of: webhook).rawValue)
+        definition["failurePolicy"] = .string(webhook.failurePolicy.rawValue)
         definition["timeoutSeconds"] = webhook.timeoutSeconds.map { .integer(Int64($0)) }
         definition["rules"] = [
           WebhookRegistrations.rule(for: webhook.resource, operations: webhook.operations)

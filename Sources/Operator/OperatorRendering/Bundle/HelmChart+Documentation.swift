@@ -1,4 +1,3 @@
-import ChartValues
 import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
@@ -18,7 +17,7 @@ extension HelmChart {
 
   static func readme(settings: [ChartSetting]) throws -> String {
     let own = Set(settings.flatMap(\.paths))
-    let upstreamValues = DocumentedValue.all.filter { !own.contains($0.path) }
+    let upstreamValues = UpstreamChart.values.filter { !own.contains($0.path) }
     return """
       # MetalLB Helm chart
 
@@ -58,14 +57,14 @@ extension HelmChart {
   }
 
   private static func specFieldRows() throws -> [String] {
-    let schema = try metalLBSchema()
+    let schema = try openAPISchema(of: MetalLB.resource)
     let fields = SchemaField.all(in: "spec", ofSchema: schema).filter { !$0.isInKubernetesType }
     return fields.compactMap { field in
       field.description.map { "| `\(field.path)` | \($0) |" }
     }
   }
 
-  private static func supportedValueRows(for values: [DocumentedValue]) -> [String] {
+  private static func supportedValueRows(for values: [UpstreamChart.Value]) -> [String] {
     values.filter { $0.ignored == nil }.map(\.path).sorted().map { path in
       let effect =
         specFieldsByValuePath[path].map { "`spec.\($0)`" } ?? variablesByValuePath[path].map {
@@ -83,6 +82,7 @@ extension HelmChart {
     case "external",
       "enabled" where path.contains("frr"):
       "`spec.bgpBackend`"
+    case "enabled": "`spec.extensions.speakers`"
     case "additionalLabels":
       path.contains("Rule") ? "`environment.PROMETHEUSRULE_LABELS`" : "`environment.MONITOR_LABELS`"
     case "validationFailurePolicy":
@@ -94,7 +94,7 @@ extension HelmChart {
 
   /// Returns the table rows for ignored values, grouped by the reason for ignoring them. Large groups of values are
   /// summarized instead of listed individually.
-  private static func ignoredValueRows(for values: [DocumentedValue]) -> [String] {
+  private static func ignoredValueRows(for values: [UpstreamChart.Value]) -> [String] {
     var paths: [String: Set<String>] = [:]
     for value in values {
       guard let reason = value.ignored?.reason else { continue }

@@ -1,4 +1,3 @@
-import ChartValues
 import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
@@ -21,11 +20,25 @@ extension HelmChart {
   private static let portSchema: JSONValue = [
     "type": ["integer", "string", "null"], "minimum": 1, "maximum": 65535, "pattern": "^[0-9]+$",
   ]
+  private static let quantitiesSchema: JSONValue = [
+    "type": ["object", "null"], "additionalProperties": ["type": ["string", "number", "null"]],
+  ]
+  private static let resourcesSchema: JSONValue = [
+    "type": ["object", "null"], "additionalProperties": false,
+    "properties": [
+      "limits": quantitiesSchema, "requests": quantitiesSchema,
+      "claims": ["type": ["array", "null"]],
+    ],
+  ]
+  /// The schema for a number of seconds, or a duration such as `1m30s`.
+  private static let intervalSchema: JSONValue = [
+    "type": ["integer", "string", "null"], "minimum": 0, "pattern": "^([0-9]*|([0-9]+[hms])+)$",
+  ]
 
   static func schema(settings: [ChartSetting]) throws -> JSONValue {
-    let object = nullable(strictSchema(try metalLBSchema()[path: ["properties", "spec"]] ?? [:]))
+    let object = try specSchema(of: MetalLB.resource)
     var schema: JSONValue = [:]
-    for value in DocumentedValue.all {
+    for value in UpstreamChart.values {
       let path = value.path.split(separator: ".").flatMap { ["properties", String($0)] }
       schema[path: path] =
         value.ignored.map { ["description": .string("Has no effect: \($0.reason).")] }
@@ -47,6 +60,10 @@ extension HelmChart {
     for (key, value) in object.objectValue ?? [:] where key != "description" {
       schema[path: ["properties", "spec", key]] = value
     }
+    for kind in configurationKinds {
+      let path = ["properties", "configuration", "properties", kind.plural, "additionalProperties"]
+      schema[path: path] = try configurationEntrySchema(of: kind)
+    }
     schema["type"] = "object"
     schema["required"] = .strings(settings.filter(\.isRequired).map(\.name))
     schema["$schema"] = "http://json-schema.org/draft-07/schema#"
@@ -54,23 +71,40 @@ extension HelmChart {
     return schema.withSortedKeys
   }
 
+  /// Returns the schema of one named resource in the `configuration` value.
+  private static func configurationEntrySchema(of kind: ResourceKind) throws -> JSONValue {
+    let strings: JSONValue = [
+      "type": ["object", "null"], "additionalProperties": ["type": "string"],
+    ]
+    let spec = try specSchema(of: kind)
+    return [
+      "type": ["object", "null"], "additionalProperties": false,
+      "properties": ["labels": strings, "annotations": strings, "spec": spec],
+    ]
+  }
+
+  private static func specSchema(of kind: ResourceKind) throws -> JSONValue {
+    nullable(strictSchema(try openAPISchema(of: kind)[path: ["properties", "spec"]] ?? [:]))
+  }
+
   /// Returns the schema of a supported upstream chart value.
   private static func valueSchema(for path: String, in object: JSONValue) -> JSONValue {
     if let field = specFieldsByValuePath[path] { return fieldSchema(for: field, in: object) }
     if let variable = variablesByValuePath[path] {
       if variable.hasSuffix("_PORT") { return portSchema }
+      if variable == "TLS_CURVE_PREFERENCES" {
+        return ["type": ["string", "integer", "array", "null"]]
+      }
       return variable.hasPrefix("TLS_") ? stringListSchema : booleanSchema
     }
     switch path.split(separator: ".").last {
     case "enabled", "external": return booleanSchema
     case "repository", "tag": return stringSchema
-    case "port", "apiPort": return portSchema
     case "logLevel": return fieldSchema(for: "logLevel", in: object)
     case "configInline": return ["type": ["object", "null"]]
     case "additionalLabels": return labelsSchema
     case "validationFailurePolicy":
       return ["type": ["string", "null"], "enum": ["Fail", "Ignore", .null]]
-    case "thresholds": return ["type": ["array", "null"]]
     default: return [:]
     }
   }
@@ -78,6 +112,10 @@ extension HelmChart {
   private static func fieldSchema(for path: String, in object: JSONValue) -> JSONValue {
     // Upstream's chart accepts a comma-separated list here.
     if path.hasSuffix("alwaysBlock") { return stringListSchema }
+    // A Pod accepts a fractional quantity such as `cpu: 0.5`. The CRD does not, so the template converts it to a string.
+    if path.lowercased().hasSuffix("resources") { return resourcesSchema }
+    if path.hasSuffix("Labels") { return labelsSchema }
+    if path == "speakerGratuitousARPInterval" { return intervalSchema }
     let schemaPath = path.split(separator: ".").flatMap { ["properties", String($0)] }
     guard let pattern = object[path: schemaPath + ["pattern"]]?.stringValue else {
       return ["$ref": .string("#/properties/spec/\(schemaPath.joined(separator: "/"))")]
@@ -105,11 +143,12 @@ extension HelmChart {
     return result
   }
 
-  /// Returns the OpenAPI schema of the MetalLB resource from its CRD.
-  static func metalLBSchema() throws -> JSONValue {
-    let definition = CustomResourceDefinitions.yaml.first { $0.plural == MetalLB.resource.plural }
+  /// Returns the OpenAPI schema of a kind from its CRD.
+  static func openAPISchema(of kind: ResourceKind) throws -> JSONValue {
+    let definition = CustomResourceDefinitions.yaml.first { $0.plural == kind.plural }
     let versions = try JSONValue(yaml: definition?.text ?? "")[path: ["spec", "versions"]]
-    return versions?[0]?[path: ["schema", "openAPIV3Schema"]] ?? [:]
+    let version = versions?.arrayValue?.first { $0["name"]?.stringValue == kind.version }
+    return version?[path: ["schema", "openAPIV3Schema"]] ?? [:]
   }
 
   /// Converts a CRD schema to JSON Schema. Kubernetes silently prunes unknown fields, but this schema rejects them.

@@ -1,5 +1,4 @@
 import CEmbeddedFiles
-import ChartValues
 package import KubernetesAPI
 import KubernetesYAML
 import MetalLBAPI
@@ -38,8 +37,13 @@ package enum HelmChart {
     let names = try CustomResourceDefinitions.yaml.map {
       try JSONValue(yaml: $0.text)[path: ["metadata", "name"]] ?? .null
     }
-    let settings = ChartSetting.all(
-      repository: try ImageReference(Installation.defaultImage).repository)
+    let image = try ImageReference(Installation.defaultImage)
+    let images = Installation(platform: .kubernetes, image: image).images
+    let settings = ChartSetting.all(repository: image.repository)
+    var kinds: JSONValue = [:]
+    for kind in configurationKinds {
+      kinds[kind.plural] = ["apiVersion": .string(kind.apiVersion), "kind": .string(kind.kind)]
+    }
     var files = [
       OperatorBundle.File(path: "Chart.yaml", text: try metadata.yamlText()),
       OperatorBundle.File(path: "values.yaml", text: valuesYAML(settings: settings)),
@@ -54,6 +58,9 @@ package enum HelmChart {
       "@VARIABLES@": helmDictExpression(for: variablesByValuePath),
       "@FIELDS@": helmDictExpression(for: specFieldsByValuePath),
       "@DEFAULT_RESOURCES@": Installation.defaultResources.jsonText,
+      "@CONFIGURATION_KINDS@": kinds.jsonText,
+      "@FRR_IMAGE@": images.effectiveFRRImage,
+      "@FRRK8S_IMAGE@": images.effectiveFRRK8sImage,
       "@CRD_NAMES@": JSONValue.array(names).jsonText,
     ])
     files += try definitions(namespace: Installation.defaultNamespace).map {
@@ -83,9 +90,17 @@ package enum HelmChart {
 
   // MARK: Values
 
+  /// The kinds that the `configuration` value can contain.
+  static let configurationKinds = [
+    IPAddressPool.resource, L2Advertisement.resource, BGPAdvertisement.resource, BGPPeer.resource,
+    Community.resource, BFDProfile.resource,
+  ]
+
   /// The upstream chart values that map to environment variables of the operator.
   static let variablesByValuePath = [
     "tls.cipherSuites": "TLS_CIPHER_SUITES", "tls.curvePreferences": "TLS_CURVE_PREFERENCES",
+    "controller.tlsCipherSuites": "TLS_CIPHER_SUITES",
+    "controller.tlsMinVersion": "TLS_MIN_VERSION",
     "tls.minVersion": "TLS_MIN_VERSION", "prometheus.metricsPort": "METRICS_PORT",
     "prometheus.podMonitor.enabled": "DEPLOY_PODMONITORS",
     "prometheus.serviceMonitor.enabled": "DEPLOY_SERVICEMONITORS",
@@ -116,6 +131,7 @@ package enum HelmChart {
         fields["\(component).\(name)"] = "\(component)Config.\(name)"
       }
       fields["\(component).podAnnotations"] = "\(component)Config.annotations"
+      fields["\(component).labels"] = "extensions.\(component)Labels"
     }
     return fields
   }()
@@ -124,7 +140,7 @@ package enum HelmChart {
   /// value is ignored.
   private static func knownValues(settings: [ChartSetting]) -> JSONValue {
     var known = JSONObject()
-    for value in DocumentedValue.all {
+    for value in UpstreamChart.values {
       known[value.path] =
         value.ignored.map { ["default": $0.defaultValue, "reason": .string($0.reason)] }
         ?? .object([:])
@@ -174,6 +190,9 @@ package enum HelmChart {
         .replacing(/chart-policy-(\w+)/) {
           "{{ (.Values.crds).validationFailurePolicy | default \"\($0.output.1)\" }}"
         }
+        .replacing(/objectSelector: chart-exemption-(\w+)/) {
+          "{{- include \"metallb.creationExemption\" (list . \"\($0.output.1)\") }}"
+        }
       return addingConditionalBlocks(to: text, for: object)
     }
     return documents.map { "---\n\($0)" }.joined()
@@ -209,6 +228,9 @@ package enum HelmChart {
     else { return webhook }
     var webhook = webhook
     webhook["failurePolicy"] = .string("chart-policy-\(descriptor.failurePolicy.rawValue)")
+    if descriptor.operations.contains("CREATE"), configurationKinds.contains(descriptor.resource) {
+      webhook["objectSelector"] = .string("chart-exemption-\(descriptor.failurePolicy.rawValue)")
+    }
     return webhook
   }
 

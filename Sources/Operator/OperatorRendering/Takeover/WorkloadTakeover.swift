@@ -59,6 +59,7 @@ package struct WorkloadTakeover: Sendable {
     // Compare the controller last, so that its value wins if the workloads have different values for a shared field.
     // The controller takes precedence because it assigns the addresses.
     for old in workloads.sorted(by: { $0.isSpeaker && !$1.isSpeaker }) where !old.isManaged {
+      guard input.runsSpeakers || !old.isSpeaker else { continue }
       let rendered =
         try old.isSpeaker
         ? SpeakerDaemonSet.render(input).jsonValue()
@@ -66,10 +67,52 @@ package struct WorkloadTakeover: Sendable {
       guard let new = ExistingWorkload(old.component, rendered) else { continue }
       compareOptions(old: old, new: new)
       comparePodSettings(old: old, new: new)
+      comparePodLabels(old: old, new: new)
       recordUnsupportedFields(old: old, new: new)
       guard old.isSpeaker else { continue }
       recordRemovedDefaults(old)
       if let excludedInterfaces { compareExcludedInterfaces(in: excludedInterfaces) }
+    }
+  }
+
+  /// Records that an installation consists only of a controller, because the operator would add speakers.
+  package mutating func recordMissingSpeakers(of controller: ExistingWorkload) {
+    guard !controller.isManaged else { return }
+    let remediation = suggest(
+      \.extensions.orEmpty.speakers, "extensions.speakers", value: .disabled)
+    recordLostSetting("no speakers", of: controller, remediation)
+  }
+
+  /// Records the FRR and frr-k8s images that the operator would replace with an older default image. An image in the
+  /// operator's environment takes precedence.
+  ///
+  /// - Parameter daemonSets: The DaemonSets in MetalLB's namespace.
+  package mutating func recordImageDowngrades(in daemonSets: [DaemonSet]) {
+    let images = input.environment.images
+    var defaults: [(variable: String, image: String)] = []
+    if input.runsFRRInSpeaker || input.backend == .frrK8s, images.frr == nil {
+      defaults.append(("FRR_IMAGE", images.effectiveFRRImage))
+    }
+    if input.backend == .frrK8s, images.frrK8s == nil {
+      defaults.append(("FRRK8S_IMAGE", images.effectiveFRRK8sImage))
+    }
+    for daemonSet in daemonSets where daemonSet.metadata.labels[Inventory.label] == nil {
+      let name = daemonSet.metadata.name
+      guard name.contains(ComponentName.speaker) || name.contains(ComponentName.frrK8s) else {
+        continue
+      }
+      let running = (daemonSet.spec?.template.spec.containers ?? []).compactMap {
+        try? ImageReference($0.image ?? "")
+      }
+      for (variable, image) in defaults {
+        guard let replacement = try? ImageReference(image),
+          let newer = running.first(where: { $0.isLaterRelease(than: replacement) })
+        else { continue }
+        lostSettings.append(
+          LostSetting(
+            object: "DaemonSet \(name)", name: "a newer image than \(image)",
+            remediation: .variable(variable, value: newer.description)))
+      }
     }
   }
 
@@ -216,6 +259,23 @@ package struct WorkloadTakeover: Sendable {
     }
   }
 
+  private mutating func comparePodLabels(old: ExistingWorkload, new: ExistingWorkload) {
+    let labels = old.template.metadata.labels.filter { label in
+      let isGenerated =
+        label.key.hasPrefix("app.kubernetes.io/")
+        || ["helm.sh/chart", "chart", "heritage", "release"].contains(label.key)
+      return !isGenerated && new.template.metadata.labels[label.key] == nil
+    }
+    guard !labels.isEmpty else { return }
+    let remediation =
+      old.isSpeaker
+      ? suggest(\.extensions.orEmpty.speakerLabels, "extensions.speakerLabels", value: labels)
+      : suggest(\.extensions.orEmpty.controllerLabels, "extensions.controllerLabels", value: labels)
+    for key in labels.keys.sorted() {
+      recordLostSetting("the Pod label \(key)", of: old, remediation)
+    }
+  }
+
   /// Adds a Pod setting to the `speakerConfig` or the `controllerConfig` of ``suggestedSpec``.
   private mutating func preserve<Value>(
     _ field: WritableKeyPath<MetalLB.ComponentConfig, Value?>, named name: String, value: Value,
@@ -280,12 +340,6 @@ package struct WorkloadTakeover: Sendable {
     for mount in old.container.volumeMounts ?? [] where !volumes.contains(mount.name) {
       names.append("a volume at \(mount.mountPath)")
     }
-    for label in old.template.metadata.labels.keys.sorted()
-    where new.template.metadata.labels[label] == nil && !label.hasPrefix("app.kubernetes.io/")
-      && !["helm.sh/chart", "chart", "heritage", "release"].contains(label)
-    {
-      names.append("the Pod label \(label)")
-    }
     if old.value[path: ["spec", "updateStrategy", "type"]] == "OnDelete" {
       names.append("updateStrategy OnDelete")
     }
@@ -307,9 +361,8 @@ package struct WorkloadTakeover: Sendable {
     if !taints.contains(where: { taint in tolerations.contains { $0.tolerates(taint) } }) {
       recordLostSetting("no toleration for control plane nodes", of: old, .unsupported)
     }
-    let tag = (try? ImageReference(old.container.image ?? ""))?.tag ?? ""
     if old.excludedInterfacesConfigMap == nil,
-      let version = SemanticVersion(String(tag.drop { $0 == "v" })),
+      let version = (try? ImageReference(old.container.image ?? ""))?.release,
       version >= Self.firstVersionWithExcludedInterfaces
     {
       recordLostSetting("no ConfigMap of excluded interfaces", of: old, .unsupported)
@@ -362,6 +415,19 @@ package struct WorkloadTakeover: Sendable {
     guard let remediation else { return }
     lostSettings.append(
       LostSetting(object: old.description, name: name, value: value, remediation: remediation))
+  }
+}
+
+extension ImageReference {
+  /// The version in the tag, or `nil` if the tag is not a version.
+  fileprivate var release: SemanticVersion? {
+    SemanticVersion(String((tag ?? "").drop { $0 == "v" }))
+  }
+
+  /// Returns whether this image is a later release of the same software, regardless of the registry.
+  fileprivate func isLaterRelease(than other: ImageReference) -> Bool {
+    guard name == other.name, let release, let otherRelease = other.release else { return false }
+    return release > otherRelease
   }
 }
 

@@ -64,13 +64,14 @@ extension BGPReconciler {
     }
   }
 
-  /// Updates the BFD sessions and the `BGPSessionState` objects of all peers.
+  /// Updates the BFD sessions and the reported session state of all peers.
   ///
   /// This method is called directly when peers or BGP sessions change, bypassing the queue, because BFD must not wait
   /// for the initial sync of all Services.
   func reconcileSessions() {
     updateBFDSessions()
     for peer in peers { sessionStateWriter?.schedule(peer.sessionKey) }
+    sessionChanges.send(())
     state.withLock { state in
       let areDown = !state.peers.isEmpty && !backend.peers.contains { $0.state == .established }
       if exchange(&state.areSessionsDown, with: areDown) != areDown {

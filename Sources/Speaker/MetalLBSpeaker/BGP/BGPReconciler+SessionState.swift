@@ -8,7 +8,7 @@ import NetworkAddresses
 import Synchronization
 import Timekeeping
 
-/// Describes this node's sessions in `BGPSessionState` objects and in responses to queries.
+/// Describes this node's sessions in status objects and in responses to queries.
 extension BGPReconciler {
   struct SessionStateSource: NodeStatusSource {
     let reconciler: BGPReconciler
@@ -19,24 +19,36 @@ extension BGPReconciler {
       guard let peer = reconciler.peers.first(where: { $0.sessionKey == subject }) else {
         return .absent
       }
-      guard let status = reconciler.backend.peers.first(where: { $0.name == peer.name }) else {
-        return .unknown
-      }
-      let session = reconciler.makeSessionReport(status)
-      var contents = BGPSessionState.Status()
-      contents.node = reconciler.options.nodeName
-      contents.peer = peer.endpointName
-      contents.vrf = peer.vrf.isEmpty ? nil : peer.vrf
-      contents.bgpStatus = status.state.isConnecting ? .active : session.state
-      contents.bfdStatus = session.bfd.map { $0 == .up ? .up : .down } ?? .notApplicable
-      var extensions = BGPSessionState.Extensions(session)
-      extensions.refusedSince = status.failingSince == nil ? nil : session.since
-      extensions.lastError =
-        status.withheldFamilies.first?.missingNextHopMessage
-        ?? status.mostRelevantFailure.map { "\($0)" }
-      contents.extensions = extensions
-      return .present(contents)
+      guard var status = reconciler.sessionStatus(of: peer) else { return .unknown }
+      // The CRD that comes with frr-k8s prunes the extensions, so the stored status would never match.
+      let stored = reconciler.sessionStateCache?.objects(for: subject).compactMap(\.status) ?? []
+      if stored.contains(where: { $0.extensions == nil }) { status.extensions = nil }
+      return .present(status)
     }
+  }
+
+  /// The status of each session, sorted by peer name. Empty if frr-k8s reports the sessions.
+  var sessionStatuses: [BGPSessionState.Status] {
+    backend.writesSessionStates ? [] : peers.compactMap { sessionStatus(of: $0) }
+  }
+
+  /// Returns nil if the backend has not started the session yet.
+  private func sessionStatus(of peer: ConfiguredPeer) -> BGPSessionState.Status? {
+    guard let status = backend.peers.first(where: { $0.name == peer.name }) else { return nil }
+    let session = makeSessionReport(status)
+    var contents = BGPSessionState.Status()
+    contents.node = options.nodeName
+    contents.peer = peer.endpointName
+    contents.vrf = peer.vrf.isEmpty ? nil : peer.vrf
+    contents.bgpStatus = status.state.isConnecting ? .active : session.state
+    contents.bfdStatus = session.bfd.map { $0 == .up ? .up : .down } ?? .notApplicable
+    var extensions = BGPSessionState.Extensions(session)
+    extensions.refusedSince = status.failingSince == nil ? nil : session.since
+    extensions.lastError =
+      status.withheldFamilies.first?.missingNextHopMessage
+      ?? status.mostRelevantFailure.map { "\($0)" }
+    contents.extensions = extensions
+    return contents
   }
 
   func sessionReports() async -> [SpeakerResponse.Session] {

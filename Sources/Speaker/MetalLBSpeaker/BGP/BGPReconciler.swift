@@ -69,6 +69,9 @@ final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
   let serviceStatusWriter: NodeStatusWriter<ServiceBGPStatus>
   /// The writer of `BGPSessionState` objects, or nil if the backend writes them itself.
   let sessionStateWriter: NodeStatusWriter<BGPSessionState>?
+  let sessionStateCache: NodeStatusCache<BGPSessionState>?
+  /// Sends an event whenever ``sessionStatuses`` may have changed.
+  let sessionChanges = EventSource<Void>()
   private let statusInformers: [any ServiceLifecycle.Service]
   private let frrK8sTakeover: FRRK8sTakeover
   let peersLoaded = Latch()
@@ -99,10 +102,13 @@ final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
       of: .ownNode, options: options, client: client, time: time, logger: manager.logger)
     serviceStatusWriter = statuses.makeWriter(for: serviceCache)
     if backend.writesSessionStates {
-      (sessionStateWriter, statusInformers) = (nil, [serviceCache.informer])
+      sessionStateCache = nil
+      sessionStateWriter = nil
+      statusInformers = [serviceCache.informer]
     } else {
       let sessionCache = NodeStatusCache<BGPSessionState>(
         of: .ownNode, options: options, client: client, time: time, logger: manager.logger)
+      sessionStateCache = sessionCache
       sessionStateWriter = statuses.makeWriter(for: sessionCache)
       statusInformers = [sessionCache.informer, serviceCache.informer]
     }
@@ -126,6 +132,7 @@ final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
     backend.completeInitialRoutes()
     serviceStatusWriter.start(source: ServiceStatusSource(reconciler: self))
     sessionStateWriter?.start(source: SessionStateSource(reconciler: self))
+    sessionChanges.send(())
   }
 
   func closeSessions(_ mode: BGPShutdownMode, within timeout: Duration) async {

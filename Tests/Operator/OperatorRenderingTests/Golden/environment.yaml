@@ -190,6 +190,8 @@ spec:
     metadata:
       labels:
         app: metallb
+        app.kubernetes.io/component: speaker
+        app.kubernetes.io/name: metallb
         component: speaker
     spec:
       serviceAccountName: speaker
@@ -338,6 +340,8 @@ spec:
     metadata:
       labels:
         app: metallb
+        app.kubernetes.io/component: controller
+        app.kubernetes.io/name: metallb
         component: controller
     spec:
       serviceAccountName: controller

@@ -300,6 +300,8 @@ spec:
     metadata:
       labels:
         app: metallb
+        app.kubernetes.io/component: speaker
+        app.kubernetes.io/name: metallb
         component: speaker
       annotations:
         speaker: demo
@@ -467,6 +469,8 @@ spec:
     metadata:
       labels:
         app: metallb
+        app.kubernetes.io/component: controller
+        app.kubernetes.io/name: metallb
         component: controller
       annotations:
         controller: demo

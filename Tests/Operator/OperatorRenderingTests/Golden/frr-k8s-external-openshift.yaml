@@ -338,6 +338,8 @@ spec:
     metadata:
       labels:
         app: metallb
+        app.kubernetes.io/component: speaker
+        app.kubernetes.io/name: metallb
         component: speaker
       annotations:
         openshift.io/required-scc: metallb-speaker
@@ -495,6 +497,8 @@ spec:
     metadata:
       labels:
         app: metallb
+        app.kubernetes.io/component: controller
+        app.kubernetes.io/name: metallb
         component: controller
       annotations:
         openshift.io/required-scc: restricted-v2

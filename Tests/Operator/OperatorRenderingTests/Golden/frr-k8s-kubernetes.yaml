@@ -222,8 +222,8 @@ metadata:
     app: frr-k8s
     app.kubernetes.io/component: frr-k8s
     app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/version: v0.0.25
-    helm.sh/chart: frr-k8s-0.0.25
+    app.kubernetes.io/version: v0.0.27
+    helm.sh/chart: frr-k8s-0.0.27
     metallb.io/inventory: metallb-system
   ownerReferences:
   - apiVersion: metallb.io/v1beta1
@@ -312,8 +312,8 @@ metadata:
     app: frr-k8s
     app.kubernetes.io/component: frr-k8s
     app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/version: v0.0.25
-    helm.sh/chart: frr-k8s-0.0.25
+    app.kubernetes.io/version: v0.0.27
+    helm.sh/chart: frr-k8s-0.0.27
     metallb.io/inventory: metallb-system
   ownerReferences:
   - apiVersion: metallb.io/v1beta1
@@ -332,6 +332,7 @@ spec:
       labels:
         app: frr-k8s
         app.kubernetes.io/component: frr-k8s
+        app.kubernetes.io/name: frr-k8s
     spec:
       serviceAccountName: frr-k8s-daemon
       hostNetwork: true
@@ -349,7 +350,7 @@ spec:
       priorityClassName: system-node-critical
       initContainers:
       - name: cp-frr-files
-        image: quay.io/frrouting/frr:10.5.3
+        image: quay.io/frrouting/frr:10.6.2
         command:
         - /bin/sh
         - -c
@@ -364,7 +365,7 @@ spec:
         - name: frr-conf
           mountPath: /etc/frr
       - name: cp-reloader
-        image: quay.io/metallb/frr-k8s:v0.0.25
+        image: quay.io/metallb/frr-k8s:v0.0.27
         command:
         - /bin/sh
         - -c
@@ -373,7 +374,7 @@ spec:
         - name: reloader
           mountPath: /etc/frr_reloader
       - name: cp-metrics
-        image: quay.io/metallb/frr-k8s:v0.0.25
+        image: quay.io/metallb/frr-k8s:v0.0.27
         command:
         - /bin/sh
         - -c
@@ -382,7 +383,7 @@ spec:
         - name: metrics
           mountPath: /etc/frr_metrics
       - name: cp-frr-status
-        image: quay.io/metallb/frr-k8s:v0.0.25
+        image: quay.io/metallb/frr-k8s:v0.0.27
         command:
         - /bin/sh
         - -c
@@ -392,7 +393,7 @@ spec:
           mountPath: /etc/frr_status
       containers:
       - name: controller
-        image: quay.io/metallb/frr-k8s:v0.0.25
+        image: quay.io/metallb/frr-k8s:v0.0.27
         command:
         - /frr-k8s
         args:
@@ -454,7 +455,7 @@ spec:
         - name: reloader
           mountPath: /etc/frr_reloader
       - name: frr
-        image: quay.io/frrouting/frr:10.5.3
+        image: quay.io/frrouting/frr:10.6.2
         command:
         - /bin/sh
         - -c
@@ -503,7 +504,7 @@ spec:
         - name: frr-lib
           mountPath: /var/lib/frr
       - name: reloader
-        image: quay.io/frrouting/frr:10.5.3
+        image: quay.io/frrouting/frr:10.6.2
         command:
         - /etc/frr_reloader/frr-reloader.sh
         volumeMounts:
@@ -516,7 +517,7 @@ spec:
         - name: frr-log
           mountPath: /var/log/frr
       - name: frr-metrics
-        image: quay.io/frrouting/frr:10.5.3
+        image: quay.io/frrouting/frr:10.6.2
         command:
         - /etc/frr_metrics/frr-metrics
         args:
@@ -537,7 +538,7 @@ spec:
         - name: metrics
           mountPath: /etc/frr_metrics
       - name: frr-status
-        image: quay.io/frrouting/frr:10.5.3
+        image: quay.io/frrouting/frr:10.6.2
         command:
         - /etc/frr_status/frr-status
         args:
@@ -603,9 +604,9 @@ metadata:
     app: frr-k8s
     app.kubernetes.io/component: frr-k8s
     app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/version: v0.0.25
+    app.kubernetes.io/version: v0.0.27
     component: statuscleaner
-    helm.sh/chart: frr-k8s-0.0.25
+    helm.sh/chart: frr-k8s-0.0.27
     metallb.io/inventory: metallb-system
   ownerReferences:
   - apiVersion: metallb.io/v1beta1
@@ -646,7 +647,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: frr-k8s-statuscleaner
-        image: quay.io/metallb/frr-k8s:v0.0.25
+        image: quay.io/metallb/frr-k8s:v0.0.27
         command:
         - /statuscleaner
         args:
@@ -735,6 +736,8 @@ spec:
     metadata:
       labels:
         app: metallb
+        app.kubernetes.io/component: speaker
+        app.kubernetes.io/name: metallb
         component: speaker
     spec:
       serviceAccountName: speaker
@@ -881,6 +884,8 @@ spec:
     metadata:
       labels:
         app: metallb
+        app.kubernetes.io/component: controller
+        app.kubernetes.io/name: metallb
         component: controller
     spec:
       serviceAccountName: controller

@@ -254,8 +254,8 @@ metadata:
     app: frr-k8s
     app.kubernetes.io/component: frr-k8s
     app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/version: v0.0.25
-    helm.sh/chart: frr-k8s-0.0.25
+    app.kubernetes.io/version: v0.0.27
+    helm.sh/chart: frr-k8s-0.0.27
     metallb.io/inventory: metallb-system
   ownerReferences:
   - apiVersion: metallb.io/v1beta1
@@ -411,8 +411,8 @@ metadata:
     app: frr-k8s
     app.kubernetes.io/component: frr-k8s
     app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/version: v0.0.25
-    helm.sh/chart: frr-k8s-0.0.25
+    app.kubernetes.io/version: v0.0.27
+    helm.sh/chart: frr-k8s-0.0.27
     name: frr-k8s-monitor-service
     metallb.io/inventory: metallb-system
   annotations:
@@ -449,8 +449,8 @@ metadata:
     app: frr-k8s
     app.kubernetes.io/component: frr-k8s
     app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/version: v0.0.25
-    helm.sh/chart: frr-k8s-0.0.25
+    app.kubernetes.io/version: v0.0.27
+    helm.sh/chart: frr-k8s-0.0.27
     metallb.io/inventory: metallb-system
   ownerReferences:
   - apiVersion: metallb.io/v1beta1
@@ -469,6 +469,7 @@ spec:
       labels:
         app: frr-k8s
         app.kubernetes.io/component: frr-k8s
+        app.kubernetes.io/name: frr-k8s
       annotations:
         openshift.io/required-scc: privileged
     spec:
@@ -488,7 +489,7 @@ spec:
       priorityClassName: system-node-critical
       initContainers:
       - name: cp-frr-files
-        image: quay.io/frrouting/frr:10.5.3
+        image: quay.io/frrouting/frr:10.6.2
         command:
         - /bin/sh
         - -c
@@ -503,7 +504,7 @@ spec:
         - name: frr-conf
           mountPath: /etc/frr
       - name: cp-reloader
-        image: quay.io/metallb/frr-k8s:v0.0.25
+        image: quay.io/metallb/frr-k8s:v0.0.27
         command:
         - /bin/sh
         - -c
@@ -512,7 +513,7 @@ spec:
         - name: reloader
           mountPath: /etc/frr_reloader
       - name: cp-metrics
-        image: quay.io/metallb/frr-k8s:v0.0.25
+        image: quay.io/metallb/frr-k8s:v0.0.27
         command:
         - /bin/sh
         - -c
@@ -521,7 +522,7 @@ spec:
         - name: metrics
           mountPath: /etc/frr_metrics
       - name: cp-frr-status
-        image: quay.io/metallb/frr-k8s:v0.0.25
+        image: quay.io/metallb/frr-k8s:v0.0.27
         command:
         - /bin/sh
         - -c
@@ -531,7 +532,7 @@ spec:
           mountPath: /etc/frr_status
       containers:
       - name: controller
-        image: quay.io/metallb/frr-k8s:v0.0.25
+        image: quay.io/metallb/frr-k8s:v0.0.27
         command:
         - /frr-k8s
         args:
@@ -597,7 +598,7 @@ spec:
           mountPath: /etc/metrics
           readOnly: true
       - name: frr
-        image: quay.io/frrouting/frr:10.5.3
+        image: quay.io/frrouting/frr:10.6.2
         command:
         - /bin/sh
         - -c
@@ -646,7 +647,7 @@ spec:
         - name: frr-lib
           mountPath: /var/lib/frr
       - name: reloader
-        image: quay.io/frrouting/frr:10.5.3
+        image: quay.io/frrouting/frr:10.6.2
         command:
         - /etc/frr_reloader/frr-reloader.sh
         volumeMounts:
@@ -659,7 +660,7 @@ spec:
         - name: frr-log
           mountPath: /var/log/frr
       - name: frr-metrics
-        image: quay.io/frrouting/frr:10.5.3
+        image: quay.io/frrouting/frr:10.6.2
         command:
         - /etc/frr_metrics/frr-metrics
         args:
@@ -685,7 +686,7 @@ spec:
           mountPath: /etc/metrics
           readOnly: true
       - name: frr-status
-        image: quay.io/frrouting/frr:10.5.3
+        image: quay.io/frrouting/frr:10.6.2
         command:
         - /etc/frr_status/frr-status
         args:
@@ -755,9 +756,9 @@ metadata:
     app: frr-k8s
     app.kubernetes.io/component: frr-k8s
     app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/version: v0.0.25
+    app.kubernetes.io/version: v0.0.27
     component: statuscleaner
-    helm.sh/chart: frr-k8s-0.0.25
+    helm.sh/chart: frr-k8s-0.0.27
     metallb.io/inventory: metallb-system
   ownerReferences:
   - apiVersion: metallb.io/v1beta1
@@ -796,7 +797,7 @@ spec:
         runAsNonRoot: true
       containers:
       - name: frr-k8s-statuscleaner
-        image: quay.io/metallb/frr-k8s:v0.0.25
+        image: quay.io/metallb/frr-k8s:v0.0.27
         command:
         - /statuscleaner
         args:
@@ -885,6 +886,8 @@ spec:
     metadata:
       labels:
         app: metallb
+        app.kubernetes.io/component: speaker
+        app.kubernetes.io/name: metallb
         component: speaker
       annotations:
         openshift.io/required-scc: metallb-speaker
@@ -1041,6 +1044,8 @@ spec:
     metadata:
       labels:
         app: metallb
+        app.kubernetes.io/component: controller
+        app.kubernetes.io/name: metallb
         component: controller
       annotations:
         openshift.io/required-scc: restricted-v2

@@ -294,6 +294,8 @@ spec:
     metadata:
       labels:
         app: metallb
+        app.kubernetes.io/component: speaker
+        app.kubernetes.io/name: metallb
         component: speaker
     spec:
       serviceAccountName: speaker
@@ -312,7 +314,7 @@ spec:
       priorityClassName: system-node-critical
       initContainers:
       - name: cp-frr-files
-        image: quay.io/frrouting/frr:10.5.3
+        image: quay.io/frrouting/frr:10.6.2
         command:
         - /bin/sh
         - -c
@@ -442,7 +444,7 @@ spec:
         - name: metallb-excludel2
           mountPath: /etc/metallb
       - name: frr
-        image: quay.io/frrouting/frr:10.5.3
+        image: quay.io/frrouting/frr:10.6.2
         command:
         - /bin/sh
         - -c
@@ -491,7 +493,7 @@ spec:
         - name: frr-lib
           mountPath: /var/lib/frr
       - name: reloader
-        image: quay.io/frrouting/frr:10.5.3
+        image: quay.io/frrouting/frr:10.6.2
         command:
         - /etc/frr_reloader/frr-reloader.sh
         securityContext:
@@ -507,7 +509,7 @@ spec:
         - name: frr-log
           mountPath: /var/log/frr
       - name: frr-metrics
-        image: quay.io/frrouting/frr:10.5.3
+        image: quay.io/frrouting/frr:10.6.2
         command:
         - /etc/frr_metrics/frr-metrics
         args:
@@ -591,6 +593,8 @@ spec:
     metadata:
       labels:
         app: metallb
+        app.kubernetes.io/component: controller
+        app.kubernetes.io/name: metallb
         component: controller
     spec:
       serviceAccountName: controller

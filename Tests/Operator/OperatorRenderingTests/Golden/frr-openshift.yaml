@@ -412,6 +412,8 @@ spec:
     metadata:
       labels:
         app: metallb
+        app.kubernetes.io/component: speaker
+        app.kubernetes.io/name: metallb
         component: speaker
       annotations:
         openshift.io/required-scc: metallb-speaker
@@ -432,7 +434,7 @@ spec:
       priorityClassName: system-node-critical
       initContainers:
       - name: cp-frr-files
-        image: quay.io/frrouting/frr:10.5.3
+        image: quay.io/frrouting/frr:10.6.2
         command:
         - /bin/sh
         - -c
@@ -566,7 +568,7 @@ spec:
           mountPath: /etc/metrics
           readOnly: true
       - name: frr
-        image: quay.io/frrouting/frr:10.5.3
+        image: quay.io/frrouting/frr:10.6.2
         command:
         - /bin/sh
         - -c
@@ -615,7 +617,7 @@ spec:
         - name: frr-lib
           mountPath: /var/lib/frr
       - name: reloader
-        image: quay.io/frrouting/frr:10.5.3
+        image: quay.io/frrouting/frr:10.6.2
         command:
         - /etc/frr_reloader/frr-reloader.sh
         securityContext:
@@ -631,7 +633,7 @@ spec:
         - name: frr-log
           mountPath: /var/log/frr
       - name: frr-metrics
-        image: quay.io/frrouting/frr:10.5.3
+        image: quay.io/frrouting/frr:10.6.2
         command:
         - /etc/frr_metrics/frr-metrics
         args:
@@ -724,6 +726,8 @@ spec:
     metadata:
       labels:
         app: metallb
+        app.kubernetes.io/component: controller
+        app.kubernetes.io/name: metallb
         component: controller
       annotations:
         openshift.io/required-scc: restricted-v2

@@ -77,8 +77,8 @@ metadata:
     app: frr-k8s
     app.kubernetes.io/component: frr-k8s
     app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/version: v0.0.25
-    helm.sh/chart: frr-k8s-0.0.25
+    app.kubernetes.io/version: v0.0.27
+    helm.sh/chart: frr-k8s-0.0.27
     metallb.io/inventory: metallb-system
   ownerReferences:
   - apiVersion: metallb.io/v1beta1
@@ -408,8 +408,8 @@ metadata:
     app: frr-k8s
     app.kubernetes.io/component: frr-k8s
     app.kubernetes.io/managed-by: Helm
-    app.kubernetes.io/version: v0.0.25
-    helm.sh/chart: frr-k8s-0.0.25
+    app.kubernetes.io/version: v0.0.27
+    helm.sh/chart: frr-k8s-0.0.27
     metallb.io/inventory: metallb-system
   ownerReferences:
   - apiVersion: metallb.io/v1beta1

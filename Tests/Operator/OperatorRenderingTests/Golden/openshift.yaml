@@ -339,6 +339,8 @@ spec:
     metadata:
       labels:
         app: metallb
+        app.kubernetes.io/component: speaker
+        app.kubernetes.io/name: metallb
         component: speaker
       annotations:
         openshift.io/required-scc: metallb-speaker
@@ -494,6 +496,8 @@ spec:
     metadata:
       labels:
         app: metallb
+        app.kubernetes.io/component: controller
+        app.kubernetes.io/name: metallb
         component: controller
       annotations:
         openshift.io/required-scc: restricted-v2
