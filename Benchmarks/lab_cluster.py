@@ -52,13 +52,7 @@ def cluster(options, *arguments):
             variables = run(f"""eval "$(hack/lab env {name})"
                 CLIENT=/run/netns/$LAB_CLIENT_NETNS ADDRESSES=$LAB_ADDRESSES ADDRESSES6=$LAB_IPV6_ADDRESSES env -0""")
             os.environ.update(variable.split("=", 1) for variable in variables.split("\0") if variable)
-            # Hash the five-tuple in the headers, like a hardware router. With policy 1, Linux reuses the hash that the
-            # sending socket attached to the packet, which crosses a veth and changes with each retransmission.
-            with network_namespace(lab.namespace("router")):
-                for family in "ipv4", "ipv6":
-                    pathlib.Path(f"/proc/sys/net/{family}/fib_multipath_hash_fields").write_text("0x37")
-                    pathlib.Path(f"/proc/sys/net/{family}/fib_multipath_hash_policy").write_text("3")
-            with network_namespace(os.environ["CLIENT"]):
+            with lab.hashing_headers(), network_namespace(os.environ["CLIENT"]):
                 yield
         finally:
             process.terminate()

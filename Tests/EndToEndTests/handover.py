@@ -63,6 +63,24 @@ def metallb_object(kind, name, version="v1beta1", **spec):
             "metadata": {"name": name, "namespace": "metallb-system"}}
 
 
+@contextlib.contextmanager
+def hashing_headers():
+    """Makes the router hash the five-tuple in the headers, like a hardware router.
+
+    With the lab's policy 1, Linux reuses the hash that the sending socket attached to the packet. That hash crosses a veth and
+    changes with each retransmission timeout, so a lost packet can move a connection to another node.
+    """
+    def set_option(name, value):
+        on("router", f"tee /proc/sys/net/ipv4/fib_multipath_{name} /proc/sys/net/ipv6/fib_multipath_{name}", input=value)
+
+    set_option("hash_fields", "0x37")
+    set_option("hash_policy", "3")
+    try:
+        yield
+    finally:
+        set_option("hash_policy", "1")
+
+
 def configure(routed_families=tuple(ROUTED)):
     """Creates the pools `layer2` and `bgp`, and routes the client through the router."""
     on("router", f"ip address replace {lan_address('router', 'IPv6')}/64 dev eth0 nodad")

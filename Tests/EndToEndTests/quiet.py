@@ -292,7 +292,7 @@ class Observer:
 
 def main():
     lab.configure()
-    with contextlib.ExitStack() as cleanup:
+    with lab.hashing_headers(), contextlib.ExitStack() as cleanup:
         observer = Observer(cleanup, has_second_network=True)
         node, second = next(iter(observer.owners.values())), observer.owners[SECOND_ADDRESS]
         observer.apply([Event(carrier_loss, second, "eth1", 0.2), Event(address_loss, second, "eth1", 1)])
