@@ -26,13 +26,16 @@ extension SharedLabTests {
             [ "$(cat /proc/$pid/comm 2>/dev/null)" != kube-proxy ] || kill $pid
           done
           """
+        let explain = "nsenter --net=$CLIENT '\(try MetalLBBinary.path())' explain web"
+        // A pending change of the endpoints would make kube-proxy restore its rules. It syncs at most once per second.
+        try await shell("kubectl rollout status deployment/web && \(explain) --wait 1m && sleep 2")
         try await shell("\(onNode) nft list table ip lab-pods >$HOME/lab-pods.nft")
         do {
           try await shell("\(onNode) nft flush ruleset")
           try await shell(
             """
             set -e
-            if metallb explain web >$HOME/explanation; then exit 1; fi
+            if \(explain) >$HOME/explanation; then exit 1; fi
             cat $HOME/explanation
             grep -E 'proxy.*\(node)|\(node).*proxy' $HOME/explanation
             [ "$(\(owners))" = \(node) ]
