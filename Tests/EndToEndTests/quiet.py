@@ -189,6 +189,7 @@ class Observer:
         self.route_changes = cleanup.enter_context(recording("router", "ip", "-oneline", "monitor", "route"))
         self.warnings, self.streams = NodeWarnings(), {address: [] for address in self.kinds}
         self.open_streams()
+        cleanup.callback(self.close_streams)
         done = threading.Event()
         cleanup.callback(done.set)
         threading.Thread(target=self.send_until, args=[done]).start()
@@ -205,6 +206,13 @@ class Observer:
         for address, streams in self.streams.items():
             del streams[:1]  # Replacing the oldest stream keeps all streams below the server's timeout of ten minutes.
             streams += [Stream(address) for _ in range(STREAMS_PER_ADDRESS - len(streams))]
+
+    def close_streams(self):
+        """Must run before the router's hash policy changes. Otherwise, the nodes miss the close and track the streams for minutes."""
+        for streams in self.streams.values():
+            for stream in streams:
+                stream.connection.close()
+        time.sleep(1)  # The server's next line causes a reset.
 
     def name(self, address):
         return f"{address} ({', '.join(self.kinds[address])})"
