@@ -127,15 +127,14 @@ extension TestCluster {
   }
 
   private func cleanUp() async throws {
-    // There is no kubelet to confirm that the Pods have terminated.
-    if kind == .local {
-      try await client.deleteAll(
-        Pod.self, namespace: namespace, gracePeriodSeconds: 0)
-    }
-    // Delete Services explicitly. Namespace deletion is asynchronous, so the next test's controller would otherwise
+    // Delete Services explicitly. This releases their cluster IPs and node ports, and the next test's controller does not
     // consider their addresses in use.
     try await client.deleteAll(Service.self, namespace: namespace)
-    try await client.delete(Namespace.self, namespace)
+    if let controlPlane {
+      try await EtcdClient(of: controlPlane).deleteNamespace(namespace)
+    } else {
+      try await client.delete(Namespace.self, namespace)
+    }
   }
 
   /// Returns the same cluster accessed through a ``FaultProxy``, with an administrator that authenticates by token.
