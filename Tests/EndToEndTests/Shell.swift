@@ -180,7 +180,11 @@ extension Shell {
       try await body(shell)
     } catch {
       let state = try? await shell.output(
-        "kubectl get nodes,pods,services -A -o wide; kubectl get events -A")
+        """
+        kubectl get nodes,pods,services -A -o wide
+        kubectl get events -A
+        tail -n 20 ${ROUTER_OBJECTS%.yaml}.log 2>&1 || true
+        """)
       throw Failure(description: "\(error)\n\(state ?? "")")
     }
   }
