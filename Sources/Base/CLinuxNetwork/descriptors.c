@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
+#include <sys/timerfd.h>
 #include <unistd.h>
 
 int32_t cln_close(int32_t descriptor) { return close(descriptor) < 0 ? -errno : 0; }
@@ -86,6 +87,16 @@ int32_t cln_poller_wait(int32_t poller, uint64_t *tokens, int32_t capacity, int3
   if (count < 0) return errno == EINTR ? 0 : -errno;
   for (int i = 0; i < count; i++) tokens[i] = events[i].data.u64;
   return count;
+}
+
+int32_t cln_timer_create(void) {
+  int timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
+  return timer < 0 ? -errno : timer;
+}
+
+void cln_timer_set(int32_t timer, int64_t nanoseconds) {
+  struct itimerspec time = {.it_value = {.tv_sec = nanoseconds / 1000000000, .tv_nsec = nanoseconds % 1000000000}};
+  timerfd_settime(timer, 0, &time, NULL);
 }
 
 int32_t cln_event_create(void) {

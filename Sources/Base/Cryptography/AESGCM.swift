@@ -1,32 +1,47 @@
 import CLibCrypto
+import Synchronization
 
 /// AES in Galois/counter mode (NIST SP 800-38D), with 12-byte nonces and 16-byte tags.
-package enum AESGCM {
+package final class AESGCM: Sendable {
   package static let nonceLength = 12
   package static let tagLength = 16
 
-  /// Encrypts and authenticates a message. Returns the ciphertext followed by the tag, or `nil` if the key or
+  /// OpenSSL's context with the expanded key. Creating it costs more than encrypting a short message.
+  private let context: Mutex<OpaquePointer>
+
+  /// Returns `nil` unless the key has 16, 24 or 32 bytes.
+  package init?(key: [UInt8]) {
+    guard let empty = EVP_CIPHER_CTX_new() else { return nil }
+    context = Mutex(empty)
+    let hasKey = context.withLock { context in
+      guard let cipher = Self.cipher(keyLength: key.count) else { return false }
+      return EVP_CipherInit_ex2(context, cipher, key, nil, 1, nil) == 1
+    }
+    guard hasKey else { return nil }
+  }
+
+  deinit { context.withLock { EVP_CIPHER_CTX_free($0) } }
+
+  /// Encrypts and authenticates a message. Returns the ciphertext followed by the tag, or `nil` if the
   /// nonce has an invalid length. The ciphertext has the same length as the plaintext.
   ///
-  /// - Parameters:
-  ///   - key: 16, 24 or 32 bytes.
-  ///   - nonce: Must never be reused with the same key, because reuse reveals the authentication key.
-  package static func seal(
-    _ plaintext: [UInt8], key: [UInt8], nonce: [UInt8], authenticating header: [UInt8]
+  /// - Parameter nonce: Must never be reused with the same key, because reuse reveals the authentication key.
+  package func seal(
+    _ plaintext: [UInt8], nonce: [UInt8], authenticating header: [UInt8]
   ) -> [UInt8]? {
-    guard nonce.count == nonceLength, let length = Int32(exactly: plaintext.count) else {
+    guard nonce.count == Self.nonceLength, let length = Int32(exactly: plaintext.count) else {
       return nil
     }
-    return withContext(key: key, nonce: nonce, header: header, isEncrypting: true) { context in
+    return withContext(nonce: nonce, header: header, isEncrypting: true) { context in
       var isSealed = false
-      let sealed = [UInt8](unsafeUninitializedCapacity: plaintext.count + tagLength) {
+      let sealed = [UInt8](unsafeUninitializedCapacity: plaintext.count + Self.tagLength) {
         buffer, count in
         var written: Int32 = 0
         guard let start = buffer.baseAddress,
           EVP_CipherUpdate(context, start, &written, plaintext, length) == 1,
           EVP_CipherFinal_ex(context, start + Int(written), &written) == 1,
           EVP_CIPHER_CTX_ctrl(
-            context, EVP_CTRL_AEAD_GET_TAG, Int32(tagLength), start + plaintext.count) == 1
+            context, EVP_CTRL_AEAD_GET_TAG, Int32(Self.tagLength), start + plaintext.count) == 1
         else { return }
         isSealed = true
         count = buffer.count
@@ -39,15 +54,15 @@ package enum AESGCM {
   /// is wrong, or the header or message was modified.
   ///
   /// - Parameter sealed: The ciphertext followed by the tag.
-  package static func open(
-    _ sealed: ArraySlice<UInt8>, key: [UInt8], nonce: [UInt8], authenticating header: [UInt8]
+  package func open(
+    _ sealed: ArraySlice<UInt8>, nonce: [UInt8], authenticating header: [UInt8]
   ) -> [UInt8]? {
-    let ciphertext = [UInt8](sealed.dropLast(tagLength))
-    var tag = [UInt8](sealed.suffix(tagLength))
-    guard nonce.count == nonceLength, tag.count == tagLength,
+    let ciphertext = [UInt8](sealed.dropLast(Self.tagLength))
+    var tag = [UInt8](sealed.suffix(Self.tagLength))
+    guard nonce.count == Self.nonceLength, tag.count == Self.tagLength,
       let length = Int32(exactly: ciphertext.count)
     else { return nil }
-    return withContext(key: key, nonce: nonce, header: header, isEncrypting: false) { context in
+    return withContext(nonce: nonce, header: header, isEncrypting: false) { context in
       var isAuthentic = false
       // Reserve at least one byte, so that the buffer has a base address even if the plaintext is empty.
       let plaintext = [UInt8](unsafeUninitializedCapacity: ciphertext.count + 1) { buffer, count in
@@ -73,19 +88,17 @@ package enum AESGCM {
     }
   }
 
-  private static func withContext(
-    key: [UInt8], nonce: [UInt8], header: [UInt8], isEncrypting: Bool,
+  private func withContext(
+    nonce: [UInt8], header: [UInt8], isEncrypting: Bool,
     _ body: (OpaquePointer) -> [UInt8]?
   ) -> [UInt8]? {
-    guard let cipher = cipher(keyLength: key.count),
-      let headerLength = Int32(exactly: header.count),
-      let context = EVP_CIPHER_CTX_new()
-    else { return nil }
-    defer { EVP_CIPHER_CTX_free(context) }
-    var written: Int32 = 0
-    guard EVP_CipherInit_ex2(context, cipher, key, nonce, isEncrypting ? 1 : 0, nil) == 1,
-      header.isEmpty || EVP_CipherUpdate(context, nil, &written, header, headerLength) == 1
-    else { return nil }
-    return body(context)
+    guard let headerLength = Int32(exactly: header.count) else { return nil }
+    return context.withLock { context in
+      var written: Int32 = 0
+      guard EVP_CipherInit_ex2(context, nil, nil, nonce, isEncrypting ? 1 : 0, nil) == 1,
+        header.isEmpty || EVP_CipherUpdate(context, nil, &written, header, headerLength) == 1
+      else { return nil }
+      return body(context)
+    }
   }
 }

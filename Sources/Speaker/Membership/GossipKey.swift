@@ -51,12 +51,12 @@ struct GossipCipher {
     }
   }
 
-  private let keys: [GossipKey]
+  private let ciphers: [AESGCM]
 
   /// Returns nil if `keys` is empty.
   init?(keys: [GossipKey]) {
     guard !keys.isEmpty else { return nil }
-    self.keys = keys
+    ciphers = keys.compactMap { AESGCM(key: $0.bytes) }
   }
 
   /// Encrypts a message. The generator must be cryptographically secure, because a repeated nonce compromises the key.
@@ -78,8 +78,7 @@ struct GossipCipher {
       let padding = 16 - plaintext.count % 16
       plaintext.append(contentsOf: repeatElement(UInt8(padding), count: padding))
     }
-    guard let key = keys.first,
-      let message = AESGCM.seal(plaintext, key: key.bytes, nonce: nonce, authenticating: header)
+    guard let message = ciphers.first?.seal(plaintext, nonce: nonce, authenticating: header)
     else { return nil }
     return [version.rawValue] + nonce + message
   }
@@ -92,10 +91,8 @@ struct GossipCipher {
     else { throw .notDecryptable }
     let nonce = Array(sealed.dropFirst().prefix(AESGCM.nonceLength))
     let message = sealed.dropFirst(1 + AESGCM.nonceLength)
-    for key in keys {
-      guard
-        let plaintext = AESGCM.open(
-          message, key: key.bytes, nonce: nonce, authenticating: header)
+    for cipher in ciphers {
+      guard let plaintext = cipher.open(message, nonce: nonce, authenticating: header)
       else { continue }
       guard version == .padded else { return plaintext }
       guard let padding = plaintext.last, padding >= 1, padding <= 16, padding <= plaintext.count

@@ -29,6 +29,8 @@ actor MembershipEventLoop {
   private var advertisedAddress: MemberAddress?
   private var reopenTimer: Scheduled<Void>?
   private var timers: [MembershipStateMachine.Timer: NIOScheduledCallback] = [:]
+  /// The failure detector's timer, which every heartbeat postpones. Without it, that timer is scheduled like the others.
+  private var watchdog: WatchdogTimer?
   private var initialJoin = InitialJoin()
   private var initialJoinTimer: Scheduled<Void>?
   /// The events that have not been passed to the observer yet.
@@ -69,6 +71,9 @@ actor MembershipEventLoop {
   /// Opens the sockets and starts the member. Throws if that fails. ``maintainSockets(_:)`` recovers from later
   /// failures.
   func start(_ configuration: MembershipConfiguration) async throws(MembershipError) {
+    watchdog = try? await WatchdogTimer(on: eventLoop) {
+      self.assumeIsolated { $0.timerFired(.failureDetector) }
+    }
     let sockets = try await openSockets(configuration)
     guard !isClosed else { return sockets.close() }
     do {
@@ -153,6 +158,7 @@ actor MembershipEventLoop {
     initialJoinTimer?.cancel()
     for timer in timers.values { timer.cancel() }
     timers = [:]
+    watchdog?.channel.close(promise: nil)
     kernelProbePollTimer?.cancel()
     pendingKernelProbes = []
     for channel in streams.removeAll() { channel.close(promise: nil) }
@@ -268,6 +274,8 @@ actor MembershipEventLoop {
     case .finishStream(let id, let bytes): finish(id, sending: bytes)
     case .closeStream(let id): close(id)
     case .probeKernel(let id, let address): startKernelProbe(id, at: address)
+    case .setTimer(.failureDetector, let delay) where watchdog?.channel.isActive == true:
+      watchdog?.start(after: delay)
     case .setTimer(let timer, let delay):
       timers[timer]?.cancel()
       // Scheduling fails only after the event loop has shut down.

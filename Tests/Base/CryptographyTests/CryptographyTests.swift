@@ -42,20 +42,25 @@ import Testing
         42831ec2217774244b7221b784d0d49ce3aa212f2c02a4e035c17e2329aca12e
         21d514b25466931c7d8f6a5aac84aa051ba30b396a0aac973d58e0915bc94fbc3221a5db94fae95ae7121a47
         """)
-    let sealed = AESGCM.seal(plaintext, key: key, nonce: nonce, authenticating: header)
+    let cipher = try #require(AESGCM(key: key))
+    let sealed = cipher.seal(plaintext, nonce: nonce, authenticating: header)
     #expect(sealed == expected)
-    func open(_ sealed: [UInt8], _ key: [UInt8], _ header: [UInt8]) -> [UInt8]? {
-      AESGCM.open(sealed[...], key: key, nonce: nonce, authenticating: header)
+    func open(_ sealed: [UInt8], _ cipher: AESGCM, _ header: [UInt8]) -> [UInt8]? {
+      cipher.open(sealed[...], nonce: nonce, authenticating: header)
     }
-    #expect(open(expected, key, header) == plaintext)
-    #expect(open(expected, key, []) == nil)
-    #expect(open(expected, key.reversed(), header) == nil)
+    #expect(open(expected, cipher, header) == plaintext)
+    #expect(open(expected, cipher, []) == nil)
+    let other = try #require(AESGCM(key: key.reversed()))
+    #expect(open(expected, other, header) == nil)
     for index in expected.indices {
       var changed = expected
       changed[index] ^= 1
-      #expect(open(changed, key, header) == nil)
+      #expect(open(changed, cipher, header) == nil)
     }
-    for length in 0..<16 { #expect(open(Array(expected.prefix(length)), key, header) == nil) }
+    for length in 0..<16 { #expect(open(Array(expected.prefix(length)), cipher, header) == nil) }
+    // Rejected messages leave nothing behind in the context.
+    #expect(cipher.seal(plaintext, nonce: nonce, authenticating: header) == expected)
+    #expect(open(expected, cipher, header) == plaintext)
   }
 
   @Test(arguments: [16, 24, 32]) func `Seals an empty message with each key length`(
@@ -63,11 +68,12 @@ import Testing
   ) throws {
     let key = [UInt8](repeating: 7, count: length)
     let nonce = [UInt8](repeating: 1, count: AESGCM.nonceLength)
-    let sealed = try #require(AESGCM.seal([], key: key, nonce: nonce, authenticating: []))
+    let cipher = try #require(AESGCM(key: key))
+    let sealed = try #require(cipher.seal([], nonce: nonce, authenticating: []))
     #expect(sealed.count == AESGCM.tagLength)
-    #expect(AESGCM.open(sealed[...], key: key, nonce: nonce, authenticating: []) == [])
-    #expect(AESGCM.seal([], key: key + [1], nonce: nonce, authenticating: []) == nil)
-    #expect(AESGCM.seal([], key: key, nonce: nonce + [1], authenticating: []) == nil)
+    #expect(cipher.open(sealed[...], nonce: nonce, authenticating: []) == [])
+    #expect(AESGCM(key: key + [1]) == nil)
+    #expect(cipher.seal([], nonce: nonce + [1], authenticating: []) == nil)
   }
 
   private static let authoritySubject = CertificateSubject(

@@ -352,6 +352,18 @@ struct NodeFailureDetectorTests {
     #expect(try pingsPerMember(in: .seconds(60)) == 6)
   }
 
+  @Test(arguments: [3, 30])
+  func `At rest, a member sends only 200 heartbeats, 6 pings and 6 acks per minute`(count: Int)
+    throws
+  {
+    var simulation = try makeCluster(count, seed: 1)
+    simulation.run(for: .seconds(30))
+    simulation.recordedDatagrams = []
+    simulation.run(for: .seconds(60))
+    let datagrams = try #require(simulation.recordedDatagrams)
+    #expect((211...213).contains(datagrams.count / count))
+  }
+
   enum HiddenFault: CaseIterable {
     case receivesNothing, watcherCannotProbe, neighborsHang, neighborsLosePower
   }

@@ -46,6 +46,11 @@ int32_t cln_set_namespace(int32_t descriptor, int32_t kinds);
 
 // Waiting
 
+int32_t cln_timer_create(void);
+
+/// Makes the timer expire once, after a positive delay.
+void cln_timer_set(int32_t timer, int64_t nanoseconds);
+
 int32_t cln_poller_create(void);
 
 /// Reports `token` while `descriptor` is readable.
