@@ -15,6 +15,8 @@ package struct HostInterfaces: Sendable {
   /// The interfaces, sorted by index.
   package var all: [NetworkInterface] { interfacesByIndex.values.sorted { $0.index < $1.index } }
 
+  var indexes: Set<Int32> { Set(interfacesByIndex.keys) }
+
   /// Applies changes, and returns those that concern host interfaces. An interface that turns out to belong to the Pod
   /// network is reported as removed.
   package mutating func apply(_ changes: [InterfaceTable.Change]) -> [InterfaceTable.Change] {

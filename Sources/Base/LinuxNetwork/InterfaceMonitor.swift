@@ -19,7 +19,7 @@ package struct InterfaceMonitor: ~Copyable {
     receiveBuffer = [UInt8](repeating: 0, count: 1 << 16)
   }
 
-  private static func openSubscribedSocket() throws(LinuxError) -> OwnedDescriptor {
+  static func openSubscribedSocket() throws(LinuxError) -> OwnedDescriptor {
     let groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR
     return try OwnedDescriptor(cln_route_socket(UInt32(groups)), "open route socket")
   }

@@ -42,14 +42,23 @@ package final class InterfaceWatcher: Sendable {
     var monitor = try InterfaceMonitor()
     try poller.add(stopSignal.descriptor, token: 0)
     try poller.add(monitor.descriptor, token: 1)
+    var hostChange = try HostChangeSignal()
+    let batchPoller = try Poller()
+    try batchPoller.add(stopSignal.descriptor, token: 0)
+    try batchPoller.add(hostChange.descriptor, token: 1)
     var hostInterfaces = HostInterfaces()
     _ = hostInterfaces.apply(try monitor.resynchronize())
     continuation.yield(monitor.interfaces)
     var tokens: [UInt64] = []
     while !stopSignal.isStopped {
       try poller.wait(timeout: nil, into: &tokens)
+      let wasSignaled = try hostChange.reset(watching: hostInterfaces)
       let changes = hostInterfaces.apply(try monitor.processNotifications())
-      if !changes.isEmpty { continuation.yield(monitor.interfaces) }
+      if !changes.isEmpty {
+        continuation.yield(monitor.interfaces)
+      } else if !wasSignaled {
+        try batchPoller.wait(timeout: HostChangeSignal.batchInterval, into: &tokens)
+      }
     }
   }
 }

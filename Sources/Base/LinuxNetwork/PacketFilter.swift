@@ -94,6 +94,19 @@ package struct PacketFilter: Sendable {
     ] + instructions
   }
 
+  /// Returns the program for a route socket that receives the link and address notifications of the given interfaces.
+  /// If there are more interfaces than a jump can skip, it receives all notifications.
+  static func routeNotifications(about indexes: Set<Int32>) -> [sock_filter] {
+    let accept = statement(BPF_RET | BPF_K, 0xffff_ffff)
+    guard indexes.count <= UInt8.max else { return [accept] }
+    // In both ifinfomsg and ifaddrmsg, the index is 4 bytes after the 16-byte header. BPF loads it as big-endian.
+    let load = statement(BPF_LD | BPF_W | BPF_ABS, 20)
+    let comparisons = indexes.enumerated().map { position, index in
+      jump(UInt32(bitPattern: index).bigEndian, ifEqual: indexes.count - position, otherwise: 0)
+    }
+    return [load] + comparisons + [statement(BPF_RET | BPF_K, 0), accept]
+  }
+
   private init(etherType: UInt16, instructions: [sock_filter]) {
     self.etherType = etherType
     self.instructions = instructions

@@ -17,6 +17,7 @@ final class Layer2EventLoop {
   let poller: Poller
   private(set) var interfaceMonitor: InterfaceMonitor
   private var hostInterfaces = HostInterfaces()
+  private var hostChange: HostChangeSignal
   private var throttle = NotificationThrottle()
   /// The time at which to read notifications again, or nil if they are not throttled.
   private var throttledUntil: ContinuousClock.Instant?
@@ -37,6 +38,7 @@ final class Layer2EventLoop {
   /// The poller tokens that do not belong to a packet socket.
   private static let signalToken = UInt64.max
   private static let monitorToken = UInt64.max - 1
+  private static let hostChangeToken = UInt64.max - 2
 
   /// The maximum number of batches read from one socket before the other sockets are served.
   private static let batchesPerTurn = 8
@@ -48,6 +50,7 @@ final class Layer2EventLoop {
     metrics = Layer2Metrics(factory: daemon.metricsFactory, sentFrameCounters: daemon.frameCounters)
     poller = try Poller()
     interfaceMonitor = try InterfaceMonitor()
+    hostChange = try HostChangeSignal()
     try poller.add(daemon.signal.descriptor, token: Self.signalToken)
     try poller.add(interfaceMonitor.descriptor, token: Self.monitorToken)
   }
@@ -74,6 +77,7 @@ final class Layer2EventLoop {
         switch token {
         case Self.signalToken: daemon.signal.clear()
         case Self.monitorToken: withMonitorRecovery(processNotifications)
+        case Self.hostChangeToken: throttledUntil = .now
         case Self.linkProbeTokenBase...: readLinkProbeSockets(token, &buffers)
         default: readFrames(forToken: token, &buffers)
         }
@@ -100,6 +104,7 @@ final class Layer2EventLoop {
       recordFailure(error, "cannot watch network interfaces")
       // A failed socket may stay readable forever.
       poller.remove(interfaceMonitor.descriptor)
+      poller.remove(hostChange.descriptor)
       isMonitoringInterfaces = false
       throttledUntil = nil
     }
@@ -120,16 +125,23 @@ final class Layer2EventLoop {
 
   private func processNotifications() throws(LinuxError) {
     let start = ContinuousClock.now
+    let wasSignaled = try hostChange.reset(watching: hostInterfaces)
     let changes = hostInterfaces.apply(try interfaceMonitor.processNotifications())
     let didPublish = changes.isEmpty ? false : try apply(changes)
     let now = ContinuousClock.now
     throttledUntil = throttle.recordTurn(duration: now - start, didPublish: didPublish, now: now)
+    let concernsOnlyPods = changes.isEmpty && !wasSignaled
+    if concernsOnlyPods, throttledUntil == nil {
+      throttledUntil = now + HostChangeSignal.batchInterval
+      try poller.add(hostChange.descriptor, token: Self.hostChangeToken)
+    }
     if throttledUntil != nil { poller.remove(interfaceMonitor.descriptor) }
   }
 
   private func resumeNotificationsIfDue() throws(LinuxError) {
     guard let throttledUntil, throttledUntil <= .now else { return }
     self.throttledUntil = nil
+    poller.remove(hostChange.descriptor)
     try poller.add(interfaceMonitor.descriptor, token: Self.monitorToken)
   }
 
@@ -139,6 +151,7 @@ final class Layer2EventLoop {
     retryTracker.beginAttempt()
     if !isMonitoringInterfaces {
       try interfaceMonitor.reopen()
+      hostChange = try HostChangeSignal()
       try poller.add(interfaceMonitor.descriptor, token: Self.monitorToken)
       isMonitoringInterfaces = true
     }

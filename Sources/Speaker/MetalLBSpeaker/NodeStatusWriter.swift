@@ -353,12 +353,18 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
 
   // MARK: Requests
 
+  /// A backlog uses its own connections, which take less CPU time per request and close after an idle minute.
+  private var client: APIClient {
+    let hasBacklog = state.withLock { !$0.backlog.subjects.isEmpty }
+    return hasBacklog ? reconciler.client.withConnections(.dedicated) : reconciler.client
+  }
+
   private func create(_ subject: Object.Subject, owner: OwnerReference?) async throws -> Object {
     let metadata = ObjectMeta(
       generateName: Object.namePrefix(node: cache.node), namespace: cache.namespace,
       labels: Object.labels(for: subject, node: cache.node),
       ownerReferences: owner.map { [$0] } ?? [])
-    var object = try await reconciler.client.create(Object(metadata: metadata, status: nil))
+    var object = try await client.create(Object(metadata: metadata, status: nil))
     object.metadata.shareStorage(with: metadata)
     let key = object.namespacedName
     state.withLock { $0.pendingWrites.add(key, created: object, cached: cache.informer.store[key]) }
@@ -375,7 +381,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
       let identity = ObjectMeta(
         name: key.name, namespace: key.namespace, uid: object.metadata.uid,
         resourceVersion: object.metadata.resourceVersion)
-      var written = try await reconciler.client.updateStatus(
+      var written = try await client.updateStatus(
         Object(metadata: identity, status: object.status))
       written.metadata.shareStorage(with: object.metadata)
       state.withLock { _ = $0.pendingWrites.finishWrite(of: key, written: written) }
@@ -393,7 +399,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     let key = object.namespacedName
     state.withLock { $0.pendingWrites.beginWrite(of: key) }
     do {
-      try await reconciler.client.delete(object)
+      try await client.delete(object)
       state.withLock { $0.pendingWrites.finishWrite(of: key, deleted: object) }
     } catch {
       state.withLock { _ = $0.pendingWrites.recordFailedWrite(of: key) }

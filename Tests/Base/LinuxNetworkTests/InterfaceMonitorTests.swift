@@ -1,6 +1,7 @@
 import LinuxNetwork
 import NamespaceTesting
 import NetworkAddresses
+import Synchronization
 import Testing
 
 @Suite(.tags(.namespaces), .needsNamespaces, .timeLimit(.minutes(3)))
@@ -42,6 +43,35 @@ struct InterfaceMonitorNamespaceTests {
       let veth = try #require(all.first { $0.name == "a0" })
       #expect(veth.addresses.map(\.address) == [IPAddress("192.0.2.1")])
       #expect(!veth.flags.contains(.up))
+    }
+  }
+
+  @Test(arguments: [
+    ("link set a0 up", true), ("link set b0 mtu 1400", true), ("link delete a0", true),
+    ("address add 192.0.2.1/24 dev a0", true), ("address add 2001:db8::1/64 dev b0", true),
+    ("link set eni00000001 up", false), ("link delete eni00000001", false),
+    ("address add fe80::1/64 dev eni00000001", false),
+    ("link add eni00000003 type veth peer name eni00000004", false),
+  ])
+  func `Only a change of a host interface sets the signal`(command: String, isSet: Bool)
+    async throws
+  {
+    try await TestNamespace.with { namespaces in
+      let namespace = namespaces[0]
+      for (name, peer) in [("a0", "b0"), ("eni00000001", "eni00000002")] {
+        try await namespace.ip("link", "add", name, "type", "veth", "peer", "name", peer)
+      }
+      let reset = try await NetworkThread.run(name: "open", in: namespace.networkNamespace) {
+        var interfaces = HostInterfaces()
+        _ = interfaces.apply(try NetworkInterface.all().map { .updated($0) })
+        let signal = Mutex(try HostChangeSignal())
+        return { @Sendable [interfaces] in
+          try signal.withLock { try $0.reset(watching: interfaces) }
+        }
+      }
+      _ = try reset()
+      try await namespace.run("sh", "-c", "ip \(command)")
+      #expect(try reset() == isSet)
     }
   }
 

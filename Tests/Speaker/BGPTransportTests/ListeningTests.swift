@@ -20,11 +20,12 @@ struct ListeningTests {
       let numbered = try RouterLink.peerSettings(for: Router(implementation: .bird))
       var unnumbered = numbered
       unnumbered.endpoint = .interface("eth0")
-      let steps = [([], 0), ([numbered], 1), ([unnumbered], 2), ([], 0), ([unnumbered], 2)]
+      // The interface watcher has two sockets, and router discovery has one.
+      let steps = [([], 0), ([numbered], 2), ([unnumbered], 3), ([], 0), ([unnumbered], 3)]
       try await link.runSpeaker([]) { speaker in
         for (peers, count) in steps {
           speaker.setPeers(peers)
-          try await TestProcess.waitUntil("\(count) monitors") {
+          try await TestProcess.waitUntil("\(count) route sockets") {
             // The fourth column lists the multicast groups: links, IPv4 addresses and IPv6 addresses.
             try await link.node.run("awk", "$4 == \"00000111\"", "/proc/net/netlink")
               .split(separator: "\n").count == count
