@@ -574,6 +574,7 @@ let groups: [[Target]] = [
         "GoldenFiles", "TestEnvironment", subprocess,
       ],
       exclude: [
+        "Audit",
         "Kernels", "OVN", "Releases", "argocd.py", "chart.py", "chart_values.py", "connections.py",
         "diagnosis.py", "first_causes.py", "kubectl_connection.py",
         "disruptions.py",

@@ -4658,9 +4658,7 @@ rules:
   - metallbs/status
   - addresspools/status
   verbs:
-  - get
   - patch
-  - update
 - apiGroups:
   - metallb.io
   resources:
@@ -4886,7 +4884,6 @@ rules:
   - get
   - list
   - patch
-  - update
   - watch
 - apiGroups:
   - ""
@@ -4922,7 +4919,6 @@ rules:
   - get
   - list
   - patch
-  - update
   - watch
 - apiGroups:
   - networking.k8s.io
@@ -4934,7 +4930,6 @@ rules:
   - get
   - list
   - patch
-  - update
   - watch
 - apiGroups:
   - monitoring.coreos.com
@@ -4948,7 +4943,6 @@ rules:
   - get
   - list
   - patch
-  - update
   - watch
 - apiGroups:
   - metallb.io
@@ -4990,7 +4984,6 @@ rules:
   - create
   - delete
   - get
-  - patch
   - update
 - apiGroups:
   - rbac.authorization.k8s.io
@@ -5205,7 +5198,6 @@ rules:
   - create
   - delete
   - get
-  - patch
   - update
 - apiGroups:
   - metallb.io
@@ -6749,6 +6741,16 @@ spec:
       terminationGracePeriodSeconds: 10
       nodeSelector:
         kubernetes.io/os: linux
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+            - matchExpressions:
+              - key: kubernetes.io/arch
+                operator: In
+                values:
+                - amd64
+                - arm64
       securityContext:
         runAsNonRoot: true
       containers:
@@ -6854,6 +6856,16 @@ spec:
       terminationGracePeriodSeconds: 10
       nodeSelector:
         kubernetes.io/os: linux
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+            - matchExpressions:
+              - key: kubernetes.io/arch
+                operator: In
+                values:
+                - amd64
+                - arm64
       securityContext:
         runAsNonRoot: true
       containers:
@@ -6889,6 +6901,8 @@ spec:
           value: openshift-frr-k8s
         - name: FRR_METRICS_PORT
           value: "29151"
+        - name: IMAGE_ARCHITECTURES
+          value: amd64,arm64
         - name: MEMBER_LIST_BIND_PORT
           value: "9122"
         - name: METRICS_PORT

@@ -4657,9 +4657,7 @@ rules:
   - metallbs/status
   - addresspools/status
   verbs:
-  - get
   - patch
-  - update
 - apiGroups:
   - metallb.io
   resources:
@@ -4842,7 +4840,6 @@ rules:
   - get
   - list
   - patch
-  - update
   - watch
 - apiGroups:
   - ""
@@ -4878,7 +4875,6 @@ rules:
   - get
   - list
   - patch
-  - update
   - watch
 - apiGroups:
   - networking.k8s.io
@@ -4890,7 +4886,6 @@ rules:
   - get
   - list
   - patch
-  - update
   - watch
 - apiGroups:
   - monitoring.coreos.com
@@ -4904,7 +4899,6 @@ rules:
   - get
   - list
   - patch
-  - update
   - watch
 - apiGroups:
   - metallb.io
@@ -4946,7 +4940,6 @@ rules:
   - create
   - delete
   - get
-  - patch
   - update
 - apiGroups:
   - rbac.authorization.k8s.io
@@ -5161,7 +5154,6 @@ rules:
   - create
   - delete
   - get
-  - patch
   - update
 - apiGroups:
   - metallb.io
@@ -6627,6 +6619,16 @@ spec:
       terminationGracePeriodSeconds: 10
       nodeSelector:
         kubernetes.io/os: linux
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+            - matchExpressions:
+              - key: kubernetes.io/arch
+                operator: In
+                values:
+                - amd64
+                - arm64
       securityContext:
         runAsUser: 65534
         runAsNonRoot: true
@@ -6734,6 +6736,16 @@ spec:
       terminationGracePeriodSeconds: 10
       nodeSelector:
         kubernetes.io/os: linux
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+            - matchExpressions:
+              - key: kubernetes.io/arch
+                operator: In
+                values:
+                - amd64
+                - arm64
       securityContext:
         runAsUser: 65534
         runAsNonRoot: true
@@ -6769,6 +6781,8 @@ spec:
           value: localhost/metallb:v1.0.0
         - name: FRRK8S_EXTERNAL_NAMESPACE
           value: frr-k8s-system
+        - name: IMAGE_ARCHITECTURES
+          value: amd64,arm64
         - name: SPEAKER_IMAGE
           value: localhost/metallb:v1.0.0
         ports:

@@ -138,8 +138,18 @@ objects.create_namespaced_custom_object("metallb.io", "v1beta1", NAMESPACE, "ipa
 
 # Every Pod gets the controller's placement and resources, unless it has its own values.
 limits = {"limits": {"cpu": "1", "memory": "100Mi"}}
+
+
+def affinity(*terms):
+    return {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": list(terms)}}}
+
+
+role = {"key": "role", "operator": "Exists"}
+by_name = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": ["edge"]}]}
 values = {
+    "image": {"architectures": ["arm64"]},
     "controller": {"tolerations": [{"operator": "Exists"}], "nodeSelector": {"role": "infra"}, "resources": limits},
+    "operator": {"affinity": affinity({"matchExpressions": [role]}, by_name, {})},
     "webhookServer": {"nodeSelector": {}, "priorityClassName": "high"},
     "crds": {"validationFailurePolicy": "Ignore"},
     "prometheus": {"serviceMonitor": {"enabled": True, "speaker": {"additionalLabels": {"release": "monitoring"}}}},
@@ -152,6 +162,11 @@ for pod in placed:
 linux = {"kubernetes.io/os": "linux"}
 assert [pod.node_selector for pod in placed] == [linux | {"role": "infra"}, linux, linux | {"role": "infra"}], placed
 assert [pod.priority_class_name for pod in placed] == [None, "high", None], placed
+arm64 = {"key": "kubernetes.io/arch", "operator": "In", "values": ["arm64"]}
+on_arm64 = {"matchExpressions": [arm64]}
+affinities = [client.ApiClient().sanitize_for_serialization(pod.affinity) for pod in placed]
+assert affinities == [affinity({"matchExpressions": [role, arm64]}, by_name | on_arm64, {}), affinity(on_arm64), affinity(on_arm64)], affinities
+assert operator_variables()["IMAGE_ARCHITECTURES"] == "arm64"
 assert operator_variables()["MONITOR_LABELS"] == "release=monitoring"
 registration = client.AdmissionregistrationV1Api().read_validating_webhook_configuration("metallb-webhook-configuration")
 assert {webhook.failure_policy for webhook in registration.webhooks} == {"Ignore"}, registration

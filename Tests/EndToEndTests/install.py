@@ -113,9 +113,17 @@ def test_obstacles():
     assert "metallb" not in kubectl("get", "namespaces,clusterroles", "-o", "name")
 
 
+def test_architectures():
+    metallb("install", "--architecture=arm64", status=2, shows="no node can run the image")
+    create(manifest("Node", "arm", labels={"kubernetes.io/arch": "arm64"}))
+    metallb("install", "--dry-run", status=0, shows="add --architecture")
+    metallb("install", "--dry-run", "--architecture=arm64", status=0, shows="the amd64 nodes cannot run the image")
+    kubectl("delete", "node/arm")
+
+
 def test_install():
     """Each run continues where the previous run timed out, and the last runs change nothing."""
-    metallb("install", "--image=misspelled:1", "--timeout=0", status=2, shows="timed out")
+    metallb("install", "--image=misspelled:1", "--architecture=amd64", "--timeout=0", status=2, shows="timed out")
     kubectl("wait", "--for=condition=Established", "--timeout=2m", "crd", "--all")
     kubectl("get", "metallbs,ipaddresspools,l2advertisements,bgpadvertisements")
     metallb("install", "--image=metallb:1", "--timeout=0", status=2, shows="timed out waiting for the operator")
@@ -133,6 +141,7 @@ def test_install():
     before = versions(kinds)
     metallb("install", "--image=metallb:1", ADDRESSES, status=0, shows="MetalLB is ready")
     metallb("install", "--image=metallb:2", status=2, shows="upgrade.md")
+    metallb("install", "--architecture=amd64", "--architecture=arm64", status=2, shows="upgrade.md")
     metallb("install", "--addresses=192.0.2.128/28", status=2, shows="edit ipaddresspool default")
     metallb("install", "-f", "-", input=WITH_CLASS, status=0, shows="--filename is ignored")
     assert versions(kinds) == before
@@ -150,7 +159,7 @@ def test_install():
     metallb("install", "--image=metallb:2", "--timeout=0", status=2, shows="upgrade.md")
 
     # The objects equal the manifest's, and kubectl can upgrade them without a conflict.
-    rendered = metallb("render", "install", "--image=metallb:1", status=0)
+    rendered = metallb("render", "install", "--image=metallb:1", "--architecture=amd64", status=0)
     kubectl("diff", "--server-side", "-f", "-", input=rendered)
     deployment = rendered.split("---\n")[-1].replace("metallb:1", "metallb:2")
     kubectl("apply", "--server-side", "--dry-run=server", "-f", "-", input=deployment)
@@ -184,8 +193,9 @@ def test_openshift():
     kubectl("diff", "--server-side", "-f", f"{bundle}/metallb-operator-openshift.yaml")
 
 
-create(manifest("Node", "worker", status={"addresses": [{"type": "InternalIP", "address": "192.0.2.11"}]}))
+create(manifest("Node", "worker", labels={"kubernetes.io/arch": "amd64"}, status={"addresses": [{"type": "InternalIP", "address": "192.0.2.11"}]}))
 test_obstacles()
+test_architectures()
 test_install()
 test_uninstall()
 test_openshift()

@@ -126,6 +126,8 @@ def conversion():
 def run_components():
     """Runs each process until it has written to the installed objects. Both listen on the same port."""
     variables = {"OPERATOR_NAMESPACE": namespace, "CONTROLLER_IMAGE": "metallb:1", "SPEAKER_IMAGE": "metallb:1"}
+    installed = get("deployment", "metallb-operator-controller-manager")["spec"]["template"]["spec"]["containers"][0]["env"]
+    variables |= {entry["name"]: entry["value"] for entry in installed if entry["name"] == "IMAGE_ARCHITECTURES"}
     for arguments, is_done in [
         (["operator", "--port=0"], lambda: is_injected("metallb-operator-webhook-configuration")),
         (["controller", "--webhook-mode=onlywebhook", "--namespace", namespace],
@@ -206,6 +208,7 @@ def main():
     pod_specs.extend(item["spec"]["template"]["spec"] for item in get("deployments")["items"])
     for pod in pod_specs:
         assert pod["nodeSelector"]["kubernetes.io/os"] == "linux", pod
+        assert "kubernetes.io/arch" in json.dumps(pod["affinity"]), pod
 
     tool.uninstall()
     tool.install()

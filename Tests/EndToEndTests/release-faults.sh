@@ -88,6 +88,21 @@ parts second
 refuses "localhost:5081/lab/metallb-bundle:v$version already exists" 5081 second
 diff -r "$HOME/before" "$HOME/out-5081"
 
+# A release for one architecture does not mention the other in its manifests, catalogs, bundles or chart values.
+if [ "$(uname -m)" = aarch64 ]; then missing=amd64; else missing=arm64; fi
+registry 5085 unlimited
+parts single
+rm "$HOME/single/"*"-$missing".*
+release 5085 single >/dev/null
+mentions() { # PORT: counts the lines that mention the missing architecture
+  {
+    cat "$HOME/out-$1"/metallb-*.yaml
+    find "$HOME/registry-$1" -name data -exec tar -xzOf {} --wildcards '*/values.yaml' '*.clusterserviceversion.yaml' ';' 2>/dev/null
+  } | grep -c "$missing"
+}
+[ "$(mentions 5081)" -gt 0 ]
+[ "$(mentions 5085)" = 0 ]
+
 registry 5082 unlimited ', maintenance: {readonly: {enabled: true}}'
 refuses 'no tags were set' 5082 second
 absent 5082

@@ -4,6 +4,8 @@ image:
   repository: "localhost/metallb"
   # Image tag, or a digest that starts with `sha256:`. If empty, the tag is `v` followed by the chart's appVersion.
   tag: ""
+  # CPU architectures for which the image was built. Pods run only on matching nodes.
+  architectures: ["amd64", "arm64"]
 
 # Secrets for pulling the image from a private registry, as a list of `name` entries.
 imagePullSecrets: []

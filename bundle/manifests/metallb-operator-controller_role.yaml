@@ -82,7 +82,6 @@ rules:
   - create
   - delete
   - get
-  - patch
   - update
 - apiGroups:
   - metallb.io

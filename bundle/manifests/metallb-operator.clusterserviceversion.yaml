@@ -2174,9 +2174,7 @@ spec:
           - metallbs/status
           - addresspools/status
           verbs:
-          - get
           - patch
-          - update
         - apiGroups:
           - metallb.io
           resources:
@@ -2503,6 +2501,16 @@ spec:
               terminationGracePeriodSeconds: 10
               nodeSelector:
                 kubernetes.io/os: linux
+              affinity:
+                nodeAffinity:
+                  requiredDuringSchedulingIgnoredDuringExecution:
+                    nodeSelectorTerms:
+                    - matchExpressions:
+                      - key: kubernetes.io/arch
+                        operator: In
+                        values:
+                        - amd64
+                        - arm64
               securityContext:
                 runAsUser: 65534
                 runAsNonRoot: true
@@ -2605,6 +2613,16 @@ spec:
               terminationGracePeriodSeconds: 10
               nodeSelector:
                 kubernetes.io/os: linux
+              affinity:
+                nodeAffinity:
+                  requiredDuringSchedulingIgnoredDuringExecution:
+                    nodeSelectorTerms:
+                    - matchExpressions:
+                      - key: kubernetes.io/arch
+                        operator: In
+                        values:
+                        - amd64
+                        - arm64
               securityContext:
                 runAsUser: 65534
                 runAsNonRoot: true
@@ -2641,6 +2659,8 @@ spec:
                   value: localhost/metallb:v1.0.0
                 - name: FRRK8S_EXTERNAL_NAMESPACE
                   value: frr-k8s-system
+                - name: IMAGE_ARCHITECTURES
+                  value: amd64,arm64
                 - name: SPEAKER_IMAGE
                   value: localhost/metallb:v1.0.0
                 ports:

@@ -31,6 +31,14 @@ struct InstallCommand: AsyncParsableCommand {
   var image: ImageReference?
 
   @Option(
+    name: .customLong("architecture"),
+    help: """
+      CPU architecture for which the image was built. Pods run only on matching nodes. Can be repeated. \
+      Defaults to the installed setting, or to both architectures.
+      """)
+  var architectures: [Architecture] = []
+
+  @Option(
     help: ArgumentHelp(
       "Unused addresses in the nodes' subnet, as FIRST-LAST or in CIDR notation. Can be repeated.",
       valueName: "range"))
@@ -65,7 +73,8 @@ struct InstallCommand: AsyncParsableCommand {
 
   func run() async throws {
     let request = InstallRequest(
-      image: image, addresses: addresses, metalLB: try filename.map(readMetalLB))
+      image: image, architectures: architectures, addresses: addresses,
+      metalLB: try filename.map(readMetalLB))
     try await options.withInstaller(commandName: "install") {
       try await $0.install(request, isDryRun: dryRun)
     }

@@ -38,6 +38,14 @@ struct RenderOptions: ParsableArguments {
   @Option(help: "Container image for the operator, controller and speakers.")
   var image: ImageReference?
 
+  @Option(
+    name: .customLong("architecture"),
+    help: """
+      CPU architecture for which the image was built. Pods run only on matching nodes. Can be repeated. \
+      Defaults to both architectures.
+      """)
+  var architectures: [Architecture] = []
+
   @Option(help: ArgumentHelp("Override the controller image.", valueName: "image"))
   var controllerImage: ImageReference?
   @Option(help: ArgumentHelp("Override the speaker image.", valueName: "image")) var speakerImage:
@@ -80,6 +88,7 @@ struct RenderOptions: ParsableArguments {
     var installation = Installation(
       platform: platform, namespace: namespace ?? Installation.defaultNamespace,
       image: try image ?? ImageReference(Installation.defaultImage))
+    if !architectures.isEmpty { installation.architectures = architectures }
     installation.imageOverrides.controller = controllerImage
     installation.imageOverrides.speaker = speakerImage
     installation.imageOverrides.frr = frrImage
@@ -118,6 +127,8 @@ func readMetalLB(_ path: String) throws -> MetalLB {
     return try document.decode(MetalLB.self)
   }
 }
+
+extension Architecture: ExpressibleByArgument {}
 
 extension Platform: ExpressibleByArgument {}
 

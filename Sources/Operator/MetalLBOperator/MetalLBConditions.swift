@@ -123,12 +123,12 @@ extension MetalLBConditions.Problem {
     let cause =
       labels.isEmpty
       ? """
-      every node is tainted or does not run Linux; add a toleration to spec.speakerTolerations
+      every node is tainted or cannot run the image; add a toleration to spec.speakerTolerations
       """
       : """
       no node matches spec.nodeSelector (\(labels.joined(separator: ", "))), or all matching \
-      nodes are tainted; label a node, change the selector, or add a toleration to \
-      spec.speakerTolerations
+      nodes are tainted or cannot run the image; label a node, change the selector, or add a \
+      toleration to spec.speakerTolerations
       """
     return Self(reason: .noNodeSelected, message: "speakers cannot be scheduled: \(cause)")
   }

@@ -23,6 +23,7 @@ enum ControllerDeployment {
       [Volume(name: "cert", secret: certificate)]
       + input.metricsCertificateVolumes(for: .controller)
     pod.apply(configuration)
+    pod.restrict(to: input.environment.images.controllerArchitectures)
 
     let labels = ObjectLabels.pod(ComponentName.controller)
     if input.usesFastNodeFailure { NodeFailure.addTopologySpread(to: &pod, labels: labels) }

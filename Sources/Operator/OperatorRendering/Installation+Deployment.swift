@@ -23,6 +23,7 @@ extension Installation {
     // Copy only the node affinity. An anti-affinity rule that separates the controller's replicas would also keep these
     // Pods off the controller's nodes.
     pod.affinity = controller?.affinity?["nodeAffinity"].map { ["nodeAffinity": $0] }
+    pod.restrict(to: architectures)
     pod.priorityClassName = controller?.priorityClassName
     var container = container
     container.resources = controller?.resources ?? container.resources

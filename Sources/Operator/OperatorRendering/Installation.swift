@@ -20,6 +20,8 @@ package struct Installation: Sendable {
   package var packaging = Packaging.manifest
   /// The image for the operator, the controller and the speakers.
   package var image: ImageReference
+  /// The architectures for which the image was built.
+  package var architectures = Architecture.allCases
   /// Image overrides for individual components.
   package var imageOverrides = ImageOverrides()
   /// The replica count for both the operator and the webhook server. Only one operator replica is the leader.
@@ -100,6 +102,7 @@ package struct Installation: Sendable {
       "OPERATOR_NAMESPACE": namespace,
       "CONTROLLER_IMAGE": images.controller.description,
       "SPEAKER_IMAGE": images.speaker.description,
+      "IMAGE_ARCHITECTURES": architectures.map(\.rawValue).joined(separator: ","),
     ]
     variables["FRR_IMAGE"] = images.frr?.description
     variables["FRRK8S_IMAGE"] = images.frrK8s?.description

@@ -20,6 +20,7 @@ extension OperatorEnvironment {
     let servicePort = reader.port("KUBERNETES_SERVICE_PORT")
     let minimumVersion = reader.semanticVersion("CNO_MIN_FRRK8S_VERSION")
     let upstreamOverride = reader.boolean("UPSTREAM_IMAGES")
+    let architectures = reader.architectures("IMAGE_ARCHITECTURES")
     guard let controller, let speaker, reader.problems.isEmpty else {
       throw OperatorEnvironmentError(problems: reader.problems)
     }
@@ -28,6 +29,7 @@ extension OperatorEnvironment {
       images: Images(controller: controller, speaker: speaker, frr: frr, frrK8s: frrK8s),
       ports: ports)
     images.upstreamOverride = upstreamOverride
+    images.architectures = architectures
     self.monitors = monitors
     serviceMonitorsAreOptional = reader.serviceMonitorsAreOptional
     createsPrometheusRules = reader.isEnabled("DEPLOY_PROMETHEUSRULES")
@@ -88,6 +90,13 @@ private struct VariableReader {
       problems.append(.invalidImage(name: name, value: text, error))
       return nil
     }
+  }
+
+  mutating func architectures(_ name: String) -> [Architecture] {
+    guard let text = value(name) else { return [] }
+    if let architectures = Architecture.parse(list: text) { return architectures }
+    problems.append(.invalidArchitectures(name: name, value: text))
+    return []
   }
 
   mutating func port(_ name: String) -> Int? {

@@ -54,6 +54,8 @@ package struct OperatorEnvironment: Sendable, Hashable {
     package var frrK8s: ImageReference?
     /// The value of `UPSTREAM_IMAGES`, which overrides the detection of upstream's images, or `nil` if it is not set.
     package var upstreamOverride: Bool?
+    /// The architectures of this project's image. If empty, Pods can run on nodes of any architecture.
+    var architectures: [Architecture] = []
 
     package init(
       controller: ImageReference, speaker: ImageReference, frr: ImageReference? = nil,
@@ -74,6 +76,14 @@ package struct OperatorEnvironment: Sendable, Hashable {
 
     package var hasUpstreamController: Bool {
       isUpstreamImage(controller, for: ComponentName.controller)
+    }
+
+    /// The architectures that the controller is restricted to. Those of upstream's images are unknown.
+    var controllerArchitectures: [Architecture] { hasUpstreamController ? [] : architectures }
+
+    /// The architectures that the speakers are restricted to.
+    var speakerArchitectures: [Architecture] {
+      isUpstreamImage(speaker, for: ComponentName.speaker) ? [] : architectures
     }
 
     /// Returns whether a component's image is an upstream image.
@@ -153,6 +163,7 @@ package struct OperatorEnvironmentError: Error, Hashable, CustomStringConvertibl
     case missing(String)
     case invalidPort(name: String, value: String)
     case invalidImage(name: String, value: String, ImageReferenceError)
+    case invalidArchitectures(name: String, value: String)
     case invalidTLSVersion(String)
     case invalidCurveList(String)
     case invalidPattern(name: String, value: String)
@@ -183,6 +194,8 @@ extension OperatorEnvironmentError.Problem: CustomStringConvertible {
       "\(name)=\"\(value)\" is not a valid port; use a number from 1 to 65535"
     case .invalidImage(let name, let value, let error):
       "\(name)=\"\(value)\" is not a valid image reference: \(error)"
+    case .invalidArchitectures(let name, let value):
+      "\(name)=\"\(value)\" is not a list of architectures; use amd64, arm64 or amd64,arm64"
     case .invalidTLSVersion(let value):
       "TLS_MIN_VERSION=\"\(value)\" is not a TLS version; use VersionTLS10 to VersionTLS13"
     case .invalidCurveList(let value):

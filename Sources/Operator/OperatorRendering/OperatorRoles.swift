@@ -20,7 +20,7 @@ extension Roles {
     var rules: [PolicyRule] = [
       // These rules are cluster-wide, because the operator also writes the status of objects in the wrong namespace.
       .allow(Verbs.read, "metallbs", "addresspools", group: metalLBGroup),
-      .allow(Verbs.update, "metallbs/status", "addresspools/status", group: metalLBGroup),
+      .allow(["patch"], "metallbs/status", "addresspools/status", group: metalLBGroup),
       .allow(["update"], "metallbs/finalizers", group: metalLBGroup),
       .allow(["create", "patch"], "events"),
       // The platform check looks up the nodes' cloud provider and any other controllers that assign addresses to
@@ -90,17 +90,17 @@ extension Roles {
 
   private var namespaceRules: [PolicyRule] {
     [
-      .allow(Verbs.readAndWrite, "configmaps", "secrets", "services"),
+      .allow(Verbs.manage, "configmaps", "secrets", "services"),
       // The operator watches ServiceAccounts, because it restarts Pods whose ServiceAccount was recreated.
       .allow(["delete", "get", "list", "watch"], "serviceaccounts"),
       // The operator creates Pods only as dry runs, for example to check which priority classes the namespace admits.
       .allow(["create", "delete", "list"], "pods"),
       // The operator reads its Namespace, which is the owner of the cluster-scoped objects.
       .allow(["get"], "namespaces"),
-      .allow(Verbs.readAndWrite, "daemonsets", "deployments", group: "apps"),
-      .allow(Verbs.readAndWrite, "networkpolicies", group: "networking.k8s.io"),
+      .allow(Verbs.manage, "daemonsets", "deployments", group: "apps"),
+      .allow(Verbs.manage, "networkpolicies", group: "networking.k8s.io"),
       .allow(
-        Verbs.readAndWrite, "podmonitors", "prometheusrules", "servicemonitors",
+        Verbs.manage, "podmonitors", "prometheusrules", "servicemonitors",
         group: Monitors.group),
       // Before it adopts a user's legacy ConfigMap, the operator checks that every entry has an equivalent custom
       // resource.

@@ -100,8 +100,10 @@ extension PolicyRule {
 enum Verbs {
   static let read = ["get", "list", "watch"]
   static let readAndWrite = ["create", "delete", "get", "list", "patch", "update", "watch"]
+  /// The verbs for objects that are written only with patches, including server-side apply.
+  static let manage = ["create", "delete", "get", "list", "patch", "watch"]
   static let update = ["get", "patch", "update"]
   /// The verbs that leader election needs for its Lease. OpenShift requires `delete` for adding an owner reference to
   /// an existing Lease, such as one that upstream's operator created.
-  static let lease = ["create", "delete", "get", "patch", "update"]
+  static let lease = ["create", "delete", "get", "update"]
 }

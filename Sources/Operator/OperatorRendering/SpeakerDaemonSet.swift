@@ -21,6 +21,7 @@ enum SpeakerDaemonSet {
     pod.volumes = volumes(input)
     if input.runsFRRInSpeaker { addFRR(to: &pod, input) }
     pod.apply(configuration)
+    pod.restrict(to: input.environment.images.speakerArchitectures)
 
     let labels = ObjectLabels.pod(ComponentName.speaker)
     var annotations = configuration?.annotations ?? [:]

@@ -30,6 +30,10 @@ import Testing
             "Image of the frr-k8s daemon for the `frr-k8s` backend."
           ),
           (
+            "IMAGE_ARCHITECTURES", nil,
+            "Comma-separated CPU architectures of the controller and speaker images: `amd64`, `arm64` or both. If set, these Pods run only on matching nodes. It does not apply to upstream's images."
+          ),
+          (
             "UPSTREAM_IMAGES", nil,
             "Set to `true` or `false` to specify whether the controller and speaker images are builds of upstream MetalLB. By default, the operator treats images named `controller` and `speaker` as upstream images."
           ),

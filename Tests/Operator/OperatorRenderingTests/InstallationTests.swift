@@ -204,7 +204,7 @@ import Testing
         controllerConfig:
           priorityClassName: high
           resources: {limits: {cpu: 10m}}
-          affinity: {nodeAffinity: {}, podAntiAffinity: {}}
+          affinity: {nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: []}, podAntiAffinity: {}}
         """
     ).decode(MetalLB.Spec.self)
     let pods = try installation.objects().compactMap {
@@ -215,7 +215,10 @@ import Testing
       #expect(pod["nodeSelector"] == ["kubernetes.io/os": "linux", "role": "infra"])
       #expect(pod["tolerations"] == [["operator": "Exists"]])
       #expect(pod["priorityClassName"] == "high")
-      #expect(pod["affinity"] == ["nodeAffinity": [:]])
+      #expect(pod[path: ["affinity", "podAntiAffinity"]] == nil)
+      #expect(
+        pod[path: ["affinity", "nodeAffinity", "preferredDuringSchedulingIgnoredDuringExecution"]]
+          == [])
       #expect(pod["containers"]?[0]?["resources"] == ["limits": ["cpu": "10m"]])
     }
   }

@@ -52,6 +52,7 @@ it is in the values of every release of upstream's chart. Arguments: root contex
 {{- $variables := dict
   "CONTROLLER_IMAGE" (include "metallb.componentImage" (list . "controller"))
   "SPEAKER_IMAGE" (include "metallb.componentImage" (list . "speaker"))
+  "IMAGE_ARCHITECTURES" (join "," $values.image.architectures)
   "FRR_IMAGE" (include "metallb.named" (list $values $frrImage "quay.io/frrouting/frr:10.6.2"))
   "FRRK8S_IMAGE" (include "metallb.named" (list $values "frr-k8s.frrk8s.image" "quay.io/metallb/frr-k8s:v0.0.27"))
   "FRRK8S_EXTERNAL_NAMESPACE" "frr-k8s-system" -}}
@@ -157,6 +158,20 @@ Arguments: root context, name of the workload's values. */}}
   {{- if not (kindIs "invalid" $value) -}}{{- $_ := set $pod $key $value -}}{{- end -}}
 {{- end -}}
 {{- $_ := set $pod "nodeSelector" (merge (dict) ($pod.nodeSelector | default dict) (dict "kubernetes.io/os" "linux")) -}}
+{{- with $root.Values.image.architectures -}}
+  {{- $requirement := dict "key" "kubernetes.io/arch" "operator" "In" "values" . -}}
+  {{- $affinity := deepCopy ($pod.affinity | default dict) -}}
+  {{- /* A node needs to match only one term, so each term gets the requirement. An empty term matches no node. */ -}}
+  {{- range (($affinity.nodeAffinity).requiredDuringSchedulingIgnoredDuringExecution).nodeSelectorTerms -}}
+    {{- if or .matchExpressions .matchFields -}}
+      {{- $_ := set . "matchExpressions" (append (.matchExpressions | default list) $requirement) -}}
+    {{- end -}}
+  {{- else -}}
+    {{- $required := dict "nodeSelectorTerms" (list (dict "matchExpressions" (list $requirement))) -}}
+    {{- $_ := set $affinity "nodeAffinity" (set ($affinity.nodeAffinity | default dict) "requiredDuringSchedulingIgnoredDuringExecution" $required) -}}
+  {{- end -}}
+  {{- $_ := set $pod "affinity" $affinity -}}
+{{- end -}}
 {{- toJson $pod -}}
 {{- end -}}
 

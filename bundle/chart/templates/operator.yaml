@@ -79,9 +79,7 @@ rules:
   - metallbs/status
   - addresspools/status
   verbs:
-  - get
   - patch
-  - update
 - apiGroups:
   - metallb.io
   resources:
@@ -264,7 +262,6 @@ rules:
   - get
   - list
   - patch
-  - update
   - watch
 - apiGroups:
   - ""
@@ -300,7 +297,6 @@ rules:
   - get
   - list
   - patch
-  - update
   - watch
 - apiGroups:
   - networking.k8s.io
@@ -312,7 +308,6 @@ rules:
   - get
   - list
   - patch
-  - update
   - watch
 - apiGroups:
   - monitoring.coreos.com
@@ -326,7 +321,6 @@ rules:
   - get
   - list
   - patch
-  - update
   - watch
 - apiGroups:
   - metallb.io
@@ -368,7 +362,6 @@ rules:
   - create
   - delete
   - get
-  - patch
   - update
 - apiGroups:
   - rbac.authorization.k8s.io
@@ -583,7 +576,6 @@ rules:
   - create
   - delete
   - get
-  - patch
   - update
 - apiGroups:
   - metallb.io

@@ -15,7 +15,6 @@ rules:
   - get
   - list
   - patch
-  - update
   - watch
 - apiGroups:
   - ""
@@ -51,7 +50,6 @@ rules:
   - get
   - list
   - patch
-  - update
   - watch
 - apiGroups:
   - networking.k8s.io
@@ -63,7 +61,6 @@ rules:
   - get
   - list
   - patch
-  - update
   - watch
 - apiGroups:
   - monitoring.coreos.com
@@ -77,7 +74,6 @@ rules:
   - get
   - list
   - patch
-  - update
   - watch
 - apiGroups:
   - metallb.io
@@ -119,7 +115,6 @@ rules:
   - create
   - delete
   - get
-  - patch
   - update
 - apiGroups:
   - rbac.authorization.k8s.io

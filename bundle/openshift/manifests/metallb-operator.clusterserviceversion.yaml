@@ -2174,9 +2174,7 @@ spec:
           - metallbs/status
           - addresspools/status
           verbs:
-          - get
           - patch
-          - update
         - apiGroups:
           - metallb.io
           resources:
@@ -2548,6 +2546,16 @@ spec:
               terminationGracePeriodSeconds: 10
               nodeSelector:
                 kubernetes.io/os: linux
+              affinity:
+                nodeAffinity:
+                  requiredDuringSchedulingIgnoredDuringExecution:
+                    nodeSelectorTerms:
+                    - matchExpressions:
+                      - key: kubernetes.io/arch
+                        operator: In
+                        values:
+                        - amd64
+                        - arm64
               securityContext:
                 runAsNonRoot: true
               containers:
@@ -2648,6 +2656,16 @@ spec:
               terminationGracePeriodSeconds: 10
               nodeSelector:
                 kubernetes.io/os: linux
+              affinity:
+                nodeAffinity:
+                  requiredDuringSchedulingIgnoredDuringExecution:
+                    nodeSelectorTerms:
+                    - matchExpressions:
+                      - key: kubernetes.io/arch
+                        operator: In
+                        values:
+                        - amd64
+                        - arm64
               securityContext:
                 runAsNonRoot: true
               containers:
@@ -2684,6 +2702,8 @@ spec:
                   value: openshift-frr-k8s
                 - name: FRR_METRICS_PORT
                   value: "29151"
+                - name: IMAGE_ARCHITECTURES
+                  value: amd64,arm64
                 - name: MEMBER_LIST_BIND_PORT
                   value: "9122"
                 - name: METRICS_PORT

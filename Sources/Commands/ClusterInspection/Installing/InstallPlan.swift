@@ -7,12 +7,17 @@ package import OperatorRendering
 /// The options of `install` that determine the installed objects.
 package struct InstallRequest: Sendable {
   var image: ImageReference?
+  /// The architectures of the image, or an empty list if they were not specified.
+  var architectures: [Architecture]
   /// The address ranges or CIDR blocks of the pool. If empty, no pool is created.
   var addresses: [String]
   var metalLB: MetalLB?
 
-  package init(image: ImageReference?, addresses: [String], metalLB: MetalLB?) {
+  package init(
+    image: ImageReference?, architectures: [Architecture], addresses: [String], metalLB: MetalLB?
+  ) {
     self.image = image
+    self.architectures = architectures
     self.addresses = addresses
     self.metalLB = metalLB
   }
@@ -34,6 +39,7 @@ struct InstallPlan {
       image: try request.image ?? target.installedImages.first
         ?? ImageReference(Installation.defaultImage)
     )
+    installation.architectures = architectures
     installation.metalLBSpec = spec
     installation.createsNamespace = appliesNamespace
     return installation
@@ -81,7 +87,8 @@ struct InstallPlan {
   func checks() throws -> [InstallCheck] {
     if let failure = target.ownershipFailure() { return [failure] }
     let findings = [
-      fileCheck, namespaceFailure, target.sharedAccountFailure(try installation().objects()),
+      architectureCheck, fileCheck, namespaceFailure,
+      target.sharedAccountFailure(try installation().objects()),
     ]
     return [installationCheck] + platformChecks + findings.compactMap(\.self) + addressChecks
   }
@@ -104,8 +111,17 @@ struct InstallPlan {
     (updatesMetalLB ? request.metalLB : target.metalLB ?? request.metalLB)?.spec ?? MetalLB.Spec()
   }
 
+  private var defaultArchitectures: [Architecture] {
+    target.installedArchitectures ?? Architecture.allCases
+  }
+
+  private var architectures: [Architecture] {
+    request.architectures.isEmpty ? defaultArchitectures : request.architectures
+  }
+
   private var changesImage: Bool {
-    request.image.map { !target.installedImages.contains($0) } ?? false
+    let changesName = request.image.map { !target.installedImages.contains($0) } ?? false
+    return changesName || Set(architectures) != Set(defaultArchitectures)
   }
 
   /// Whether no advertisement applies to the pool. An additional advertisement would lift the restrictions of an existing one.
@@ -141,8 +157,37 @@ struct InstallPlan {
     return InstallCheck(
       .failed, message,
       advice: [
-        .nextStep("to change the image of a running installation, see docs/installation/upgrade.md")
+        .nextStep(
+          "to change the image or the architectures of a running installation, see docs/installation/upgrade.md"
+        )
       ])
+  }
+
+  /// A finding about nodes that may be unable to run the image, or nil if there is none.
+  private var architectureCheck: InstallCheck? {
+    let found = Set(target.nodes.compactMap { $0.metadata.labels[Architecture.nodeLabel] })
+    guard !found.isEmpty else { return nil }
+    let supported = architectures.map(\.rawValue)
+    let usable = found.intersection(supported).sorted()
+    let excluded = found.subtracting(supported).sorted()
+    guard !usable.isEmpty else {
+      return InstallCheck(
+        .failed,
+        "no node can run the image: it is built for \(supported.formattedList()), but the nodes are \(excluded.formattedList())",
+        advice: [
+          .nextStep("use an image for the nodes' architecture, and set --architecture to match")
+        ])
+    }
+    let isAssumed = request.architectures.isEmpty && target.installedArchitectures == nil
+    if isAssumed, usable.count > 1 {
+      return InstallCheck(
+        .warning, "the cluster has \(usable.formattedList()) nodes, so the image must support both",
+        advice: [.nextStep("if you built the image for only one architecture, add --architecture")])
+    }
+    guard !excluded.isEmpty else { return nil }
+    return InstallCheck(
+      .warning,
+      "the \(excluded.formattedList()) nodes cannot run the image, and will not announce addresses")
   }
 
   /// A finding about the MetalLB resource from `--filename`, or nil if there is none.

@@ -36,12 +36,22 @@ struct InstallTarget: Sendable {
   /// The installed operator's image, followed by the image that it deploys as the controller. The two differ if an
   /// admission policy rewrites images.
   var installedImages: [ImageReference] {
-    let container = operatorDeployment?.podSpec?["containers"]?.arrayValue?.first {
-      $0["name"] == "manager"
-    }
-    let variable = container?["env"]?.arrayValue?.first { $0["name"] == "CONTROLLER_IMAGE" }
-    return [container?["image"], variable?["value"]].compactMap { $0?.stringValue }
-      .compactMap { try? ImageReference($0) }
+    [operatorContainer?["image"]?.stringValue, operatorVariable("CONTROLLER_IMAGE")]
+      .compactMap(\.self).compactMap { try? ImageReference($0) }
+  }
+
+  /// The architectures of the installed image, or nil if they are unknown.
+  var installedArchitectures: [Architecture]? {
+    operatorVariable("IMAGE_ARCHITECTURES").flatMap(Architecture.parse)
+  }
+
+  private var operatorContainer: JSONValue? {
+    operatorDeployment?.podSpec?["containers"]?.arrayValue?.first { $0["name"] == "manager" }
+  }
+
+  private func operatorVariable(_ name: String) -> String? {
+    let variable = operatorContainer?["env"]?.arrayValue?.first { $0["name"] == .string(name) }
+    return variable?["value"]?.stringValue
   }
 
   /// Returns a failed check if the cluster has an installation that these commands must not change.

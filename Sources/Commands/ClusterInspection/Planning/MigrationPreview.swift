@@ -8,6 +8,8 @@ struct MigrationPreview: Sendable {
   let takeover: WorkloadTakeover
   private let renderingInput: RenderingInput
   private let existingSpeakerPodSpec: PodSpec?
+  /// Whether the migration removes a node affinity from another installation's speakers.
+  private let losesAffinity: Bool
 
   /// - Parameters:
   ///   - deployments: The Deployments in MetalLB's namespace.
@@ -27,6 +29,9 @@ struct MigrationPreview: Sendable {
     let speaker = Self.workload(ComponentName.speaker, in: daemonSets)
     let controller = Self.workload(ComponentName.controller, in: deployments)
     existingSpeakerPodSpec = speaker?.template.spec
+    let hasCustomAffinity =
+      speaker?.isManaged == false && speaker?.template.spec.affinity?["nodeAffinity"] != nil
+    losesAffinity = hasCustomAffinity && metalLB.spec?.speakerConfig?.affinity == nil
     var takeover = try WorkloadTakeover(
       of: [speaker, controller].compactMap(\.self), excludedInterfaces: excludedInterfaces,
       by: renderingInput)
@@ -78,7 +83,6 @@ struct MigrationPreview: Sendable {
   /// tolerations are considered. Affinity is ignored.
   private func wouldRunSpeaker(on node: Node, podSpec new: PodSpec, isMember: Bool) -> Bool {
     guard let old = existingSpeakerPodSpec else { return new.canBeScheduled(on: node) }
-    let losesAffinity = old.affinity?["nodeAffinity"] != nil && new.affinity == nil
     return old.canBeScheduled(on: node) == new.canBeScheduled(on: node) && !losesAffinity
       ? isMember : new.canBeScheduled(on: node)
   }

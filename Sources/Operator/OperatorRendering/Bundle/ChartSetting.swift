@@ -14,7 +14,8 @@ struct ChartSetting {
   var members: [ChartSetting] = []
 
   static func all(repository: String) -> [ChartSetting] {
-    [
+    let architectures = JSONValue.strings(Architecture.allCases.map(\.rawValue))
+    return [
       ChartSetting(
         name: "image",
         description: "Container image for the operator, the controller and the speakers.",
@@ -31,6 +32,12 @@ struct ChartSetting {
               followed by the chart's appVersion.
               """,
             defaultValue: "", schema: HelmChart.stringSchema),
+          ChartSetting(
+            name: "architectures",
+            description:
+              "CPU architectures for which the image was built. Pods run only on matching nodes.",
+            defaultValue: architectures,
+            schema: ["type": ["array", "null"], "items": ["enum": architectures]]),
         ]),
       ChartSetting(
         name: "imagePullSecrets",
@@ -130,7 +137,9 @@ struct ChartSetting {
 
   /// Returns the `values.yaml` lines for this setting and its members.
   func valuesLines(indent: String = "") -> [String] {
-    let value = defaultValue.map { " \($0.jsonText)" } ?? ""
+    // chart-testing requires a space after each comma.
+    let items = defaultValue?.arrayValue?.map(\.jsonText).joined(separator: ", ")
+    let value = items.map { " [\($0)]" } ?? defaultValue.map { " \($0.jsonText)" } ?? ""
     return ["\(indent)# \(description)", "\(indent)\(name):\(value)"]
       + members.flatMap { $0.valuesLines(indent: "\(indent)  ") }
   }

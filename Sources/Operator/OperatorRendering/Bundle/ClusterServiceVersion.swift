@@ -86,10 +86,11 @@ struct ClusterServiceVersion {
     ]
   }
 
-  private let architectureLabels = [
-    "operatorframework.io/arch.amd64": "supported", "operatorframework.io/arch.arm64": "supported",
-    "operatorframework.io/os.linux": "supported",
-  ]
+  private var architectureLabels: [String: String] {
+    installation.architectures.reduce(into: ["operatorframework.io/os.linux": "supported"]) {
+      $0["operatorframework.io/arch.\($1.rawValue)"] = "supported"
+    }
+  }
 
   private func installStrategy() throws -> JSONValue {
     let objects = try installation.objects()

@@ -218,6 +218,7 @@ package enum HelmChart {
     }
     pod["containers"] = .array([container])
     pod["nodeSelector"] = "chart-placement"
+    pod["affinity"] = nil
     var value = object.value
     value[path: path] = pod
     return value
