@@ -60,7 +60,9 @@ extension MembershipStateMachine {
 
   // MARK: Receiving
 
-  @specialized(where Generator == SystemRandomNumberGenerator)
+  #if compiler(>=6.3)
+    @specialized(where Generator == SystemRandomNumberGenerator)
+  #endif
   package mutating func receive<Generator: RandomNumberGenerator>(
     datagram: [UInt8], from sender: MemberAddress, now: ContinuousClock.Instant,
     using generator: inout Generator

@@ -200,7 +200,9 @@ package struct MembershipStateMachine: Sendable {
 
   // MARK: Events
 
-  @specialized(where Generator == SystemRandomNumberGenerator)
+  #if compiler(>=6.3)
+    @specialized(where Generator == SystemRandomNumberGenerator)
+  #endif
   package mutating func timerFired<Generator: RandomNumberGenerator>(
     _ timer: Timer, now: ContinuousClock.Instant, using generator: inout Generator
   ) -> [Action] {
