@@ -11,10 +11,6 @@ struct BenchmarkCluster: Sendable {
   static let serviceNamespace = "waiting"
   /// The name of the speaker's Node, which has the address of `eth0`.
   static let speakerNodeName = "node-1"
-  /// Text that makes each Service larger, as the annotations of other tools do.
-  private static let annotationPadding = String(
-    repeating: "x",
-    count: 1024 * (processEnvironment()["METALLB_ANNOTATION_KB"].flatMap { Int($0) } ?? 0))
   /// The number of concurrent requests, which equals the controller's number of writers.
   static let requestConcurrency = 16
 
@@ -110,7 +106,7 @@ struct BenchmarkCluster: Sendable {
       metadata: ObjectMeta(
         name: name, namespace: serviceNamespace,
         labels: ["app.kubernetes.io/name": name, "app.kubernetes.io/part-of": "shop"],
-        annotations: ["example.com/contact": "shop@example.com" + annotationPadding]),
+        annotations: ["example.com/contact": "shop@example.com"]),
       spec: spec)
   }
 

@@ -1,9 +1,19 @@
 import Glibc
 
+/// The command-line options that apply to every comparison.
+private enum Options {
+  /// The value of `--rounds=N`, which replaces each comparison's own number of rounds.
+  static let rounds: Int? = CommandLine.arguments.last { $0.hasPrefix("--rounds=") }
+    .flatMap { Int($0.dropFirst("--rounds=".count)) }
+  /// Whether to also print the result of each round, for `Benchmarks/record.py`.
+  static let printsSamples = CommandLine.arguments.contains("--samples")
+}
+
 /// Prints a Markdown table that compares our results with those of other implementations. Lower is better in every row.
 struct Comparison<Measurements> {
   /// The measurements from each implementation's runs, with this project first.
   private let runs: [[Measurements]]
+  private let implementationNames: [String]
 
   /// Measures the implementations alternately, `rounds` times, and prints the table header.
   ///
@@ -12,6 +22,7 @@ struct Comparison<Measurements> {
     _ title: String, of implementations: [Executable], rounds: Int = 1,
     _ measure: (Executable) async throws -> Measurements
   ) async throws {
+    let rounds = max(1, Options.rounds ?? rounds)
     var runs = implementations.map { _ in [Measurements]() }
     var order = Array(implementations.indices)
     for _ in 0..<rounds {
@@ -20,9 +31,10 @@ struct Comparison<Measurements> {
       order.reverse()
     }
     self.runs = runs
+    implementationNames = implementations.map(\.description)
     print()
     Self.printLine(
-      [title + (rounds > 1 ? " (median of \(rounds))" : "")] + implementations.map(\.description))
+      [title + (rounds > 1 ? " (median of \(rounds))" : "")] + implementationNames)
     Self.printLine(Array(repeating: "---", count: implementations.count + 1))
   }
 
@@ -30,6 +42,11 @@ struct Comparison<Measurements> {
   ///
   /// - Parameter value: Returns the measurement, or nil for a run that did not get that far.
   func printRow(_ name: String, _ unit: String, _ value: (Measurements) -> Double?) {
+    for (implementation, rounds) in zip(implementationNames, runs) where Options.printsSamples {
+      for round in rounds {
+        print("\(implementation)\t\(name) (\(unit))\t\(value(round) ?? .infinity)")
+      }
+    }
     let medians = runs.map { $0.map { value($0) ?? .infinity }.sorted()[$0.count / 2] }
     let cells = medians.enumerated().map { index, median in
       guard median.isFinite else { return "timed out" }

@@ -12,7 +12,7 @@ import UnixSignals
 /// Measures how long a BGP speaker takes to advertise many routes to routers, compared with other implementations.
 struct RouteAdvertisementMeasurement: Sendable {
   enum Speaker: String, CaseIterable, CustomStringConvertible {
-    case ours
+    case ours = "This project"
     case bird = "BIRD"
     case gobgp = "GoBGP"
 

@@ -3,39 +3,24 @@ import KubernetesClient
 import LinuxNetwork
 import MetalLBAPI
 
-/// The measurements for one startup phase of the only speaker in a cluster.
+/// Measures the startup of the only speaker in a cluster.
 struct SpeakerMeasurement: Sendable {
-  var time: Duration
-  /// The memory usage at the end of the phase, and the CPU time during it.
-  var resourceUsage: ResourceUsage
-
-  /// Measures the time from the start of the process until every address has been announced once.
-  static func measureStartup(
-    _ count: Int, _ implementation: Implementation, _ cluster: BenchmarkCluster
-  ) async throws -> Self {
-    try await withStartedSpeaker(count, implementation, cluster) { measurements, _ in measurements }
+  struct Phase: Sendable {
+    var time: Duration
+    /// The memory usage at the end of the phase, and the CPU time during it.
+    var resourceUsage: ResourceUsage
   }
 
-  /// Measures the time from the announcement of the last address until the last status object is written.
-  static func measureStatusWrites(
+  /// The phase from the start of the process until every address has been announced once.
+  var announcements: Phase
+  /// The phase from the announcement of the last address until the last status object is written.
+  var statusWrites: Phase
+
+  static func measure(
     _ count: Int, _ implementation: Implementation, _ cluster: BenchmarkCluster
   ) async throws -> Self {
     var written = try await WriteWatcher(
       ServiceL2Status.resource, in: BenchmarkCluster.namespace, client: cluster.client)
-    return try await withStartedSpeaker(count, implementation, cluster) { before, process in
-      let start = ContinuousClock.now
-      var measurements = Self(
-        time: try await written.waitForWrites(count) - start,
-        resourceUsage: try ResourceUsage(process: process))
-      measurements.resourceUsage.cpuTime -= before.resourceUsage.cpuTime
-      return measurements
-    }
-  }
-
-  private static func withStartedSpeaker(
-    _ count: Int, _ implementation: Implementation, _ cluster: BenchmarkCluster,
-    _ body: (Self, _ process: Int32) async throws -> Self
-  ) async throws -> Self {
     var listener = try AddressListener(interface: "eth1")
     let start = ContinuousClock.now
     return try await cluster.withSpeaker(implementation) { process in
@@ -45,8 +30,14 @@ struct SpeakerMeasurement: Sendable {
         }
         try await Task.sleep(for: .milliseconds(5))
       }
-      return try await body(
-        Self(time: .now - start, resourceUsage: ResourceUsage(process: process)), process)
+      let announced = ContinuousClock.now
+      let initialUsage = try ResourceUsage(process: process)
+      let end = try await written.waitForWrites(count)
+      var usage = try ResourceUsage(process: process)
+      usage.cpuTime -= initialUsage.cpuTime
+      return Self(
+        announcements: Phase(time: announced - start, resourceUsage: initialUsage),
+        statusWrites: Phase(time: end - announced, resourceUsage: usage))
     }
   }
 }

@@ -1,7 +1,7 @@
 import FoundationEssentials
 import Glibc
 
-// workload-benchmark MEASUREMENT [COUNT…]
+// workload-benchmark MEASUREMENT [--rounds=N] [--samples] [COUNT…]
 //
 // Measures the controller and the speaker as separate processes against a real API server. It needs a dedicated network
 // namespace with a link from eth0 to eth1. `hack/bench` creates that namespace, and documents the measurements and
@@ -26,10 +26,10 @@ func measureBacklog(_ count: Int, _ cluster: BenchmarkCluster) async throws {
   let single = try await Comparison(
     "Creating one Service on an idle controller", of: implementations, rounds: 3
   ) { try await LatencyMeasurement(200, $0, cluster) }
-  single.printRow("Time to assign the address, p50", "ms") {
+  single.printRow("Time to assign one address on an idle controller, p50", "ms") {
     $0.delays.milliseconds(percentile: 50)
   }
-  single.printRow("Time to assign the address, p99", "ms") {
+  single.printRow("Time to assign one address on an idle controller, p99", "ms") {
     $0.delays.milliseconds(percentile: 99)
   }
 
@@ -46,17 +46,18 @@ func measureBacklog(_ count: Int, _ cluster: BenchmarkCluster) async throws {
 func measureSpeaker(_ count: Int, _ cluster: BenchmarkCluster) async throws {
   try await cluster.createAdvertisement()
   try await cluster.createAnnouncedServices(count)
-  let start = try await Comparison(
-    "Layer 2 speaker startup with \(count) addresses", of: implementations, rounds: 5
-  ) { try await SpeakerMeasurement.measureStartup(count, $0, cluster) }
-  start.printRow("Time to announce all addresses", "s") { $0.time.seconds }
-  start.printRow("CPU time", "s") { $0.resourceUsage.cpuTime.seconds }
-  let status = try await Comparison(
-    "Writing \(count) ServiceL2Status resources", of: implementations, rounds: 3
-  ) { try await SpeakerMeasurement.measureStatusWrites(count, $0, cluster) }
-  status.printRow("Time to write all resources", "s") { $0.time.seconds }
-  status.printRow("CPU time", "s") { $0.resourceUsage.cpuTime.seconds }
-  status.printMemoryRows("at the end", \.resourceUsage)
+  let table = try await Comparison(
+    "Layer 2 speaker startup with \(count) addresses", of: implementations, rounds: 3
+  ) { try await SpeakerMeasurement.measure(count, $0, cluster) }
+  table.printRow("Time to announce all addresses", "s") { $0.announcements.time.seconds }
+  table.printRow("CPU time for the announcements", "s") {
+    $0.announcements.resourceUsage.cpuTime.seconds
+  }
+  table.printRow("Time for the status writes", "s") { $0.statusWrites.time.seconds }
+  table.printRow("CPU time for the status writes", "s") {
+    $0.statusWrites.resourceUsage.cpuTime.seconds
+  }
+  table.printMemoryRows("at the end", \.statusWrites.resourceUsage)
 }
 
 func measureStatus(_ count: Int, _ cluster: BenchmarkCluster) async throws {
