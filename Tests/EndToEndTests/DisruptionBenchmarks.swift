@@ -12,7 +12,8 @@ extension SharedLabTests {
       "network_unavailable", "lost_network", "restart_while_in_use", "balanced_without_api_server",
       "balanced_node_without_api_server", "endpoint_node_stops_forwarding",
       "different_interface_names", "lost_pod_routes", "shutdown_with_hung_api_server",
-      "staggered_start", "unadvertised_pool", "pool_returns_first",
+      "staggered_start", "unadvertised_pool", "pool_returns_first", "speaker_interrupted",
+      "gossip_rejected", "late_interface", "other_family", "speaker_restarts",
     ]
 
     @Test(.timeLimit(.minutes(60)))
@@ -25,24 +26,27 @@ extension SharedLabTests {
         for implementation in Implementation.available {
           try await Shell.withInstallation(manifest: implementation.manifest) { shell in
             try await shell.runQuickStart()
-            for scenario in group { try await measure(scenario, implementation, shell) }
+            for scenario in group { try await shell.runDisruption(scenario, implementation) }
           }
         }
       }
     }
+  }
+}
 
-    private func measure(_ scenario: String, _ implementation: Implementation, _ shell: Shell)
-      async throws
-    {
-      let output = try await shell.output(
-        "nsenter --net=$CLIENT Tests/EndToEndTests/disruptions.py \(scenario)")
-      try #require(!output.isEmpty)
-      for fields in output.split(separator: "\n").map({ $0.split(separator: "\t") }) {
-        let (value, goal) = (try #require(Double(fields[1])), try #require(Double(fields[2])))
-        switch implementation {
-        case .ours: Benchmark.record(String(fields[0]), value, atMost: goal)
-        case .upstream: print("result: \(fields[0]): \(value) (upstream)")
-        }
+extension Shell {
+  /// Runs a scenario of `disruptions.py` after the quick start, and records its measurements.
+  func runDisruption(_ scenario: String, _ implementation: Implementation) async throws {
+    let options = Benchmark.isRunning ? "--check-alerts" : ""
+    let report = try await output(
+      "nsenter --net=$CLIENT Tests/EndToEndTests/disruptions.py \(options) \(scenario)")
+    try #require(!report.isEmpty)
+    for fields in report.split(separator: "\n").map({ $0.split(separator: "\t") }) {
+      let value = try #require(Double(fields[1]))
+      let goal = try #require(Double(fields[2]))
+      switch implementation {
+      case .ours: Benchmark.record(String(fields[0]), value, atMost: goal)
+      case .upstream: print("result: \(fields[0]): \(value) (upstream)")
       }
     }
   }

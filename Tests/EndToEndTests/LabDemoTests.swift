@@ -39,23 +39,6 @@ struct LabDemoTests {
     try ReadmeOutput(heading: "Try it without a cluster").expect(excerpt.joined())
   }
 
-  @Test(.timeLimit(.minutes(10)))
-  func `An address moves when its node crashes or pauses, or its speaker terminates`()
-    async throws
-  {
-    let (json, _) = try await Self.runLabCommand([
-      "failover", "--rounds", "1", "--node-grace-period", "8",
-    ])
-    for (cause, limit) in [("crash", 4.0), ("termination", 5.0), ("pause", 20.0)] {
-      let figures = try #require(json[path: ["summary", cause]])
-      #expect(figures["rounds"] == 1)
-      let longest = try #require(figures[path: ["announcedSeconds", "max"]]?.doubleValue)
-      Benchmark.record("seconds until another node announces (\(cause))", longest, atMost: limit)
-    }
-    let lost = try #require(json[path: ["summary", "termination", "lost"]]?.integerValue)
-    Benchmark.record("requests lost when a speaker terminates", lost, atMost: 0)
-  }
-
   @Test(
     .timeLimit(.minutes(10)),
     .enabled(if: TestEnvironment.runsAllCases, "needs METALLB_TEST_ALL=1"),

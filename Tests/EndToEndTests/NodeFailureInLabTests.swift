@@ -38,6 +38,18 @@ extension SharedLabTests {
         try await shell.reconnect(node)
       }
     }
+
+    @Test(.timeLimit(.minutes(10)))
+    func `An address moves when its node crashes, and is reachable while its speaker is down`()
+      async throws
+    {
+      try await Shell.withInstallation { shell in
+        try await shell.runQuickStart()
+        for scenario in ["crash", "speaker_interrupted"] {
+          try await shell.runDisruption(scenario, .ours)
+        }
+      }
+    }
   }
 }
 

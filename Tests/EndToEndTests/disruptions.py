@@ -1,11 +1,10 @@
 #!/usr/bin/env python3
 """Measures how much traffic an everyday event costs on the lab.
 
-Usage: disruptions.py SCENARIO
-
 Run it in the client's network namespace after the quick start, with the variables CLIENT and ADDRESSES that Shell.swift
 describes. Prints one line per measurement: its name, its value and its goal, separated by tabs.
 """
+import argparse
 import concurrent.futures
 import contextlib
 import ipaddress
@@ -21,6 +20,7 @@ import sys
 import threading
 import time
 
+import connections
 from faults import (SECOND_ADDRESS, NodeWarnings, advertised_pool, applied, capturing, dropping, filtering, isolated, named, paused,
                     processes, recording, second_network, send, without_api_server)
 from handover import NODES, apply, namespace, node_of, on, run
@@ -76,9 +76,9 @@ def settle():
 
 
 @contextlib.contextmanager
-def counting_resets(name):
+def counting_resets(name, address=ADDRESS, path="/stream", reports_failures=False):
     """Keeps streams open during the event, and reports how many of them broke."""
-    command = [pathlib.Path(__file__).with_name("load.py"), ADDRESS, str(STREAMS), "/stream"]
+    command = [pathlib.Path(__file__).with_name("load.py"), address, str(STREAMS), path]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as load:
         try:
             while json.loads(load.stdout.readline())["streams"] < STREAMS:
@@ -87,7 +87,10 @@ def counting_resets(name):
             time.sleep(10)  # Retransmissions back off, so a reset can arrive late.
         finally:
             load.terminate()
-        report(f"{name}: connections reset, of {STREAMS}", json.loads(load.stdout.readlines()[-1])["broken"], 0)
+        counts = json.loads(load.stdout.readlines()[-1])
+        report(f"{name}: connections reset, of {STREAMS}", counts["broken"], 0)
+        if reports_failures:
+            report(f"{name}: failed connections", counts["failed"], 0)
 
 
 @contextlib.contextmanager
@@ -170,6 +173,8 @@ def crash():
     old = mac_address()
     with isolated(node):
         report("The owner crashes: seconds until another node has the address", wait_until(lambda: mac_address() not in (old, None)), 4)
+        wait_until(fetch)
+    wait_until(lambda: responders() == {node})
 
 
 def containers(node):
@@ -265,21 +270,21 @@ def pool_of_node_address():
 
 @contextlib.contextmanager
 def routed_service():
-    """Advertises a second Service over BGP, and yields a function that counts the router's next hops for it."""
-    # BFD would remove the route of a stopped speaker in any case.
-    run('sed /bfdProfile/d "$ROUTER_OBJECTS" | kubectl apply -f -')
+    """Advertises a second Service over BGP, and yields its address and a function that counts the router's next hops for it."""
+    # BFD would remove the route of a stopped speaker in any case, and upstream's native backend rejects it.
+    run("""sed '0,/^kind: BFDProfile/d' "$ROUTER_OBJECTS" | sed '0,/^---/d; /bfdProfile/d' | kubectl apply -f -""")
     annotation = json.dumps({"metadata": {"annotations": {"metallb.io/address-pool": "router"}}})
     with second_service(None, f"--target-port=http --overrides='{annotation}'"):
         run("kubectl wait service second --for=jsonpath={.status.loadBalancer.ingress[0].ip}")
         address = run("kubectl get service second -o jsonpath={.status.loadBalancer.ingress[0].ip}")
         next_hops = lambda: on("router", f"ip route show {address}").count("via")
         wait_until(lambda: next_hops() == len(NODES))
-        yield next_hops
-    run('kubectl delete -f "$ROUTER_OBJECTS"')
+        yield address, next_hops
+    run('kubectl delete --ignore-not-found -f "$ROUTER_OBJECTS"')
 
 
 def bgp_shutdown_without_api_server():
-    with routed_service() as next_hops:
+    with routed_service() as (_, next_hops):
         with without_api_server(), paused(named(NODES[0], "kubelet")):
             send(signal.SIGTERM, named(NODES[0], "speaker"))
             report("BGP, a node shuts down without the API server: seconds until its route is gone", wait_until(lambda: next_hops() < len(NODES)), 2)
@@ -448,7 +453,7 @@ def different_interface_names():
         on("switch", "ip link set unrelated up")
         time.sleep(8)
         with unschedulable(node):
-            run(f"kubectl -n metallb-system delete pods -l component=speaker --field-selector spec.nodeName={node}")
+            delete_speaker(node)
             report("A speaker restarts on a node with different interface names: failed connections", failed_connections(SECOND_ADDRESS, 8), 0)
         on(node, "ip link delete eth1")
 
@@ -476,7 +481,7 @@ def lost_pod_routes():
 
 def shutdown_with_hung_api_server():
     name = "The owner shuts down while the API server hangs"
-    with routed_service() as next_hops, policy_local():
+    with routed_service() as (_, next_hops), policy_local():
         node = owner()
         with arp_replies() as replies, without_api_server(), paused(named(node, "kubelet")), concurrent.futures.ThreadPoolExecutor() as pool:
             send(signal.SIGTERM, containers(node))
@@ -542,18 +547,105 @@ def pool_returns_first():
         report("A deleted pool returns 4 s before its advertisement: failed connections", failures, 0)
 
 
+def speaker_restarts():
+    """Replaces all speakers in a rolling update, and then kills each speaker once."""
+    name = "all speakers restart and are killed"
+    with (routed_service() as (address, _),
+          counting_resets(f"BGP, {name}", address, "/stream?slow", reports_failures=True),
+          counting_resets(f"Layer 2, {name}", reports_failures=True)):
+        connections.rollout(None)
+        for node in NODES:
+            connections.crash(node)
+
+
+def delete_speaker(node):
+    run(f"kubectl -n metallb-system delete pods -l component=speaker --field-selector spec.nodeName={node}")
+
+
+def speaker_interrupted():
+    """Another speaker must reply to ARP requests while the owner's speaker cannot."""
+    node = owner()
+    with timing_failures("The owner's speaker terminates", 0), unschedulable(node):
+        delete_speaker(node)
+        wait_until(responders)
+    settle()
+    wait_until(lambda: responders() == {node})
+    with paused(named(node, "speaker")):
+        report("The owner's speaker is paused: seconds until a new client connects", wait_until(fetch_with_arp), 20)
+        time.sleep(4)
+    wait_until(lambda: responders() == {node} and fetch_with_arp())
+
+
+@contextlib.contextmanager
+def counting_exits(name, nodes=NODES):
+    """Reports how many speakers exited during the event. Afterward, the address must work and have exactly one owner."""
+    speakers = lambda: {pid for node in nodes for pid in named(node, "speaker")}
+    before = speakers()
+    yield
+    time.sleep(5)
+    wait_until(lambda: len(responders()) == 1 and fetch_with_arp())
+    report(f"{name}: speakers that exited", len(before - speakers()), 0)
+
+
+def gossip_rejected():
+    with counting_exits("The owner's kernel rejects outgoing gossip for 3 s"):
+        with filtering(namespace(owner()), "output", "meta l4proto { tcp, udp } th dport 7946 drop"):
+            time.sleep(3)
+
+
+def late_interface():
+    """The advertisement selects eth1, which the nodes get only after the Service has its address."""
+    address = str(ipaddress.ip_address(SECOND_ADDRESS) + 1)
+    pool, advertisement = advertised_pool("late", address)
+    pool["spec"]["addresses"] = [f"{address}-{ipaddress.ip_address(address) + 1}"]  # A reassignment must be possible.
+    advertisement["spec"]["interfaces"] = ["eth1"]
+    annotation = json.dumps({"metadata": {"annotations": {"metallb.io/address-pool": "late"}}})
+    with (counting_exits("An interface appears after its address was assigned"), applied(pool, advertisement),
+          second_service(None, f"--target-port=http --overrides='{annotation}'")):
+        run(f"kubectl wait service second --for=jsonpath={{.status.loadBalancer.ingress[0].ip}}={address}")
+        with second_network():
+            time.sleep(5)
+            wait_until(lambda: len(responders(address, "eth1")) == 1 and fetch_with_arp(address))
+
+
+def swap_families(node):
+    """Reverses the order of a dual-stack node's addresses, and restarts its speaker, which gossips from the first address."""
+    [kubelet] = named(node, "kubelet")
+    variables = dict(entry.split("=", 1) for entry in pathlib.Path(f"/proc/{kubelet}/environ").read_text().split("\0") if entry)
+    file = pathlib.Path(f"/proc/{kubelet}/root{variables['STATE']}/address")
+    first, second = file.read_text().strip().split(",")
+    file.write_text(f"{second},{first}\n")
+    send(signal.SIGTERM, [kubelet])
+    run(f"kubectl wait node {node} --for=jsonpath={{.status.addresses[0].address}}={second} --timeout=1m")
+    delete_speaker(node)
+    settle()
+
+
+def other_family():
+    node = NODES[NODES.index(owner()) - 1]
+    with counting_exits("Another speaker gossips from the other IP family", set(NODES) - {node}):
+        swap_families(node)
+        swap_families(node)
+
+
 SCENARIOS = {scenario.__name__: scenario for scenario in (
     no_health_port, short_outages, partition, crash, containers_stop, hang, released_address, speakers_deleted, address_on_node,
     bound_addresses, pool_of_node_address, bgp_shutdown_without_api_server, broken_service, slow_proxy, network_unavailable,
     lost_network, restart_while_in_use, balanced_without_api_server, balanced_node_without_api_server,
     endpoint_node_stops_forwarding, different_interface_names, lost_pod_routes, shutdown_with_hung_api_server, staggered_start,
-    unadvertised_pool, pool_returns_first)}
-if len(sys.argv) != 2 or sys.argv[1] not in SCENARIOS:
-    sys.exit(f"usage: disruptions.py {'|'.join(SCENARIOS)}")
-with Prometheus() as prometheus:
+    unadvertised_pool, pool_returns_first, speaker_restarts, speaker_interrupted, gossip_rejected, late_interface, other_family)}
+parser = argparse.ArgumentParser(description=__doc__)
+parser.add_argument("scenario", choices=SCENARIOS)
+parser.add_argument("--check-alerts", action="store_true", help="also run Prometheus, and report the alerts that fire")
+arguments = parser.parse_args()
+if arguments.check_alerts:
+    with Prometheus() as prometheus:
+        settle()
+        prometheus.wait(lambda: prometheus.query("up == 1"), "Prometheus scrapes a Pod")
+        SCENARIOS[arguments.scenario]()
+        prometheus.wait_until_silent()
+        for alert in sorted(prometheus.read_fired()):
+            report(f"{arguments.scenario}: unexpected alert {alert}", 1, 0)
+else:
     settle()
-    prometheus.wait(lambda: prometheus.query("up == 1"), "Prometheus scrapes a Pod")
-    SCENARIOS[sys.argv[1]]()
-    prometheus.wait_until_silent()
-    for alert in sorted(prometheus.read_fired()):
-        report(f"{sys.argv[1]}: unexpected alert {alert}", 1, 0)
+    SCENARIOS[arguments.scenario]()

@@ -41,7 +41,6 @@ package struct ClusterTopology: Sendable, Hashable {
   package let serviceNetwork: CIDRBlock
   /// The addresses on the local network that are available for load balancers.
   package let loadBalancerRange: AddressRange
-  package let secondaryLoadBalancerRange: AddressRange
   /// The IPv6 addresses of a dual-stack cluster.
   package let ipv6: IPv6Networks?
 
@@ -80,15 +79,13 @@ package struct ClusterTopology: Sendable, Hashable {
     guard let network = CIDRBlock(address(0), prefixLength: 24),
       let pods = CIDRBlock(.v4(IPv4Address(rawValue: podBase)), prefixLength: 16),
       let services = CIDRBlock("10.96.0.0/16"),
-      let loadBalancers = AddressRange(address(200), address(239)),
-      let secondaryLoadBalancers = AddressRange(address(240), address(249))
+      let loadBalancers = AddressRange(address(200), address(239))
     else { return nil }
     ipv6 = isDualStack ? IPv6Networks(number: number) : nil
     self.network = network
     self.podNetwork = pods
     self.serviceNetwork = services
     self.loadBalancerRange = loadBalancers
-    self.secondaryLoadBalancerRange = secondaryLoadBalancers
     machine = LabAddress(address(1), prefixLength: 24)
     client = LabAddress(address(2), prefixLength: 24)
     controlPlane = LabAddress(address(4), prefixLength: 24)

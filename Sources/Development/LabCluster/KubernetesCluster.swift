@@ -1,4 +1,4 @@
-package import NetworkAddresses
+internal import NetworkAddresses
 internal import NetworkLab
 
 /// A real Kubernetes cluster on one machine. The control plane and the nodes are hosts on a lab's switch, and each node
@@ -123,28 +123,15 @@ package final class KubernetesCluster: Sendable {
 
   /// Powers a crashed node back on.
   package func restart(_ name: String) async throws {
-    try await setLink(of: name, up: true)
-    try node(name).powerOn()
-  }
-
-  /// Takes the node's link down or brings it back up. Everything on the node keeps running.
-  package func setLink(of name: String, up: Bool) async throws {
     let node = try node(name)
-    try await node.namespace.setLink("eth0", up: up)
-    if up { try await network.addRoutes(to: node.spec) }
+    try await node.namespace.setLink("eth0", up: true)
+    try await network.addRoutes(to: node.spec)
+    node.powerOn()
   }
 
   /// Changes the kube-proxy mode on all nodes by stopping kube-proxy, removing its rules and restarting it.
   package func setProxyMode(_ mode: ProxyMode) async throws {
-    for node in nodes.values { try await node.set(.proxyMode, to: mode.rawValue) }
-  }
-
-  /// Restarts a node's kubelet with a different node IP, which host-network Pods then use.
-  ///
-  /// - Parameter address: The new address, or nil to restore the node's original addresses.
-  package func setAddress(of name: String, to address: IPAddress?) async throws {
-    let node = try node(name)
-    try await node.set(.address, to: address.map { "\($0)" } ?? node.spec.kubeletNodeIPs)
+    for node in nodes.values { try await node.setProxyMode(mode) }
   }
 
   // MARK: Processes and logs

@@ -4,20 +4,6 @@ private import Synchronization
 
 /// A node that runs containerd, kubelet and kube-proxy, and that can be powered on and off.
 final class KubernetesNode: Sendable {
-  /// A node setting, stored in a file that one of the node's components reads at startup.
-  enum Setting: String {
-    case address
-    case proxyMode = "proxy-mode"
-
-    /// The component that reads the file.
-    var component: String {
-      switch self {
-      case .address: "kubelet"
-      case .proxyMode: "kube-proxy"
-      }
-    }
-  }
-
   let spec: ClusterTopology.Node
   let namespace: LabNamespace
   /// The directory that serves as the node's disk.
@@ -62,8 +48,8 @@ final class KubernetesNode: Sendable {
         """, NodeScript.text,
       ], environment: environment, logPath: "\(self.directory)/node.log")
     try LabFiles.makeDirectory(self.directory)
-    try write(spec.kubeletNodeIPs, to: .address)
-    try write(proxyMode.rawValue, to: .proxyMode)
+    try write(spec.kubeletNodeIPs, to: "address")
+    try write(proxyMode.rawValue, to: "proxy-mode")
   }
 
   /// Runs the node whenever it is powered on, until the task is canceled. Throws if the node cannot start.
@@ -109,17 +95,17 @@ final class KubernetesNode: Sendable {
 
   // MARK: Processes
 
-  /// Changes a setting and restarts the component that reads it.
-  func set(_ setting: Setting, to value: String) async throws {
-    try write(value, to: setting)
-    for process in processes
-    where LabFiles.arguments(ofProcess: process).first == setting.component {
+  /// Restarts kube-proxy in another mode.
+  func setProxyMode(_ mode: ProxyMode) async throws {
+    try write(mode.rawValue, to: "proxy-mode")
+    for process in processes where LabFiles.arguments(ofProcess: process).first == "kube-proxy" {
       try await CommandRunner.run(["kill", "\(process)"])
     }
   }
 
-  private func write(_ value: String, to setting: Setting) throws {
-    try LabFiles.write("\(value)\n", to: "\(directory)/\(setting.rawValue)")
+  /// Stores a setting in a file that one of the node's components reads at startup.
+  private func write(_ value: String, to file: String) throws {
+    try LabFiles.write("\(value)\n", to: "\(directory)/\(file)")
   }
 
   /// All processes on the node, including those in Pods.

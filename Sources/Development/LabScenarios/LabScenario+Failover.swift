@@ -161,6 +161,19 @@ extension LabScenario {
     clock_gettime(CLOCK_REALTIME, &now)
     return .seconds(now.tv_sec) + .nanoseconds(now.tv_nsec)
   }
+
+  private func speakerPods(on node: String) async throws -> [Pod] {
+    try await client.list(Pod.self, namespace: objects.operatorNamespace).items
+      .filter { $0.spec?.nodeName == node && $0.metadata.labels["component"] == "speaker" }
+  }
+
+  private func waitForSpeakers() async throws {
+    let wanted = session.topology.nodes.count
+    try await client.wait(
+      for: DaemonSet.self, "speaker", namespace: objects.operatorNamespace,
+      until: "become ready on all nodes"
+    ) { $0?.status?.numberReady == wanted }
+  }
 }
 
 extension CapturedFrame {

@@ -128,6 +128,18 @@ extension LabScenario {
 
       """
   }
+
+  /// Installs MetalLB and exposes a Service. Returns the Service's address and the node that owns it.
+  private func installAndExpose() async throws -> (address: String, owner: String) {
+    var summary = ScenarioSummary()
+    try await waitForNodes()
+    try await installOperator()
+    _ = try await createMetalLB(&summary)
+    try await addPool()
+    try await deployEchoServer()
+    let (address, assigned) = try await exposeService(&summary)
+    return (address, try await verifyReachability(address, since: assigned, &summary))
+  }
 }
 
 /// Creates and deletes Services, and starts and stops their Pods.

@@ -41,7 +41,6 @@ package struct LabScenario: Sendable {
     objects = ScenarioObjects(
       operatorNamespace: Installation.defaultNamespace,
       addresses: session.topology.loadBalancerRange,
-      secondaryAddresses: session.topology.secondaryLoadBalancerRange,
       replicas: session.topology.nodes.count
     )
   }

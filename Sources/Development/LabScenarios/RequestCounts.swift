@@ -15,8 +15,9 @@ struct RequestCounts: Sendable, Hashable {
     left.interrupted += right.interrupted
   }
 
-  var lossText: String { "\(failedToConnect) failed to connect, \(interrupted) interrupted" }
-  var text: String { "\(attempts) requests, \(lossText)" }
+  var text: String {
+    "\(attempts) requests, \(failedToConnect) failed to connect, \(interrupted) interrupted"
+  }
 
   var json: JSONValue {
     [
@@ -24,8 +25,4 @@ struct RequestCounts: Sendable, Hashable {
       "broken": .integer(interrupted),
     ]
   }
-}
-
-extension [RequestCounts] {
-  var total: RequestCounts { reduce(into: RequestCounts(), +=) }
 }

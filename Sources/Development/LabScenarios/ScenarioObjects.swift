@@ -11,8 +11,6 @@ struct ScenarioObjects: Sendable {
 
   let operatorNamespace: String
   let addresses: AddressRange
-  /// The addresses of a second pool.
-  let secondaryAddresses: AddressRange
   let replicas: Int
 
   var metalLB: MetalLB {
@@ -26,24 +24,6 @@ struct ScenarioObjects: Sendable {
     AddressPool(
       metadata: ObjectMeta(name: "demo", namespace: operatorNamespace),
       spec: AddressPool.Spec(protocol: "layer2", addresses: [addresses.description]))
-  }
-
-  /// A Service whose address is announced only on `ext0`, with its pool and advertisement.
-  var lateInterfaceObjects: (pool: IPAddressPool, advertisement: L2Advertisement, service: Service)
-  {
-    let metadata = ObjectMeta(name: "late", namespace: operatorNamespace)
-    var advertisement = L2Advertisement.Spec()
-    advertisement.ipAddressPools = [metadata.name]
-    advertisement.interfaces = ["ext0"]
-    var service = service
-    service.metadata.name = metadata.name
-    service.metadata.annotations = ["metallb.io/address-pool": metadata.name]
-    return (
-      IPAddressPool(
-        metadata: metadata,
-        spec: IPAddressPool.Spec(addresses: [secondaryAddresses.description], autoAssign: false)),
-      L2Advertisement(metadata: metadata, spec: advertisement), service
-    )
   }
 
   var userNamespace: Namespace { Namespace(metadata: ObjectMeta(name: Self.namespace)) }

@@ -43,10 +43,6 @@ package struct LabNamespace: Sendable, Hashable, CustomStringConvertible {
     try await ip([Self.addAddressCommand(address, to: interface)])
   }
 
-  package func removeAddress(_ address: LabAddress, from interface: String) async throws {
-    try await ip(["address del \(address) dev \(interface)"])
-  }
-
   /// Brings an interface up or down. As on a real host, taking it down keeps IPv4 addresses and removes IPv6 addresses.
   package func setLink(_ interface: String, up: Bool) async throws {
     try await ip(["link set dev \(interface) \(up ? "up" : "down")"])
