@@ -66,6 +66,7 @@ enum NodeScript {
     for group in "/sys/fs/cgroup/$CGROUP/$NODE" /sys/fs/cgroup/*/"$CGROUP/$NODE"; do
       [ ! -d "$group" ] || find "$group" -depth -type d -exec rmdir {} +
     done
+    # The CPU weight gives each node as much CPU time as the rest of the machine.
     if [ -e /sys/fs/cgroup/cgroup.controllers ]; then # version 2
       mkdir -p "/sys/fs/cgroup/$CGROUP/$NODE"
       for directory in /sys/fs/cgroup "/sys/fs/cgroup/$CGROUP" "/sys/fs/cgroup/$CGROUP/$NODE"; do
@@ -73,12 +74,13 @@ enum NodeScript {
           echo "+$controller" >"$directory/cgroup.subtree_control" || true
         done 2>/dev/null
       done
+      echo $((100 * NODES)) >"/sys/fs/cgroup/$CGROUP/cpu.weight"
     else
       for tree in /sys/fs/cgroup/*/; do
         [ "$(basename "$tree")" != unified ] || continue
         mkdir -p "$tree$CGROUP/$NODE"
         case $tree in
-        */cpu/) echo $((1024 * NODES)) >"$tree$CGROUP/cpu.shares" ;; # Each node gets as much CPU time as the rest of the machine.
+        */cpu/) echo $((1024 * NODES)) >"$tree$CGROUP/cpu.shares" ;;
         */cpuset/)
           for directory in "$tree$CGROUP" "$tree$CGROUP/$NODE"; do
             cat "$tree/cpuset.cpus" >"$directory/cpuset.cpus"
