@@ -80,6 +80,22 @@ extension Trait where Self == ConditionTrait {
       """#)
   }
 
+  @Test func `The release build fails above its size budget`() async throws {
+    try await run(
+      #"""
+      install -D hack/build $1/hack/build
+      cd $1
+      install /bin/true hack/install-packages
+      install -D /dev/stdin bin/swift <<<$'#!/bin/sh\npwd'
+      PATH=$PWD/bin:$PATH
+      truncate -s 45MB metallb
+      hack/build
+      truncate -s 50MB metallb
+      output=$(! hack/build 2>&1)
+      [[ $output == *'exceeds the budget'* ]]
+      """#)
+  }
+
   @Test func `Every Swift package is pinned to an exact version`() async throws {
     try await run(
       #"""
