@@ -12,7 +12,11 @@ package struct HostChangeSignal: ~Copyable {
   private let socket: OwnedDescriptor
   private var watchedIndexes: Set<Int32>?
 
-  package init() throws(LinuxError) { socket = try InterfaceMonitor.openSubscribedSocket() }
+  package init() throws(LinuxError) {
+    self.init(socket: try InterfaceMonitor.openSubscribedSocket())
+  }
+
+  private init(socket: consuming OwnedDescriptor) { self.socket = socket }
 
   package var descriptor: Int32 { socket.rawValue }
 

@@ -13,7 +13,11 @@ package struct InterfaceMonitor: ~Copyable {
 
   /// Subscribes to notifications. The interface list is empty until the first call to ``resynchronize()``.
   package init() throws(LinuxError) {
-    socket = try Self.openSubscribedSocket()
+    self.init(socket: try Self.openSubscribedSocket())
+  }
+
+  private init(socket: consuming OwnedDescriptor) {
+    self.socket = socket
     // The kernel fills at most 32 KiB per dump message; a notification about a link with many virtual functions can
     // be larger than a page.
     receiveBuffer = [UInt8](repeating: 0, count: 1 << 16)

@@ -95,7 +95,7 @@ extension IPv6Address: LosslessStringConvertible {
     var longest = 0..<0
     var start = 0
     while start < groups.count {
-      let end = groups[start...].firstIndex { $0 != 0 } ?? groups.endIndex
+      let end: Int = groups[start...].firstIndex { $0 != 0 } ?? groups.endIndex
       if end - start > longest.count { longest = start..<end }
       start = end + 1
     }

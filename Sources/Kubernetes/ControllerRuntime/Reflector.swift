@@ -210,7 +210,7 @@ actor Reflector<R: KubernetesResource> {
   ///
   /// Some proxies reset the connection instead of rejecting a long URL. That looks like an outage of the API server, so
   /// a reset counts only if a request with a short URL succeeds.
-  private func throwIfFilterRejected(_ error: KubernetesError) async throws(FilterRejectedError) {
+  private func throwIfFilterRejected(_ error: KubernetesError) async throws {
     guard selection.isFiltered else { return }
     if error.failure == .connection,
       selection.labelSelector?.utf8.count ?? 0 > Self.safeSelectorLength

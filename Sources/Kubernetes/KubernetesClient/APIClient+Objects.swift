@@ -27,7 +27,7 @@ extension APIClient {
     _ kind: ResourceKind, namespace: String?, options: ListOptions,
     as convert: (EncodedObject) throws -> Item
   ) async throws -> ResourceList<Item> {
-    func read(_ options: ListOptions) async throws -> ResourceList<Item> {
+    nonisolated(nonsending) func read(_ options: ListOptions) async throws -> ResourceList<Item> {
       var items: [Item] = []
       let metadata = try await forEach(kind, namespace: namespace, options: options) {
         items.append(try convert($0))

@@ -144,10 +144,10 @@ package struct Installation: Sendable {
   /// Returns the complete manifest as YAML for `kubectl apply -f`. The Namespace comes first, followed by the CRDs and
   /// the remaining objects.
   package func manifest() throws -> String {
-    let objects = try objects().map { try $0.value.yamlText() }
+    var documents = try objects().map { try $0.value.yamlText() }
     let crds = CustomResourceDefinitions.packaged(namespace: namespace).map(\.text)
-    let count = createsNamespace ? 1 : 0
-    return (objects.prefix(count) + crds + objects.dropFirst(count)).map { "---\n\($0)" }.joined()
+    documents.insert(contentsOf: crds, at: createsNamespace ? 1 : 0)
+    return documents.map { "---\n\($0)" }.joined()
   }
 
   /// Returns the CRDs of the manifest.

@@ -4,23 +4,30 @@ import Testing
 @Suite struct CIDRBlockTests {
   @Test(
     arguments: [
-      ("198.51.100.10/24", "198.51.100.0/24", "198.51.100.0", "198.51.100.255", 256),
-      ("10.0.0.5/32", "10.0.0.5/32", "10.0.0.5", "10.0.0.5", 1),
-      ("10.1.2.3/0", "0.0.0.0/0", "0.0.0.0", "255.255.255.255", 1 << 32),
-      ("2001:db8::ff/120", "2001:db8::/120", "2001:db8::", "2001:db8::ff", 256),
-      ("2001:db8::1/128", "2001:db8::1/128", "2001:db8::1", "2001:db8::1", 1),
-      ("1::/0", "::/0", "::", "ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff", .max),
-      ("::/1", "::/1", "::", "7fff:ffff:ffff:ffff:ffff:ffff:ffff:ffff", 1 << 127),
-    ] as [(String, String, String, String, UInt128)])
+      ("198.51.100.10/24", "198.51.100.0/24", "198.51.100.0", "198.51.100.255"),
+      ("10.0.0.5/32", "10.0.0.5/32", "10.0.0.5", "10.0.0.5"),
+      ("10.1.2.3/0", "0.0.0.0/0", "0.0.0.0", "255.255.255.255"),
+      ("2001:db8::ff/120", "2001:db8::/120", "2001:db8::", "2001:db8::ff"),
+      ("2001:db8::1/128", "2001:db8::1/128", "2001:db8::1", "2001:db8::1"),
+      ("1::/0", "::/0", "::", "ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff"),
+      ("::/1", "::/1", "::", "7fff:ffff:ffff:ffff:ffff:ffff:ffff:ffff"),
+    ])
   func `Clears host bits and computes the first and last address`(
-    text: String, canonical: String, first: String, last: String, count: UInt128
+    text: String, canonical: String, first: String, last: String
   ) throws {
     let block = try #require(CIDRBlock(text))
     #expect(block.description == canonical)
     #expect(CIDRBlock(canonical) == block)
     #expect(block.first.description == first)
     #expect(block.last.description == last)
-    #expect(block.count == count)
+  }
+
+  @Test func `Counts its addresses`() {
+    let counts: [String: UInt128] = [
+      "198.51.100.10/24": 256, "10.0.0.5/32": 1, "10.1.2.3/0": 1 << 32,
+      "2001:db8::ff/120": 256, "2001:db8::1/128": 1, "1::/0": .max, "::/1": 1 << 127,
+    ]
+    for (text, count) in counts { #expect(CIDRBlock(text)?.count == count, "\(text)") }
   }
 
   @Test(

@@ -8,8 +8,9 @@ struct StreamDecoderTests {
     PushPull(
       isJoin: true,
       rows: try (0..<rowCount).map { index in
-        PushPull.Row(
-          name: "node\(index)", address: try address("10.0.\(index / 250).\(index % 250)"),
+        let host = "10.0.\(index / 250).\(index % 250)"
+        return PushPull.Row(
+          name: "node\(index)", address: try address(host),
           metadata: index % 2 == 0 ? nil : [1, 2], incarnation: UInt32(index),
           state: try #require(MemberState(rawValue: index % 4)),
           versions: index % 5 == 0 ? nil : ProtocolVersions())

@@ -24,13 +24,14 @@ extension ClusterState {
   package init(reading client: APIClient, namespace: String) async throws {
     async let namespaces = client.list(Namespace.self).items
     async let services = client.list(Service.self).items
-    let omissions = Mutex<[ResourceKind: KubernetesError]>([:])
+    final class Omissions: Sendable { let value = Mutex<[ResourceKind: KubernetesError]>([:]) }
+    let omissions = Omissions()
     sources = try await ConfigurationSources(
       reading: client, namespace: namespace,
-      onReadFailure: { kind, error in omissions.withLock { $0[kind] = error } })
+      onReadFailure: { kind, error in omissions.value.withLock { $0[kind] = error } })
     // These kinds do not affect address assignment, so failing to read them is not an error.
     let others = [BGPPeer.resource, BFDProfile.resource, Community.resource, Node.resource]
-    let omission = omissions.withLock(\.self).filter { !others.contains($0.key) }
+    let omission = omissions.value.withLock(\.self).filter { !others.contains($0.key) }
       .min { $0.key.plural < $1.key.plural }
     if let omission { throw omission.value }
     sources.namespaces = try await namespaces

@@ -404,7 +404,8 @@ package struct WorkloadTakeover: Sendable {
   private mutating func suggest<Value>(
     _ field: WritableKeyPath<MetalLB.Spec, Value?>, _ path: String, value: Value
   ) -> LostSetting.Remediation? {
-    guard case .none = input.spec[keyPath: field] else { return nil }
+    let current = input.spec[keyPath: field]
+    guard case .none = current else { return nil }
     suggestedSpec[keyPath: field] = value
     return .field("spec.\(path)")
   }
