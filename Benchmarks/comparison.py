@@ -18,9 +18,13 @@ DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 MERGE_PATCH = "application/merge-patch+json"
 
 
-def enter_work_directory():
+def require_isolation():
     if b"hack/isolate" not in pathlib.Path("/proc/1/cmdline").read_bytes():
         sys.exit("error: run this script as root, with hack/isolate")
+
+
+def enter_work_directory():
+    require_isolation()
     os.chdir(os.environ["TMPDIR"])
 
 
@@ -123,8 +127,12 @@ def cpu_seconds(*processes):
     return sum(time.clock_gettime(~process.pid << 3 | 2) for process in processes)
 
 
+def memory_megabytes(process, field):
+    return int(re.search(rf"{field}:\s+(\d+)", pathlib.Path(f"/proc/{process.pid}/status").read_text())[1]) / 1024
+
+
 def private_megabytes(process):
-    return int(re.search(r"RssAnon:\s+(\d+)", pathlib.Path(f"/proc/{process.pid}/status").read_text())[1]) / 1024
+    return memory_megabytes(process, "RssAnon")
 
 
 class Comparison:

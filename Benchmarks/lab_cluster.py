@@ -50,7 +50,8 @@ def cluster(options, *arguments):
             if not name:
                 sys.exit("error: the lab did not start")
             variables = run(f"""eval "$(hack/lab env {name})"
-                CLIENT=/run/netns/$LAB_CLIENT_NETNS ADDRESSES=$LAB_ADDRESSES ADDRESSES6=$LAB_IPV6_ADDRESSES env -0""")
+                CLIENT=/run/netns/$LAB_CLIENT_NETNS ADDRESSES=$LAB_ADDRESSES ADDRESSES6=$LAB_IPV6_ADDRESSES \
+                ROUTER_OBJECTS=$LAB_ROUTER_MANIFEST env -0""")
             os.environ.update(variable.split("=", 1) for variable in variables.split("\0") if variable)
             with lab.hashing_headers(), network_namespace(os.environ["CLIENT"]):
                 yield
@@ -58,8 +59,8 @@ def cluster(options, *arguments):
             process.terminate()
 
 
-def install(is_upstream):
-    """Installs MetalLB, and creates the pools `layer2` and `bgp`."""
+def install(is_upstream, creates_pools=True):
+    """Installs MetalLB, and by default creates the pools `layer2` and `bgp`."""
     manifest = (ROOT / "bundle/metallb-operator.yaml").read_text()
     for component in ("controller", "speaker") if is_upstream else ():
         image = f"localhost/{component}:{pathlib.Path(UPSTREAM).name}"
@@ -68,5 +69,6 @@ def install(is_upstream):
         kubectl -n metallb-system wait --for=condition=Available deployment --all --timeout=3m
         kubectl apply -f samples/metallb.yaml
         kubectl -n metallb-system wait --for=condition=Available metallb/metallb --timeout=3m""", input=manifest)
-    # Upstream's native backend does not support IPv6.
-    lab.configure(["IPv4"] if is_upstream else ["IPv4", "IPv6"])
+    if creates_pools:
+        # Upstream's native backend does not support IPv6.
+        lab.configure(["IPv4"] if is_upstream else ["IPv4", "IPv6"])

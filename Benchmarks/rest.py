@@ -8,6 +8,7 @@ import argparse
 import concurrent.futures
 import contextlib
 import ctypes
+import itertools
 import json
 import os
 import pathlib
@@ -19,7 +20,7 @@ import time
 sys.dont_write_bytecode = True
 from comparison import (
     API, MERGE_PATCH, NAMESPACE, SERVER, Comparison, component_command, component_environment, cpu_seconds, create_pod, create_resource,
-    enter_work_directory, install_metallb, private_megabytes, shell, spawn, start_control_plane)
+    enter_work_directory, install_metallb, memory_megabytes, shell, spawn, start_control_plane)
 
 CLIENT_ADDRESS, ETHERTYPE_ARP, SO_RCVBUFFORCE = "198.18.0.1", 0x0806, 33
 # Upstream's default list.
@@ -210,30 +211,43 @@ def idle(speakers):
     title = f"{len(speakers)} speakers, {options.seconds} idle seconds"
     rows = Usage(speakers.values()).rows(title, options.seconds, ("CPU time (ms)", "wakeups"))
     connections = shell("ss -Htn state established sport = :6443 dst 198.18.1.0/24").splitlines()
-    return rows | {f"{len(speakers)} speakers: private memory (MB)": sum(map(private_megabytes, speakers.values())) / len(speakers),
-                   f"{len(speakers)} speakers: connections to the API server": len(connections) / len(speakers)}
+    for kind, field in ("private", "RssAnon"), ("resident", "VmRSS"):
+        rows[f"{len(speakers)} speakers: {kind} memory (MB)"] = sum(memory_megabytes(speaker, field) for speaker in speakers.values()) / len(speakers)
+    return rows | {f"{len(speakers)} speakers: connections to the API server": len(connections) / len(speakers)}
 
 
-def replace_pods(speakers, prefix, description):
-    """Replaces two fifths of the first node's Pods, whose interface names start with `prefix`."""
+@contextlib.contextmanager
+def running_pods(speakers, prefix, description):
+    """Gives the first node Pods whose interface names start with `prefix`. Yields a phase that replaces two fifths of them."""
+    oldest = itertools.count()
+
     def add(i):
         shell(f"ip -n n1 link add name {prefix}{i:08x} up type veth peer name pod{i} netns pods; ip -n pods link set pod{i} up")
 
-    count, seconds = options.pods * 2 // 5, options.seconds * 0.75
+    def replace():
+        count, seconds = options.pods * 2 // 5, options.seconds * 0.75
+        own, others = Usage([speakers[1]]), Usage(speakers[node] for node in speakers if node != 1)
+        for i in range(count):
+            pod = next(oldest)
+            shell(f"ip -n pods link delete pod{pod}")
+            add(options.pods + pod)
+            time.sleep(max(0, own.start + seconds * 0.9 * (i + 1) / count - time.monotonic()))
+        title = f"{count} of {options.pods} Pods with {description} are replaced in {seconds:g} s"
+        return own.rows(title, seconds) | others.rows(f"The same with {description}, on the other nodes", seconds)
+
     shell("ip netns add pods")
     try:
         for i in range(options.pods):
             add(i)
-        settle(speakers)
-        own, others = Usage([speakers[1]]), Usage(speakers[node] for node in speakers if node != 1)
-        for i in range(count):
-            shell(f"ip -n pods link delete pod{i}")
-            add(options.pods + i)
-            time.sleep(max(0, own.start + seconds * 0.9 * (i + 1) / count - time.monotonic()))
-        title = f"{count} of {options.pods} Pods with {description} are replaced in {seconds:g} s"
-        return own.rows(title, seconds) | others.rows(f"The same with {description}, on the other nodes", seconds)
+        yield replace
     finally:
         shell("ip netns delete pods")
+
+
+def replace_pods(speakers, prefix, description):
+    with running_pods(speakers, prefix, description) as replace:
+        settle(speakers)
+        return replace()
 
 
 def idle_with_bgp_peer(speakers):
@@ -300,6 +314,25 @@ def measure_few(path):
         lambda speakers: replace_pods(speakers, "eni", "other interfaces"), idle_with_bgp_peer])
 
 
+def measure_in_lockstep(path):
+    """Measures all rounds with the same three speakers. After each step, prints its rows as JSON and waits for a line of input."""
+    def finish_step(rows):
+        print(json.dumps(rows), flush=True)
+        input()
+
+    with stopping({node: start_speaker(path, node) for node in range(1, 4)}) as speakers:
+        time.sleep(options.seconds / 4)
+        settle_speakers(speakers)
+        finish_step({})
+        for _ in range(options.rounds):
+            finish_step(idle(speakers))
+        with running_pods(speakers, "veth", "excluded interfaces") as replace:
+            time.sleep(options.seconds / 4)
+            finish_step({})
+            for _ in range(options.rounds):
+                finish_step(replace())
+
+
 def measure_many(path):
     return measure_speakers(path, options.speakers, [idle, lambda speakers: restart(path, speakers), crash])
 
@@ -344,6 +377,7 @@ def parse_options():
     parser.add_argument("--pods", type=int, default=250, help="the number of Pods on the first node (default: %(default)s)")
     parser.add_argument("--seconds", type=int, default=60, help="the length of an idle phase; the others are shorter (default: %(default)s)")
     parser.add_argument("--unanswered-probes", action="store_true", help="let no node accept connections to the Services, as if a firewall dropped all probes")
+    parser.add_argument("--lockstep", action="store_true", help="measure 3 speakers of one build step by step, as record.py requires")
     result = parser.parse_args()
     if not 3 <= result.speakers <= 250 or not all("=" in build for build in result.builds):
         parser.error("--speakers must be from 3 to 250, and each build must be given as NAME=PATH")
@@ -359,6 +393,10 @@ def main():
     install_metallb(API(), "198.18.16.0/20")
     create_services(API())
     create_nodes(API(), range(1, 4))
+    if options.lockstep:
+        [path] = comparison.paths.values()
+        measure_in_lockstep(path)
+        return
     if "few" in options.parts:
         comparison.alternate(measure_few, options.rounds)
     if "many" in options.parts:
