@@ -23,7 +23,7 @@ import time
 import connections
 from faults import (SECOND_ADDRESS, NodeWarnings, advertised_pool, applied, capturing, dropping, filtering, isolated, named, paused,
                     processes, recording, second_network, send, without_api_server)
-from handover import NODES, apply, namespace, node_of, on, run
+from handover import NODES, apply, namespace, node_of, on, run, wait_until_serving
 from monitoring import Prometheus
 
 ADDRESS = os.environ["ADDRESSES"].split("-")[0]
@@ -81,8 +81,7 @@ def counting_resets(name, address=ADDRESS, path="/stream", reports_failures=Fals
     command = [pathlib.Path(__file__).with_name("load.py"), address, str(STREAMS), path]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as load:
         try:
-            while json.loads(load.stdout.readline())["streams"] < STREAMS:
-                pass
+            wait_until(lambda: json.loads(load.stdout.readline())["streams"] == STREAMS)
             yield
             time.sleep(10)  # Retransmissions back off, so a reset can arrive late.
         finally:
@@ -279,6 +278,7 @@ def routed_service():
         address = run("kubectl get service second -o jsonpath={.status.loadBalancer.ingress[0].ip}")
         next_hops = lambda: on("router", f"ip route show {address}").count("via")
         wait_until(lambda: next_hops() == len(NODES))
+        wait_until_serving([address])  # The routes can arrive before the service proxies have their rules.
         yield address, next_hops
     run('kubectl delete --ignore-not-found -f "$ROUTER_OBJECTS"')
 
