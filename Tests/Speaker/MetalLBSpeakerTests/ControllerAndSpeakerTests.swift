@@ -83,10 +83,12 @@ import Testing
           }
           // A change to the announcement must not cause the ignored status entries to be reported again.
           if poolSource == .current {
-            var advertisement = try await fixture.client.get(
-              L2Advertisement.self, "gold", namespace: fixture.namespace)
-            advertisement.spec?.interfaces = ["eth0"]
-            _ = try await fixture.client.update(advertisement)
+            try await retryOnConflict {
+              var advertisement = try await fixture.client.get(
+                L2Advertisement.self, "gold", namespace: fixture.namespace)
+              advertisement.spec?.interfaces = ["eth0"]
+              _ = try await fixture.client.update(advertisement)
+            }
             try await speaker.announcer.eventually {
               $0.announcedAddresses[address] == .named(["eth0"])
             }
