@@ -64,7 +64,10 @@ struct AddressPoolReconciler: SingletonReconciler {
     do {
       try await renderPools()
     } catch let error where !(error is CancellationError) {
-      failures.send("AddressPools: \(error.plainText)")
+      // A conflict means that a cache was outdated, which the retry resolves.
+      if error.asKubernetesError?.isConflict != true {
+        failures.send("AddressPools: \(error.plainText)")
+      }
       throw error
     }
     failures.send(nil)
@@ -110,15 +113,13 @@ struct AddressPoolReconciler: SingletonReconciler {
   ///
   /// Deleting the last pool only empties the document, because the controller and the speakers treat a missing
   /// ConfigMap as a temporary error. If a user then writes a document, the ConfigMap becomes the user's.
+  ///
+  /// Throws a conflict if `configMap` is outdated, because the write could destroy a user's document.
   private func syncConfigMap(
     _ document: LegacyDocument, isEmpty: Bool, existing configMap: LiveObject?
   ) async throws {
     if isEmpty {
       guard let configMap, !configMap.isBeingDeleted else { return }
-      // An outdated copy could hide the user's document. The informer's event triggers another reconcile.
-      let stored = try await client.find(
-        ConfigMap.self, configMapKey.name.name, namespace: namespace)
-      guard stored?.metadata.resourceVersion == configMap.metadata.resourceVersion else { return }
       if let patch = try configMap.releasePatch() {
         _ = try await client.patch(
           ConfigMap.resource, configMapKey.name.name, namespace: namespace, .merge(patch))
@@ -135,7 +136,9 @@ struct AddressPoolReconciler: SingletonReconciler {
         return
       }
     }
-    try await objects.apply(LegacyConfigMap.render(document, for: metalLB, namespace: namespace))
+    try await objects.apply(
+      LegacyConfigMap.render(document, for: metalLB, namespace: namespace),
+      precondition: .init(basedOn: configMap))
   }
 
   private func report(_ readiness: Readiness, on pool: AddressPool) async throws {

@@ -90,6 +90,7 @@ extension LiveObject {
     let otherOwners = metadata.ownerReferences.filter { $0.kind != MetalLB.resource.kind }
     return [
       "metadata": [
+        "resourceVersion": .string(metadata.resourceVersion ?? ""),
         "labels": [LegacyConfigMap.renderedByLabel: .null, Inventory.label: .null],
         "annotations": [AppliedAnnotations.hashAnnotation: .null],
         "ownerReferences": try JSONValue(encoding: otherOwners),

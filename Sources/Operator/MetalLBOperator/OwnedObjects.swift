@@ -32,6 +32,18 @@ final class OwnedObjects: Sendable {
     var conflict: (message: String, expiry: ContinuousClock.Instant)?
   }
 
+  /// The state that an object must have for a write to succeed. In any other state, the write fails with a conflict.
+  enum Precondition: Equatable {
+    /// No other client has set a rendered field to a different value.
+    case noConflictingFields
+    case resourceVersion(String)
+
+    /// Returns the precondition for a write that was decided based on `object`, or on its absence.
+    init(basedOn object: LiveObject?) {
+      self = object?.metadata.resourceVersion.map(Self.resourceVersion) ?? .noConflictingFields
+    }
+  }
+
   /// How long to keep reporting a conflict after the last postponed repair.
   private static let conflictRetention = Duration.seconds(60)
 
@@ -98,7 +110,7 @@ final class OwnedObjects: Sendable {
   }
 
   /// Applies a rendered object, unless the live object is already up to date.
-  func apply(_ object: RenderedObject) async throws {
+  func apply(_ object: RenderedObject, precondition: Precondition? = nil) async throws {
     let key = ObjectKey(object)
     let live = self.object(key)
     guard live?.matches(object, lastApplied: lastApplied[key]) != true else { return }
@@ -106,13 +118,15 @@ final class OwnedObjects: Sendable {
     pendingWrites.withLock { $0.beginWrite(of: key) }
     var written: LiveObject
     do {
-      written = try await write(object)
+      written = try await write(object, precondition)
+      let isTakeover = live == nil && precondition != .noConflictingFields
       if let entries = ManagedFields(written.value).transferringOwnership(
-        to: FieldManager.renderedObjects, includingInstallers: live == nil)
+        to: FieldManager.renderedObjects, includingInstallers: isTakeover)
       {
-        try await replaceManagedFields(of: written, key: key, with: entries)
+        let transferred = try await replaceManagedFields(of: written, key: key, with: entries)
         // Now that we own all fields, another apply removes those that are not rendered.
-        written = try await write(object)
+        written = try await write(
+          object, precondition == nil ? nil : Precondition(basedOn: transferred))
       }
       // Record the write as pending only if the informer is running, because only an informer event clears a pending
       // write.
@@ -188,26 +202,32 @@ final class OwnedObjects: Sendable {
     informers.first { $0.kind == kind }
   }
 
-  private func write(_ object: RenderedObject) async throws -> LiveObject {
-    try LiveObject(
+  private func write(_ object: RenderedObject, _ precondition: Precondition?) async throws
+    -> LiveObject
+  {
+    var value = AppliedAnnotations.annotated(object)
+    if case .resourceVersion(let version) = precondition {
+      value[path: ["metadata", "resourceVersion"]] = .string(version)
+    }
+    return try LiveObject(
       await client.apply(
-        AppliedAnnotations.annotated(object), object.resource,
-        fieldManager: FieldManager.renderedObjects,
-        force: true))
+        value, object.resource, fieldManager: FieldManager.renderedObjects,
+        force: precondition != .noConflictingFields))
   }
 
   /// Transfers field ownership to our field manager by replacing `managedFields` with `entries`. The patch fails if the
   /// object's resource version has changed.
   private func replaceManagedFields(
     of object: LiveObject, key: ObjectKey, with entries: [JSONValue]
-  ) async throws {
+  ) async throws -> LiveObject {
     let version = object.metadata.resourceVersion ?? ""
-    _ = try await client.patch(
+    let patched = try await client.patch(
       key.resource, key.name.name, namespace: key.name.namespace,
       .json([
         ["op": "replace", "path": "/metadata/managedFields", "value": .array(entries)],
         ["op": "replace", "path": "/metadata/resourceVersion", "value": .string(version)],
       ]), options: WriteOptions(fieldManager: FieldManager.renderedObjects))
     logger.info("took ownership of managed fields", metadata: ["object": "\(key)"])
+    return try LiveObject(patched)
   }
 }

@@ -41,6 +41,10 @@ final class FaultInjector: Sendable {
     }
   }
 
+  func counts(_ id: Int) -> FaultCounts {
+    entries.withLock { $0.active.first { $0.id == id }?.counts ?? FaultCounts() }
+  }
+
   /// Deactivates a fault and returns its counters.
   func remove(_ id: Int) -> FaultCounts {
     entries.withLock { entries in

@@ -208,6 +208,9 @@ package struct InjectedFault: Sendable {
   fileprivate let id: Int
   fileprivate let faults: FaultInjector
 
+  /// The counters so far, while the fault is active.
+  package var counts: FaultCounts { faults.counts(id) }
+
   /// Deactivates the fault and returns its counters.
   @discardableResult
   package func remove() -> FaultCounts { faults.remove(id) }
