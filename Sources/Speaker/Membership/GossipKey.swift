@@ -56,8 +56,10 @@ struct GossipCipher {
   /// Returns nil if `keys` is empty.
   init?(keys: [GossipKey]) {
     guard !keys.isEmpty else { return nil }
-    ciphers = keys.compactMap { AESGCM(key: $0.bytes) }
+    self.init(ciphers: keys.compactMap { AESGCM(key: $0.bytes) })
   }
+
+  init(ciphers: [AESGCM]) { self.ciphers = ciphers }
 
   /// Encrypts a message. The generator must be cryptographically secure, because a repeated nonce compromises the key.
   func seal(

@@ -48,6 +48,8 @@ struct WireFormat: Sendable {
   // MARK: Datagrams
 
   /// Frames a single or compound message as a datagram. Request a checksum only if the receiver supports it.
+  ///
+  /// The datagram is empty if encryption fails.
   func encodeDatagram(
     _ message: [UInt8], withChecksum: Bool, using generator: inout some RandomNumberGenerator
   ) -> [UInt8] {
@@ -61,12 +63,11 @@ struct WireFormat: Sendable {
       header.append(bigEndian: CRC32.checksum(bytes))
       bytes = header + bytes
     }
-    if let sendingCipher,
-      let sealed = sendingCipher.seal(bytes, authenticating: label, using: &generator)
-    {
-      bytes = sealed
+    guard let sendingCipher else { return labelHeader + bytes }
+    guard let sealed = sendingCipher.seal(bytes, authenticating: label, using: &generator) else {
+      return []
     }
-    return labelHeader + bytes
+    return labelHeader + sealed
   }
 
   /// Checks and removes the label, and decrypts the rest.

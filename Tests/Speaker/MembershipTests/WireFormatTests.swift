@@ -125,6 +125,13 @@ struct WireFormatTests {
     #expect(guarded.datagramOverhead == 0)
   }
 
+  @Test func `No plaintext is sent if encryption fails`() {
+    let format = WireFormat(cipher: GossipCipher(ciphers: []))
+    var generator = SeededGenerator(seed: 3)
+    #expect(format.encodeDatagram(ack.encoded, withChecksum: true, using: &generator).isEmpty)
+    #expect(format.encodeStreamMessage(ack.encoded, using: &generator).isEmpty)
+  }
+
   @Test func `The datagram overhead includes the label and encryption`() throws {
     #expect(WireFormat().datagramOverhead == 0)
     #expect(format(label: "blue").datagramOverhead == 6)
