@@ -20,9 +20,19 @@ package struct HostChangeSignal: ~Copyable {
 
   package var descriptor: Int32 { socket.rawValue }
 
-  /// Clears the signal and returns whether it was set. Call this method before reading the monitor's notifications.
+  /// Clears the signal, and applies the monitor's pending notifications to the host interfaces.
   ///
-  /// If it was set, keep waiting for the monitor, which may receive its copy of the notification a moment later.
+  /// - Returns: The changes of host interfaces, and whether the thread may now wait for this signal instead of the monitor.
+  package mutating func processNotifications(
+    of monitor: inout InterfaceMonitor, updating interfaces: inout HostInterfaces
+  ) throws(LinuxError) -> (changes: [InterfaceTable.Change], concernsOnlyPods: Bool) {
+    // If the signal was set, the monitor may receive its copy of the notification a moment later.
+    let wasSet = try reset(watching: interfaces)
+    let changes = interfaces.apply(try monitor.processNotifications())
+    return (changes, changes.isEmpty && !wasSet)
+  }
+
+  /// Clears the signal and returns whether it was set.
   package mutating func reset(watching interfaces: HostInterfaces) throws(LinuxError) -> Bool {
     let indexes = interfaces.indexes
     var wasSet = indexes != watchedIndexes

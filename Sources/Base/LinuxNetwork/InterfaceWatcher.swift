@@ -52,11 +52,11 @@ package final class InterfaceWatcher: Sendable {
     var tokens: [UInt64] = []
     while !stopSignal.isStopped {
       try poller.wait(timeout: nil, into: &tokens)
-      let wasSignaled = try hostChange.reset(watching: hostInterfaces)
-      let changes = hostInterfaces.apply(try monitor.processNotifications())
+      let (changes, concernsOnlyPods) = try hostChange.processNotifications(
+        of: &monitor, updating: &hostInterfaces)
       if !changes.isEmpty {
         continuation.yield(monitor.interfaces)
-      } else if !wasSignaled {
+      } else if concernsOnlyPods {
         try batchPoller.wait(timeout: HostChangeSignal.batchInterval, into: &tokens)
       }
     }

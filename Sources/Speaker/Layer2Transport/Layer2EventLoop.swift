@@ -125,12 +125,11 @@ final class Layer2EventLoop {
 
   private func processNotifications() throws(LinuxError) {
     let start = ContinuousClock.now
-    let wasSignaled = try hostChange.reset(watching: hostInterfaces)
-    let changes = hostInterfaces.apply(try interfaceMonitor.processNotifications())
+    let (changes, concernsOnlyPods) = try hostChange.processNotifications(
+      of: &interfaceMonitor, updating: &hostInterfaces)
     let didPublish = changes.isEmpty ? false : try apply(changes)
     let now = ContinuousClock.now
     throttledUntil = throttle.recordTurn(duration: now - start, didPublish: didPublish, now: now)
-    let concernsOnlyPods = changes.isEmpty && !wasSignaled
     if concernsOnlyPods, throttledUntil == nil {
       throttledUntil = now + HostChangeSignal.batchInterval
       try poller.add(hostChange.descriptor, token: Self.hostChangeToken)

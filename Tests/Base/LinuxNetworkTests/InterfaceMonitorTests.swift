@@ -61,18 +61,31 @@ struct InterfaceMonitorNamespaceTests {
       for (name, peer) in [("a0", "b0"), ("eni00000001", "eni00000002")] {
         try await namespace.ip("link", "add", name, "type", "veth", "peer", "name", peer)
       }
-      let reset = try await NetworkThread.run(name: "open", in: namespace.networkNamespace) {
-        var interfaces = HostInterfaces()
-        _ = interfaces.apply(try NetworkInterface.all().map { .updated($0) })
-        let signal = Mutex(try HostChangeSignal())
-        return { @Sendable [interfaces] in
-          try signal.withLock { try $0.reset(watching: interfaces) }
-        }
-      }
-      _ = try reset()
-      try await namespace.run("sh", "-c", "ip \(command)")
-      #expect(try reset() == isSet)
+      #expect(try await isSignalSet(by: command, in: namespace) == isSet)
     }
+  }
+
+  @Test func `The signal works with more host interfaces than its filter can list`() async throws {
+    try await TestNamespace.with { namespaces in
+      let namespace = namespaces[0]
+      try await namespace.run(
+        "sh", "-c", "seq 130 | sed 's/.*/link add a& type veth peer name b&/' | ip -batch -")
+      #expect(try await isSignalSet(by: "link set a130 up", in: namespace))
+    }
+  }
+
+  private func isSignalSet(by command: String, in namespace: TestNamespace) async throws -> Bool {
+    let reset = try await NetworkThread.run(name: "open", in: namespace.networkNamespace) {
+      var interfaces = HostInterfaces()
+      _ = interfaces.apply(try NetworkInterface.all().map { .updated($0) })
+      let signal = Mutex(try HostChangeSignal())
+      return { @Sendable [interfaces] in
+        try signal.withLock { try $0.reset(watching: interfaces) }
+      }
+    }
+    _ = try reset()
+    try await namespace.run("sh", "-c", "ip \(command)")
+    return try reset()
   }
 
   @Test func `Each change to a link is reported`() async throws {

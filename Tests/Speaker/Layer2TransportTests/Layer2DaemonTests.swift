@@ -295,6 +295,31 @@ struct Layer2DaemonNamespaceTests {
     }
   }
 
+  @Test(arguments: ["layer2", "addresses"])
+  func `A thread does not wake up for each change of a Pod`(thread: String) async throws {
+    try await Layer2Link.with { link in
+      let watcher = try InterfaceWatcher(namespace: link.node.networkNamespace)
+      async let _ = watcher.run()
+      var changes = watcher.changes.makeAsyncIterator()
+      _ = await changes.next()
+      let script = """
+        for task in /proc/\(getpid())/task/*; do
+          if [ $task/ns/net -ef /proc/self/ns/net ] && grep -qx \(thread) $task/comm; then status=$task/status; fi
+        done
+        wakeups() { sed -n 's/^voluntary_ctxt_switches:\\s*//p' "$status"; }
+        ip link add eni00000001 type veth peer name eni00000002
+        before=$(wakeups)
+        for mtu in $(seq 1301 1500); do ip link set eni00000001 mtu $mtu; sleep 0.005; done
+        printf %d $(($(wakeups) - before))
+        """
+      let start = ContinuousClock.now
+      let wakeups = try #require(Int(try await link.node.run("sh", "-ec", script)))
+      // Each batch takes two wakeups. The margin is for locks, and for host interfaces that are still coming up.
+      let batches = Int((.now - start) / HostChangeSignal.batchInterval)
+      #expect(wakeups < 100 + 2 * batches)
+    }
+  }
+
   @Test func `The daemon catches up after a burst of Pods and a flapping interface`() async throws {
     try await Layer2Link.with { link in
       link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
