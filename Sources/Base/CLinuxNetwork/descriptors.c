@@ -3,13 +3,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <pthread.h>
 #include <sched.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
-#include <sys/timerfd.h>
 #include <unistd.h>
 
 int32_t cln_close(int32_t descriptor) { return close(descriptor) < 0 ? -errno : 0; }
@@ -89,14 +89,11 @@ int32_t cln_poller_wait(int32_t poller, uint64_t *tokens, int32_t capacity, int3
   return count;
 }
 
-int32_t cln_timer_create(void) {
-  int timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
-  return timer < 0 ? -errno : timer;
-}
-
-void cln_timer_set(int32_t timer, int64_t nanoseconds) {
-  struct itimerspec time = {.it_value = {.tv_sec = nanoseconds / 1000000000, .tv_nsec = nanoseconds % 1000000000}};
-  timerfd_settime(timer, 0, &time, NULL);
+int32_t cln_wait_for_either(int32_t first, int32_t second, int64_t nanoseconds) {
+  struct pollfd descriptors[] = {{.fd = first, .events = POLLIN}, {.fd = second, .events = POLLIN}};
+  struct timespec timeout = {.tv_sec = nanoseconds / 1000000000, .tv_nsec = nanoseconds % 1000000000};
+  if (ppoll(descriptors, 2, &timeout, NULL) < 0) return errno == EINTR ? 0 : -errno;
+  return (descriptors[0].revents ? 1 : 0) | (descriptors[1].revents ? 2 : 0);
 }
 
 int32_t cln_event_create(void) {

@@ -1,12 +1,12 @@
 import CLinuxNetwork
+import Glibc
 import NetworkAddresses
 
-/// A non-blocking UDP socket that stays in the network namespace where it was created. Packets are sent with TTL 255
-/// and marked as network control traffic.
+/// A non-blocking UDP socket that stays in the network namespace where it was created.
 package struct DatagramSocket: ~Copyable, Sendable {
   private let socket: OwnedDescriptor
 
-  /// Opens and binds a socket.
+  /// Opens and binds a socket whose packets are sent with TTL 255 and marked as network control traffic.
   ///
   /// - Parameters:
   ///   - address: The local address. If the port is 0, the kernel chooses a port. If the IP address is
@@ -37,6 +37,19 @@ package struct DatagramSocket: ~Copyable, Sendable {
     self.socket = socket
   }
 
+  /// Opens and binds a socket with the kernel's default options, apart from the size of its receive buffer.
+  ///
+  /// - Parameter receiveBufferSize: The requested size in bytes. The kernel may grant less.
+  package init(on address: TransportAddress, receiveBufferSize: Int32) throws(LinuxError) {
+    let socket = try OwnedDescriptor(
+      cln_udp_socket(address.address.family == .ipv6 ? 1 : 0), "open UDP socket")
+    var size = receiveBufferSize
+    setsockopt(socket.rawValue, SOL_SOCKET, SO_RCVBUF, &size, socklen_t(MemoryLayout<Int32>.size))
+    var raw = address.cAddress
+    try LinuxError.check(cln_bind(socket.rawValue, &raw), "bind to \(address)")
+    self.socket = socket
+  }
+
   /// The file descriptor, which is readable when datagrams are pending.
   package var descriptor: Int32 { socket.rawValue }
 
@@ -45,20 +58,20 @@ package struct DatagramSocket: ~Copyable, Sendable {
     try batch.fill(from: descriptor)
   }
 
+  /// Reads one datagram, truncated to the length of the buffer. Returns nil if none is pending.
+  package func receive(using buffer: inout [UInt8]) throws(LinuxError) -> (
+    bytes: [UInt8], source: TransportAddress
+  )? {
+    var datagram = cln_datagram()
+    let result = cln_receive_datagrams(descriptor, &buffer, UInt32(buffer.count), &datagram, 1)
+    if result == -EAGAIN { return nil }
+    try LinuxError.check(result, "receive datagram")
+    guard let source = TransportAddress(datagram.source) else { return nil }
+    return (Array(buffer.prefix(Int(datagram.length))), source)
+  }
+
   package func send(_ bytes: [UInt8], to peer: TransportAddress) throws(LinuxError) {
     try Self.send(bytes, to: peer, from: descriptor)
-  }
-}
-
-/// Operations on raw file descriptors. Another component, such as an event loop, owns and reads the socket.
-extension DatagramSocket {
-  /// Opens and binds a UDP socket with the kernel's default options. The caller must close it.
-  package static func open(on address: TransportAddress) throws(LinuxError) -> Int32 {
-    let socket = try OwnedDescriptor(
-      cln_udp_socket(address.address.family == .ipv6 ? 1 : 0), "open UDP socket")
-    var raw = address.cAddress
-    try LinuxError.check(cln_bind(socket.rawValue, &raw), "bind to \(address)")
-    return socket.release()
   }
 
   /// Sends a datagram without blocking or retrying.

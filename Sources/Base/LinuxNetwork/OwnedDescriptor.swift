@@ -11,13 +11,6 @@ package struct OwnedDescriptor: ~Copyable, Sendable {
     rawValue = try LinuxError.check(result, operation())
   }
 
-  /// Transfers ownership of the descriptor to the caller, which must close it.
-  consuming func release() -> Int32 {
-    let descriptor = rawValue
-    discard self
-    return descriptor
-  }
-
   deinit {
     _ = cln_close(rawValue)
   }

@@ -32,6 +32,17 @@ package final class ThreadSignal: Sendable {
     wake()
   }
 
+  /// Waits for ``wake()``, for another descriptor or for the timeout, and clears the signal. Unlike a ``Poller``, this
+  /// method does not round the timeout.
+  ///
+  /// - Returns: Whether `other` is readable.
+  package func wait(orFor other: Int32, timeoutNanoseconds: Int64) throws(LinuxError) -> Bool {
+    let readable = try LinuxError.check(
+      cln_wait_for_either(descriptor, other, max(0, timeoutNanoseconds)), "wait for descriptors")
+    if readable & 1 != 0 { clear() }
+    return readable & 2 != 0
+  }
+
   /// Resets the signal. The thread must call this before it checks for new work.
   package func clear() {
     _ = cln_event_clear(eventFD.rawValue)

@@ -68,7 +68,7 @@ package enum MetricHelp {
     "metallb_memberlist_unreachable_peers":
       "Number of speakers that gossip cannot reach because they use a different IP family",
     "metallb_memberlist_socket_losses_total":
-      "Number of times the gossip sockets failed and were reopened",
+      "Number of times the gossip TCP socket failed and was reopened",
     "metallb_memberlist_join_failures_total":
       "Number of failed attempts to join the gossip cluster",
     "metallb_memberlist_ignored_total": "Number of gossip messages that were ignored, by reason",

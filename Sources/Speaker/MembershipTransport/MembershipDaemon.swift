@@ -5,12 +5,12 @@ import NIOPosix
 import ServiceLifecycle
 import Synchronization
 
-/// A member of a memberlist cluster on the network. It runs a `MembershipStateMachine` on a dedicated thread.
+/// A member of a memberlist cluster on the network. It runs a `MembershipStateMachine` on dedicated threads.
 ///
 /// ```
-///  UDP ──▶ DatagramReceiver ─┐                         ┌─▶ UDP
-///  TCP ──▶ StreamHandler ────┼─▶ MembershipEventLoop ──┼─▶ TCP
-///  timers ───────────────────┘                         └─▶ MembershipView, events ─▶ observer
+///  UDP, timers ──▶ MembershipThread ────┐                      ┌─▶ UDP, TCP
+///                                       ├─▶ MembershipDriver ──┤
+///  TCP ──────────▶ MembershipEventLoop ─┘                      └─▶ MembershipView, events ─▶ observer
 /// ```
 ///
 /// The resources that other hosts can consume are bounded. The state machine limits nesting, decompression, message
@@ -18,8 +18,8 @@ import Synchronization
 /// and their total memory. Datagrams that cannot be sent immediately are dropped, because the protocol tolerates loss.
 /// Messages about misbehaving peers are logged once per minute.
 ///
-/// Only the caller can stop a running member. An error affects only its own datagram or stream, and lost sockets are
-/// reopened.
+/// Only the caller can stop a running member. An error affects only its own datagram or stream, and a lost listening
+/// socket is reopened.
 package final class MembershipDaemon: ServiceLifecycle.Service {
   struct DesiredState {
     var peers: (addresses: Set<MemberAddress>, names: [String: MemberAddress])?
@@ -39,8 +39,8 @@ package final class MembershipDaemon: ServiceLifecycle.Service {
 
   /// Creates a member.
   ///
-  /// - Parameter observer: Called on the member's thread after each change, with the new view and the events. It must
-  ///   not block.
+  /// - Parameter observer: Called after each change, with the new view and the events. Calls never overlap, and must not
+  ///   block.
   package init(
     _ configuration: MembershipConfiguration, metrics: MembershipMetrics, logger: Logger,
     observer: @escaping @Sendable (MembershipView, [MembershipStateMachine.Event]) -> Void
@@ -99,12 +99,12 @@ package final class MembershipDaemon: ServiceLifecycle.Service {
   ///
   /// - Throws: ``MembershipError`` if the member cannot start listening.
   package func run() async throws {
+    let thread = try MembershipThread()
     let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
     let loop = MembershipEventLoop(
-      configuration, eventLoop: group.next(), metrics: metrics, logger: logger, observer: observer)
+      configuration, eventLoop: group.next(), thread: thread, metrics: metrics, logger: logger)
     do {
       try await runMember(loop)
-      await loop.close()
     } catch {
       await loop.close()
       updateDesiredState { $0.loop = nil }
@@ -116,16 +116,12 @@ package final class MembershipDaemon: ServiceLifecycle.Service {
   }
 
   private func runMember(_ loop: MembershipEventLoop) async throws {
-    try await loop.start(configuration)
+    try await loop.start(observer: observer)
     updateDesiredState { $0.loop = loop }
-    await withTaskCancellationHandler {
-      await withGracefulShutdownHandler {
-        await loop.maintainSockets(configuration)
-      } onGracefulShutdown: {
-        loop.eventLoop.execute { loop.assumeIsolated { $0.leaveAndClose() } }
-      }
-    } onCancel: {
-      loop.eventLoop.execute { loop.assumeIsolated { $0.close() } }
+    try await withGracefulShutdownHandler {
+      try await loop.run()
+    } onGracefulShutdown: {
+      loop.eventLoop.execute { loop.assumeIsolated { $0.leaveAndClose() } }
     }
   }
 
@@ -146,7 +142,7 @@ package final class MembershipDaemon: ServiceLifecycle.Service {
     guard let loop else { return }
     loop.eventLoop.execute { [self] in
       let desired = desiredState.withLock { $0 }
-      loop.assumeIsolated { $0.apply(desired) }
+      loop.assumeIsolated { $0.update { $0.apply(desired) } }
     }
   }
 }

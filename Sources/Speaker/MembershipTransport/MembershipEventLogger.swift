@@ -29,15 +29,15 @@ struct MembershipEventLogger {
     logger.info("memberlist started", metadata: ["address": "\(address)"])
   }
 
-  mutating func logSocketsClosed() {
+  mutating func logListenerClosed() {
     logRateLimited(
-      .warning, "the memberlist sockets were closed unexpectedly; reopening them", [:],
+      .warning, "the memberlist TCP socket was closed unexpectedly; reopening it", [:],
       key: "sockets")
   }
 
   mutating func logListenFailure(_ error: MembershipError) {
     logRateLimited(
-      .warning, "cannot open the memberlist sockets; retrying",
+      .warning, "cannot open the memberlist TCP socket; retrying",
       ["reason": "\(error)"], key: "listen")
   }
 

@@ -6,7 +6,7 @@ extension MembershipEventLoop {
   /// Accepts or rejects an inbound connection.
   func accept(_ channel: any Channel) -> EventLoopFuture<Void> {
     let host = channel.remoteAddress.flatMap { MemberAddress($0) }?.unmappedBytes ?? []
-    guard streams.canAccept(from: host), let id = acceptStream() else {
+    guard streams.canAccept(from: host), let id = update({ $0.acceptStream() }) ?? nil else {
       metrics.recordRejectedStream()
       // NIO closes the channel when its initializer fails.
       return channel.eventLoop.makeFailedFuture(MembershipError.tooManyStreams)
@@ -54,7 +54,13 @@ extension MembershipEventLoop {
       close(id)
       return streamEnded(id)
     }
-    receive(bytes, on: id)
+    update { $0.receive(bytes, on: id) }
+  }
+
+  func streamEnded(_ id: StreamID) {
+    _ = streams.remove(id)
+    metrics.recordOpenStreams(streams.count)
+    update { $0.streamEnded(id) }
   }
 
   /// Sends the final response and closes the stream.
@@ -108,28 +114,5 @@ final class StreamHandler: ChannelInboundHandler {
 
   func errorCaught(context: ChannelHandlerContext, error: any Error) {
     context.close(promise: nil)
-  }
-}
-
-/// Forwards received datagrams to the ``MembershipEventLoop``.
-final class DatagramReceiver: ChannelInboundHandler {
-  typealias InboundIn = AddressedEnvelope<ByteBuffer>
-
-  private let loop: MembershipEventLoop
-
-  init(loop: MembershipEventLoop) {
-    self.loop = loop
-  }
-
-  func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-    let envelope = unwrapInboundIn(data)
-    guard let sender = MemberAddress(envelope.remoteAddress) else { return }
-    let bytes = Array(envelope.data.readableBytesView)
-    loop.assumeIsolated { $0.receive(bytes, from: sender) }
-  }
-
-  /// Counts the error without closing the socket, because it affects only one datagram.
-  func errorCaught(context: ChannelHandlerContext, error: any Error) {
-    loop.assumeIsolated { $0.metrics.recordSendFailure() }
   }
 }

@@ -11,8 +11,6 @@ struct MembershipSockets: Sendable {
   let udpSocket: GossipSocket
   /// The address that is advertised to other members.
   let advertisedMemberAddress: MemberAddress
-  /// Fulfilled when one of the two sockets is closed.
-  let closeFuture: EventLoopFuture<Void>
 
   /// The listen backlog. When it is full, the kernel stops responding, so other members would mistake a stalled process
   /// for a dead node.
@@ -48,13 +46,10 @@ struct MembershipSockets: Sendable {
 
   /// Binds both sockets.
   ///
-  /// - Parameters:
-  ///   - acceptStream: Called on the event loop for each inbound connection.
-  ///   - receiver: Creates the handler for received datagrams.
+  /// - Parameter acceptStream: Called on the event loop for each inbound connection.
   static func bind(
     _ configuration: MembershipConfiguration, on eventLoop: any EventLoop,
-    acceptStream: @escaping @Sendable (any Channel) -> EventLoopFuture<Void>,
-    receiver: @escaping @Sendable () -> DatagramReceiver
+    acceptStream: @escaping @Sendable (any Channel) -> EventLoopFuture<Void>
   ) async throws(MembershipError) -> MembershipSockets {
     let address = configuration.bindAddress
     var attempt = 1
@@ -63,21 +58,16 @@ struct MembershipSockets: Sendable {
         let listener = try await listen(configuration, on: eventLoop, acceptStream: acceptStream)
         do {
           let port = listener.localAddress?.port ?? Int(configuration.port)
-          let udpSocket = try await GossipSocket.bind(
-            to: TransportAddress(address, port: UInt16(truncatingIfNeeded: port)), on: eventLoop,
-            receiver: receiver)
+          let udpSocket = try GossipSocket(
+            on: TransportAddress(address, port: UInt16(truncatingIfNeeded: port)))
           guard let host = try await advertisedAddress(configuration, on: eventLoop),
             let advertised = MemberAddress(
               bytes: host.bytes, port: UInt16(truncatingIfNeeded: port))
           else {
-            udpSocket.channel.close(promise: nil)
             throw MembershipError.noAddressToAdvertise
           }
-          let closed = eventLoop.makePromise(of: Void.self)
-          for channel in [listener, udpSocket.channel] { channel.closeFuture.cascade(to: closed) }
           return MembershipSockets(
-            tcpListener: listener, udpSocket: udpSocket, advertisedMemberAddress: advertised,
-            closeFuture: closed.futureResult)
+            tcpListener: listener, udpSocket: udpSocket, advertisedMemberAddress: advertised)
         } catch {
           listener.close(promise: nil)
           throw error
@@ -91,10 +81,6 @@ struct MembershipSockets: Sendable {
         }
       }
     }
-  }
-
-  func close() {
-    for channel in [tcpListener, udpSocket.channel] { channel.close(promise: nil) }
   }
 
   private static func advertisedAddress(

@@ -40,7 +40,7 @@ struct MembershipEventLoggerTests {
     }
     #expect(messages.count == 256)
     now += MembershipEventLogger.suppressionInterval
-    eventLogger.logSocketsClosed()
+    eventLogger.logListenerClosed()
     #expect(messages.count == 257)
   }
 }

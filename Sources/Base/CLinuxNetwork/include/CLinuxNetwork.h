@@ -46,10 +46,9 @@ int32_t cln_set_namespace(int32_t descriptor, int32_t kinds);
 
 // Waiting
 
-int32_t cln_timer_create(void);
-
-/// Makes the timer expire once, after a positive delay.
-void cln_timer_set(int32_t timer, int64_t nanoseconds);
+/// Waits until a descriptor is readable or the timeout expires. Bit 0 of the result is set if `first` is readable, and
+/// bit 1 if `second` is.
+int32_t cln_wait_for_either(int32_t first, int32_t second, int64_t nanoseconds);
 
 int32_t cln_poller_create(void);
 

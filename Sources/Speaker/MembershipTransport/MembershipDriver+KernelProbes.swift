@@ -3,7 +3,7 @@ import NIOCore
 import LinuxNetwork
 
 /// Checks whether the kernel of an unresponsive node is still up, by briefly connecting to its gossip port.
-extension MembershipEventLoop {
+extension MembershipDriver {
   struct PendingKernelProbe {
     let id: KernelProbeID
     let probe: KernelProbe
@@ -19,12 +19,13 @@ extension MembershipEventLoop {
     guard let target = address.socketAddress else { return }
     let probe = target.withSockAddr(KernelProbe.init)
     pendingKernelProbes.append(PendingKernelProbe(id: id, probe: probe))
-    pollKernelProbes(after: Self.initialPollInterval)
+    scheduleKernelProbePoll(after: Self.initialPollInterval)
   }
 
   /// Passes completed probe results to the state machine. Call this method before handling any timer that could
   /// time out a probe.
   func collectKernelProbeResults() {
+    guard !pendingKernelProbes.isEmpty else { return }
     let now = ContinuousClock.now
     var results: [(KernelProbeID, KernelProbeResult)] = []
     pendingKernelProbes.removeAll { pending in
@@ -40,14 +41,14 @@ extension MembershipEventLoop {
     for (id, result) in results { handleKernelProbeResult(result, for: id) }
   }
 
-  private func pollKernelProbes(after delay: Duration) {
-    kernelProbePollTimer?.cancel()
-    kernelProbePollTimer = eventLoop.scheduleTask(in: TimeAmount(delay)) {
-      self.assumeIsolated { loop in
-        loop.collectKernelProbeResults()
-        guard !loop.pendingKernelProbes.isEmpty else { return }
-        loop.pollKernelProbes(after: min(delay * 2, Self.maximumPollInterval))
-      }
-    }
+  func pollKernelProbes() {
+    collectKernelProbeResults()
+    guard !pendingKernelProbes.isEmpty else { return }
+    scheduleKernelProbePoll(after: min(kernelProbePollInterval * 2, Self.maximumPollInterval))
+  }
+
+  private func scheduleKernelProbePoll(after interval: Duration) {
+    kernelProbePollInterval = interval
+    setTimer(.kernelProbePoll, after: interval)
   }
 }
