@@ -46,9 +46,11 @@ import Timekeeping
     }
   }
 
-  /// Waits up to a few seconds for a Pod to become not ready, and returns whether it did.
-  private func becomesNotReady(_ name: String, in harness: ControllerHarness) async throws -> Bool {
-    for _ in 0..<30 {
+  /// Waits for a Pod to become not ready, and returns whether it did.
+  private func becomesNotReady(
+    _ name: String, withinSeconds seconds: Int, in harness: ControllerHarness
+  ) async throws -> Bool {
+    for _ in 0..<seconds * 10 {
       let pod = try await harness.client.get(Pod.self, name, namespace: harness.cluster.namespace)
       if !pod.isReady { return true }
       try await TimeSource.system.sleep(for: .milliseconds(100))
@@ -95,11 +97,15 @@ import Timekeeping
       }
       try await harness.withController(harness.options { $0.marksDeadNodePods = true }) {
         [spares] in
-        // Reports made before the controller has synced are ignored, so repeat them.
-        for _ in 0..<20 {
+        try await harness.createPool("gold", ["203.0.113.1"])
+        try await harness.createService("started")
+        try await harness.waitForService("started", toHave: ["203.0.113.1"])
+        // Reports made before the reconciler has synced are ignored, so repeat them. Allow each attempt enough time,
+        // because retracting a report that has taken effect exempts the node.
+        for _ in 0..<3 {
           try await reportDeadNodes(["w2"], by: invented, in: harness)
           try await reportDeadNodes(["w1"], by: ["w2", "w3"], in: harness)
-          if try await becomesNotReady("web-1", in: harness) { break }
+          if try await becomesNotReady("web-1", withinSeconds: 20, in: harness) { break }
           try await reportDeadNodes([], by: ["w2", "w3"] + invented, in: harness)
         }
         let pod = try await harness.client.get(Pod.resource, "web-1", namespace: namespace)
@@ -138,7 +144,7 @@ import Timekeeping
         }
         try await markReady("spare-0", harness)
         try await publish(ready: [spares[0], spares[2]], notReady: spares[1])
-        #expect(try await !becomesNotReady("spare-2", in: harness))
+        #expect(try await !becomesNotReady("spare-2", withinSeconds: 3, in: harness))
       }
     }
   }
