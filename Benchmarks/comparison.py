@@ -127,12 +127,12 @@ def cpu_seconds(*processes):
     return sum(time.clock_gettime(~process.pid << 3 | 2) for process in processes)
 
 
-def memory_megabytes(process, field):
+def memory_mebibytes(process, field):
     return int(re.search(rf"{field}:\s+(\d+)", pathlib.Path(f"/proc/{process.pid}/status").read_text())[1]) / 1024
 
 
-def private_megabytes(process):
-    return memory_megabytes(process, "RssAnon")
+def private_mebibytes(process):
+    return memory_mebibytes(process, "RssAnon")
 
 
 class Comparison:

@@ -20,7 +20,7 @@ import time
 sys.dont_write_bytecode = True
 from comparison import (
     API, MERGE_PATCH, NAMESPACE, SERVER, Comparison, component_command, component_environment, cpu_seconds, create_pod, create_resource,
-    enter_work_directory, install_metallb, memory_megabytes, shell, spawn, start_control_plane)
+    enter_work_directory, install_metallb, memory_mebibytes, shell, spawn, start_control_plane)
 
 CLIENT_ADDRESS, ETHERTYPE_ARP, SO_RCVBUFFORCE = "198.18.0.1", 0x0806, 33
 # Upstream's default list.
@@ -212,7 +212,7 @@ def idle(speakers):
     rows = Usage(speakers.values()).rows(title, options.seconds, ("CPU time (ms)", "wakeups"))
     connections = shell("ss -Htn state established sport = :6443 dst 198.18.1.0/24").splitlines()
     for kind, field in ("private", "RssAnon"), ("resident", "VmRSS"):
-        rows[f"{len(speakers)} speakers: {kind} memory (MB)"] = sum(memory_megabytes(speaker, field) for speaker in speakers.values()) / len(speakers)
+        rows[f"{len(speakers)} speakers: {kind} memory (MiB)"] = sum(memory_mebibytes(speaker, field) for speaker in speakers.values()) / len(speakers)
     return rows | {f"{len(speakers)} speakers: connections to the API server": len(connections) / len(speakers)}
 
 

@@ -21,7 +21,7 @@ import uuid
 sys.dont_write_bytecode = True
 from comparison import (
     API, SERVER, Comparison, component_command, component_environment, cpu_seconds, create_pod, enter_work_directory, install_metallb,
-    private_megabytes, shell, spawn, start_control_plane)
+    private_mebibytes, shell, spawn, start_control_plane)
 
 NODE_ADDRESS = "198.51.100.2"
 SERVICES, LOAD_BALANCERS, NODES, SPEAKERS = 10_000, 100, 2_000, 50
@@ -171,16 +171,16 @@ def announcement_delay(address):
 
 
 def idle_cost(speaker):
-    """Returns the speaker's private memory in MB, and its CPU time in 30 idle seconds."""
+    """Returns the speaker's private memory in MiB, and its CPU time in 30 idle seconds."""
     cpu = cpu_seconds(speaker)
     time.sleep(30)
-    return private_megabytes(speaker), cpu_seconds(speaker) - cpu
+    return private_mebibytes(speaker), cpu_seconds(speaker) - cpu
 
 
 def measure_small(path):
     with running(path, "speaker") as speaker:
         memory, cpu = idle_cost(speaker)
-    return {"Speaker with a tenth of the other Services: private memory (MB)": memory,
+    return {"Speaker with a tenth of the other Services: private memory (MiB)": memory,
             "Speaker with a tenth of the other Services: CPU time in 30 idle seconds (s)": cpu}
 
 
@@ -190,7 +190,7 @@ def measure_large(path):
         cpu, received = cpu_seconds(speaker), received_megabytes()
         results["Speaker startup: data received (MB)"] = received - start
         results["Speaker startup: CPU time (s)"] = cpu
-        results["Speaker: private memory (MB)"], results["Speaker: CPU time in 30 idle seconds (s)"] = idle_cost(speaker)
+        results["Speaker: private memory (MiB)"], results["Speaker: CPU time in 30 idle seconds (s)"] = idle_cost(speaker)
         cpu, received = cpu_seconds(speaker), received_megabytes()
         change_unrelated_objects()
         wait_until_idle(speaker)

@@ -59,11 +59,11 @@ struct Comparison<Measurements> {
 
   /// Prints the rows for private and resident memory.
   func printMemoryRows(_ moment: String, _ measurements: (Measurements) -> ResourceUsage) {
-    let megabyte = Double(1 << 20)
-    printRow("Private memory \(moment)", "MB") {
-      Double(measurements($0).anonymousBytes) / megabyte
+    let mebibyte = Double(1 << 20)
+    printRow("Private memory \(moment)", "MiB") {
+      Double(measurements($0).anonymousBytes) / mebibyte
     }
-    printRow("Resident memory", "MB") { Double(measurements($0).residentBytes) / megabyte }
+    printRow("Resident memory", "MiB") { Double(measurements($0).residentBytes) / mebibyte }
   }
 
   /// Formats a value with at least two significant digits.

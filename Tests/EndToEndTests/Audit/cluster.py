@@ -7,15 +7,14 @@ import json
 import os
 import pathlib
 import ssl
-import subprocess
+import sys
 import time
 
 from permissions import Request
 
-CHECKOUT = pathlib.Path(__file__).resolve().parents[3]
-KUBERNETES = CHECKOUT / ".build/kubernetes/bin"
-NAMESPACE = "metallb-system"
-MERGE_PATCH = "application/merge-patch+json"
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "Benchmarks"))
+from comparison import BINARIES, MERGE_PATCH, NAMESPACE, ROOT, enter_work_directory, shell, spawn  # noqa: E402
+
 NODE = "node-1"
 SERVER = "198.18.0.1"
 # This limit, in seconds, only ends a step that would never succeed.
@@ -23,13 +22,8 @@ TIME_LIMIT = 300
 processes = {}
 
 
-def shell(command):
-    return subprocess.run(["sh", "-ec", command], check=True, stdout=subprocess.PIPE, text=True).stdout
-
-
 def start(name, command, environment=None):
-    with open(f"{name}.log", "a") as log:
-        processes[name] = subprocess.Popen(command, stdout=log, stderr=log, env={"PATH": os.environ["PATH"]} | (environment or {}))
+    processes[name] = spawn(command, f"{name}.log", environment)
 
 
 @functools.cache
@@ -112,8 +106,8 @@ def define(group, kind, scope="Cluster"):
 
 def install(manifest):
     """Applies a manifest from bundle/, and returns its objects."""
-    command = f"{KUBERNETES}/kubectl --kubeconfig admin.kubeconfig --cache-dir cache apply --server-side --validate=false -o json"
-    return json.loads(shell(f"{command} -f {CHECKOUT}/bundle/{manifest}"))["items"]
+    command = f"{BINARIES}/kubectl --kubeconfig admin.kubeconfig --cache-dir cache apply --server-side --validate=false -o json"
+    return json.loads(shell(f"{command} -f {ROOT}/bundle/{manifest}"))["items"]
 
 
 def write_kubeconfig(name, token):
@@ -125,6 +119,7 @@ def write_kubeconfig(name, token):
 
 
 def start_control_plane():
+    enter_work_directory()
     shell(f"""ip link add switch address 02:00:00:00:00:01 up type bridge
         ip address add {SERVER}/24 dev switch
         echo admin,admin,admin,system:masters >tokens
@@ -135,9 +130,9 @@ def start_control_plane():
     pathlib.Path("policy").write_text(json.dumps({
         "apiVersion": "audit.k8s.io/v1", "kind": "Policy", "omitStages": ["RequestReceived"],
         "rules": [{"level": "Metadata", "userGroups": [f"system:serviceaccounts:{NAMESPACE}"]}]}))
-    start("etcd", [KUBERNETES / "etcd", "--data-dir=etcd", "--unsafe-no-fsync"])
+    start("etcd", [BINARIES / "etcd", "--data-dir=etcd", "--unsafe-no-fsync"])
     start("apiserver", [
-        KUBERNETES / "kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", "--cert-dir=certs", "--token-auth-file=tokens",
+        BINARIES / "kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", "--cert-dir=certs", "--token-auth-file=tokens",
         f"--advertise-address={SERVER}", "--service-cluster-ip-range=10.96.0.0/16", "--enable-aggregator-routing", "--allow-privileged",
         "--authorization-mode=RBAC", "--enable-admission-plugins=OwnerReferencesPermissionEnforcement",
         "--audit-policy-file=policy", "--audit-log-path=audit",

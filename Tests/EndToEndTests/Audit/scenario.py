@@ -209,9 +209,6 @@ def run_on_openshift():
     return permissions.granted(objects)
 
 
-if b"hack/isolate" not in pathlib.Path("/proc/1/cmdline").read_bytes():
-    sys.exit("error: run this script as root, with hack/isolate")
-os.chdir(os.environ["TMPDIR"])
 try:
     start_control_plane()
     node = apply("v1", "Node", NODE, None, metadata={"labels": {"kubernetes.io/hostname": NODE}})
