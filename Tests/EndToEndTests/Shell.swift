@@ -215,6 +215,9 @@ extension Shell {
       \(removal)
       until [ -z "$(kubectl get pods -o name)" ]; do sleep 0.2; done
       """)
+    // The router must not carry any state into the next test either.
+    let reset = Benchmark.isRunning ? "vtysh -c 'clear bgp *'" : #"birdc restart '"bgp*"'"#
+    try await self(#"eval "$(hack/lab env)" && on_router \#(reset)"#)
   }
 
   /// Applies the sample pool and the sample Service, and waits until the Service responds.
