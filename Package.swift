@@ -374,6 +374,7 @@ let groups: [[Target]] = [
           "NamespaceTesting", "FRR", "HostRules", "FuzzTargets", "PathTracing", "ServiceAssignment",
           "FRRControl", "FRRTesting", "ClusterConfiguration", "KubernetesYAML",
           "BFD", "OperatorRendering", coreMetrics, logging, nioCore, nioPosix, serviceLifecycle,
+          .product(name: "ServiceLifecycleTestKit", package: "swift-service-lifecycle"),
         ], exclude: ["spec-fields.yaml"]),
       tests("SpeakerSimulation", ["Membership", "NetworkAddresses", "SeededRandomness"]),
     ]),

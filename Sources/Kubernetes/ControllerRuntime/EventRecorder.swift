@@ -26,6 +26,8 @@ package final class EventRecorder: ServiceLifecycle.Service {
   /// The maximum time that an event is deferred in favor of more urgent requests.
   private static let maximumDeferral = Duration.seconds(5)
   private static let pollInterval = Duration.milliseconds(50)
+  /// More than this many queued events are sent on a dedicated connection, which takes less CPU time per request.
+  private static let backlogThreshold = 32
   /// How long to suppress events after RBAC has denied an event.
   private static let suppressionPeriod = Duration.seconds(60)
 
@@ -162,6 +164,8 @@ package final class EventRecorder: ServiceLifecycle.Service {
   }
 
   private func send(_ content: EventContent, _ correlator: inout EventCorrelator) async {
+    let hasBacklog = state.withLock { $0.queue.count > Self.backlogThreshold }
+    let client = hasBacklog ? client.withConnections(.dedicated) : client
     var decision = correlator.decide(content, now: time.now, wallTime: time.wallClock)
     var failures = 0
     while true {

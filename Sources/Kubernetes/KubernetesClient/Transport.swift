@@ -57,7 +57,7 @@ final class Transport: Sendable {
   private let hostHeader: String?
   private let httpClientConfiguration: HTTPClient.Configuration
   /// The connection pools for the most recent credentials.
-  private let currentPools =
+  let currentPools =
     Mutex<[APIClient.ConnectionMode: (tlsGeneration: Int, pool: ConnectionPool)]>([:])
 
   init(configuration: ClientConfiguration, userAgent: String, time: TimeSource) {

@@ -74,7 +74,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
     case start
     /// Schedules a subject once its delay has passed.
     case due(Object.Subject)
-    /// Writes the status of the oldest subject in a queue. There is one work item per worker, which limits the queue's
+    /// Writes the subjects in a queue, oldest first. There is one work item per worker, which limits the queue's
     /// concurrency.
     case write(WritePriority, worker: Int)
   }
@@ -157,7 +157,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
       time: reconciler.time, logger: reconciler.logger)
     cache.informer.skipOwnWrites(
       lastWrite: { [self] name in state.withLock { $0.pendingWrites.lastWrite(of: name) } },
-      hasBacklog: { [self] in !state.withLock(\.backlog.subjects.isEmpty) },
+      hasBacklog: { [self] in !state.withLock { $0.backlog.subjects.isEmpty } },
       willRelist: { [self] in
         let written = state.withLock { $0.pendingWrites.discardCompletedWrites() }
         // The delay lets the watch deliver a write that is newer than the list.
@@ -219,17 +219,27 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
       wakeWorkers(for: .immediate)
     case .due(let subject): schedule(subject)
     case .write(let priority, _):
+      try await drainQueue(priority)
+    }
+    return .done
+  }
+
+  /// Writes the subjects in a queue until it is empty or the speaker shuts down. Throws `CancellationError`.
+  private func drainQueue(_ priority: WritePriority) async throws {
+    while !Task.isShuttingDownGracefully {
+      try Task.checkCancellation()
       if state.withLock({ $0.divertToBacklog() }) { wakeWorkers(for: .backlog) }
-      while priority == .backlog, reconciler.core.shouldPauseBacklogs {
+      if priority == .backlog, reconciler.core.shouldPauseBacklogs {
         try await reconciler.time.sleep(for: Self.backlogPollInterval)
+        continue
       }
       guard let source = state.withLock({ $0.source }),
         let subject = state.withLock({ $0.beginWrite(priority: priority) })
-      else { return .done }
+      else { return }
       try await process(subject, source: source)
-      return .requeue(after: .zero)
+      // Subjects that need no request would otherwise hold up the thread that serves all API connections.
+      await Task.yield()
     }
-    return .done
   }
 
   /// Reconciles an active subject. Each subject has its own retry backoff, so a failure does not block the queue.

@@ -1,19 +1,30 @@
 import KubernetesAPI
-import KubernetesClient
 import KubernetesTesting
 import Logging
 import ManualTime
 import ServiceLifecycle
+import Synchronization
 import Testing
 import Timekeeping
 
 @testable import ControllerRuntime
+@testable import KubernetesClient
 
 private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
 @Suite(.timeLimit(.minutes(3))) struct EventRecorderTests {
   private func service(_ namespace: String) -> KubernetesAPI.Service {
     KubernetesAPI.Service(metadata: ObjectMeta(name: "svc", namespace: namespace, uid: "u"))
+  }
+
+  /// Sends the queued events by running the recorder and shutting it down gracefully.
+  private func flush(_ recorder: EventRecorder) async throws {
+    let group = ServiceGroup(services: [recorder], logger: noOpLogger)
+    try await withThrowingTaskGroup(of: Void.self) { tasks in
+      tasks.addTask { try await group.run() }
+      await group.triggerGracefulShutdown()
+      try await tasks.waitForAll()
+    }
   }
 
   @Test func `repeated events increment the count of a single Event`() async throws {
@@ -46,6 +57,20 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     }
   }
 
+  @Test(arguments: [(count: 3, isBacklog: false), (count: 40, isBacklog: true)])
+  func `only a backlog opens a dedicated connection`(count: Int, isBacklog: Bool) async throws {
+    try await withTestCluster { cluster in
+      let client = APIClient(configuration: cluster.configuration).withConnections(.shared)
+      let recorder = EventRecorder(
+        client: client, component: "c", time: TimeSource(clock: ManualClock()), logger: noOpLogger)
+      for _ in 0..<count {
+        recorder.record(.normal, reason: "R", "m", on: service(cluster.namespace))
+      }
+      try await flush(recorder)
+      #expect(client.transport.currentPools.withLock { $0[.dedicated] != nil } == isBacklog)
+    }
+  }
+
   @Test func `recording never blocks, and overflowing events are dropped and counted`() {
     let recorder = EventRecorder(
       client: APIClient(configuration: ClientConfiguration(server: "http://127.0.0.1:1")),
@@ -67,12 +92,7 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
       recorder.record(.warning, reason: "Failed", "m", on: service(cluster.namespace))
       recorder.record(.normal, reason: "Third", "m", on: service(cluster.namespace))
       #expect(recorder.droppedCount == 2)
-      let group = ServiceGroup(services: [recorder], logger: noOpLogger)
-      try await withThrowingTaskGroup(of: Void.self) { tasks in
-        tasks.addTask { try await group.run() }
-        await group.triggerGracefulShutdown()
-        try await tasks.waitForAll()
-      }
+      try await flush(recorder)
       let events = try await cluster.client.list(Event.self, namespace: cluster.namespace).items
       #expect(Set(events.compactMap(\.reason)) == ["First", "Failed"])
     }

@@ -1,16 +1,17 @@
 import Announcement
 import KubernetesAPI
-import KubernetesClient
 import KubernetesTesting
 import Logging
 import ManualTime
 import MetalLBAPI
 import PrometheusMetrics
+import ServiceLifecycleTestKit
 import Synchronization
 import Testing
 import Timekeeping
 
 @testable import ControllerRuntime
+@testable import KubernetesClient
 @testable import MetalLBSpeaker
 
 /// Tests the status writer. The manager is not started, so each test dequeues keys itself.
@@ -35,6 +36,18 @@ import Timekeeping
     }
 
     func mayCreate() async throws -> Bool { throw Failure() }
+  }
+
+  /// A status source that has a status for every Service.
+  private struct StandbySource: NodeStatusSource {
+    typealias Object = ServiceL2Status
+
+    var willWrite: @Sendable () -> Void = {}
+
+    func desiredStatus(of service: NamespacedName) -> Writer.DesiredStatus {
+      willWrite()
+      return .present(ServiceL2Status.makeStandbyStatus(for: service, node: "node1", terms: [:]))
+    }
   }
 
   private let clock = ManualClock()
@@ -65,8 +78,56 @@ import Timekeeping
   /// Reconciles keys until none is queued.
   private func drain(_ reconciler: StatusReconciler) async throws {
     while reconciler.queue.count > 0, let key = await reconciler.queue.next() {
-      if case .requeue = try await reconciler.reconcile(key) { reconciler.queue.add(key) }
+      _ = try await reconciler.reconcile(key)
       reconciler.queue.done(key)
+    }
+  }
+
+  /// Schedules the Services on a new writer, and runs it until it stops. Returns the writer's client.
+  private func write(
+    _ services: [NamespacedName], from source: StandbySource, isPaused: Bool = false,
+    _ fixture: SpeakerFixture
+  ) async throws -> APIClient {
+    let client = APIClient(configuration: fixture.cluster.configuration).withConnections(.shared)
+    let reconciler = try makeReconciler(fixture.options(node: fixture.nodes[0]), client: client)
+    let cache: NodeStatusCache<ServiceL2Status> = makeCache(fixture)
+    let writer = reconciler.makeWriter(for: cache)
+    async let _ = cache.informer.run()
+    if isPaused {
+      reconciler.core.started.open()
+      reconciler.core.recordAnnouncementChange()
+    }
+    for service in services { writer.schedule(service) }
+    writer.start(source: source)
+    try await drain(reconciler)
+    return client
+  }
+
+  @Test(arguments: [false, true])
+  func `Only a backlog opens dedicated connections`(isBacklog: Bool) async throws {
+    try await SpeakerFixture.with(nodes: 1) { fixture in
+      let services = isBacklog ? backlogServices : [fixture.service]
+      let client = try await write(services, from: StandbySource(), fixture)
+      #expect(client.transport.currentPools.withLock { $0[.dedicated] != nil } == isBacklog)
+    }
+  }
+
+  @Test(arguments: [false, true])
+  func `A shutdown does not wait for the backlog`(isPaused: Bool) async throws {
+    try await SpeakerFixture.with(nodes: 1) { fixture in
+      _ = try await testGracefulShutdown { trigger in
+        let source = StandbySource { trigger.triggerGracefulShutdown() }
+        async let client = write(backlogServices, from: source, isPaused: isPaused, fixture)
+        if isPaused {
+          await clock.waitForSleepers()
+          trigger.triggerGracefulShutdown()
+          clock.advance(by: .seconds(2))
+        }
+        return try await client
+      }
+      let written = try await fixture.client.list(
+        ServiceL2Status.self, namespace: fixture.namespace)
+      #expect(written.items.count == (isPaused ? 0 : 1))
     }
   }
 
