@@ -5,7 +5,7 @@ import NIOPosix
 extension MembershipEventLoop {
   /// Accepts or rejects an inbound connection.
   func accept(_ channel: any Channel) -> EventLoopFuture<Void> {
-    let host = channel.remoteAddress.flatMap { MemberAddress($0) }?.unmappedBytes ?? []
+    let host = channel.remoteAddress?.ipAddress ?? ""
     guard streams.canAccept(from: host), let id = update({ $0.acceptStream() }) ?? nil else {
       metrics.recordRejectedStream()
       // NIO closes the channel when its initializer fails.

@@ -150,22 +150,6 @@ extension IPAddress {
 }
 
 extension MemberAddress {
-  /// Converts a socket address. Returns nil if it is not an IP address.
-  init?(_ address: SocketAddress) {
-    // In `sockaddr_in`, the address follows the family and port. In `sockaddr_in6`, it follows the family, port
-    // and flow information.
-    let addressRange: Range<Int>
-    switch address {
-    case .v4: addressRange = 4..<8
-    case .v6: addressRange = 8..<24
-    case .unixDomainSocket: return nil
-    }
-    let bytes = address.withSockAddr { pointer, size in
-      Array(UnsafeRawBufferPointer(start: pointer, count: size)[addressRange])
-    }
-    self.init(bytes: bytes, port: UInt16(truncatingIfNeeded: address.port ?? 0))
-  }
-
   /// The socket address. It is never nil in practice, because a member's address has 4 or 16 bytes.
   var socketAddress: SocketAddress? {
     try? SocketAddress(packedIPAddress: ByteBuffer(bytes: unmappedBytes), port: Int(port))

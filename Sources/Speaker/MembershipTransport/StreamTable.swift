@@ -16,26 +16,26 @@ struct StreamTable {
   private struct Entry {
     var channel: any Channel
     /// The remote address of an inbound connection.
-    var host: [UInt8]?
+    var host: String?
     var bytesReceived = 0
     var isFinishing = false
     var isInputClosed = false
   }
 
   private var entries: [StreamID: Entry] = [:]
-  private var connectionCountsByHost: [[UInt8]: Int] = [:]
+  private var connectionCountsByHost: [String: Int] = [:]
   private var inboundByteCount = 0
 
   var count: Int { entries.count }
 
-  func canAccept(from host: [UInt8]) -> Bool {
+  func canAccept(from host: String) -> Bool {
     connectionCountsByHost[host, default: 0] < Self.maximumConnectionsPerHost
   }
 
   /// Adds a connection.
   ///
   /// - Parameter host: The host that opened the connection, or nil for an outbound connection.
-  mutating func add(_ id: StreamID, _ channel: any Channel, from host: [UInt8]?) {
+  mutating func add(_ id: StreamID, _ channel: any Channel, from host: String?) {
     entries[id] = Entry(channel: channel, host: host)
     if let host { connectionCountsByHost[host, default: 0] += 1 }
   }
