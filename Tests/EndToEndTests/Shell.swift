@@ -1,5 +1,6 @@
 import Foundation
 import KubernetesAPI
+import NetworkLab
 import Subprocess
 import Synchronization
 
@@ -9,6 +10,8 @@ struct Shell: Sendable {
 
   /// The shell for the cluster that all tests in ``SharedLabTests`` use.
   @TaskLocal static var shared: Shell?
+
+  private static var router: RouterSoftware { Benchmark.isRunning ? .frr : .bird }
 
   struct Failure: Error, CustomStringConvertible {
     var description: String
@@ -29,13 +32,11 @@ struct Shell: Sendable {
     let kubeconfig = directory.appending(path: "kubeconfig").path
     var arguments =
       [
-        "up", "--dual-stack", "--kubeconfig", kubeconfig,
+        "up", "--dual-stack", "--kubeconfig", kubeconfig, "--router", router.rawValue,
         "--image", "localhost/metallb:v\(SharedLabTests.olderManifestVersion)",
       ] + options
     // Benchmarks use the default Kubernetes timing.
-    arguments +=
-      Benchmark.isRunning
-      ? ["--router", "frr"] : ["--router", "bird", "--node-grace-period", "16"]
+    if !Benchmark.isRunning { arguments += ["--node-grace-period", "16"] }
     if let binary = SharedLabTests.previousBinary { arguments += ["--previous", binary] }
     if let directory = Implementation.upstreamDirectory { arguments += ["--upstream", directory] }
     _ = try await RunningProcess.run(executable: "metallb-lab", arguments) { lab in
@@ -216,8 +217,7 @@ extension Shell {
       until [ -z "$(kubectl get pods -o name)" ]; do sleep 0.2; done
       """)
     // The router must not carry any state into the next test either.
-    let reset = Benchmark.isRunning ? "vtysh -c 'clear bgp *'" : #"birdc restart '"bgp*"'"#
-    try await self(#"eval "$(hack/lab env)" && on_router \#(reset)"#)
+    try await self(#"eval "$(hack/lab env)" && on_router \#(Self.router.resetCommand)"#)
   }
 
   /// Applies the sample pool and the sample Service, and waits until the Service responds.

@@ -30,10 +30,10 @@ package enum RouterSoftware: String, Sendable, Hashable, CaseIterable {
   }
 
   /// The command that resets all BGP sessions.
-  var resetCommand: String {
+  package var resetCommand: String {
     switch self {
     case .frr: "vtysh -c 'clear bgp *'"
-    case .bird: "birdc restart all"
+    case .bird: #"birdc restart '"bgp*"'"#
     }
   }
 
