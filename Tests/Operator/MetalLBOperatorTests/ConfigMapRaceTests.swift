@@ -24,10 +24,7 @@ import Testing
   func `A user's document survives a delayed write of the operator`(write: Write) async throws {
     try await withOperatorFixture { fixture in
       try await fixture.withOperator {
-        try await fixture.createMetalLB()
-        try await fixture.eventuallyCondition("Progressing", "True")
         let fault = try await delay(write, fixture)
-        while fault.counts.affected == 0 { try await Task.sleep(for: .milliseconds(20)) }
         let configMap = ConfigMap(
           metadata: ObjectMeta(name: "config", namespace: fixture.namespace),
           data: ["config": Self.document])
@@ -44,8 +41,29 @@ import Testing
     }
   }
 
+  @Test func `Another application's data survives a delayed creation`() async throws {
+    try await withOperatorFixture { fixture in
+      try await fixture.withOperator {
+        let fault = try await delay(.creation, fixture)
+        let metadata = ObjectMeta(name: "config", namespace: fixture.namespace)
+        _ = try await fixture.client.create(
+          ConfigMap(metadata: metadata, data: ["color": "blue"]),
+          options: WriteOptions(fieldManager: "helm"))
+        fault.remove()
+        try await fixture.cluster.eventually(AddressPool.self, "gold", "the pool has a status") {
+          $0?.status?.conditions?.isEmpty == false
+        }
+        let configMap = try await fixture.client.get(
+          ConfigMap.self, "config", namespace: fixture.namespace)
+        #expect(configMap.data?["color"] == "blue")
+      }
+    }
+  }
+
   /// Causes a write, which the operator's client retries until the returned fault is removed.
   private func delay(_ write: Write, _ fixture: OperatorFixture) async throws -> InjectedFault {
+    try await fixture.createMetalLB()
+    try await fixture.eventuallyCondition("Progressing", "True")
     switch write {
     case .creation: break
     case .adoption, .cleanupAfterAdoption:
@@ -69,6 +87,7 @@ import Testing
     } else {
       try await fixture.createPool("gold", ["192.0.2.0/28"])
     }
+    try await fixture.waitUntil("the operator has tried to write") { fault.counts.affected > 0 }
     return fault
   }
 }

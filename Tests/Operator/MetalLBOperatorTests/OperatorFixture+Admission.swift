@@ -33,7 +33,7 @@ extension OperatorFixture {
         subjects: [Subject(kind: "ServiceAccount", name: name, namespace: namespace)]))
     let account = try await cluster.createAccount(
       name, rules(ClusterRole.resource, ClusterRoleBinding.resource))
-    try await waitForCaches("the operator has its permissions") { [namespace] in
+    try await waitUntil("the operator has its permissions") { [namespace] in
       do {
         _ = try await account.get(Namespace.self, namespace)
         _ = try await account.list(Node.self)
@@ -106,14 +106,14 @@ extension OperatorFixture {
 
   private func waitForAdmission(admits: Bool, _ pod: PodSpec) async throws {
     let account = try await operatorClient()
-    try await waitForCaches("admission has the new settings") {
+    try await waitUntil("admission has the new settings") {
       try await (admissionError(pod, as: account) == nil) == admits
     }
   }
 
-  /// Polls until a condition holds, because there is no event when the API server updates its authorization and
-  /// admission caches.
-  private func waitForCaches(
+  /// Polls until a condition holds, for changes that cause no event, such as updates of the API server's authorization
+  /// and admission caches.
+  func waitUntil(
     _ description: Comment, _ condition: @escaping @Sendable () async throws -> Bool
   ) async throws {
     let isSatisfied = try await TimeSource.system.withTimeout(.seconds(60)) {
