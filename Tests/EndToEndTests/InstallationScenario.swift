@@ -54,7 +54,7 @@ enum InstallationScenario {
     """
 
   private static let releaseImageCheck = """
-    kubectl -n metallb-system get pods -o jsonpath='{..image}' | grep -F "$REGISTRY/metallb@sha256:"
+    kubectl -n metallb-system get pods -o jsonpath='{..image}' | grep -F "$REGISTRY/metallb:v\(ProductVersion.current)@sha256:"
     """
 
   /// The stages run in order. The steps of one stage are independent, and run concurrently.

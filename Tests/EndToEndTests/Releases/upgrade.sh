@@ -31,7 +31,7 @@ install_release() { # VERSION
   system wait --for=condition=Available deployment --all --timeout=5m
   kubectl apply -f samples/metallb.yaml
   read -r name digest < <(grep -F "/metallb:v$1 " "$files/digests.txt")
-  wait_until all_pods_use "${name%:*}@$digest"
+  wait_until all_pods_use "$name@$digest"
   system wait --for=condition=Available metallb/metallb --timeout=5m
   system wait --for=delete daemonset/speaker-image --timeout=5m
   system rollout status daemonset/speaker --timeout=5m
@@ -63,7 +63,8 @@ wait_until grep -F '"streams": 20,' "$work/traffic.log"
 install_release "$4"
 on_client ip neighbour flush to "$address"
 on_client curl --silent --show-error --fail --max-time 5 "http://$address/"
-"$TMPDIR/kubectl-metallb" status
+"$TMPDIR/kubectl-metallb" status | tee "$work/status.log"
+grep -qF "MetalLB $4" "$work/status.log"
 sleep 30 # load.py counts a silent stream as broken after this time.
 kill -0 $client
 traffic=$(tail -n 1 "$work/traffic.log")
