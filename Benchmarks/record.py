@@ -61,8 +61,8 @@ def rest():
         raise RuntimeError("rest.py failed")
 
 
-def workload(name, count, rounds):
-    arguments = ["100", "--rounds=1"] if options.smoke else [str(count), f"--rounds={options.rounds or rounds}"]
+def workload(name, count):
+    arguments = ["100", "--rounds=1"] if options.smoke else [str(count), f"--rounds={options.rounds}"]
     text = output("hack/isolate", f"{options.binaries}/workload-benchmark", name, "--samples", *arguments)
     return [line.split("\t") for line in text.splitlines() if "\t" in line]
 
@@ -83,11 +83,11 @@ def failover():
 BENCHMARKS = {
     "size": size,
     "rest": rest,
-    "speaker": lambda: workload("speaker", 5000, rounds=3),
+    "speaker": lambda: workload("speaker", 5000),
     "failover": failover,
-    "backlog": lambda: workload("backlog", 2000, rounds=1),
-    "bgp-services": lambda: workload("bgp-services", 1000, rounds=1),
-    "bgp": lambda: workload("bgp", 100_000, rounds=1),
+    "backlog": lambda: workload("backlog", 2000),
+    "bgp-services": lambda: workload("bgp-services", 1000),
+    "bgp": lambda: workload("bgp", 100_000),
 }
 
 
@@ -137,7 +137,7 @@ parser = argparse.ArgumentParser(prog="hack/bench record", description=__doc__, 
 add_lab_options(parser, benchmarks=list(BENCHMARKS))
 parser.add_argument("--upstream-name", default=pathlib.Path(UPSTREAM or "").name, metavar="TEXT",
                     help="description of upstream's build (default: the name of its directory)")
-parser.add_argument("--rounds", type=int, help="number of rounds of speaker (default: 3), and of backlog, bgp-services and bgp (default: 1)")
+parser.add_argument("--rounds", type=int, default=3, help="number of rounds of speaker, backlog, bgp-services and bgp (default: 3)")
 parser.add_argument("--smoke", action="store_true", help="test the benchmarks with small sizes, and write to .build/smoke-results.json")
 options = parser.parse_args()
 if not UPSTREAM:

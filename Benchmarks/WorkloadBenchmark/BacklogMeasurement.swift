@@ -8,7 +8,7 @@ struct BacklogMeasurement: Sendable {
   /// The corresponding time for a bare loop that lists the Services and writes each status, with
   /// ``BenchmarkCluster/requestConcurrency`` concurrent requests.
   var baselineTime: Duration
-  /// The resource usage at the time of the last write.
+  /// The resource usage once the controller is idle again.
   var resourceUsage: ResourceUsage
 
   /// Runs the measurement. The Services start without addresses, and their addresses are cleared afterward.
@@ -23,7 +23,10 @@ struct BacklogMeasurement: Sendable {
     written = try await cluster.serviceWriteWatcher
     start = .now
     (time, resourceUsage) = try await cluster.withController(implementation) { processID in
-      (try await written.waitForWrites(count) - start, try ResourceUsage(process: processID))
+      (
+        try await written.waitForWrites(count) - start,
+        try await ResourceUsage.onceIdle(process: processID)
+      )
     }
     let served = Set(try await cluster.services.flatMap(\.ingressIPs)).count
     guard served == count else {

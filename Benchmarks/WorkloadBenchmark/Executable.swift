@@ -69,6 +69,20 @@ struct ResourceUsage: Sendable {
     }
   }
 
+  /// Returns the usage once the process has finished its deferred work, such as status writes and events. Throws if it
+  /// is still busy after ten minutes.
+  static func onceIdle(process: Int32) async throws -> Self {
+    let deadline = ContinuousClock.now + .seconds(600)
+    while .now < deadline {
+      let before = try Self(process: process)
+      try await Task.sleep(for: .seconds(2))
+      let after = try Self(process: process)
+      let isIdle = after.cpuTime - before.cpuTime <= .milliseconds(20)
+      if isIdle { return after }
+    }
+    throw BenchmarkError(description: "process \(process) did not become idle")
+  }
+
   private static func read(_ path: String) throws -> String {
     try String(contentsOfFile: path, encoding: .utf8)
   }

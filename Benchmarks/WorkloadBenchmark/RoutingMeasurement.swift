@@ -32,7 +32,7 @@ struct RoutingMeasurement: Sendable {
   /// The time from the start of the speaker until the last router has the last route, or nil on timeout.
   var startupTime: Duration?
   var resourceUsage: ResourceUsage
-  /// The timings of endpoint changes that are made in quick succession, right after startup.
+  /// The timings of endpoint changes that are made in quick succession, once the speaker is idle.
   var rapidChanges: [ChangeTiming]
   /// The timings of later endpoint changes, each made after a 300 ms pause.
   var isolatedChanges: [ChangeTiming]
@@ -53,14 +53,15 @@ struct RoutingMeasurement: Sendable {
             let sinks = try RouteSinks.acceptSessions(at: Self.routers)
             return (sinks, try sinks.waitForRoutes(count))
           }
-          let measurements = try ResourceUsage(process: processID)
           guard let end else {
-            return (Duration?.none, measurements, [ChangeTiming](), [ChangeTiming]())
+            let usage = try ResourceUsage(process: processID)
+            return (Duration?.none, usage, [ChangeTiming](), [ChangeTiming]())
           }
+          let usage = try await ResourceUsage.onceIdle(process: processID)
           // FRR 8.4 loses withdrawals in the first moments of a session. See findings/frr-withdrawal-while-coalescing.sh.
           if backend == .frr { try await Task.sleep(for: .seconds(3)) }
           return try await (
-            end - start, measurements,
+            end - start, usage,
             Self.measureChanges(services, after: .milliseconds(20), cluster, sinks),
             Self.measureChanges(
               services.prefix(Self.isolatedChangeCount / 2), after: .milliseconds(300), cluster,
@@ -93,11 +94,14 @@ struct RoutingMeasurement: Sendable {
   static func prepare(_ count: Int, _ cluster: BenchmarkCluster) async throws {
     let namespace = BenchmarkCluster.namespace
     for router in routers {
+      var spec = BGPPeer.Spec(
+        myASN: 64512, peerASN: RouteSinks.asNumber.rawValue, peerAddress: "\(router)")
+      // The routers send no KEEPALIVE while the speaker writes its status objects.
+      spec.holdTime = "1h"
       _ = try await cluster.client.create(
         BGPPeer(
           metadata: ObjectMeta(name: "router-\(router.rawValue & 0xff)", namespace: namespace),
-          spec: BGPPeer.Spec(
-            myASN: 64512, peerASN: RouteSinks.asNumber.rawValue, peerAddress: "\(router)")))
+          spec: spec))
     }
     _ = try await cluster.client.create(
       BGPAdvertisement(metadata: ObjectMeta(name: "all", namespace: namespace), spec: .init()))

@@ -13,7 +13,7 @@ struct SpeakerMeasurement: Sendable {
 
   /// The phase from the start of the process until every address has been announced once.
   var announcements: Phase
-  /// The phase from the announcement of the last address until the last status object is written.
+  /// The phase from the announcement of the last address until the last status object has its status.
   var statusWrites: Phase
 
   static func measure(
@@ -35,9 +35,23 @@ struct SpeakerMeasurement: Sendable {
       let end = try await written.waitForWrites(count)
       var usage = try ResourceUsage(process: process)
       usage.cpuTime -= initialUsage.cpuTime
+      try await requireStatuses(count, implementation, cluster)
       return Self(
         announcements: Phase(time: announced - start, resourceUsage: initialUsage),
         statusWrites: Phase(time: end - announced, resourceUsage: usage))
+    }
+  }
+
+  /// Throws unless `count` Services have a status, so that all implementations are measured for the same work.
+  private static func requireStatuses(
+    _ count: Int, _ implementation: Implementation, _ cluster: BenchmarkCluster
+  ) async throws {
+    let objects = try await cluster.client.list(
+      ServiceL2Status.self, namespace: BenchmarkCluster.namespace)
+    let found = Set(objects.items.compactMap { $0.status?.serviceName }).count
+    guard found == count else {
+      throw BenchmarkError(
+        description: "\(implementation): expected a status for \(count) Services, found \(found)")
     }
   }
 }

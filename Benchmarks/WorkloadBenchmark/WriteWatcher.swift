@@ -1,8 +1,10 @@
 import KubernetesAPI
 import KubernetesClient
 
-/// Counts the objects of a kind that are written after the watcher is created. It uses a watch, because polling would
+/// Counts the objects of a kind that are updated after the watcher is created. It uses a watch, because polling would
 /// slow down the server.
+///
+/// A creation does not count, because the status of a new object takes a second request.
 struct WriteWatcher {
   private let startWatch: (_ version: String?) async throws -> WatchStream.Iterator
   private var events: WatchStream.Iterator
@@ -24,7 +26,7 @@ struct WriteWatcher {
     events = try await startWatch(resourceVersion)
   }
 
-  /// Returns the moment at which `count` objects have been created or changed. Throws if that takes more than 15 minutes.
+  /// Returns the moment at which `count` objects have been updated. Throws if that takes more than 15 minutes.
   @discardableResult
   mutating func waitForWrites(_ count: Int) async throws -> ContinuousClock.Instant {
     let deadline = ContinuousClock.now + .seconds(900)
@@ -35,7 +37,8 @@ struct WriteWatcher {
           description: "timed out after \(writtenObjectNames.count) of \(count) writes")
       }
       switch try await events.next() {
-      case .added(let object), .modified(let object):
+      case .added(let object): resourceVersion = object.identity.version
+      case .modified(let object):
         let identity = object.identity
         writtenObjectNames.insert(identity.key.name)
         resourceVersion = identity.version

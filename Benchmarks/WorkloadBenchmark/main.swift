@@ -57,6 +57,9 @@ func measureSpeaker(_ count: Int, _ cluster: BenchmarkCluster) async throws {
   table.printRow("CPU time for the status writes", "s") {
     $0.statusWrites.resourceUsage.cpuTime.seconds
   }
+  table.printRow("Total CPU time", "s") {
+    ($0.announcements.resourceUsage.cpuTime + $0.statusWrites.resourceUsage.cpuTime).seconds
+  }
   table.printMemoryRows("at the end", \.statusWrites.resourceUsage)
 }
 

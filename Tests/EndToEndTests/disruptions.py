@@ -83,7 +83,7 @@ def counting_resets(name, address=ADDRESS, path="/stream", reports_failures=Fals
         try:
             wait_until(lambda: json.loads(load.stdout.readline())["streams"] == STREAMS)
             yield
-            time.sleep(10)  # Retransmissions back off, so a reset can arrive late.
+            time.sleep(31)  # load.py counts a silent stream as broken after 30 seconds.
         finally:
             load.terminate()
         counts = json.loads(load.stdout.readlines()[-1])
