@@ -21,6 +21,7 @@ import shlex
 import subprocess
 import sys
 import tempfile
+import time
 
 from handover import NODES, ROUTED, apply, configure, deploy, expose, fetch, lan_address, metallb_object, namespace, on, run, wait_for_routes, wait_until
 
@@ -31,6 +32,8 @@ FLOATING = "198.19.1.1"
 LAYER2, BGP, ON_SECOND = "web-layer2-cluster", "web-bgp-cluster", "web-second-cluster"
 # `explain` would point out that the default is a documentation range.
 ROUTED["IPv4"] = "198.19.2.0/24"
+# The minimum number of seconds between repeated runs. Each sends two queries to the owner, which answers at most 60 per minute.
+RUN_INTERVAL = 3
 CAUSES = {}
 
 
@@ -104,7 +107,10 @@ def expect(service, result, step, reason, *mentions):
     if result == "works":
         # The speakers need a few probes to see that a node has recovered from the previous fault.
         metallb(f"explain {service} --wait 1m")
+    next_start = time.monotonic()
     for number in range(1, RUNS + 1):
+        time.sleep(max(0, next_start - time.monotonic()))
+        next_start = time.monotonic() + RUN_INTERVAL
         report = json.loads(metallb(f"explain {service} -o json"))
         checks = report["checks"]
         failed = [check for check in checks if check["state"] == "failed"]
