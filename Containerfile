@@ -8,7 +8,7 @@
 ARG BASE=swift:6.3.1-bookworm
 
 FROM $BASE AS toolchain
-COPY hack/install-packages hack/versions /opt/metallb/
+COPY hack/lib/install-packages hack/lib/versions /opt/metallb/
 RUN /opt/metallb/install-packages --static ca-certificates libicu-dev python3
 
 FROM toolchain AS development
@@ -20,7 +20,7 @@ WORKDIR /src/metallb
 FROM toolchain AS build
 WORKDIR /src/metallb
 COPY . .
-RUN --mount=type=cache,target=/src/metallb/.build binary=$(hack/build) && hack/image-root "$binary" /image
+RUN --mount=type=cache,target=/src/metallb/.build binary=$(hack/build) && hack/lib/image-root "$binary" /image
 
 FROM scratch
 COPY --from=build /image/ /

@@ -182,7 +182,7 @@ let groups: [[Target]] = [
         "WebhookServer",
         [
           "Timekeeping", "KubernetesAPI", "KubernetesClient", "ControllerRuntime",
-          "KubernetesTesting",
+          "KubernetesTesting", "TestEnvironment",
           "HTTPServing", asyncHTTPClient, logging, nioCore, nioHTTP1, nioSSL, serviceLifecycle,
           "Cryptography",
         ]),
@@ -456,6 +456,13 @@ let groups: [[Target]] = [
           "ServiceAssignment", "Announcement", "KubernetesTesting", "LabCluster",
           "ManualTime", "Timekeeping", "OperatorRendering", "GoldenFiles",
         ], exclude: ["Golden"]),
+      .testTarget(
+        name: "CommandLineTests",
+        dependencies: [
+          "KubernetesAPI", "KubernetesClient", "KubernetesTesting", "MetalLBAPI",
+          "OperatorRendering",
+          "LabCluster", "KubectlPlugin", "metallb", "TestEnvironment", argumentParser, subprocess,
+        ], swiftSettings: settings),
     ]),
   group(
     "Development",
@@ -544,7 +551,7 @@ let groups: [[Target]] = [
       name: "WebhookTesting",
       dependencies: [
         "Timekeeping", "KubernetesAPI", "KubernetesClient", "KubernetesTesting", "MetalLBAPI",
-        "HTTPServing",
+        "HTTPServing", "TestEnvironment",
         "WebhookServer", logging, serviceLifecycle,
       ],
       path: "Tests/Support/WebhookTesting", swiftSettings: settings),
@@ -567,30 +574,12 @@ let groups: [[Target]] = [
         "ControllerRuntime", "ServiceAssignment", "metallb", subprocess,
       ],
       path: "Tests/DocumentationTests", swiftSettings: settings),
-    .testTarget(
-      name: "EndToEndTests",
-      dependencies: [
-        "KubernetesAPI", "KubernetesYAML", "KubernetesClient", "KubernetesTesting", "MetalLBAPI",
-        "OperatorRendering", "NetworkLab", "LabCluster", "LabScenarios", "metallb", "metallb-lab",
-        "GoldenFiles", "TestEnvironment", subprocess,
-      ],
-      exclude: [
-        "Audit",
-        "Kernels", "OVN", "Releases", "argocd.py", "chart.py", "chart_values.py", "connections.py",
-        "diagnosis.py", "first_causes.py", "kubectl_connection.py",
-        "disruptions.py",
-        "install.py",
-        "faults.py", "handover.py", "host-rules.sh", "installers.py", "load.py", "quiet.py",
-        "release-faults.sh", "requirements.txt", "second-network.sh", "migration.py",
-        "monitoring.py",
-      ],
-      swiftSettings: settings),
   ],
 ]
 
 let targets = part(of: groups.flatMap { $0 })
 
-// These settings apply only to the build of `hack/build-debug`.
+// These settings apply only to the build of `hack/lib/build-debug`.
 if Context.environment["METALLB_OPTIMIZE_SIMULATIONS"] != nil {
   // Without specialized generics, the simulations spend most of their time in the Swift runtime. Assertions stay on.
   let simulated: Set = [
@@ -629,7 +618,7 @@ let package = Package(
     .package(url: "https://github.com/swift-server/swift-service-lifecycle", exact: "2.13.0"),
     .package(url: "https://github.com/apple/swift-collections", exact: "1.6.0"),
     .package(url: "https://github.com/swiftlang/swift-subprocess", exact: "1.0.2"),
-    .package(path: "hack/pins"),
+    .package(path: "hack/lib/pins"),
   ],
   targets: targets
 )

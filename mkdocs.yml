@@ -109,6 +109,7 @@ nav:
 - Development:
   - development/code-tour.md
   - development/testing.md
+  - development/cluster-tests.md
   - development/workstations.md
   - development/lab.md
   - development/design.md

@@ -1,34 +1,35 @@
-#!/usr/bin/env python3
 """Measures what MetalLB costs at rest, while Pods come and go, and when another speaker restarts or crashes.
 
 Each speaker runs in its own network namespace, and all of them gossip on one bridge. There are no kubelets, and one rule stands in for
-kube-proxy. The results are averages per speaker, and the table shows the median of all rounds. Run this script as root, with hack/isolate.
+kube-proxy. The results are averages per speaker, and the table shows the median of all rounds.
+Run it as root, with hack/bench rest.
 """
+
 import argparse
-import concurrent.futures
 import contextlib
-import ctypes
 import itertools
 import json
 import os
 import pathlib
 import socket
-import struct
 import sys
 import time
 
-sys.dont_write_bytecode = True
-from comparison import (
-    API, MERGE_PATCH, NAMESPACE, SERVER, Comparison, component_command, component_environment, cpu_seconds, create_pod, create_resource,
-    enter_work_directory, install_metallb, memory_mebibytes, shell, spawn, start_control_plane)
+from comparison import Comparison, component_command, component_environment, cpu_seconds, memory_mebibytes, start_control_plane
+from harness import NAMESPACE
+from harness.api import API_ERRORS, metallb_object, new_object
+from harness.commands import CommandError, network_namespace, run
+from harness.network import arp_responders, on
+from harness.waiting import wait_until
 
-CLIENT_ADDRESS, ETHERTYPE_ARP, SO_RCVBUFFORCE = "198.18.0.1", 0x0806, 33
+CLIENT_ADDRESS = "198.18.0.1"
 # Upstream's default list.
-EXCLUDED_INTERFACES = [f"^{name}.*" for name in "docker cbr dummy virbr lxcbr veth cali tunl flannel kube-ipvs cni nodelocaldns lxc".split()] + ["^lo$"]
+EXCLUDED_INTERFACES = [
+    f"^{name}.*" for name in "docker cbr dummy virbr lxcbr veth cali tunl flannel kube-ipvs cni nodelocaldns lxc".split()
+] + ["^lo$"]
 SETTLE_TIMEOUT, SETTLE_WINDOW, FAILOVER_TIMEOUT = 240, 5, 60
 PARTS = ["few", "many", "others"]
-BACKEND_PORT = 8080
-listeners = []
+BACKEND_PORT = 8000  # The operator listens on 8080.
 
 
 class NotSettled(Exception):
@@ -45,11 +46,11 @@ def service_addresses():
 
 # The cluster
 
+
 def create_network():
-    """Creates the bridge, and gives the speakers their list of excluded interfaces without changing this machine's /etc."""
-    shell(f"""ip link add name lan address 02:00:00:00:01:00 up type bridge
-        ip address add {SERVER}/24 dev lan
-        ip address add {CLIENT_ADDRESS}/16 dev lan
+    """Adds the client, and gives the speakers their list of excluded interfaces without changing this machine's /etc."""
+    run(f"""ip address add {CLIENT_ADDRESS}/16 dev lan
+        cd {plane.directory}
         mkdir overlay
         mount -t tmpfs tmpfs overlay
         mkdir overlay/upper overlay/work
@@ -59,81 +60,49 @@ def create_network():
     pathlib.Path("/etc/metallb/excludel2.yaml").write_text(json.dumps({"announcedInterfacesToExclude": EXCLUDED_INTERFACES}))
 
 
-def listen(namespace, port):
-    """Returns a listening socket in a network namespace. Like a Service's backend, it keeps accepting while the speaker restarts."""
-    def run():
-        with open(f"/run/netns/{namespace}") as file:
-            if ctypes.CDLL(None).setns(file.fileno(), 0) != 0:
-                sys.exit(f"error: cannot enter the network namespace {namespace}")
-        return socket.create_server(("", port))
-
-    with concurrent.futures.ThreadPoolExecutor(1) as thread:
-        return thread.submit(run).result()
-
-
-def create_nodes(api, nodes):
+def create_nodes(nodes):
     """Creates a network namespace, a Node and a speaker Pod for each number. The number is the last byte of the MAC address."""
     for node in nodes:
-        name, address = f"n{node}", node_address(node)
-        shell(f"""ip netns add {name}
-            ip link add name port{node} master lan up type veth peer name eth0 address 02:00:00:00:00:{node:02x} netns {name}
-            ip -n {name} address add {address}/16 dev eth0
-            ip -n {name} link set lo up
-            ip -n {name} link set eth0 up
-            ip -n {name} route add default via {CLIENT_ADDRESS}""")
+        name = f"n{node}"
+        address = node_address(node)
+        plane.network.add_host(name)
+        plane.network.connect(name, f"{address}/16", mac=f"02:00:00:00:00:{node:02x}")
+        on(name, f"ip route add default via {CLIENT_ADDRESS}")
         if not options.unanswered_probes:
             # Speakers probe each other's nodes with SYNs, and never complete a connection.
-            listeners.append(listen(name, BACKEND_PORT))
-            shell(f"""ip netns exec {name} nft 'add table ip proxy; add chain ip proxy in {{ type nat hook prerouting priority dstnat; }}
-                add rule ip proxy in ip daddr 198.18.16.0/20 tcp dport 80 redirect to :{BACKEND_PORT}'""")
-        api("POST", "/api/v1/nodes", {
-            "metadata": {"name": name, "labels": {"kubernetes.io/hostname": name}},
-            "status": {"addresses": [{"type": "InternalIP", "address": address}], "conditions": [{"type": "Ready", "status": "True"}]}})
-        create_pod(api, f"speaker-{node}", "speaker", name, address)
+            with network_namespace(f"/run/netns/{name}"):
+                plane.enter_context(socket.create_server(("", BACKEND_PORT)))
+                run(f"""nft 'add table ip proxy; add chain ip proxy in {{ type nat hook prerouting priority dstnat; }}
+                    add rule ip proxy in ip daddr 198.18.16.0/20 tcp dport 80 redirect to :{BACKEND_PORT}'""")
+        plane.create_node(name, address)
+        plane.create_pod(f"speaker-{node}", name, address)
 
 
-def create_services(api):
-    services = "/api/v1/namespaces/default/services"
+def create_services():
+    spec = {"type": "LoadBalancer", "allocateLoadBalancerNodePorts": False, "ports": [{"port": 80}]}
     for i, address in enumerate(service_addresses()):
         name = f"s{i}"
-        api("POST", services, {"metadata": {"name": name, "annotations": {"metallb.io/ip-allocated-from-pool": "pool"}},
-                               "spec": {"type": "LoadBalancer", "allocateLoadBalancerNodePorts": False, "ports": [{"port": 80}]}})
-        api("PATCH", f"{services}/{name}/status", {"status": {"loadBalancer": {"ingress": [{"ip": address}]}}}, MERGE_PATCH)
-        api("POST", "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices", {
-            "metadata": {"name": name, "labels": {"kubernetes.io/service-name": name}}, "addressType": "IPv4", "ports": [{"name": "", "port": 80}],
-            "endpoints": [{"addresses": [f"10.64.{i // 250}.{i % 250 + 1}"], "nodeName": "n1", "conditions": {"ready": True}}]})
+        plane.api.apply(new_object("v1", "Service", name, annotations={"metallb.io/ip-allocated-from-pool": "pool"}, spec=spec))
+        plane.api.patch("Service", name, status={"loadBalancer": {"ingress": [{"ip": address}]}})
+        plane.create_endpoint(name, f"10.64.{i // 250}.{i % 250 + 1}", "n1")
 
 
 def find_owners(addresses, wait=1.0):
     """Sends an ARP request for each address, and returns the numbers of the nodes that the replies name."""
-    owners = {address: set() for address in addresses}
-    with socket.socket(socket.AF_PACKET, socket.SOCK_RAW) as link:
-        link.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, 1 << 24)
-        link.bind(("lan", ETHERTYPE_ARP))
-        link.settimeout(0.02)
-        mac = link.getsockname()[4]
-        header = b"\xff" * 6 + mac + struct.pack("!HHHBBH", ETHERTYPE_ARP, 1, 0x0800, 6, 4, 1) + mac + socket.inet_aton(CLIENT_ADDRESS)
-        for address in addresses:
-            link.send(header + bytes(6) + socket.inet_aton(address))
-            time.sleep(0.002)  # The bridge copies each request to every node, and drops what does not fit in its queue.
-        end = time.monotonic() + wait
-        while time.monotonic() < end:
-            with contextlib.suppress(TimeoutError):
-                destination, operation, sender_mac, sender = struct.unpack_from("!6s14xH6s4s", link.recv(100))
-                if destination == mac and operation == 2:
-                    owners.get(socket.inet_ntoa(sender), set()).add(sender_mac[-1])
-    return owners
+    return {address: {mac[-1] for mac in macs} for address, macs in arp_responders(addresses, CLIENT_ADDRESS, wait).items()}
 
 
 # Processes
 
+
 def start(path, component, node, arguments=(), environment=None):
-    return spawn(["ip", "netns", "exec", f"n{node}", *component_command(path, component), "--kubeconfig", "kubeconfig", *arguments],
-                 f"n{node}.log", environment)
+    return plane.start(f"n{node}", [*component_command(path, component), *arguments], environment, host=f"n{node}")
 
 
 def start_speaker(path, node):
-    environment = component_environment(f"speaker-{node}", node_address(node), has_gossip=True) | {"METALLB_NODE_NAME": f"n{node}"}
+    environment = component_environment(f"speaker-{node}", node_address(node), has_gossip=True) | {
+        "METALLB_NODE_NAME": f"n{node}"
+    }
     return start(path, "speaker", node, ["--port", "7472"], environment)
 
 
@@ -144,9 +113,9 @@ def stopping(processes):
         yield processes
     finally:
         for process in processes.values():
-            process.terminate()
+            process.process.terminate()
         for process in processes.values():
-            process.wait()
+            process.process.wait()
 
 
 def settle(processes, is_ready=lambda: True):
@@ -161,21 +130,24 @@ def settle(processes, is_ready=lambda: True):
             before = cpu_seconds(*processes.values())
             time.sleep(SETTLE_WINDOW)
             usage.append(cpu_seconds(*processes.values()) - before)
-        for node, process in processes.items():
-            if process.poll() is not None:
-                sys.exit("error: a process has exited:\n" + shell(f"tail -n 5 n{node}.log"))
+        for process in processes.values():
+            process.require_running()
 
 
 def settle_speakers(speakers):
     """Waits until each address has one owner, which has written its status, and the CPU usage has stopped changing."""
+
     def is_ready():
         try:
-            objects = API()("GET", f"/apis/metallb.io/v1beta1/namespaces/{NAMESPACE}/servicel2statuses?resourceVersion=0")["items"]
-        except OSError:  # The API server shares this machine with the starting speakers.
+            objects = plane.api.request("GET", plane.api.path("ServiceL2Status"), resource_version="0")["items"]
+        except API_ERRORS:  # The API server shares this machine with the starting speakers.
             return False
         reported = {(status.get("serviceName"), status.get("node")) for status in (item.get("status", {}) for item in objects)}
         owners = enumerate(find_owners(service_addresses()).values())
-        return all(len(nodes) == 1 and (f"s{i}", f"n{min(nodes)}") in reported for i, nodes in owners) and len(objects) == options.services
+        return (
+            all(len(nodes) == 1 and (f"s{i}", f"n{min(nodes)}") in reported for i, nodes in owners)
+            and len(objects) == options.services
+        )
 
     settle(speakers, is_ready)
 
@@ -196,7 +168,11 @@ class Usage:
                 with contextlib.suppress(OSError):
                     self.wakeups[file] = int(file.read_text().split()[2])
             received += int(pathlib.Path(f"/proc/{process.pid}/net/dev").read_text().split(" eth0:")[1].split()[0])
-        return {"CPU time (ms)": cpu_seconds(*self.processes) * 1000, "wakeups": sum(self.wakeups.values()), "data received (KB)": received / 1000}
+        return {
+            "CPU time (ms)": cpu_seconds(*self.processes) * 1000,
+            "wakeups": sum(self.wakeups.values()),
+            "data received (KB)": received / 1000,
+        }
 
     def rows(self, title, seconds, names=("CPU time (ms)",)):
         """Waits until `seconds` have passed since the start, and returns the rows with the given names."""
@@ -207,12 +183,15 @@ class Usage:
 
 # Phases
 
+
 def idle(speakers):
     title = f"{len(speakers)} speakers, {options.seconds} idle seconds"
     rows = Usage(speakers.values()).rows(title, options.seconds, ("CPU time (ms)", "wakeups"))
-    connections = shell("ss -Htn state established sport = :6443 dst 198.18.1.0/24").splitlines()
+    connections = run(f"ss -Htn state established sport = :{plane.port} dst 198.18.1.0/24").splitlines()
     for kind, field in ("private", "RssAnon"), ("resident", "VmRSS"):
-        rows[f"{len(speakers)} speakers: {kind} memory (MiB)"] = sum(memory_mebibytes(speaker, field) for speaker in speakers.values()) / len(speakers)
+        rows[f"{len(speakers)} speakers: {kind} memory (MiB)"] = sum(
+            memory_mebibytes(speaker, field) for speaker in speakers.values()
+        ) / len(speakers)
     return rows | {f"{len(speakers)} speakers: connections to the API server": len(connections) / len(speakers)}
 
 
@@ -222,26 +201,26 @@ def running_pods(speakers, prefix, description):
     oldest = itertools.count()
 
     def add(i):
-        shell(f"ip -n n1 link add name {prefix}{i:08x} up type veth peer name pod{i} netns pods; ip -n pods link set pod{i} up")
+        run(f"ip -n n1 link add name {prefix}{i:08x} up type veth peer name pod{i} netns pods; ip -n pods link set pod{i} up")
 
     def replace():
         count, seconds = options.pods * 2 // 5, options.seconds * 0.75
         own, others = Usage([speakers[1]]), Usage(speakers[node] for node in speakers if node != 1)
         for i in range(count):
             pod = next(oldest)
-            shell(f"ip -n pods link delete pod{pod}")
+            run(f"ip -n pods link delete pod{pod}")
             add(options.pods + pod)
             time.sleep(max(0, own.start + seconds * 0.9 * (i + 1) / count - time.monotonic()))
         title = f"{count} of {options.pods} Pods with {description} are replaced in {seconds:g} s"
         return own.rows(title, seconds) | others.rows(f"The same with {description}, on the other nodes", seconds)
 
-    shell("ip netns add pods")
+    run("ip netns add pods")
     try:
         for i in range(options.pods):
             add(i)
         yield replace
     finally:
-        shell("ip netns delete pods")
+        run("ip netns delete pods")
 
 
 def replace_pods(speakers, prefix, description):
@@ -251,24 +230,20 @@ def replace_pods(speakers, prefix, description):
 
 
 def idle_with_bgp_peer(speakers):
-    pathlib.Path("bird.conf").write_text(f"""router id {CLIENT_ADDRESS}; protocol device {{}}
-        protocol bgp {{ local as 64501; neighbor {node_address(1)} as 64500; passive; ipv4 {{ import all; export none; }}; }}""")
-    peer = {"myASN": 64500, "peerASN": 64501, "peerAddress": CLIENT_ADDRESS, "nodeSelectors": [{"matchLabels": {"kubernetes.io/hostname": "n1"}}]}
-    resources = [create_resource(API(), "BGPPeer", "router", peer, "v1beta2"), create_resource(API(), "BGPAdvertisement", "pool", {})]
-    try:
-        with stopping({0: spawn(["bird", "-f", "-c", "bird.conf", "-s", "bird.socket"], "bird.log")}):
-            settle(speakers, lambda: f" {options.services} imported" in shell("birdc -s bird.socket show protocols all 2>&1 || true"))
-            return Usage([speakers[1]]).rows(f"Speaker with one BGP peer, {options.seconds} idle seconds", options.seconds)
-    finally:
-        for resource in resources:
-            API()("DELETE", resource)
+    configuration = f"""router id {CLIENT_ADDRESS}; protocol device {{}}
+        protocol bgp {{ local as 64501; neighbor {node_address(1)} as 64500; passive; ipv4 {{ import all; export none; }}; }}"""
+    selectors = [{"matchLabels": {"kubernetes.io/hostname": "n1"}}]
+    peer = metallb_object("BGPPeer", "router", myASN=64500, peerASN=64501, peerAddress=CLIENT_ADDRESS, nodeSelectors=selectors)
+    with plane.api.applied(peer, metallb_object("BGPAdvertisement", "pool")), plane.start_bird(configuration):
+        wait_until(lambda: plane.birdc("show status"), "BIRD runs", tolerating=CommandError)
+        settle(speakers, lambda: f" {options.services} imported" in plane.birdc("show protocols all"))
+        return Usage([speakers[1]]).rows(f"Speaker with one BGP peer, {options.seconds} idle seconds", options.seconds)
 
 
 def restart(path, speakers):
     victim, seconds = len(speakers), options.seconds / 2
     usage = Usage(speakers[node] for node in speakers if node != victim)
-    speakers[victim].terminate()
-    speakers[victim].wait()
+    speakers[victim].stop()
     time.sleep(3)  # A kubelet takes about this long to replace a Pod.
     speakers[victim] = start_speaker(path, victim)
     return usage.rows(f"{len(speakers)} speakers, {seconds:g} s in which another speaker restarts", seconds)
@@ -282,13 +257,15 @@ def crash(speakers):
     lost = [address for address, nodes in owners.items() if victim in nodes][:10]
     usage = Usage(speakers[node] for node in speakers if node != victim)
     start = time.monotonic()
-    shell(f"ip link set port{victim} nomaster")
-    speakers[victim].kill()
+    run(f"ip link set n{victim}-eth0 nomaster")
+    speakers[victim].process.kill()
     while lost and time.monotonic() < start + FAILOVER_TIMEOUT:
         lost = [address for address, nodes in find_owners(lost, 0.1).items() if not nodes - {victim}]
     rows = {f"{len(speakers)} speakers, another node crashes: failover (s)": time.monotonic() - start}
-    rows |= usage.rows(f"{len(speakers)} speakers, {seconds:g} s in which another node crashes", seconds, ("CPU time (ms)", "data received (KB)"))
-    shell(f"ip link set port{victim} master lan")
+    rows |= usage.rows(
+        f"{len(speakers)} speakers, {seconds:g} s in which another node crashes", seconds, ("CPU time (ms)", "data received (KB)")
+    )
+    run(f"ip link set n{victim}-eth0 master lan")
     return rows
 
 
@@ -309,13 +286,21 @@ def measure_speakers(path, count, phases):
 
 
 def measure_few(path):
-    return measure_speakers(path, 3, [
-        idle, lambda speakers: replace_pods(speakers, "veth", "excluded interfaces"),
-        lambda speakers: replace_pods(speakers, "eni", "other interfaces"), idle_with_bgp_peer])
+    return measure_speakers(
+        path,
+        3,
+        [
+            idle,
+            lambda speakers: replace_pods(speakers, "veth", "excluded interfaces"),
+            lambda speakers: replace_pods(speakers, "eni", "other interfaces"),
+            idle_with_bgp_peer,
+        ],
+    )
 
 
 def measure_in_lockstep(path):
     """Measures all rounds with the same three speakers. After each step, prints its rows as JSON and waits for a line of input."""
+
     def finish_step(rows):
         print(json.dumps(rows), flush=True)
         input()
@@ -339,45 +324,72 @@ def measure_many(path):
 
 def mark_workloads_ready():
     """Reports the operator's workloads as running, as kube-controller-manager would. Returns whether they exist yet."""
-    api, base = API(), f"/apis/apps/v1/namespaces/{NAMESPACE}"
-    fields = {"deployments/controller": ("replicas", "readyReplicas", "availableReplicas", "updatedReplicas"),
-              "daemonsets/speaker": ("desiredNumberScheduled", "currentNumberScheduled", "numberReady", "numberAvailable", "updatedNumberScheduled")}
-    try:
-        for workload, names in fields.items():
-            status = dict.fromkeys(names, 1) | {"observedGeneration": api("GET", f"{base}/{workload}")["metadata"]["generation"]}
-            api("PATCH", f"{base}/{workload}/status", {"status": status}, MERGE_PATCH)
-    except OSError:
-        return False
-    return True
+    with contextlib.suppress(*API_ERRORS):
+        return plane.mark_rolled_out("Deployment", "controller") and plane.mark_rolled_out("DaemonSet", "speaker")
 
 
 def measure_others(path):
     """Measures the components that run once per cluster. Upstream's operator is not included."""
-    certificate = ["--disable-cert-rotation", "--cert-dir", os.getcwd()]
+    certificate = ["--disable-cert-rotation", "--cert-dir", plane.directory]
     environment = component_environment("controller", node_address(1), has_gossip=False)
-    with stopping({1: start(path, "controller", 1, ["--webhook-mode", "disabled"], environment),
-                   2: start(path, "controller", 2, ["--webhook-mode", "onlywebhook", *certificate], environment)}) as processes:
+    with stopping(
+        {
+            1: start(path, "controller", 1, ["--webhook-mode", "disabled"], environment),
+            2: start(path, "controller", 2, ["--webhook-mode", "onlywebhook", *certificate], environment),
+        }
+    ) as processes:
         is_upstream = os.path.isdir(path)
         if not is_upstream:
-            processes[3] = start(path, "operator", 3, ["--enable-leader-election", *certificate], {
-                "POD_NAME": "operator", "OPERATOR_NAMESPACE": NAMESPACE, "CONTROLLER_IMAGE": "example.org/metallb:v1", "SPEAKER_IMAGE": "example.org/metallb:v1"})
+            processes[3] = start(
+                path,
+                "operator",
+                3,
+                ["--enable-leader-election", *certificate],
+                {
+                    "POD_NAME": "operator",
+                    "OPERATOR_NAMESPACE": NAMESPACE,
+                    "CONTROLLER_IMAGE": "example.org/metallb:v1",
+                    "SPEAKER_IMAGE": "example.org/metallb:v1",
+                },
+            )
         settle(processes, lambda: is_upstream or mark_workloads_ready())
         usages = zip(("Controller", "Webhook server", "Operator"), [Usage([process]) for process in processes.values()])
-        return {row: value for name, usage in usages for row, value in usage.rows(f"{name}, {options.seconds} idle seconds", options.seconds).items()}
+        return {
+            row: value
+            for name, usage in usages
+            for row, value in usage.rows(f"{name}, {options.seconds} idle seconds", options.seconds).items()
+        }
 
 
 def parse_options():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("builds", nargs="+", metavar="NAME=PATH", help="a metallb binary, or a directory with upstream's controller and speaker")
-    parser.add_argument("--parts", nargs="+", choices=PARTS, default=PARTS,
-                        help="few: 3 speakers, many: the large cluster, others: the other components (default: all)")
+    parser.add_argument(
+        "builds", nargs="+", metavar="NAME=PATH", help="a metallb binary, or a directory with upstream's controller and speaker"
+    )
+    parser.add_argument(
+        "--parts",
+        nargs="+",
+        choices=PARTS,
+        default=PARTS,
+        help="few: 3 speakers, many: the large cluster, others: the other components (default: all)",
+    )
     parser.add_argument("--rounds", type=int, default=3, help="the number of runs of each build (default: %(default)s)")
-    parser.add_argument("--speakers", type=int, default=50, help="the size of the large cluster, from 3 to 250 (default: %(default)s)")
+    parser.add_argument(
+        "--speakers", type=int, default=50, help="the size of the large cluster, from 3 to 250 (default: %(default)s)"
+    )
     parser.add_argument("--services", type=int, default=200, help="the number of load balancers (default: %(default)s)")
     parser.add_argument("--pods", type=int, default=250, help="the number of Pods on the first node (default: %(default)s)")
-    parser.add_argument("--seconds", type=int, default=60, help="the length of an idle phase; the others are shorter (default: %(default)s)")
-    parser.add_argument("--unanswered-probes", action="store_true", help="let no node accept connections to the Services, as if a firewall dropped all probes")
-    parser.add_argument("--lockstep", action="store_true", help="measure 3 speakers of one build step by step, as record.py requires")
+    parser.add_argument(
+        "--seconds", type=int, default=60, help="the length of an idle phase; the others are shorter (default: %(default)s)"
+    )
+    parser.add_argument(
+        "--unanswered-probes",
+        action="store_true",
+        help="let no node accept connections to the Services, as if a firewall dropped all probes",
+    )
+    parser.add_argument(
+        "--lockstep", action="store_true", help="measure 3 speakers of one build step by step, as record.py requires"
+    )
     result = parser.parse_args()
     if not 3 <= result.speakers <= 250 or not all("=" in build for build in result.builds):
         parser.error("--speakers must be from 3 to 250, and each build must be given as NAME=PATH")
@@ -386,13 +398,9 @@ def parse_options():
 
 def main():
     comparison = Comparison(options.builds)
-    enter_work_directory()
     create_network()
-    start_control_plane()
-    shell("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=webhook -keyout tls.key -out tls.crt 2>/dev/null")
-    install_metallb(API(), "198.18.16.0/20")
-    create_services(API())
-    create_nodes(API(), range(1, 4))
+    create_services()
+    create_nodes(range(1, 4))
     if options.lockstep:
         [path] = comparison.paths.values()
         measure_in_lockstep(path)
@@ -400,14 +408,15 @@ def main():
     if "few" in options.parts:
         comparison.alternate(measure_few, options.rounds)
     if "many" in options.parts:
-        create_nodes(API(), range(4, options.speakers + 1))
+        create_nodes(range(4, options.speakers + 1))
         comparison.alternate(measure_many, options.rounds)
     if "others" in options.parts:
-        create_pod(API(), "controller", "controller", "n1", node_address(1))
-        create_resource(API(), "MetalLB", "metallb", {})
+        plane.create_pod("controller", "n1", node_address(1), "controller")
+        plane.api.apply(metallb_object("MetalLB", "metallb"))
         comparison.alternate(measure_others, options.rounds)
     comparison.print_table(f"{options.services} load balancers")
 
 
 options = parse_options()
-main()
+with start_control_plane("198.18.16.0/20") as plane:
+    main()

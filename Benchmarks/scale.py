@@ -1,11 +1,11 @@
-#!/usr/bin/env python3
 """Measures what the speakers and the controller cost in a large cluster in which few Services are load balancers.
 
-Usage: hack/isolate Benchmarks/scale.py NAME=PATH...
+Usage: hack/bench scale NAME=PATH...
 
 PATH is a `metallb` binary, or a directory with upstream's `controller` and `speaker` binaries. The cluster has 2,000 Nodes and
 10,000 Services with 15 endpoints each, of which 100 are load balancers. To save time, the objects are written directly to etcd.
 """
+
 import base64
 import contextlib
 import copy
@@ -18,24 +18,27 @@ import sys
 import time
 import uuid
 
-sys.dont_write_bytecode = True
-from comparison import (
-    API, SERVER, Comparison, component_command, component_environment, cpu_seconds, create_pod, enter_work_directory, install_metallb,
-    private_mebibytes, shell, spawn, start_control_plane)
+from comparison import Comparison, component_command, component_environment, cpu_seconds, private_mebibytes, start_control_plane
+from harness.api import new_object
+from harness.commands import run
+from harness.network import ETHERTYPE_ARP
 
 NODE_ADDRESS = "198.51.100.2"
 SERVICES, LOAD_BALANCERS, NODES, SPEAKERS = 10_000, 100, 2_000, 50
 ROUNDS = 3
 TIME = "2026-01-01T00:00:00Z"
-ETHERTYPE_ARP, ARP_SENDER_ADDRESS = 0x0806, slice(28, 32)
+ARP_SENDER_ADDRESS = slice(28, 32)
 
 
 def store(objects):
     """Writes objects to etcd. The argument maps keys below /registry to objects."""
-    etcd, entries = http.client.HTTPConnection("127.0.0.1", 2379), list(objects.items())
+    etcd, entries = http.client.HTTPConnection("127.0.0.1", plane.etcd_port), list(objects.items())
     encode = lambda text: base64.b64encode(text.encode()).decode()
     for start in range(0, len(entries), 100):
-        puts = [{"requestPut": {"key": encode(f"/registry/{key}"), "value": encode(json.dumps(value))}} for key, value in entries[start:start + 100]]
+        puts = [
+            {"requestPut": {"key": encode(f"/registry/{key}"), "value": encode(json.dumps(value))}}
+            for key, value in entries[start : start + 100]
+        ]
         etcd.request("POST", "/v3/kv/txn", json.dumps({"success": puts}))
         response = etcd.getresponse()
         body = response.read()
@@ -50,15 +53,27 @@ def clone(template, name):
     return result
 
 
-def create_nodes(api):
-    conditions = [
-        {"type": kind, "status": str(kind == "Ready"), "reason": "Kubelet", "message": "kubelet reports its status",
-         "lastHeartbeatTime": TIME, "lastTransitionTime": TIME} for kind in ("MemoryPressure", "DiskPressure", "PIDPressure", "Ready")]
-    images = [{"names": [f"registry.example.org/team/app{i}@sha256:{'0' * 64}", f"registry.example.org/team/app{i}:v1"], "sizeBytes": 10**8} for i in range(25)]
-    first = api("POST", "/api/v1/nodes", {
-        "metadata": {"name": "n1", "labels": {"kubernetes.io/os": "linux", "kubernetes.io/hostname": "n1", "topology.kubernetes.io/zone": "a"}},
-        "status": {"addresses": [{"type": "InternalIP", "address": NODE_ADDRESS}], "capacity": {"cpu": "64", "memory": "256Gi", "pods": "110"},
-                   "conditions": conditions, "images": images}})
+def create(kind, name, labels=None, **fields):
+    return plane.api.request("POST", plane.api.path(kind), {"metadata": {"name": name, "labels": labels}} | fields)
+
+
+def create_nodes():
+    details = {
+        "reason": "Kubelet",
+        "message": "kubelet reports its status",
+        "lastHeartbeatTime": TIME,
+        "lastTransitionTime": TIME,
+    }
+    kinds = "MemoryPressure", "DiskPressure", "PIDPressure", "Ready"
+    images = [f"registry.example.org/team/app{i}" for i in range(25)]
+    status = {
+        "addresses": [{"type": "InternalIP", "address": NODE_ADDRESS}],
+        "capacity": {"cpu": "64", "memory": "256Gi", "pods": "110"},
+        "conditions": [{"type": kind, "status": str(kind == "Ready")} | details for kind in kinds],
+        "images": [{"names": [f"{image}@sha256:{'0' * 64}", f"{image}:v1"], "sizeBytes": 10**8} for image in images],
+    }
+    labels = {"kubernetes.io/os": "linux", "kubernetes.io/hostname": "n1", "topology.kubernetes.io/zone": "a"}
+    first = create("Node", "n1", labels, status=status)
     nodes = {}
     for i in range(2, NODES + 1):
         node = nodes[f"minions/n{i}"] = clone(first, f"n{i}")
@@ -66,11 +81,21 @@ def create_nodes(api):
     store(nodes)
 
 
-def create_services(api, numbers):
-    template = api("POST", "/api/v1/namespaces/default/services",
-                   {"metadata": {"name": "x", "labels": {"app": "x"}}, "spec": {"selector": {"app": "x"}, "ports": [{"port": 80}]}})
-    address_template = api("GET", f"/apis/networking.k8s.io/v1/ipaddresses/{template['spec']['clusterIP']}")
-    api("DELETE", "/api/v1/namespaces/default/services/x")
+def endpoint(service, index):
+    pod = f"s{service}-7fcc9c5bdb-{index:05}"
+    return {
+        "addresses": [f"10.{64 + index}.{service // 250}.{service % 250 + 1}"],
+        "nodeName": f"n{(service * 15 + index) % NODES + 1 if index else 1}",
+        "zone": "a",
+        "conditions": {"ready": True, "serving": True, "terminating": False},
+        "targetRef": {"kind": "Pod", "namespace": "default", "name": pod, "uid": str(uuid.uuid4())},
+    }
+
+
+def create_services(numbers):
+    template = create("Service", "x", {"app": "x"}, spec={"selector": {"app": "x"}, "ports": [{"port": 80}]})
+    address_template = plane.api.get("IPAddress", template["spec"]["clusterIP"])
+    plane.api.delete("Service", "x")
     objects = {}
     for i in numbers:
         name, cluster_ip = f"s{i}", f"10.96.{16 + i // 250}.{i % 250 + 1}"
@@ -79,40 +104,31 @@ def create_services(api, numbers):
         if i < LOAD_BALANCERS:
             address = f"198.51.100.{100 + i}"
             service["spec"].update(type="LoadBalancer", externalTrafficPolicy="Cluster", allocateLoadBalancerNodePorts=False)
-            service["metadata"]["annotations"] = {"metallb.io/ip-allocated-from-pool": "pool", "metallb.io/last-addresses": f"default/{name}={address}"}
+            service["metadata"]["annotations"] = {
+                "metallb.io/ip-allocated-from-pool": "pool",
+                "metallb.io/last-addresses": f"default/{name}={address}",
+            }
             service["status"] = {"loadBalancer": {"ingress": [{"ip": address, "ipMode": "VIP"}]}}
         allocation = objects[f"ipaddresses/{cluster_ip}"] = clone(address_template, cluster_ip)
         allocation["spec"]["parentRef"]["name"] = name
-        objects[f"endpointslices/default/{name}"] = {
-            "apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice", "addressType": "IPv4", "ports": [{"name": "", "port": 80, "protocol": "TCP"}],
-            "metadata": {"name": name, "namespace": "default", "uid": str(uuid.uuid4()), "creationTimestamp": TIME,
-                         "labels": {"kubernetes.io/service-name": name, "app": "x"}},
-            "endpoints": [{
-                "addresses": [f"10.{64 + j}.{i // 250}.{i % 250 + 1}"], "nodeName": f"n{(i * 15 + j) % NODES + 1 if j else 1}", "zone": "a",
-                "conditions": {"ready": True, "serving": True, "terminating": False},
-                "targetRef": {"kind": "Pod", "namespace": "default", "name": f"{name}-7fcc9c5bdb-{j:05}", "uid": str(uuid.uuid4())}} for j in range(15)]}
+        labels = {"kubernetes.io/service-name": name, "app": "x"}
+        item = new_object("discovery.k8s.io/v1", "EndpointSlice", name, "default", labels, addressType="IPv4")
+        item["metadata"].update(uid=str(uuid.uuid4()), creationTimestamp=TIME)
+        item.update(ports=[{"name": "", "port": 80, "protocol": "TCP"}], endpoints=[endpoint(i, index) for index in range(15)])
+        objects[f"endpointslices/default/{name}"] = item
     store(objects)
 
 
-def create_node_namespace():
-    shell(f"""ip netns add node
-        ip link add name lan up type veth peer name eth0 netns node
-        ip address add {SERVER}/24 dev lan
-        ip -n node address add {NODE_ADDRESS}/24 dev eth0
-        ip -n node link set lo up
-        ip -n node link set eth0 up""")
-
-
 def received_megabytes():
-    return json.loads(shell("ip -n node -stats -json link show eth0"))[0]["stats64"]["rx"]["bytes"] / 1e6
+    return json.loads(run("ip -n node -stats -json link show eth0"))[0]["stats64"]["rx"]["bytes"] / 1e6
 
 
 def wait_until_idle(*processes):
     while True:
         cpu, received = cpu_seconds(*processes), received_megabytes()
         time.sleep(4)
-        if any(process.poll() is not None for process in processes):
-            sys.exit("error: a process has exited:\n" + shell("tail -n 5 speaker-*.log controller-*.log 2>&1 || true"))
+        for process in processes:
+            process.require_running()
         if cpu_seconds(*processes) - cpu < 0.06 * len(processes) and received_megabytes() - received < 0.05:
             return
 
@@ -124,48 +140,52 @@ def running(path, component, count=1):
     if component == "controller":
         command += ["--webhook-mode", "disabled"]
     environment = component_environment(component, NODE_ADDRESS, has_gossip=count == 1)
-    processes = [
-        spawn(["ip", "netns", "exec", "node", *command, "--kubeconfig", "kubeconfig", "--port", str(7472 + i),
-               *([] if count == 1 else ["--health-probe-port", str(17472 + i)])],
-              f"{component}-{i}.log", environment | {"METALLB_NODE_NAME": f"n{i + 1}"}) for i in range(count)]
+    processes = []
+    for i in range(count):
+        ports = ["--port", 7472 + i] + ([] if count == 1 else ["--health-probe-port", 17472 + i])
+        variables = environment | {"METALLB_NODE_NAME": f"n{i + 1}"}
+        processes.append(plane.start(f"{component}-{i}", command + ports, variables, host="node"))
     try:
         time.sleep(4)
         wait_until_idle(*processes)
         yield processes[0]
     finally:
         for process in processes:
-            process.terminate()
+            process.process.terminate()
         for process in processes:
-            process.wait()
+            process.process.wait()
 
 
 def change_unrelated_objects():
-    api, uid = API(), str(uuid.uuid4())
-    replace = lambda path, field, value: api("PATCH", path, [{"op": "replace", "path": field, "value": value}], "application/json-patch+json")
+    def replace(path, field, value):
+        patch = [{"op": "replace", "path": field, "value": value}]
+        plane.api.request("PATCH", path, patch, content_type="application/json-patch+json")
+
+    uid = str(uuid.uuid4())
     for i in range(2_000):
-        replace(f"/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/s{LOAD_BALANCERS + i}", "/endpoints/3/targetRef/uid", uid)
+        replace(plane.api.path("EndpointSlice", f"s{LOAD_BALANCERS + i}"), "/endpoints/3/targetRef/uid", uid)
         if i % 4 == 0:
-            replace(f"/api/v1/nodes/n{i // 4 + 2}/status", "/status/conditions/3/lastHeartbeatTime", time.strftime("%FT%TZ", time.gmtime()))
+            now = time.strftime("%FT%TZ", time.gmtime())
+            replace(f"/api/v1/nodes/n{i // 4 + 2}/status", "/status/conditions/3/lastHeartbeatTime", now)
 
 
 def announcement_delay(address):
     """Creates a load balancer with an endpoint and an address, and returns the milliseconds until the speaker announces it."""
-    api, name = API(), f"new-{uuid.uuid4()}"
-    services, slices = "/api/v1/namespaces/default/services", "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices"
+    name = f"new-{uuid.uuid4()}"
+    endpoints = [{"addresses": ["10.63.0.1"], "nodeName": "n1", "conditions": {"ready": True}}]
     with socket.socket(socket.AF_PACKET, socket.SOCK_RAW) as listener:
         listener.bind(("lan", ETHERTYPE_ARP))
         listener.settimeout(30)
-        api("GET", "/version")  # Opens the connection.
+        plane.api.request("GET", "/version")  # Opens the connection.
         start = time.monotonic()
-        api("POST", services, {"metadata": {"name": name}, "spec": {"type": "LoadBalancer", "ports": [{"port": 80}]}})
-        api("POST", slices, {"metadata": {"name": name, "labels": {"kubernetes.io/service-name": name}}, "addressType": "IPv4",
-                             "endpoints": [{"addresses": ["10.63.0.1"], "nodeName": "n1", "conditions": {"ready": True}}]})
-        api("PATCH", f"{services}/{name}/status", {"status": {"loadBalancer": {"ingress": [{"ip": address}]}}}, "application/merge-patch+json")
+        create("Service", name, spec={"type": "LoadBalancer", "ports": [{"port": 80}]})
+        create("EndpointSlice", name, {"kubernetes.io/service-name": name}, addressType="IPv4", endpoints=endpoints)
+        plane.api.patch("Service", name, status={"loadBalancer": {"ingress": [{"ip": address}]}})
         while listener.recv(100)[ARP_SENDER_ADDRESS] != socket.inet_aton(address):
             pass
         delay = time.monotonic() - start
-    api("DELETE", f"{services}/{name}")
-    api("DELETE", f"{slices}/{name}")
+    plane.api.delete("Service", name)
+    plane.api.delete("EndpointSlice", name)
     time.sleep(1)  # The speaker withdraws the address.
     return delay * 1000
 
@@ -180,8 +200,10 @@ def idle_cost(speaker):
 def measure_small(path):
     with running(path, "speaker") as speaker:
         memory, cpu = idle_cost(speaker)
-    return {"Speaker with a tenth of the other Services: private memory (MiB)": memory,
-            "Speaker with a tenth of the other Services: CPU time in 30 idle seconds (s)": cpu}
+    return {
+        "Speaker with a tenth of the other Services: private memory (MiB)": memory,
+        "Speaker with a tenth of the other Services: CPU time in 30 idle seconds (s)": cpu,
+    }
 
 
 def measure_large(path):
@@ -197,38 +219,39 @@ def measure_large(path):
         results["2,000 unrelated EndpointSlice changes and 500 node heartbeats: CPU time (s)"] = cpu_seconds(speaker) - cpu
         results["The same changes: data received (MB)"] = received_megabytes() - received
         # Ten Services would count as a burst, after which the speaker stops filtering EndpointSlices.
-        results["Time to announce a new Service (ms)"] = statistics.median(announcement_delay(f"198.51.100.{i}") for i in range(210, 219))
+        results["Time to announce a new Service (ms)"] = statistics.median(
+            announcement_delay(f"198.51.100.{i}") for i in range(210, 219)
+        )
     start = received_megabytes()
     with running(path, "controller"):
         results["Controller startup: data received (MB)"] = received_megabytes() - start
     return results
 
 
-def measure_many(path, server):
-    cpu = cpu_seconds(server)
+def measure_many(path):
+    cpu = cpu_seconds(plane.api_server)
     with running(path, "speaker", SPEAKERS):
-        return {f"Startup of {SPEAKERS} speakers: CPU time of the API server (s)": cpu_seconds(server) - cpu}
+        return {f"Startup of {SPEAKERS} speakers: CPU time of the API server (s)": cpu_seconds(plane.api_server) - cpu}
 
 
 def main():
-    if len(sys.argv) < 2 or not all("=" in argument for argument in sys.argv[1:]):
-        sys.exit(__doc__)
     comparison = Comparison(sys.argv[1:])
-    enter_work_directory()
-    create_node_namespace()
-    server = start_control_plane()
-    install_metallb(API(), "198.51.100.100-198.51.100.250")
+    plane.network.add_host("node")
+    plane.network.connect("node", f"{NODE_ADDRESS}/24")
     for component in "speaker", "controller":
-        create_pod(API(), component, component, "n1", NODE_ADDRESS)
-    create_nodes(API())
+        plane.create_pod(component, "n1", NODE_ADDRESS, component)
+    create_nodes()
     tenth = LOAD_BALANCERS + (SERVICES - LOAD_BALANCERS) // 10
-    create_services(API(), range(tenth))
+    create_services(range(tenth))
     comparison.alternate(measure_small, 1)
-    create_services(API(), range(tenth, SERVICES))
+    create_services(range(tenth, SERVICES))
     comparison.alternate(measure_large, ROUNDS)
     # Fifty of upstream's speakers would need about 15 GB of memory.
-    comparison.alternate(lambda path: measure_many(path, server), 1, [name for name, path in comparison.paths.items() if not os.path.isdir(path)])
+    comparison.alternate(measure_many, 1, [name for name, path in comparison.paths.items() if not os.path.isdir(path)])
     comparison.print_table(f"{SERVICES:,} Services, {LOAD_BALANCERS} load balancers, {NODES:,} Nodes")
 
 
-main()
+if len(sys.argv) < 2 or not all("=" in argument for argument in sys.argv[1:]):
+    sys.exit(__doc__)
+with start_control_plane("198.51.100.100-198.51.100.250") as plane:
+    main()

@@ -1,6 +1,7 @@
 # Releases the commit of a tag such as v1.0.0. Each architecture is tested and built where it runs; one machine joins and signs them.
 #
 # The repository's variable REGISTRY says where to, as HOST/PATH. The password is the workflow's own token, unless there is a secret REGISTRY_PASSWORD.
+# The variable UPSTREAM_REGISTRY is the HOST/PATH of upstream MetalLB's images, which the compatibility tests run.
 name: release
 on:
   push:
@@ -21,7 +22,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        check: [e2e, kernels, alerts, oldest-kubernetes]
+        check: [e2e, release, upstream, oldest-kubernetes]
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     container:
@@ -34,14 +35,32 @@ jobs:
       with:
         fetch-depth: 0 # to find the previous release
     - run: git config --system --add safe.directory '*' # the checkout belongs to another user
-    - if: matrix.check == 'e2e' || matrix.check == 'kernels'
-      run: hack/test ${{ matrix.check }}
-    - if: matrix.check == 'alerts'
-      run: hack/bench alerts
+    # Only the tests use the cache. The released binaries are built from scratch.
+    - uses: actions/cache/restore@v4
+      with:
+        path: |
+          .build/scripts
+          .build/kubernetes
+          .build/programs
+        key: scripts-${{ runner.arch }}-${{ hashFiles('Package.swift', 'hack/lib/**') }}
+    - if: matrix.check == 'e2e'
+      run: hack/test e2e
+    - if: matrix.check == 'release'
+      run: hack/test release
+    - if: matrix.check == 'upstream'
+      run: hack/test upstream
+      env:
+        METALLB_UPSTREAM_REGISTRY: ${{ vars.UPSTREAM_REGISTRY }}
     - if: matrix.check == 'oldest-kubernetes'
-      run: hack/test --filter QuickStartTests
+      run: hack/test cluster --tier smoke
       env:
         METALLB_KUBERNETES_VERSION: oldest
+    - if: failure()
+      uses: actions/upload-artifact@v4
+      with:
+        name: logs-${{ matrix.check }}
+        path: .build/test-results
+        include-hidden-files: true
   parts:
     needs: preflight
     strategy:
@@ -77,6 +96,7 @@ jobs:
     - uses: actions/download-artifact@v4
       with:
         path: .build/parts
+        pattern: ubuntu-*
         merge-multiple: true
     - run: hack/release "${GITHUB_REF_NAME#v}" --registry "$REGISTRY" --keyless --publish
       env:

@@ -23,8 +23,21 @@ jobs:
     steps:
     - uses: actions/checkout@v5
     - run: git config --system --add safe.directory '*' # the checkout belongs to another user
+    - uses: actions/cache@v4
+      with:
+        path: |
+          .build/scripts
+          .build/kubernetes
+          .build/programs
+        key: scripts-${{ runner.arch }}-${{ hashFiles('Package.swift', 'hack/lib/**') }}
     - run: hack/test
     - run: hack/test e2e
+    - if: failure()
+      uses: actions/upload-artifact@v4
+      with:
+        name: logs-${{ matrix.runner }}
+        path: .build/test-results
+        include-hidden-files: true
   # What a Swift developer or an editor runs, without the scripts' options and packages
   swift:
     runs-on: ubuntu-24.04
@@ -34,7 +47,11 @@ jobs:
     steps:
     - uses: actions/checkout@v5
     - run: git config --system --add safe.directory '*' # the checkout belongs to another user
-    - run: hack/install-packages --build
+    - run: hack/lib/install-packages --build
+    - uses: actions/cache@v4
+      with:
+        path: .build
+        key: swift-${{ runner.arch }}-${{ hashFiles('Package.swift', 'hack/lib/**') }}
     - run: swift build
     - run: swift test
   containerfile:

@@ -6,16 +6,6 @@ struct Executable: Sendable {
   var binary: String
   var directory: String
 
-  /// Runs the binary to completion.
-  func run(_ arguments: [String]) async throws {
-    let outcome = try await Subprocess.run(
-      .name("env"), arguments: .init([binary] + arguments), input: .none, output: .discarded,
-      error: .discarded)
-    guard outcome.terminationStatus.isSuccess else {
-      throw BenchmarkError(description: "\(arguments): \(outcome.terminationStatus)")
-    }
-  }
-
   /// Runs the binary while `body` runs, passes its process ID to `body`, and stops it with SIGTERM afterwards.
   ///
   /// - Parameters:

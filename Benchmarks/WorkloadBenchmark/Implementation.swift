@@ -22,26 +22,26 @@ extension BenchmarkCluster {
   ) async throws -> Result {
     try await withComponent(
       "controller", of: implementation, ["--webhook-mode", "disabled", "--pod-name", "controller"],
-      variables: [], body)
+      body)
   }
 
   /// Runs the speaker of ``speakerNodeName`` while `body` runs, and passes its process ID to `body`. The speaker announces on
   /// every interface, and starts without status objects from an earlier speaker.
   func withSpeaker<Result: Sendable>(
-    _ implementation: Implementation, variables: [String] = [],
+    _ implementation: Implementation,
     _ body: (Int32) async throws -> Result
   ) async throws -> Result {
     let result = try await withComponent(
       "speaker", of: implementation,
       ["--node-name", Self.speakerNodeName, "--pod-name", "speaker-\(Self.speakerNodeName)"],
-      variables: variables, body)
+      body)
     try await deleteStatusObjects()
     return result
   }
 
   private func withComponent<Result: Sendable>(
     _ command: String, of implementation: Implementation, _ arguments: [String],
-    variables: [String], _ body: (Int32) async throws -> Result
+    _ body: (Int32) async throws -> Result
   ) async throws -> Result {
     var executable = executable
     var arguments = arguments + ["--kubeconfig", kubeconfig, "--namespace", Self.namespace]
@@ -54,6 +54,6 @@ extension BenchmarkCluster {
     }
     return try await executable.withProcess(
       arguments, log: "\(command)-\(implementation)",
-      variables: ["METALLB_BGP_TYPE=native"] + variables, body)
+      variables: ["METALLB_BGP_TYPE=native"], body)
   }
 }

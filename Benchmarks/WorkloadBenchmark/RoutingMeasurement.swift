@@ -1,5 +1,3 @@
-import FRRControl
-import FRRTesting
 import FoundationEssentials
 import KubernetesAPI
 import KubernetesClient
@@ -13,10 +11,6 @@ import NetworkAddresses
 /// The benchmark runs in this process's network namespace, which must be a dedicated namespace with a link from `eth0`
 /// to `eth1`.
 struct RoutingMeasurement: Sendable {
-  enum Backend: Sendable {
-    case native, frr
-  }
-
   /// The timings of one endpoint change, measured from the request that removes or adds a Service's endpoint.
   struct ChangeTiming: Sendable {
     /// The time until the API server responded.
@@ -38,36 +32,31 @@ struct RoutingMeasurement: Sendable {
   var isolatedChanges: [ChangeTiming]
 
   init(
-    _ count: Int, _ backend: Backend, _ implementation: Implementation, _ cluster: BenchmarkCluster
+    _ count: Int, _ implementation: Implementation, _ cluster: BenchmarkCluster
   ) async throws {
     let services = try await cluster.services.prefix(Self.rapidChangeCount / 2)
     (startupTime, resourceUsage, rapidChanges, isolatedChanges) = try await Self.withRouters {
       network in
-      try await Self.withBackend(backend, cluster) { variables in
-        let start = ContinuousClock.now
-        return try await cluster.withSpeaker(implementation, variables: variables) {
-          processID in
-          let (sinks, end) = try await NetworkThread.run(
-            name: "routers", in: network.networkNamespace
-          ) {
-            let sinks = try RouteSinks.acceptSessions(at: Self.routers)
-            return (sinks, try sinks.waitForRoutes(count))
-          }
-          guard let end else {
-            let usage = try ResourceUsage(process: processID)
-            return (Duration?.none, usage, [ChangeTiming](), [ChangeTiming]())
-          }
-          let usage = try await ResourceUsage.onceIdle(process: processID)
-          // FRR 8.4 loses withdrawals in the first moments of a session. See findings/frr-withdrawal-while-coalescing.sh.
-          if backend == .frr { try await Task.sleep(for: .seconds(3)) }
-          return try await (
-            end - start, usage,
-            Self.measureChanges(services, after: .milliseconds(20), cluster, sinks),
-            Self.measureChanges(
-              services.prefix(Self.isolatedChangeCount / 2), after: .milliseconds(300), cluster,
-              sinks)
-          )
+      let start = ContinuousClock.now
+      return try await cluster.withSpeaker(implementation) { processID in
+        let (sinks, end) = try await NetworkThread.run(
+          name: "routers", in: network.networkNamespace
+        ) {
+          let sinks = try RouteSinks.acceptSessions(at: Self.routers)
+          return (sinks, try sinks.waitForRoutes(count))
         }
+        guard let end else {
+          let usage = try ResourceUsage(process: processID)
+          return (Duration?.none, usage, [ChangeTiming](), [ChangeTiming]())
+        }
+        let usage = try await ResourceUsage.onceIdle(process: processID)
+        return try await (
+          end - start, usage,
+          Self.measureChanges(services, after: .milliseconds(20), cluster, sinks),
+          Self.measureChanges(
+            services.prefix(Self.isolatedChangeCount / 2), after: .milliseconds(300), cluster,
+            sinks)
+        )
       }
     }
   }
@@ -106,29 +95,6 @@ struct RoutingMeasurement: Sendable {
     _ = try await cluster.client.create(
       BGPAdvertisement(metadata: ObjectMeta(name: "all", namespace: namespace), spec: .init()))
     try await cluster.createAnnouncedServices(count)
-  }
-
-  /// Runs the processes that the speaker's backend needs, and calls `body` with the speaker's environment variables.
-  private static func withBackend<Result: Sendable>(
-    _ backend: Backend, _ cluster: BenchmarkCluster, _ body: ([String]) async throws -> Result
-  ) async throws -> Result {
-    guard backend == .frr else { return try await body([]) }
-    return try await TestNamespace.withCurrent { own in
-      try await FRRTestInstance.with(in: own) { frr in
-        let directory = frr.directory.path
-        return try await cluster.executable.withProcess(
-          ["frr-reload", "--directory", directory, "--sockets", directory], log: "frr-reload"
-        ) { _ in
-          while !FileManager.default.fileExists(atPath: frr.reloader.pidFile) {
-            try await Task.sleep(for: .milliseconds(20))
-          }
-          return try await body([
-            "METALLB_BGP_TYPE=frr", "FRR_CONFIG_FILE=\(frr.reloader.configurationFile)",
-            "FRR_RELOADER_PID_FILE=\(frr.reloader.pidFile)",
-          ])
-        }
-      }
-    }
   }
 
   private static func measureChanges(

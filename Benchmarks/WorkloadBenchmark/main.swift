@@ -63,14 +63,6 @@ func measureSpeaker(_ count: Int, _ cluster: BenchmarkCluster) async throws {
   table.printMemoryRows("at the end", \.statusWrites.resourceUsage)
 }
 
-func measureStatus(_ count: Int, _ cluster: BenchmarkCluster) async throws {
-  let table = try await Comparison("`metallb status`", of: [Implementation.ours]) { _ in
-    try await StatusMeasurement(count, cluster)
-  }
-  table.printRow("\(count) Services on 100 nodes, median", "s") { $0.medianTime.seconds }
-  table.printRow("Slowest run", "s") { $0.maximumTime.seconds }
-}
-
 func measureRoutes(_ count: Int) async throws {
   let table = try await Comparison(
     "Sending \(count) routes", of: RouteAdvertisementMeasurement.Speaker.allCases, rounds: 3
@@ -82,14 +74,12 @@ func measureRoutes(_ count: Int) async throws {
   table.printMemoryRows("at the end", \.resourceUsage)
 }
 
-func measureRouting(
-  _ backend: RoutingMeasurement.Backend, _ count: Int, _ cluster: BenchmarkCluster
-) async throws {
+func measureRouting(_ count: Int, _ cluster: BenchmarkCluster) async throws {
   try await RoutingMeasurement.prepare(count, cluster)
   let table = try await Comparison(
-    "BGP speaker startup with \(count) Services and four routers, backend `\(backend)`",
-    of: backend == .native ? implementations : [.ours]
-  ) { try await RoutingMeasurement(count, backend, $0, cluster) }
+    "BGP speaker startup with \(count) Services and four routers, backend `native`",
+    of: implementations
+  ) { try await RoutingMeasurement(count, $0, cluster) }
   table.printRow("Time to advertise all routes", "s") { $0.startupTime?.seconds }
   table.printRow("Route update, one change every 20 ms, p50", "ms") {
     $0.rapidChanges.map(\.propagationTime).milliseconds(percentile: 50)
@@ -139,14 +129,8 @@ do {
   case "backlog": try await measureOnFreshClusters(counts(or: 5000, 20_000), measureBacklog)
   case "speaker":
     try await measureOnFreshClusters(counts(or: 1, 1000, 5000, 10_000), measureSpeaker)
-  case "status": try await measureOnFreshClusters(counts(or: 10_000), measureStatus)
   case "bgp": for count in counts(or: 100_000) { try await measureRoutes(count) }
-  case "bgp-services":
-    try await measureOnFreshClusters(counts(or: 10_000)) {
-      try await measureRouting(.native, $0, $1)
-    }
-  case "frr-services":
-    try await measureOnFreshClusters(counts(or: 1000)) { try await measureRouting(.frr, $0, $1) }
+  case "bgp-services": try await measureOnFreshClusters(counts(or: 10_000), measureRouting)
   default: throw BenchmarkError(description: "unknown benchmark: see hack/bench help")
   }
   try FileManager.default.removeItem(atPath: directory)

@@ -7,7 +7,7 @@ import Testing
   private static let repository = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "../..").standardizedFileURL
 
-  /// Runs `hack/bench-report --check` with an edited copy of the results. Returns its error, or nil if it succeeds.
+  /// Runs `hack/lib/bench-report --check` with an edited copy of the results. Returns its error, or nil if it succeeds.
   private func check(_ edit: (String) -> String) throws -> String? {
     let results = try String(
       contentsOf: Self.repository.appending(path: "Benchmarks/results.json"), encoding: .utf8)
@@ -16,7 +16,7 @@ import Testing
     defer { try? FileManager.default.removeItem(at: copy) }
     let errors = Pipe()
     let process = Process()
-    process.executableURL = Self.repository.appending(path: "hack/bench-report")
+    process.executableURL = Self.repository.appending(path: "hack/lib/bench-report")
     process.arguments = ["--check", "--results", copy.path]
     process.standardError = errors
     try process.run()

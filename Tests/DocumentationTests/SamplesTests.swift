@@ -42,7 +42,7 @@ import Testing
       try Test.cancel("the cluster is shared with other tests")
     }
     let crds = try CustomResourceDefinitions.yaml.map { definition in
-      guard needsConversion else { return definition.text }
+      guard needsConversion, definition.plural == "bgppeers" else { return definition.text }
       var document = try JSONValue(yaml: definition.text)
       document[path: ["spec", "conversion"]] = nil
       return try document.yamlText()

@@ -163,10 +163,8 @@ package enum OutputFormat: String, ExpressibleByArgument, CaseIterable, Sendable
   }
 }
 
-/// The common options of `status`, `explain` and `peers`.
+/// The common options of `status`, `explain` and `peers`, in addition to ``ClusterOptions``.
 struct InspectionOptions: ParsableArguments {
-  @OptionGroup var cluster: ClusterOptions
-
   @Option(name: .shortAndLong, help: OutputFormat.help)
   var output = OutputFormat.table
 
@@ -189,7 +187,7 @@ struct InspectionOptions: ParsableArguments {
   }
 
   /// - Throws: `ExitCode` if no cluster connection is configured.
-  func makeInspector(commandName: String) async throws -> Inspector {
+  func makeInspector(_ cluster: ClusterOptions, commandName: String) async throws -> Inspector {
     do {
       return try await cluster.makeInspector(commandName: commandName, sendsProbes: !noProbe)
     } catch {

@@ -45,6 +45,7 @@ package struct ExplainCommand: AsyncParsableCommand {
   private var target: String { name.map { "\(kindOrTarget)/\($0)" } ?? kindOrTarget }
 
   @OptionGroup var scope: ServiceScope
+  @OptionGroup var cluster: ClusterOptions
   @OptionGroup var options: InspectionOptions
 
   @Flag(help: "Show when and why the addresses of the Service moved between nodes.")
@@ -65,7 +66,7 @@ package struct ExplainCommand: AsyncParsableCommand {
   }
 
   package func run() async throws {
-    let inspector = try await options.makeInspector(commandName: "explain")
+    let inspector = try await options.makeInspector(cluster, commandName: "explain")
     let subject = ExplainTarget(
       target, namespace: scope.namespace ?? inspector.namespace)
     let (isWide, style) = (options.isWide, TerminalStyle.standardOutput())
@@ -116,7 +117,7 @@ package struct ExplainCommand: AsyncParsableCommand {
         of: explanations.map(\.service.service), style: style, inspector: inspector)
     }
     try await options.present(
-      "Checking \(target)", watcher: changes,
+      "Checking \(target)", cluster: cluster, watcher: changes,
       preview: { try await inspect(inspector.withoutProbes) }
     ) { try await inspect(inspector) }
   }

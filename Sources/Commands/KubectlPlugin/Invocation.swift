@@ -47,7 +47,7 @@ struct Invocation {
   private init(path: [String], command: any ParsableCommand.Type) {
     self.path = path
     self.command = command
-    // Commands with subcommands have no options, and reading the declarations of a whole tree is slow.
+    // Commands with subcommands have no options.
     declaredOptions = command.configuration.subcommands.isEmpty ? OptionSyntax.all(of: command) : []
   }
 

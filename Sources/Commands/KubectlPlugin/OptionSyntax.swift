@@ -1,8 +1,7 @@
 import ArgumentParser
-import KubernetesAPI
 
 /// The declaration of a command-line option.
-struct OptionSyntax {
+struct OptionSyntax: Equatable {
   /// The option's names with their dashes, short names first.
   var names: [String]
   /// The placeholder for the value in the help text, or nil for a flag.
@@ -14,21 +13,32 @@ struct OptionSyntax {
   var longName: String { names.last ?? "" }
 
   /// Returns the options of a command or an option group.
+  ///
+  /// ArgumentParser's only public description of the options is the help text, whose entries have this form:
+  ///
+  ///     -o, --output <format>   Output format. (values: table, json; default: table)
+  ///     --create-namespace/--no-create-namespace
+  ///                             Include the Namespace.
   static func all(of type: any ParsableArguments.Type) -> [OptionSyntax] {
-    // ArgumentParser exposes its declarations only as the JSON that `--experimental-dump-help` prints.
-    let help = try? JSONValue(parsing: type._dumpHelp())
-    return (help?[path: ["command", "arguments"]]?.arrayValue ?? []).compactMap { argument in
-      guard let names = argument["names"]?.arrayValue else { return nil }
-      let spellings = names.map { name -> String in
-        let dashes = name["kind"]?.stringValue == "long" ? "--" : "-"
-        return dashes + (name["name"]?.stringValue ?? "")
-      }
-      let isFlag = argument["kind"]?.stringValue == "flag"
-      return OptionSyntax(
-        names: spellings.sorted { $0.count < $1.count },
-        valueName: isFlag ? nil : argument["valueName"]?.stringValue,
-        values: argument["allValues"]?.arrayValue?.compactMap(\.stringValue) ?? [],
-        abstract: argument["abstract"]?.stringValue ?? "")
+    let lines = type.helpMessage(includeHidden: true, columns: 10_000).split(separator: "\n")
+      .drop { !$0.hasPrefix("USAGE:") }
+    return lines.indices.filter { lines[$0].hasPrefix("  -") }.flatMap { index in
+      let continuation = lines[(index + 1)...].prefix { $0.hasPrefix("   ") }
+      return options(inEntry: ([lines[index]] + continuation).flatMap { $0.split(separator: " ") })
+    }
+  }
+
+  private static func options(inEntry words: [Substring]) -> [OptionSyntax] {
+    let label = words.prefix { $0.hasPrefix("-") }
+    var text = words[label.endIndex...]
+    let placeholder = text.first?.hasPrefix("<") == true ? text.popFirst() : nil
+    let abstract = text.prefix { $0 != "(values:" && $0 != "(default:" }
+    let values = text.drop { $0 != "(values:" }.dropFirst().prefix { $0 != "default:" }
+    return label.joined(separator: "").split(separator: "/").map { names in
+      OptionSyntax(
+        names: names.split(separator: ",").map(String.init),
+        valueName: placeholder.map { String($0.dropFirst().dropLast()) },
+        values: values.map { String($0.dropLast()) }, abstract: abstract.joined(separator: " "))
     }
   }
 }

@@ -34,12 +34,13 @@ package struct PeersCommand: AsyncParsableCommand {
   var routes = false
 
   @OptionGroup var scope: ServiceScope
+  @OptionGroup var cluster: ClusterOptions
   @OptionGroup var options: InspectionOptions
 
   package init() {}
 
   package func run() async throws {
-    let inspector = try await options.makeInspector(commandName: "peers")
+    let inspector = try await options.makeInspector(cluster, commandName: "peers")
     let (selection, routes, isWide) = (selection, routes, options.isWide)
     let namespace = scope.allNamespaces ? nil : scope.namespace
     let style = TerminalStyle.standardOutput()
@@ -48,7 +49,7 @@ package struct PeersCommand: AsyncParsableCommand {
       kinds: [
         BGPSessionState.resource, ConfigurationState.resource, BGPPeer.resource, Node.resource,
       ])
-    try await options.present("Querying the speakers", watcher: changes) {
+    try await options.present("Querying the speakers", cluster: cluster, watcher: changes) {
       let (sessions, readIssues) = try await inspector.sessions()
       var report = sessions
       if let selection { try report.filter(matching: selection) }

@@ -35,7 +35,8 @@ extension InspectionOptions {
   ///   - preview: A faster inspection to show first in `--watch` mode, because `inspect` may take seconds.
   /// - Throws: `ExitCode` if the exit status is not 0.
   func present(
-    _ activity: String, watcher: ClusterWatcher, preview: InspectionStep? = nil,
+    _ activity: String, cluster: ClusterOptions, watcher: ClusterWatcher,
+    preview: InspectionStep? = nil,
     _ inspect: @escaping InspectionStep
   ) async throws {
     let wait = wait?.duration

@@ -36,6 +36,7 @@ package struct StatusCommand: AsyncParsableCommand {
   var name: String?
 
   @OptionGroup var scope: ServiceScope
+  @OptionGroup var cluster: ClusterOptions
   @OptionGroup var options: InspectionOptions
 
   @Flag(help: "List all problems and omit the overview.")
@@ -50,7 +51,7 @@ package struct StatusCommand: AsyncParsableCommand {
   }
 
   package func run() async throws {
-    let inspector = try await options.makeInspector(commandName: "status")
+    let inspector = try await options.makeInspector(cluster, commandName: "status")
     let serviceNamespace = scope.namespace ?? inspector.namespace
     let namespace = scope.allNamespaces ? nil : serviceNamespace
     let view = selection?.view
@@ -66,7 +67,7 @@ package struct StatusCommand: AsyncParsableCommand {
         BGPAdvertisement.resource, ServiceL2Status.resource, ServiceBGPStatus.resource,
         BGPSessionState.resource, ConfigurationState.resource, Node.resource,
       ])
-    try await options.present("Reading cluster state", watcher: changes) {
+    try await options.present("Reading cluster state", cluster: cluster, watcher: changes) {
       let report = try await inspector.status(
         queriesSpeakers: view == .nodes, fallbackNamespace: serviceNamespace)
       let text =

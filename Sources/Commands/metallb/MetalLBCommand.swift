@@ -1,6 +1,5 @@
 import ArgumentParser
 import KubectlPlugin
-import KubernetesClient
 import OperatorRendering
 
 @main
@@ -52,27 +51,33 @@ struct MetalLBCommand: AsyncParsableCommand {
   /// Selects a command based on the binary name and the arguments, and runs it.
   fileprivate static func run() async {
     let programName = CommandLine.arguments.first?.split(separator: "/").last.map(String.init) ?? ""
-    var arguments = Array(CommandLine.arguments.dropFirst())
+    let arguments = Array(CommandLine.arguments.dropFirst())
     if programName.hasPrefix("kubectl") {
       await PluginCommand.run(programName: programName, arguments: arguments)
       return
     }
-    let implied =
-      programName == "metallb"
-      ? ImpliedCommand.command(arguments: arguments, environment: processEnvironment()) : nil
-    if let command = commandsByBinaryName[programName] ?? implied {
-      arguments.insert(command, at: 0)
-    }
-    guard containerCommands.contains(where: { $0.configuration.commandName == arguments.first })
-    else {
+    guard let words = containerArguments(arguments, programName: programName) else {
       await runWithKubectlSyntax(arguments)
       return
     }
     do {
-      try await parseAndRun(arguments.compactMap(normalizeBooleanFlag))
+      try await parseAndRun(words)
     } catch {
-      terminate(with: error, command: arguments.first ?? "")
+      terminate(with: error, command: words.first ?? "")
     }
+  }
+
+  /// Returns the name and the arguments of a container command in ArgumentParser's syntax, or nil for other commands.
+  static func containerArguments(_ arguments: [String], programName: String) -> [String]? {
+    var words = arguments
+    let implied =
+      programName == "metallb"
+      ? ImpliedCommand.command(arguments: arguments, environment: CommandEnvironment.variables)
+      : nil
+    if let command = commandsByBinaryName[programName] ?? implied { words.insert(command, at: 0) }
+    guard containerCommands.contains(where: { $0.configuration.commandName == words.first })
+    else { return nil }
+    return words.compactMap(normalizeBooleanFlag)
   }
 
   /// Exits the process. As in upstream, container commands exit with status 1 on every error, including usage errors.

@@ -64,7 +64,7 @@ struct OperatorCommand: AsyncParsableCommand {
       identity =
         "\(environment("HOSTNAME"))_\(String(UInt64.random(in: .min ... .max), radix: 16))"
     }
-    let environment = try OperatorEnvironment(variables: processEnvironment())
+    let environment = try OperatorEnvironment(variables: CommandEnvironment.variables)
     let client = try makeClient(component: "operator", kubeconfig: kubeconfig)
     let registry = PrometheusRegistry.withHelpTexts()
     var options = OperatorOptions(

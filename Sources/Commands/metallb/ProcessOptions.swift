@@ -10,8 +10,13 @@ import ServiceLifecycle
 import Synchronization
 import UnixSignals
 
+enum CommandEnvironment {
+  /// The environment of the process. Tests replace it while they parse a command line.
+  @TaskLocal static var variables = processEnvironment()
+}
+
 /// Returns the value of an environment variable, or an empty string if it is not set.
-func environment(_ name: String) -> String { processEnvironment()[name] ?? "" }
+func environment(_ name: String) -> String { CommandEnvironment.variables[name] ?? "" }
 
 /// Returns the namespace from the flag. If the flag is empty, falls back to the Pod's or the kubeconfig's namespace.
 func effectiveNamespace(_ flag: String, client: APIClient) -> String {

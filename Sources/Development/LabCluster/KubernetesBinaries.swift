@@ -1,6 +1,7 @@
 package import NetworkLab
+private import Glibc
 
-/// The Kubernetes binaries in a single directory, as installed by `hack/kubernetes`.
+/// The Kubernetes binaries in a single directory, as installed by `hack/lib/kubernetes`.
 package struct KubernetesBinaries: Sendable, Hashable {
   package let directory: String
 
@@ -26,7 +27,7 @@ package struct KubernetesBinaries: Sendable, Hashable {
 
     package var description: String {
       "Kubernetes binaries not found in \(directory): \(names.joined(separator: ", ")). "
-        + "Run hack/kubernetes to download them, or set --kubernetes to the directory that contains them."
+        + "Run hack/lib/kubernetes to download them, or set --kubernetes to the directory that contains them."
     }
   }
 
@@ -61,7 +62,13 @@ package struct KubernetesBinaries: Sendable, Hashable {
     return minor ?? .max < 31 ? .iptables : .nftables
   }
 
+  /// The environment of the Kubernetes processes, which inherit only the settings of the Go runtime.
   var environment: [String: String] {
-    ["PATH": ([directory] + LabRequirements.searchPath).joined(separator: ":"), "HOME": "/root"]
+    let path = ([directory] + LabRequirements.searchPath).joined(separator: ":")
+    var variables = ["PATH": path, "HOME": "/root"]
+    for name in ["GOGC", "GOMAXPROCS"] {
+      variables[name] = getenv(name).map { String(cString: $0) }
+    }
+    return variables
   }
 }

@@ -1,3 +1,4 @@
+internal import LabCluster
 internal import KubernetesAPI
 internal import NetworkLab
 
@@ -18,12 +19,12 @@ struct BinaryMemoryUsage: Sendable, Hashable {
 
   /// Measures the processes in all Pods, grouped by binary.
   static func measure(in session: LabSession) -> [BinaryMemoryUsage] {
-    let usage = ProcessUsage.measure(in: session)
-    return ProcessUsage.binaries.map { binary in
-      BinaryMemoryUsage(
-        binary: binary,
-        processes: usage.filter { $0.binary == binary }.map(\.memory)
-          .sorted { $0.residentBytes < $1.residentBytes })
+    let processes = session.topology.nodes.flatMap { session.cluster.processes(on: $0.name) }
+    return ["/manager", "/controller", "/speaker"].map { binary in
+      let usage = processes.filter { LabFiles.arguments(ofProcess: $0).first == binary }
+        .compactMap { try? Usage(inStatus: LabFiles.read("/proc/\($0)/status")) }
+      return BinaryMemoryUsage(
+        binary: binary, processes: usage.sorted { $0.residentBytes < $1.residentBytes })
     }
   }
 

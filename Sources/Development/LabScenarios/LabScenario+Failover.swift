@@ -60,7 +60,7 @@ extension LabScenario {
   /// Powers a crashed node back on and waits until its speaker is running again.
   ///
   /// Until the kubelet reports the restart, the API server shows the node's Pods as they were before the crash.
-  func powerOnAndWait(for node: String) async throws {
+  private func powerOnAndWait(for node: String) async throws {
     let last = try await speakerInstance(on: node)
     try await session.cluster.restart(node)
     try await poll(for: "the speaker on \(node) to restart", every: .milliseconds(200)) {

@@ -12,9 +12,7 @@ final class LoadGenerator: Sendable {
   private let state = Mutex(State())
 
   /// Sends requests until the task is canceled.
-  ///
-  /// - Parameter pause: The delay between requests.
-  func run(_ host: ClientHost, _ address: String, pause: Duration = .zero) async throws {
+  func run(_ host: ClientHost, _ address: String) async throws {
     defer { finish() }
     while !Task.isCancelled {
       let begin = ContinuousClock.now
@@ -32,7 +30,6 @@ final class LoadGenerator: Sendable {
         }
         state.lastLossTime = .now
       }
-      if pause > .zero { try await Task.sleep(for: pause) }
     }
   }
 

@@ -9,12 +9,6 @@ struct RequestCounts: Sendable, Hashable {
   /// node, so they fail no matter how fast the failover is.
   var interrupted: Int64 = 0
 
-  static func += (left: inout RequestCounts, right: RequestCounts) {
-    left.attempts += right.attempts
-    left.failedToConnect += right.failedToConnect
-    left.interrupted += right.interrupted
-  }
-
   var text: String {
     "\(attempts) requests, \(failedToConnect) failed to connect, \(interrupted) interrupted"
   }

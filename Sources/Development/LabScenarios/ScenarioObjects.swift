@@ -28,9 +28,7 @@ struct ScenarioObjects: Sendable {
 
   var userNamespace: Namespace { Namespace(metadata: ObjectMeta(name: Self.namespace)) }
 
-  var deployment: Deployment { deployment(named: Self.name) }
-
-  func deployment(named name: String) -> Deployment {
+  var deployment: Deployment {
     var container = Container(name: Self.name, image: LabImages.echo)
     container.args = ["--port", String(Self.echoPort)]
     container.imagePullPolicy = "IfNotPresent"
@@ -53,13 +51,13 @@ struct ScenarioObjects: Sendable {
     pod.automountServiceAccountToken = false
     pod.terminationGracePeriodSeconds = 2
     pod.securityContext = PodSecurityContext(runAsUser: 65534, runAsNonRoot: true)
-    let labels = ["app": name]
+    let labels = ["app": Self.name]
     var spec = Deployment.Spec(
       selector: LabelSelector(matchLabels: labels),
       template: PodTemplateSpec(metadata: ObjectMeta(labels: labels), spec: pod))
     spec.replicas = replicas
     return Deployment(
-      metadata: ObjectMeta(name: name, namespace: Self.namespace), spec: spec)
+      metadata: ObjectMeta(name: Self.name, namespace: Self.namespace), spec: spec)
   }
 
   var service: Service {

@@ -51,13 +51,6 @@ package struct LabRouter: Sendable {
     }
   }
 
-  /// Resets all BGP sessions.
-  package func resetSessions() async throws {
-    try await CommandRunner.run([
-      "sh", "-c", "\(try await nsenterPrefix()) \(software.resetCommand)",
-    ])
-  }
-
   // MARK: Routes
 
   /// Returns the next hops of the kernel's route to an address, or an empty set if there is no route.

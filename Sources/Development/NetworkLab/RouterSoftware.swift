@@ -29,14 +29,6 @@ package enum RouterSoftware: String, Sendable, Hashable, CaseIterable {
     }
   }
 
-  /// The command that resets all BGP sessions.
-  package var resetCommand: String {
-    switch self {
-    case .frr: "vtysh -c 'clear bgp *'"
-    case .bird: #"birdc restart '"bgp*"'"#
-    }
-  }
-
   /// Returns the version line, such as `BIRD version 2.0.12` or `bgpd version 8.4.4`.
   package func version() async throws -> String {
     let command =

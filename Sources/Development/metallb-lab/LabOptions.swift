@@ -39,7 +39,7 @@ struct LabOptions: ParsableArguments {
 
   @Option(
     help: .init(
-      "The directory that contains the Kubernetes binaries. Defaults to .build/kubernetes/bin, where hack/kubernetes installs them.",
+      "The directory that contains the Kubernetes binaries. Defaults to .build/kubernetes/bin, where hack/lib/kubernetes installs them.",
       valueName: "directory"))
   var kubernetes: String?
 

@@ -28,7 +28,7 @@ struct MetalLBLabCommand: AsyncParsableCommand {
         eval "$(hack/lab env)"
       """,
     subcommands: [
-      UpCommand.self, DemoCommand.self, SoakCommand.self, DownCommand.self, EchoCommand.self,
+      UpCommand.self, DemoCommand.self, DownCommand.self, EchoCommand.self,
     ])
 
   /// Parses the command line and runs the subcommand.

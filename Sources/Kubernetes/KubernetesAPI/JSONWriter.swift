@@ -90,13 +90,18 @@ extension JSONValue {
     var text = text
     text.withUTF8 { utf8 in
       // Few strings need escaping, so copy whole runs of bytes at a time.
-      var rest = utf8[...]
-      while let index = rest.firstIndex(where: needsEscape) {
-        bytes.append(contentsOf: rest[..<index])
-        writeEscapeSequence(for: rest[index], to: &bytes)
-        rest = rest[(index + 1)...]
+      // In a debug build, generic collection methods are many times slower than this loop.
+      var start = 0
+      var index = 0
+      while index < utf8.count {
+        if needsEscape(utf8[index]) {
+          bytes.append(contentsOf: utf8.extracting(start..<index))
+          writeEscapeSequence(for: utf8[index], to: &bytes)
+          start = index + 1
+        }
+        index += 1
       }
-      bytes.append(contentsOf: UnsafeBufferPointer(rebasing: rest))
+      bytes.append(contentsOf: utf8.extracting(start..<index))
     }
     bytes.append(UInt8(ascii: "\""))
   }

@@ -467,13 +467,14 @@ import Testing
     #expect(explanation.result != .broken)
   }
 
-  @Test func `Every reason in JSON output is a known FindingReason`() throws {
+  @Test func `Every failed check in JSON output has a known FindingReason`() throws {
     for testCase in ExplainCase.all {
       let json = testCase.cluster.explain(testCase.probeReport).json
-      for check in json["checks"]?.arrayValue ?? [] {
-        guard let reason = check["reason"]?.stringValue else { continue }
-        #expect(FindingReason(rawValue: reason) != nil)
-      }
+      let checks = try #require(json["checks"]?.arrayValue)
+      let reasons = checks.filter { $0["state"] == "failed" || $0["reason"]?.stringValue != nil }
+        .map { FindingReason(rawValue: $0["reason"]?.stringValue ?? "") }
+      #expect(reasons.contains(testCase.expectedReason), "\(testCase.testDescription)")
+      #expect(!reasons.contains(nil), "\(testCase.testDescription)")
       #expect(json["result"] == "broken")
     }
   }

@@ -1,3 +1,4 @@
+import TestEnvironment
 import Cryptography
 import HTTPServing
 import KubernetesAPI
@@ -66,12 +67,12 @@ import Timekeeping
     /// Creates a ConfigMap. Retries while the webhook call fails, because the API server applies a changed registration
     /// asynchronously.
     func createConfigMapWhenAdmitted(_ name: String) async throws {
-      let deadline = ContinuousClock.now + .seconds(30)
-      while true {
+      try await pollUntil("the ConfigMap is admitted") {
         do {
-          return try await createConfigMap(name)
-        } catch let error as KubernetesError where error.code == 500 && .now < deadline {
-          try await Task.sleep(for: .milliseconds(20))
+          try await createConfigMap(name)
+          return true
+        } catch let error as KubernetesError where error.code == 500 {
+          return false
         }
       }
     }
@@ -80,14 +81,14 @@ import Timekeeping
     /// API server admits every ConfigMap until it has loaded the registration.
     func waitUntilWebhookIsCalled() async throws {
       let probe = ConfigMap(metadata: ObjectMeta(name: "bad-probe", namespace: cluster.namespace))
-      while true {
+      try await pollUntil("the webhook is called") {
         do {
           _ = try await cluster.client.create(probe, options: WriteOptions(dryRun: true))
         } catch let error as KubernetesError {
-          if error.message.contains("denied the request") { return }
+          if error.message.contains("denied the request") { return true }
           guard error.code == 500 else { throw error }
         }
-        try await Task.sleep(for: .milliseconds(20))
+        return false
       }
     }
 
@@ -272,31 +273,6 @@ import Timekeeping
         try await off.wait()
       }
       #expect(reconciler.servedCertificate.certificates == nil)
-    }
-  }
-
-  @Test func `The failure policy applies when the server is down`() async throws {
-    try await withFixture { fixture in
-      let ready = ReadyLatch()
-      let reconciler = fixture.makeReconciler { ready.record($0) }
-      try await withRunningReconcilers([reconciler]) { ports in
-        try await fixture.registerWebhook(port: ports[0])
-        try await fixture.cluster.eventually(
-          fixture.registration.resource, fixture.registration.name, "the authority is injected"
-        ) { Fixture.caBundle(of: $0) != nil }
-        try await fixture.waitUntilWebhookIsCalled()
-        try await fixture.createConfigMapWhenAdmitted("good")
-      }
-      let rejection = await #expect(throws: KubernetesError.self) {
-        try await fixture.createConfigMap("later")
-      }
-      #expect(rejection?.code == 500)
-      #expect(
-        rejection?.message.contains("failed calling webhook \"configmaps.example.com\"") == true)
-      _ = try await fixture.cluster.client.patch(
-        fixture.registration.resource, fixture.registration.name,
-        .json([["op": "replace", "path": "/webhooks/0/failurePolicy", "value": "Ignore"]]))
-      try await fixture.createConfigMapWhenAdmitted("later")
     }
   }
 

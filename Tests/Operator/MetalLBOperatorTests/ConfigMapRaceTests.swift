@@ -1,3 +1,4 @@
+import TestEnvironment
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
@@ -87,7 +88,7 @@ import Testing
     } else {
       try await fixture.createPool("gold", ["192.0.2.0/28"])
     }
-    try await fixture.waitUntil("the operator has tried to write") { fault.counts.affected > 0 }
+    try await pollUntil("the operator has tried to write") { fault.counts.affected > 0 }
     return fault
   }
 }

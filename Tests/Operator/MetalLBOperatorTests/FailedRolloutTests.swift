@@ -98,9 +98,8 @@ import Testing
       subresource: "status")
     var pod = PodSpec()
     pod.containers = [Container(name: "main", image: OperatorFixture.image)]
-    // Poll, because there is no event when the API server starts to enforce a quota.
-    while try await fixture.admissionError(pod, as: fixture.client) == nil {
-      try await Task.sleep(for: .milliseconds(20))
+    try await pollUntil("the API server enforces the quota") {
+      try await fixture.admissionError(pod, as: fixture.client) != nil
     }
   }
 

@@ -104,8 +104,9 @@ import Testing
     }
   }
 
-  @Test func `An operator that starts before its CRDs exist waits for them`() async throws {
-    try await withOperatorFixture(withoutCRD: "metallbs") { fixture in
+  @Test(.needsExclusiveCluster)
+  func `An operator that starts before its CRDs exist waits for them`() async throws {
+    try await withOperatorFixture(withoutCRD: "metallbs", isExclusive: true) { fixture in
       try await fixture.withOperator {
         let definition = try #require(
           CustomResourceDefinitions.yaml.first { $0.plural == "metallbs" })

@@ -1,3 +1,4 @@
+import TestEnvironment
 import Foundation
 import KubernetesAPI
 import KubernetesClient
@@ -121,10 +122,9 @@ struct MutatingAdmissionTests {
       metadata: ObjectMeta(name: "probe", namespace: fixture.namespace), spec: PodSpec())
     pod.spec?.serviceAccountName = "speaker"
     pod.spec?.containers = [Container(name: "probe", image: "probe")]
-    while true {
+    try await pollUntil("the webhook adds its container") {
       let stored = try? await fixture.client.create(pod, options: WriteOptions(dryRun: true))
-      if stored?.spec?.containers?.count == 2 { return }
-      try await Task.sleep(for: .milliseconds(50))
+      return stored?.spec?.containers?.count == 2
     }
   }
 

@@ -1,3 +1,4 @@
+import TestEnvironment
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
@@ -30,15 +31,6 @@ import Timekeeping
     } catch let error as KubernetesError where error.isForbidden || error.failure == .invalid {
       return error
     }
-  }
-
-  /// Polls a condition, because the API server applies some changes after a delay and does not signal when it has.
-  private func eventually(_ condition: () async throws -> Bool) async throws {
-    for _ in 0..<300 {
-      if try await condition() { return }
-      try await TimeSource.system.sleep(for: .milliseconds(100))
-    }
-    Issue.record("the API server has not followed within 30 s")
   }
 
   /// Creates a running Pod on a node, with the status that its kubelet would report.
@@ -92,7 +84,7 @@ import Timekeeping
         // A new policy takes effect after a delay. Until then, patches succeed, so each attempt uses a new label value
         // to make an actual change.
         var attempt = 0
-        try await eventually {
+        try await pollUntil("the API server applies the change") {
           attempt += 1
           let forbidden: JSONValue = ["metadata": ["labels": ["attempt": "\(attempt)"]]]
           return try await attemptStatusPatch(pod, forbidden, controller)?.message.contains(
@@ -132,7 +124,7 @@ import Timekeeping
         try await fixture.cluster.eventually(Deployment.self, "controller", "there is one") {
           $0?.spec?.replicas == 1
         }
-        try await eventually {
+        try await pollUntil("the API server applies the change") {
           try await attemptStatusPatch(pod, notReadyPatch, controller)?.isRBACDenied == true
         }
       }

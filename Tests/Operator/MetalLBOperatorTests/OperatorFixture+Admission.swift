@@ -2,8 +2,7 @@ import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
 import OperatorRendering
-import Testing
-import Timekeeping
+import TestEnvironment
 
 extension OperatorFixture {
   /// Returns a client with the operator's RBAC permissions, as defined in the manifest for the cluster's platform.
@@ -33,7 +32,7 @@ extension OperatorFixture {
         subjects: [Subject(kind: "ServiceAccount", name: name, namespace: namespace)]))
     let account = try await cluster.createAccount(
       name, rules(ClusterRole.resource, ClusterRoleBinding.resource))
-    try await waitUntil("the operator has its permissions") { [namespace] in
+    try await pollUntil("the operator has its permissions") { [namespace] in
       do {
         _ = try await account.get(Namespace.self, namespace)
         _ = try await account.list(Node.self)
@@ -106,20 +105,8 @@ extension OperatorFixture {
 
   private func waitForAdmission(admits: Bool, _ pod: PodSpec) async throws {
     let account = try await operatorClient()
-    try await waitUntil("admission has the new settings") {
+    try await pollUntil("admission has the new settings") {
       try await (admissionError(pod, as: account) == nil) == admits
     }
-  }
-
-  /// Polls until a condition holds, for changes that cause no event, such as updates of the API server's authorization
-  /// and admission caches.
-  func waitUntil(
-    _ description: Comment, _ condition: @escaping @Sendable () async throws -> Bool
-  ) async throws {
-    let isSatisfied = try await TimeSource.system.withTimeout(.seconds(60)) {
-      while try await !condition() { try await Task.sleep(for: .milliseconds(20)) }
-      return true
-    }
-    try #require(isSatisfied == true, description)
   }
 }

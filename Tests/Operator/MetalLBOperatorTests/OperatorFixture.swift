@@ -294,17 +294,8 @@ func withOperatorFixture(
   withoutCRD plural: String? = nil, isExclusive: Bool = false,
   _ body: (OperatorFixture) async throws -> Void
 ) async throws {
-  // On an exclusive cluster, deleting one CRD is much faster than installing a different set.
-  let crds = CustomResourceDefinitions.yaml.filter { isExclusive || $0.plural != plural }.map(
-    \.text)
+  let crds = CustomResourceDefinitions.yaml.filter { $0.plural != plural }.map(\.text)
   try await withTestCluster(isExclusive: isExclusive, crds: crds) { cluster in
-    if isExclusive,
-      let text = CustomResourceDefinitions.yaml.first(where: { $0.plural == plural })?.text
-    {
-      let name = try JSONValue(yaml: text).namespacedName.name
-      try await cluster.client.delete(CustomResourceDefinitions.resource, name)
-      try await cluster.eventually(CustomResourceDefinitions.resource, name) { $0 == nil }
-    }
     // The installation manifest normally creates these service accounts, and Pods are not admitted without them.
     for name in [ComponentName.speaker, ComponentName.controller] {
       _ = try await cluster.client.create(

@@ -24,11 +24,7 @@ import WebhookTesting
   func withWebhooks(
     namespaces: [String] = [], _ body: (TestCluster) async throws -> Void
   ) async throws {
-    try await withTestCluster { cluster in
-      for definition in CustomResourceDefinitions.yaml
-      where ["addresspools", "ipaddresspools", "metallbs"].contains(definition.plural) {
-        try await cluster.installCRDs(yaml: definition.text)
-      }
+    try await withTestCluster(crds: CustomResourceDefinitions.yaml.map(\.text)) { cluster in
       try await withRegisteredWebhooks(
         .operator, Self.webhooks(cluster).handlers, in: cluster, namespaces: namespaces
       ) { try await body(cluster) }
@@ -162,7 +158,7 @@ import WebhookTesting
   }
 
   @Test func `An object that the operator will ignore is stored with a warning`() async throws {
-    try await withTestCluster { cluster in
+    try await withTestCluster(crds: CustomResourceDefinitions.yaml.map(\.text)) { cluster in
       let handler = try Self.webhooks(cluster).handlers[ValidatingWebhookDescriptor.metalLB.path]
       func warnings(_ name: String, _ namespace: String, _ spec: JSONValue) async throws -> [String]
       {
@@ -194,7 +190,7 @@ import WebhookTesting
   }
 
   @Test func `A malformed object is a bad request`() async throws {
-    try await withTestCluster { cluster in
+    try await withTestCluster(crds: CustomResourceDefinitions.yaml.map(\.text)) { cluster in
       let handlers = try Self.webhooks(cluster).handlers
       for (path, handler) in handlers {
         guard case .admission(let judge) = handler else { continue }
@@ -311,9 +307,7 @@ import WebhookTesting
   }
 
   @Test func `A pool that is already invalid can still be labeled and deleted`() async throws {
-    try await withTestCluster { cluster in
-      try await cluster.installCRDs(
-        yaml: CustomResourceDefinitions.yaml.first { $0.plural == "addresspools" }?.text ?? "")
+    try await withTestCluster(crds: CustomResourceDefinitions.yaml.map(\.text)) { cluster in
       var pool = AddressPool(
         metadata: ObjectMeta(name: "bad", namespace: cluster.namespace),
         spec: .init(protocol: "layer2", addresses: ["nonsense"]))
@@ -338,9 +332,7 @@ import WebhookTesting
   @Test func `A MetalLB object that is already invalid can be labeled but not otherwise changed`()
     async throws
   {
-    try await withTestCluster { cluster in
-      try await cluster.installCRDs(
-        yaml: CustomResourceDefinitions.yaml.first { $0.plural == "metallbs" }?.text ?? "")
+    try await withTestCluster(crds: CustomResourceDefinitions.yaml.map(\.text)) { cluster in
       let client = cluster.client
       var spec = MetalLB.Spec()
       spec.bgpBackend = "quagga"
@@ -363,11 +355,7 @@ import WebhookTesting
   }
 
   @Test func `A name that is already used in another namespace is rejected`() async throws {
-    try await withTestCluster { cluster in
-      try await cluster.installCRDs(
-        yaml: CustomResourceDefinitions.yaml.first { $0.plural == "addresspools" }?.text ?? "")
-      try await cluster.installCRDs(
-        yaml: CustomResourceDefinitions.yaml.first { $0.plural == "ipaddresspools" }?.text ?? "")
+    try await withTestCluster(crds: CustomResourceDefinitions.yaml.map(\.text)) { cluster in
       let other = cluster.uniqueName("other")
       _ = try await cluster.client.create(Namespace(metadata: ObjectMeta(name: other)))
       func pool(_ namespace: String, _ address: String) -> AddressPool {

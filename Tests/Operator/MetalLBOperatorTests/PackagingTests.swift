@@ -1,3 +1,4 @@
+import TestEnvironment
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
@@ -37,10 +38,9 @@ struct PackagingTests {
       _ = try await fixture.client.create(
         BGPPeer(metadata: ObjectMeta(name: "tor", namespace: fixture.namespace), spec: peer))
       try await apply(try installation(fixture), fixture)
-      // Poll, because there is no event when the API server starts to call a webhook.
       let dryRun = WriteOptions(dryRun: true)
-      while (try? await fixture.client.create(profile("probe"), options: dryRun)) != nil {
-        try await Task.sleep(for: .milliseconds(20))
+      try await pollUntil("the API server calls the webhook") {
+        (try? await fixture.client.create(profile("probe"), options: dryRun)) == nil
       }
       try await fixture.client.delete(Namespace.self, fixture.namespace)
       try await fixture.cluster.waitForDeletion(
@@ -173,9 +173,8 @@ struct PackagingTests {
       #expect(converted["spec"]?["vrf"] == "red")
 
       let speaker = try await ShippedInstallationTests().client(forAccount: "speaker", fixture)
-      // Poll, because there is no event when the authorizer picks up a new binding.
-      while (try? await speaker.list(Secret.self, namespace: namespace)) == nil {
-        try await Task.sleep(for: .milliseconds(20))
+      try await pollUntil("the speaker can list Secrets") {
+        (try? await speaker.list(Secret.self, namespace: namespace)) != nil
       }
       await #expect(throws: KubernetesError.self) {
         try await speaker.list(Secret.self, namespace: "kube-system")

@@ -1,3 +1,4 @@
+import TestEnvironment
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
@@ -151,9 +152,8 @@ import Testing
         _ = try await fixture.client.patch(
           Lease.self, OperatorOptions.leaseName, namespace: fixture.namespace,
           .merge(["spec": ["holderIdentity": "two", "leaseDurationSeconds": 3600]]))
-        while !fixture.metrics.render().contains("metallb_operator_leader_bool 0") {
-          // Poll, because the registry sends no events.
-          try await Task.sleep(for: .milliseconds(20))
+        try await pollUntil("the operator reports that it is not the leader") {
+          fixture.metrics.render().contains("metallb_operator_leader_bool 0")
         }
       }
     }

@@ -13,7 +13,7 @@ import Testing
 {
   /// The manifests of earlier releases, and upstream's manifests in `METALLB_UPSTREAM_MANIFESTS`.
   private static var manifests: [String] {
-    let releases = URL(filePath: #filePath).appending(path: "../../../EndToEndTests/Releases")
+    let releases = URL(filePath: #filePath).appending(path: "../../../Cluster/install/releases")
       .standardized.path
     let directories = [releases, ProcessInfo.processInfo.environment["METALLB_UPSTREAM_MANIFESTS"]]
       .compactMap(\.self)

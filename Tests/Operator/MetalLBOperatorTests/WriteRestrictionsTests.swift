@@ -1,3 +1,4 @@
+import TestEnvironment
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
@@ -37,10 +38,10 @@ import Testing
   private func waitUntil(
     creating object: JSONValue, _ kind: ResourceKind, as client: APIClient, isAllowed expected: Bool
   ) async throws {
-    while try await isAllowed({
-      _ = try await client.create(object, kind, options: WriteOptions(dryRun: true))
-    }) != expected {
-      try await Task.sleep(for: .milliseconds(50))
+    try await pollUntil("the creation is \(expected ? "allowed" : "denied")") {
+      try await isAllowed {
+        _ = try await client.create(object, kind, options: WriteOptions(dryRun: true))
+      } == expected
     }
   }
 

@@ -4,7 +4,7 @@ import MetalLBAPI
 import OperatorRendering
 import Testing
 
-/// Checks that Pods run only on nodes whose architecture the image supports. `chart.py` checks the chart's Pods.
+/// Checks that Pods run only on nodes whose architecture the image supports. `test_chart.py` checks the chart's Pods.
 @Suite struct ArchitectureTests {
   private static let arm64 = "{key: kubernetes.io/arch, operator: In, values: [arm64]}"
   private var installation: Installation

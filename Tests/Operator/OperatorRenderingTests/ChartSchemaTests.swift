@@ -4,7 +4,7 @@ import Testing
 
 @testable import OperatorRendering
 
-/// Tests the schema that Helm uses to validate values. `Tests/EndToEndTests/chart.py` tests it with Helm itself.
+/// Tests the schema that Helm uses to validate values. `Tests/Cluster/install/test_chart_values.py` tests it with Helm itself.
 @Suite struct ChartSchemaTests {
   private static func schema() throws -> JSONValue {
     let file = try #require(HelmChart.files().first { $0.path == "values.schema.json" })

@@ -2,7 +2,7 @@ import KubernetesAPI
 import OperatorRendering
 import Testing
 
-/// Checks the limits on what the components can write. `AuditLogTests` checks that every permission is used.
+/// Checks the limits on what the components can write. `test_audit_log.py` checks that every permission is used.
 @Suite struct RBACTests {
   /// Returns the cluster-wide and namespaced rules of each account.
   private static func permissions(_ platform: Platform) throws -> [(

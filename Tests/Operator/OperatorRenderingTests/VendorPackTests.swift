@@ -4,7 +4,7 @@ import Testing
 
 @testable import OperatorRendering
 
-/// `Tests/EndToEndTests/chart_values.py` also passes the converted packs in `samples/values/` to Helm.
+/// `Tests/Cluster/install/test_chart_values.py` also passes the converted packs in `samples/values/` to Helm.
 @Suite struct VendorPackTests {
   @Test(arguments: [
     (

@@ -80,6 +80,16 @@ struct RouterOptionTests {
         case .exabgp: "\"local-preference\": 150"
         }
       try await router.waitForRoute(Self.prefix, [text], in: link.router)
+      let emptyPath =
+        switch implementation {
+        case .bird: #/as_path: *\n/#
+        case .frr: #/\n  Local\n/#
+        case .gobgp: #/10\.99\.0\.1 +\d\d:\d\d:\d\d/#
+        case .openbgpd: #/\/32\s+Nexthop/#
+        case .exabgp: #/"origin": "igp", (?:"as-path": \[ *\]|"local-preference")/#
+        }
+      let route = try await router.route(Self.prefix, in: link.router)
+      #expect(route.contains(emptyPath), "\(route)")
     }
   }
 

@@ -320,37 +320,42 @@ struct Layer2DaemonNamespaceTests {
     }
   }
 
-  @Test func `The daemon catches up after a burst of Pods and a flapping interface`() async throws {
-    try await Layer2Link.with { link in
-      link.daemon.announce(try address("10.98.0.150"), interfaces: .all)
-      let script = """
-        { for i in $(seq 1000 1999); do
-            echo link add eni0000$i type veth peer name pod0000$i
-          done
-          for i in $(seq 30); do echo link set eth0 arp off; echo link set eth0 arp on; done
-          echo link set eth0 address 02:00:00:00:00:77
-        } | ip -batch -
-        """
-      try await link.node.run("sh", "-c", script)
-      try await link.waitForInterface("eth0") { $0?.macAddress.description == "02:00:00:00:00:77" }
-      let found = try await link.client.run("arping", "-f", "-w", "20", "-I", "c0", "10.98.0.150")
-      #expect(found.contains("02:00:00:00:00:77"))
-      #expect(link.daemon.interfaces.map(\.name) == ["eth0"])
+  @Suite struct Long {
+    @Test func `The daemon catches up after a burst of Pods and a flapping interface`() async throws
+    {
+      try await Layer2Link.with { link in
+        link.daemon.announce(try #require(IPAddress("10.98.0.150")), interfaces: .all)
+        let script = """
+          { for i in $(seq 1000 1999); do
+              echo link add eni0000$i type veth peer name pod0000$i
+            done
+            for i in $(seq 30); do echo link set eth0 arp off; echo link set eth0 arp on; done
+            echo link set eth0 address 02:00:00:00:00:77
+          } | ip -batch -
+          """
+        try await link.node.run("sh", "-c", script)
+        try await link.waitForInterface("eth0") {
+          $0?.macAddress.description == "02:00:00:00:00:77"
+        }
+        let found = try await link.client.run("arping", "-f", "-w", "20", "-I", "c0", "10.98.0.150")
+        #expect(found.contains("02:00:00:00:00:77"))
+        #expect(link.daemon.interfaces.map(\.name) == ["eth0"])
 
-      // Keep changing all Pod interfaces until a client has received a reply.
-      async let changes = link.node.run(
-        "sh", "-c",
-        """
-        while ip link show eni00001000 >/dev/null 2>&1; do
-          for mtu in 1400 1450; do seq -f "link set eni0000%g mtu $mtu" 1001 1999; done | ip -batch -
-        done
-        """)
-      try await TestProcess.waitUntil("the changes to begin") {
-        try await !link.node.run("ip", "link", "show", "eni00001999").contains("mtu 1500")
+        // Keep changing all Pod interfaces until a client has received a reply.
+        async let changes = link.node.run(
+          "sh", "-c",
+          """
+          while ip link show eni00001000 >/dev/null 2>&1; do
+            for mtu in 1400 1450; do seq -f "link set eni0000%g mtu $mtu" 1001 1999; done | ip -batch -
+          done
+          """)
+        try await TestProcess.waitUntil("the changes to begin") {
+          try await !link.node.run("ip", "link", "show", "eni00001999").contains("mtu 1500")
+        }
+        try await link.client.run("arping", "-f", "-w", "20", "-I", "c0", "10.98.0.150")
+        try await link.node.ip("link", "del", "eni00001000")
+        _ = try await changes
       }
-      try await link.client.run("arping", "-f", "-w", "20", "-I", "c0", "10.98.0.150")
-      try await link.node.ip("link", "del", "eni00001000")
-      _ = try await changes
     }
   }
 

@@ -34,8 +34,12 @@ static void *run_in_process_namespace(void *context) {
   return worker.body(worker.argument);
 }
 
+// Defined in builds with a sanitizer, which must see the start of every thread.
+extern __typeof__(pthread_create) __interceptor_pthread_create __attribute__((weak));
+
 int pthread_create(pthread_t *thread, const pthread_attr_t *attributes, void *(*body)(void *), void *argument) {
-  __typeof__(pthread_create) *create = dlsym(RTLD_NEXT, "pthread_create");
+  __typeof__(pthread_create) *create = __interceptor_pthread_create;
+  if (!create) create = dlsym(RTLD_NEXT, "pthread_create");
   Dl_info library;
   if (!dladdr((void *)body, &library) || !strstr(library.dli_fname, "libdispatch.so")) {
     return create(thread, attributes, body, argument);

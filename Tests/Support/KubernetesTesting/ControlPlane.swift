@@ -1,3 +1,5 @@
+internal import KubernetesAPI
+internal import TestEnvironment
 internal import FoundationEssentials
 internal import KubernetesClient
 internal import LabCluster
@@ -43,7 +45,7 @@ struct ControlPlane: Sendable {
   let etcdURL: String
   private let directory: String
 
-  /// Returns the path of a binary in the `KUBEBUILDER_ASSETS` directory, or otherwise where `hack/kubernetes` installs
+  /// Returns the path of a binary in the `KUBEBUILDER_ASSETS` directory, or otherwise where `hack/lib/kubernetes` installs
   /// it.
   static func path(ofBinary name: String) throws -> String {
     let own = URL(filePath: #filePath).appending(path: "../../../../.build/kubernetes/bin")
@@ -56,7 +58,7 @@ struct ControlPlane: Sendable {
     }
     throw ControlPlaneError(
       description:
-        "there is no \(name): run hack/kubernetes, or name a folder that has it in KUBEBUILDER_ASSETS"
+        "there is no \(name): run hack/lib/kubernetes, or name a folder that has it in KUBEBUILDER_ASSETS"
     )
   }
 
@@ -134,16 +136,21 @@ struct ControlPlane: Sendable {
 
   private func waitUntilReady(log: String) async throws {
     let client = APIClient(configuration: try .kubeconfig(text: kubeconfig))
-    // Poll, because there is no event to wait for until the first connection succeeds.
-    let isReady = try await TimeSource.system.withTimeout(.seconds(120)) {
-      while (try? await client.withTimeout(.seconds(2)).getText("/readyz")) == nil {
-        try await Task.sleep(for: .milliseconds(200))
+    do {
+      try await pollUntil(
+        "the API server is ready", within: .seconds(120), every: .milliseconds(200)
+      ) {
+        (try? await client.withTimeout(.seconds(2)).getText("/readyz")) != nil
       }
-      return true
+      // The aggregation of this role is the last thing that the controllers do in an empty cluster.
+      try await pollUntil("the controllers run", every: .milliseconds(200)) {
+        try await client.getText(ClusterRole.resource.path(namespace: nil, name: "admin")).contains(
+          "pods/log")
+      }
+    } catch {
+      let text = (try? String(contentsOf: URL(filePath: log), encoding: .utf8)) ?? ""
+      let tail = text.split(separator: "\n").suffix(20).joined(separator: "\n")
+      throw ControlPlaneError(description: "\(error)\n\(tail)")
     }
-    guard isReady == nil else { return }
-    let text = (try? String(contentsOf: URL(filePath: log), encoding: .utf8)) ?? ""
-    let tail = text.split(separator: "\n").suffix(20).joined(separator: "\n")
-    throw ControlPlaneError(description: "kube-apiserver was not ready within 120 s\n\(tail)")
   }
 }

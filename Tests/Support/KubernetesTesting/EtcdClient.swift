@@ -46,13 +46,6 @@ struct EtcdClient: Sendable {
     for key in keys { _ = try await call("deleterange", ["key": encoded(key)]) }
   }
 
-  /// Deletes a namespace and its objects. The namespace controller would send requests for every kind instead.
-  func deleteNamespace(_ name: String) async throws {
-    let keys = try await entries(keysOnly: true).keys
-    let contents = keys.filter { $0.contains("/\(name)/") }
-    try await delete(["/registry/namespaces/\(name)"] + contents)
-  }
-
   private func call(_ method: String, _ body: JSONValue) async throws -> JSONValue {
     try await client.send(APIRequest(.post, "/v3/kv/\(method)", json: body))
   }

@@ -1,7 +1,7 @@
 package import KubernetesAPI
 package import KubernetesClient
 internal import KubernetesYAML
-internal import Timekeeping
+internal import TestEnvironment
 
 /// The error thrown when a test's service account has no token.
 package struct MissingTokenError: Error {}
@@ -98,21 +98,13 @@ extension TestCluster {
         ],
       ],
     ]
-    let isEffective = try await TimeSource.system.withTimeout(.seconds(60)) { [client] in
-      let request = APIRequest(
-        .post, "/apis/authorization.k8s.io/v1/subjectaccessreviews", json: review)
-      // Poll, because there is no event when the authorizer updates its caches.
-      while try await client.send(request)[path: ["status", "allowed"]] != .bool(true) {
-        try await Task.sleep(for: .milliseconds(20))
-      }
-      return true
+    let request = APIRequest(
+      .post, "/apis/authorization.k8s.io/v1/subjectaccessreviews", json: review)
+    try await pollUntil("\(R.resource.kind) \(name) takes effect") {
+      try await client.send(request)[path: ["status", "allowed"]] == .bool(true)
     }
     try await client.delete(binding)
     try await client.delete(storedRole)
-    guard isEffective == true else {
-      throw ConditionTimeoutError(
-        description: "\(R.resource.kind) \(name) did not take effect within 60 s")
-    }
   }
 }
 

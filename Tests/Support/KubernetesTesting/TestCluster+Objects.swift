@@ -1,19 +1,14 @@
+internal import TestEnvironment
 package import KubernetesAPI
 internal import KubernetesClient
 internal import KubernetesYAML
 internal import Timekeeping
 
-/// The error thrown when a test times out while waiting for a condition.
-package struct ConditionTimeoutError: Error, CustomStringConvertible {
-  package var description: String
-}
-
 extension TestCluster {
-  /// Creates or updates the CRDs in a YAML document, and waits until their kinds are served. The CRDs are not removed,
-  /// because other tests may use them in an external cluster.
+  /// Creates or updates the CRDs in a YAML document, and waits until their kinds are served. In an external cluster,
+  /// the CRDs remain after the test.
   package func installCRDs(yaml: String) async throws {
-    guard kind == .local, isShared else { return try await client.installCRDs(yaml: yaml) }
-    try await ControlPlanePool.shared.installOnce(yaml) { try await client.installCRDs(yaml: yaml) }
+    try await client.installCRDs(JSONValue.documents(yaml: yaml))
   }
 
   static let customResourceDefinitions = ResourceKind(
@@ -77,15 +72,10 @@ extension TestCluster {
 private struct MatchedObject: Sendable { var object: JSONValue? }
 
 extension APIClient {
-  /// Applies the CRDs in a YAML document, and waits until they are established.
-  func installCRDs(yaml: String, skipsExisting: Bool = false) async throws {
+  /// Applies CRDs, and waits until they are established.
+  func installCRDs(_ documents: [JSONValue]) async throws {
     try await withThrowingTaskGroup(of: Void.self) { group in
-      for document in try JSONValue.documents(yaml: yaml)
-      where document["kind"] == "CustomResourceDefinition" {
-        let name = document.namespacedName.name
-        if skipsExisting, (try? await get(TestCluster.customResourceDefinitions, name)) != nil {
-          continue
-        }
+      for document in documents where document["kind"] == "CustomResourceDefinition" {
         group.addTask { try await installCRD(document) }
       }
       try await group.waitForAll()

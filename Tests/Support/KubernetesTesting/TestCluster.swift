@@ -29,8 +29,6 @@ package struct TestCluster: Sendable {
   package let namespace: String
   /// The fault-injecting proxy route to the API server, or nil if the test connects directly.
   let faultProxyRoute: FaultProxy.Route?
-  /// Whether other tests use the API server, too.
-  let isShared: Bool
   private let controlPlane: ControlPlane?
 
   /// Whether a test can have an exclusive cluster, which is not the case with an external cluster.
@@ -58,7 +56,8 @@ package struct TestCluster: Sendable {
 /// - Parameters:
 ///   - isExclusive: Whether the test changes cluster-wide state and therefore needs an exclusive cluster. Such a test
 ///     should be skipped if ``TestCluster/supportsExclusiveAccess`` is false.
-///   - crds: The YAML documents of the CRDs that the cluster must have.
+///   - crds: The YAML documents of the CRDs that the cluster must have. If an exclusive test lists CRDs, the
+///     cluster has no others.
 package func withTestCluster<Result: Sendable>(
   isExclusive: Bool = false, crds: [String] = [], _ body: (TestCluster) async throws -> Result
 ) async throws -> Result {
@@ -76,29 +75,21 @@ package func withTestCluster<Result: Sendable>(
       try Test.cancel("\(TestEnvironment.skipReason)")
     }
   #endif
-  guard isExclusive else {
-    let plane = try await ControlPlanePool.shared.sharedPlane()
-    return try await TestCluster.with(plane, plane.kubeconfig, installAndRun)
-  }
-  var exclusive = try await ControlPlanePool.shared.acquireExclusive()
+  let server = try await ControlPlanePool.shared.acquire()
   do {
-    let plane = exclusive.plane
-    try await exclusive.setCRDs(crds) {
-      try await APIClient(configuration: .kubeconfig(text: plane.kubeconfig))
-        .installCRDs(yaml: crds.joined(separator: "\n---\n"), skipsExisting: true)
-    }
-    let result = try await TestCluster.with(plane, plane.kubeconfig, isShared: false, body)
-    await ControlPlanePool.shared.release(exclusive)
+    try await server.setCRDs(crds, removesOthers: isExclusive && !crds.isEmpty)
+    let result = try await TestCluster.with(server.plane, server.plane.kubeconfig, body)
+    await ControlPlanePool.shared.release(server)
     return result
   } catch {
-    await ControlPlanePool.shared.release(exclusive)
+    await ControlPlanePool.shared.release(server)
     throw error
   }
 }
 
 extension TestCluster {
   fileprivate static func with<Result: Sendable>(
-    _ plane: ControlPlane?, _ kubeconfig: String, isShared: Bool = true,
+    _ plane: ControlPlane?, _ kubeconfig: String,
     _ body: (TestCluster) async throws -> Result
   ) async throws -> Result {
     let configuration = try ClientConfiguration.kubeconfig(text: kubeconfig)
@@ -113,7 +104,7 @@ extension TestCluster {
       ServiceAccount(metadata: ObjectMeta(name: "default", namespace: name)))
     let direct = TestCluster(
       kind: plane == nil ? .external : .local, configuration: configuration, client: client,
-      kubeconfig: kubeconfig, namespace: name, faultProxyRoute: nil, isShared: isShared,
+      kubeconfig: kubeconfig, namespace: name, faultProxyRoute: nil,
       controlPlane: plane)
     do {
       let result = try await body(isBehindProxy ? direct.behindProxy() : direct)
@@ -130,11 +121,7 @@ extension TestCluster {
     // Delete Services explicitly. This releases their cluster IPs and node ports, and the next test's controller does not
     // consider their addresses in use.
     try await client.deleteAll(Service.self, namespace: namespace)
-    if let controlPlane {
-      try await EtcdClient(of: controlPlane).deleteNamespace(namespace)
-    } else {
-      try await client.delete(Namespace.self, namespace)
-    }
+    if kind == .external { try await client.delete(Namespace.self, namespace) }
   }
 
   /// Returns the same cluster accessed through a ``FaultProxy``, with an administrator that authenticates by token.
@@ -158,7 +145,7 @@ extension TestCluster {
     return TestCluster(
       kind: kind, configuration: configuration,
       client: APIClient(configuration: configuration, userAgent: "metallb-tests"),
-      kubeconfig: kubeconfig, namespace: namespace, faultProxyRoute: route, isShared: isShared,
+      kubeconfig: kubeconfig, namespace: namespace, faultProxyRoute: route,
       controlPlane: controlPlane)
   }
 }

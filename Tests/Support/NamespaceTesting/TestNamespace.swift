@@ -60,23 +60,6 @@ package struct TestNamespace: Sendable {
     }
   }
 
-  /// Runs `body` with this process's own network namespace, which is given a temporary name. The process must be
-  /// running in a dedicated namespace.
-  package static func withCurrent<Result>(
-    _ body: (TestNamespace) async throws -> Result
-  ) async throws -> Result {
-    let namespace = TestNamespace(name: "mlb-own-\(getpid())")
-    try await TestProcess.run("ip", "netns", "attach", namespace.name, "\(getpid())")
-    do {
-      let result = try await body(namespace)
-      await remove([namespace])
-      return result
-    } catch {
-      await remove([namespace])
-      throw error
-    }
-  }
-
   private static func remove(_ namespaces: [TestNamespace]) async {
     for namespace in namespaces {
       _ = try? await TestProcess.run("ip", "netns", "del", namespace.name)
@@ -149,7 +132,10 @@ package enum TestProcess {
   @discardableResult
   package static func run(_ command: String, _ arguments: [String]) async throws -> String {
     let result = try await Subprocess.run(
-      .name(command), arguments: Arguments(arguments), output: .string(limit: 1 << 20),
+      .name(command), arguments: Arguments(arguments),
+      // In a debug build, searching a long PATH takes more time than most of these commands.
+      environment: .inherit.updating(["PATH": "/usr/sbin:/usr/bin"]),
+      output: .string(limit: 1 << 20),
       error: .combinedWithOutput)
     guard result.terminationStatus.isSuccess else {
       throw Failure(

@@ -1,3 +1,4 @@
+import TestEnvironment
 import Foundation
 import Subprocess
 
@@ -48,18 +49,19 @@ extension TestProcess {
     _ description: String, within limit: Duration = .seconds(50),
     _ condition: () async throws -> Bool
   ) async throws {
-    let end = ContinuousClock.now + limit
-    while true {
-      var detail = ""
-      do {
-        if try await condition() { return }
-      } catch let failure as Failure {
-        detail = "; the last attempt failed: \(failure)"
+    var detail = ""
+    do {
+      try await pollUntil(description, within: limit) {
+        do {
+          detail = ""
+          return try await condition()
+        } catch let failure as Failure {
+          detail = "; the last attempt failed: \(failure)"
+          return false
+        }
       }
-      guard ContinuousClock.now < end else {
-        throw Failure(description: "timed out after \(limit) waiting for \(description)\(detail)")
-      }
-      try await Task.sleep(for: .milliseconds(50))
+    } catch let timeout as ConditionTimeoutError {
+      throw Failure(description: "\(timeout)\(detail)")
     }
   }
 }

@@ -1,3 +1,4 @@
+internal import TestEnvironment
 internal import HTTPServing
 internal import KubernetesAPI
 internal import KubernetesClient
@@ -83,9 +84,6 @@ package func withRegisteredWebhooks<Result: Sendable>(
   }
 }
 
-/// The error thrown when the API server has not started calling a registered webhook within 30 s.
-private struct RegistrationTimeoutError: Error {}
-
 extension TestCluster {
   /// Waits until the API server uses the current registrations. It processes them in order, shortly after they are
   /// stored, so once it calls a webhook that was registered last, all earlier registrations are in effect.
@@ -114,19 +112,10 @@ extension TestCluster {
     let probe = ConfigMap(
       metadata: ObjectMeta(
         name: "registration", namespace: namespace, labels: ["registration": last.name]))
-    let isActive = try await TimeSource.system.withTimeout(.seconds(30)) { [client] in
-      // Poll, because there is no event to wait for until the first rejection.
-      while await client.acceptsDryRun(of: probe) { try await Task.sleep(for: .milliseconds(20)) }
-      return true
+    try await pollUntil("the API server calls the last webhook") {
+      (try? await client.create(probe, options: WriteOptions(dryRun: true))) == nil
     }
     try await client.delete(last.resource, last.name)
-    guard isActive == true else { throw RegistrationTimeoutError() }
-  }
-}
-
-extension APIClient {
-  fileprivate func acceptsDryRun(of object: ConfigMap) async -> Bool {
-    (try? await create(object, options: WriteOptions(dryRun: true))) != nil
   }
 }
 

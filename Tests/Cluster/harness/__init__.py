@@ -1,0 +1,25 @@
+"""What the cluster tests and the benchmarks share. Importing it puts `metallb`, `kubectl` and the other tools on the PATH."""
+
+import os
+import pathlib
+
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+NAMESPACE = "metallb-system"
+
+
+def _path(variable, default=None):
+    value = os.environ.get(variable) or default
+    return value and ROOT / value
+
+
+# The directory with `metallb` and `metallb-lab`.
+BINARIES = _path("METALLB_BINARIES", ".build/scripts/debug")
+KUBERNETES = _path("KUBEBUILDER_ASSETS", ".build/kubernetes/bin")
+# The directory with upstream's `controller` and `speaker`, or None.
+UPSTREAM = _path("METALLB_UPSTREAM")
+# An older `metallb` binary, or None.
+PREVIOUS_BINARY = _path("METALLB_PREVIOUS_BINARY")
+
+_directories = [BINARIES, ROOT / ".build/programs/bin", KUBERNETES, ROOT / ".build/kubernetes/bin", os.environ["PATH"]]
+os.environ["PATH"] = os.pathsep.join(map(str, _directories))
+os.environ["no_proxy"] = os.environ["NO_PROXY"] = "*"

@@ -1,0 +1,171 @@
+"""Access to the Kubernetes API through the official client. Objects are dictionaries with the API's field names."""
+
+import contextlib
+import functools
+import json
+import re
+import threading
+
+from kubernetes import client, config, dynamic
+from kubernetes.dynamic.exceptions import DynamicApiError, NotFoundError, ResourceNotFoundError
+from urllib3 import Retry
+from urllib3.exceptions import HTTPError
+
+from harness import NAMESPACE
+from harness.waiting import wait_until
+
+# What a request raises if it is rejected, if its kind is not served, or if the server is unreachable.
+API_ERRORS = (DynamicApiError, ResourceNotFoundError, HTTPError)
+
+
+def new_object(api_version, kind, name, namespace=None, labels=None, annotations=None, **fields):
+    metadata = {"name": name, "namespace": namespace, "labels": labels, "annotations": annotations}
+    return {
+        "apiVersion": api_version,
+        "kind": kind,
+        "metadata": {key: value for key, value in metadata.items() if value},
+    } | fields
+
+
+def owned_by(owner):
+    """Returns the metadata of an object that `owner` controls."""
+    reference = {key: (owner | owner["metadata"])[key] for key in ("apiVersion", "kind", "name", "uid")}
+    return {"ownerReferences": [reference | {"controller": True}]}
+
+
+def plural(kind):
+    return re.sub("(?<![aeo])y$", "ie", kind.lower()).removesuffix("s") + "s"
+
+
+def schemaless_crd(api_version, kind, scope="Namespaced"):
+    """Returns a CRD that stands in for another project's API."""
+    group, version = api_version.split("/")
+    schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
+    versions = [{"name": version, "served": True, "storage": True, "schema": schema}]
+    spec = {"group": group, "scope": scope, "names": {"kind": kind, "plural": plural(kind)}, "versions": versions}
+    return new_object("apiextensions.k8s.io/v1", "CustomResourceDefinition", f"{plural(kind)}.{group}", spec=spec)
+
+
+def metallb_object(kind, name, **spec):
+    version = "v1beta2" if kind == "BGPPeer" else "v1beta1"
+    return {"apiVersion": f"metallb.io/{version}", "kind": kind, "metadata": {"name": name, "namespace": NAMESPACE}, "spec": spec}
+
+
+def condition(item, name):
+    """Returns a condition of an object, or an empty dictionary."""
+    return next((entry for entry in item.get("status", {}).get("conditions", []) if entry["type"] == name), {})
+
+
+def ingress_addresses(service):
+    return [entry["ip"] for entry in service["status"].get("loadBalancer", {}).get("ingress", [])]
+
+
+class API:
+    """A client for one kubeconfig.
+
+    The namespace defaults to metallb-system for MetalLB's kinds, and to `default` otherwise. The empty string means all namespaces.
+    """
+
+    def __init__(self, kubeconfig):
+        self.kubeconfig = str(kubeconfig)
+        self._resource = functools.cache(self._discover)
+        self._discovery_lock = threading.Lock()
+
+    @functools.cached_property
+    def client(self):
+        # Like kubectl, honor Retry-After, which the API server sends while it initializes the storage of a new CRD.
+        retries = Retry(10, connect=0, read=1, other=0, allowed_methods=None, raise_on_status=False)
+        connection = config.new_client_from_config(self.kubeconfig, client_configuration=client.Configuration(retries=retries))
+        # A path that cannot exist disables the discovery cache, which all servers with the same address would share.
+        return dynamic.DynamicClient(connection, cache_file="/dev/null/cache")
+
+    def _discover(self, kind, version):
+        with self._discovery_lock:
+            matches = self.client.resources.search(kind=kind, api_version=version)
+        if not matches:
+            raise ResourceNotFoundError(f"the API server does not serve {kind}")
+        return min(matches, key=lambda resource: (bool(resource.group), not resource.preferred))
+
+    def path(self, kind, name=None, namespace=None, version=None):
+        resource = self._resource(kind, version)
+        if namespace is None:
+            namespace = NAMESPACE if (resource.group or "").endswith("metallb.io") else "default"
+        return resource.path(name, namespace)
+
+    def request(self, method, path, body=None, **options):
+        """Returns the decoded JSON response, or its text. `options` are those of DynamicClient.request, such as `dry_run`."""
+        response = self.client.request(method, path, body, serialize=False, **({"_request_timeout": 120} | options))
+        return json.loads(response.data) if "json" in response.headers.get("Content-Type", "") else response.data.decode()
+
+    def get(self, kind, name, namespace=None):
+        return self.request("GET", self.path(kind, name, namespace))
+
+    def find(self, kind, name, namespace=None):
+        """Returns None if the object or its kind does not exist."""
+        with contextlib.suppress(NotFoundError, ResourceNotFoundError):
+            return self.get(kind, name, namespace)
+
+    def list(self, kind, namespace=None, labels=None, fields=None):
+        return self.request("GET", self.path(kind, None, namespace), label_selector=labels, field_selector=fields)["items"]
+
+    def apply(self, *items, manager="test", **options):
+        """Creates or updates objects with server-side apply. `options` are those of `request`."""
+        options |= {"content_type": "application/apply-patch+yaml", "field_manager": manager, "force_conflicts": True}
+        for item in items:
+            path = self.path(item["kind"], item["metadata"]["name"], item["metadata"].get("namespace"), item["apiVersion"])
+            self.request("PATCH", path, item, **options)
+
+    def patch(self, kind, name, namespace=None, strategy="merge", **fields):
+        """Patches top-level fields, such as `spec`. `status` goes to its subresource. `strategy` can be `strategic-merge`."""
+        path = self.path(kind, name, namespace) + ("/status" if "status" in fields else "")
+        return self.request("PATCH", f"{path}?fieldValidation=Strict", fields, content_type=f"application/{strategy}-patch+json")
+
+    def delete(self, kind, name=None, namespace=None, labels=None, **options):
+        """Deletes an object if it exists, or without a name all matching objects. Does not wait until they are gone."""
+        with contextlib.suppress(NotFoundError, ResourceNotFoundError):
+            self.request("DELETE", self.path(kind, name, namespace), label_selector=labels, **options)
+
+    @contextlib.contextmanager
+    def applied(self, *items, **options):
+        self.apply(*items, **options)
+        try:
+            yield
+        finally:
+            for item in reversed(items):
+                self.delete(item["kind"], item["metadata"]["name"], item["metadata"].get("namespace"))
+
+    @contextlib.contextmanager
+    def patched(self, kind, name, **spec):
+        """Replaces fields of an object's spec until the end of the block."""
+
+        def replace(fields):
+            operations = [{"op": "add", "path": "/spec", "value": fields}]
+            self.request("PATCH", self.path(kind, name), operations, content_type="application/json-patch+json")
+
+        original = self.get(kind, name).get("spec", {})
+        replace(original | spec)
+        try:
+            yield
+        finally:
+            replace(original)
+
+    def wait_for_event(self, reason, mention="", fields=""):
+        def is_recorded():
+            return any(mention in event["message"] for event in self.list("Event", "", fields=f"reason={reason},{fields}"))
+
+        wait_until(is_recorded, f"an event reports {reason} {mention}")
+
+    def wait_for_crds(self):
+        """Waits until every CRD is served, and is listed by API discovery."""
+
+        def is_served(spec):
+            [version] = [f"/apis/{spec['group']}/{entry['name']}" for entry in spec["versions"] if entry["storage"]]
+            name = spec["names"]["plural"]
+            is_listed = any(resource["name"] == name for resource in self.request("GET", version)["resources"])
+            return is_listed and self.request("GET", f"{version}/{name}")
+
+        specs = [definition["spec"] for definition in self.list("CustomResourceDefinition")]
+        wait_until(lambda: all(map(is_served, specs)), "the CRDs are served", tolerating=API_ERRORS)
+
+    def wait_for_addresses(self, service, namespace=None):
+        return wait_until(lambda: ingress_addresses(self.get("Service", service, namespace)), f"{service} has an address")

@@ -1,0 +1,208 @@
+"""A Kubernetes control plane without nodes. Tests run the components as processes, and write the statuses themselves."""
+
+import contextlib
+import json
+import os
+import pathlib
+import shutil
+import signal
+import socket
+import tempfile
+
+import yaml
+
+from harness import NAMESPACE, ROOT
+from harness.api import API, API_ERRORS, new_object, owned_by, schemaless_crd
+from harness.commands import Background, attempt, run
+from harness.network import Network
+from harness.waiting import wait_until
+
+READY = [{"type": "Ready", "status": "True"}]
+_CONTROLLERS = "namespace-controller,garbage-collector-controller,serviceaccount-controller,clusterrole-aggregation-controller"
+_FILES = {
+    "tokens": "admin,admin,admin,system:masters",
+    "gossip/secretkey": "k" * 32,
+    # As on OpenShift, Pod Security enforces `restricted` in namespaces without a label.
+    "admission.yaml": """
+        apiVersion: apiserver.config.k8s.io/v1
+        kind: AdmissionConfiguration
+        plugins:
+        - name: PodSecurity
+          configuration:
+            apiVersion: pod-security.admission.config.k8s.io/v1
+            kind: PodSecurityConfiguration
+            defaults: {enforce: restricted, enforce-version: latest}
+            exemptions: {usernames: [admin]}""",
+    "audit.yaml": f"""
+        apiVersion: audit.k8s.io/v1
+        kind: Policy
+        omitStages: [RequestReceived]
+        rules:
+        - level: Metadata
+          userGroups: ["system:serviceaccounts:{NAMESPACE}"]""",
+}
+
+
+def free_ports(count):
+    with contextlib.ExitStack() as listeners:
+        return [listeners.enter_context(socket.create_server(("", 0))).getsockname()[1] for _ in range(count)]
+
+
+def gossip_environment(address):
+    """Returns the variables with which a speaker joins the others whose Pods were created with `create_pod`."""
+    variables = {"BIND_ADDR": address, "BIND_PORT": 7946, "LABELS": "app=metallb,component=speaker", "SECRET_KEY_PATH": "gossip"}
+    return {f"METALLB_ML_{name}": value for name, value in variables.items()}
+
+
+class ControlPlane(contextlib.ExitStack):
+    """etcd and a dual-stack API server with RBAC. Closing it kills every process that it has started.
+
+    - `controllers` also runs the controllers for namespaces, garbage collection, ServiceAccounts and aggregated roles.
+    - `lan`, an address in CIDR notation, creates `network` and listens on its switch `lan` instead of loopback. It needs root.
+    - `arguments` are additional arguments of the API server.
+    - `gogc` is the API server's GOGC. With Go's default of 100, garbage collection takes much of its CPU time.
+
+    `directory` is the working directory of all processes. It contains their logs, the administrator's `kubeconfig`,
+    a self-signed `tls.crt` and `tls.key` for `address`, and `audit.log` with the requests of MetalLB's ServiceAccounts.
+    """
+
+    def __init__(self, controllers=False, lan=None, arguments=(), gogc=400):
+        super().__init__()
+        self.address = lan.split("/")[0] if lan else "127.0.0.1"
+        self.directory = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory()))
+        self._arguments = [*arguments] + ([] if controllers else ["--disable-admission-plugins=ServiceAccount"])
+        self._gogc = gogc
+        try:
+            if lan:
+                self.network = self.enter_context(Network())
+                self.network.add_switch("lan", lan)
+            self.port, self.etcd_port, self._peer_port = free_ports(3)
+            self.start_etcd()
+            for name, text in _FILES.items():
+                self.write(name, text)
+            subject = f"-subj /CN=test -addext subjectAltName=IP:{self.address}"
+            run(f"openssl req -x509 -newkey rsa:2048 -nodes {subject} -keyout tls.key -out tls.crt", cwd=self.directory)
+            self.kubeconfig = self.write_kubeconfig("kubeconfig")
+            self.api = API(self.kubeconfig)
+            self.start_api_server()
+            if controllers:
+                options = "--kubeconfig=kubeconfig --leader-elect=false --secure-port=0 --kube-api-qps=200 --kube-api-burst=200"
+                self.start("kube-controller-manager", f"kube-controller-manager {options} --controllers={_CONTROLLERS}".split())
+                wait_until(lambda: self.api.find("ServiceAccount", "default"), "the controllers run")
+        except BaseException:
+            self.close()
+            raise
+
+    def write(self, name, text):
+        path = self.directory / name
+        path.parent.mkdir(exist_ok=True)
+        path.write_text(text)
+        return str(path)
+
+    def write_kubeconfig(self, name, account=None, pod=None, server=None):
+        """Returns the path of a kubeconfig for the administrator, or for a ServiceAccount whose token can be bound to a Pod."""
+        token = "admin"
+        if account:
+            spec = {"boundObjectRef": {"apiVersion": "v1", "kind": "Pod", "name": pod}} if pod else {}
+            path = self.api.path("ServiceAccount", account, NAMESPACE)
+            token = self.api.request("POST", f"{path}/token", {"spec": spec})["status"]["token"]
+        cluster = {"server": server or f"https://{self.address}:{self.port}", "insecure-skip-tls-verify": True}
+        entries = {"cluster": cluster, "user": {"token": token}, "context": {"cluster": "test", "user": "test"}}
+        lists = {f"{kind}s": [{"name": "test", kind: entry}] for kind, entry in entries.items()}
+        return self.write(name, json.dumps({"apiVersion": "v1", "kind": "Config", "current-context": "test"} | lists))
+
+    def start(self, name, arguments, env=None, host=None):
+        """Starts a process that logs to NAME.log, optionally on a host of `network`. It inherits only PATH and TMPDIR."""
+        variables = {"PATH": os.environ["PATH"], "TMPDIR": tempfile.gettempdir(), "KUBECONFIG": "kubeconfig"} | (env or {})
+        # Unlike nsenter, this command also mounts the host's /sys.
+        prefix = ["ip", "netns", "exec", host] if host else []
+        command = [*prefix, "env", "-i", *(f"{key}={value}" for key, value in variables.items()), *arguments]
+        process = Background(command, self.directory / f"{name}.log", cwd=self.directory)
+        self.callback(process.stop, signal.SIGKILL)
+        return process
+
+    def start_etcd(self):
+        url = f"http://127.0.0.1:{self.etcd_port}"
+        urls = f"--listen-client-urls={url} --advertise-client-urls={url} --listen-peer-urls=http://127.0.0.1:{self._peer_port}"
+        self.etcd = self.start("etcd", f"etcd --data-dir=etcd --unsafe-no-fsync {urls}".split())
+
+    def start_api_server(self):
+        command = f"""kube-apiserver --etcd-servers=http://127.0.0.1:{self.etcd_port} --secure-port={self.port}
+            --bind-address={self.address} --advertise-address={self.address} --service-cluster-ip-range=10.96.0.0/16,fd96::/108
+            --tls-cert-file=tls.crt --tls-private-key-file=tls.key --token-auth-file=tokens --authorization-mode=RBAC
+            --service-account-issuer=test --service-account-key-file=tls.key --service-account-signing-key-file=tls.key
+            --enable-admission-plugins=OwnerReferencesPermissionEnforcement --admission-control-config-file=admission.yaml
+            --allow-privileged --audit-policy-file=audit.yaml --audit-log-path=audit.log"""
+        self.api_server = self.start("kube-apiserver", command.split() + self._arguments, {"GOGC": self._gogc})
+
+        def is_ready():
+            self.api_server.require_running()
+            socket.create_connection((self.address, self.port)).close()
+            return self.api.request("GET", "/readyz") and self.api.request("GET", "/api/v1/namespaces/default")
+
+        wait_until(is_ready, "the API server is ready", interval=0.2, tolerating=(OSError, *API_ERRORS))
+
+    def start_bird(self, configuration):
+        return self.start("bird", ["bird", "-f", "-c", self.write("bird.conf", configuration), "-s", "bird.socket"])
+
+    def birdc(self, command):
+        return run(["birdc", "-s", "bird.socket", command], cwd=self.directory)
+
+    def _create_crds(self, definitions):
+        self.api.apply(*definitions)
+        for spec in (definition["spec"] for definition in definitions):
+            kind = spec["names"]["kind"]
+            for version in (f"{spec['group']}/{entry['name']}" for entry in spec["versions"] if entry["served"]):
+                wait_until(lambda: self._serves(version, kind), f"{version} {kind} is served", tolerating=API_ERRORS)
+
+    def _serves(self, version, kind):
+        # Without a limit, the first request for a kind is rejected for a second while its cache is filled.
+        return self.api.request("GET", self.api.path(kind, version=version), limit=1)
+
+    def install_crds(self, directory=ROOT / "crds"):
+        """Creates MetalLB's namespace, and its CRDs without their conversion webhooks."""
+        self.api.apply(new_object("v1", "Namespace", NAMESPACE))
+        definitions = [yaml.load(file.read_text(), yaml.CSafeLoader) for file in directory.glob("*.yaml")]
+        for definition in definitions:
+            definition["spec"].pop("conversion", None)
+        self._create_crds(definitions)
+
+    def define(self, api_version, kind, scope="Namespaced"):
+        self._create_crds([schemaless_crd(api_version, kind, scope)])
+
+    def create_node(self, name, *addresses):
+        self.api.apply(new_object("v1", "Node", name, labels={"kubernetes.io/hostname": name, "kubernetes.io/os": "linux"}))
+        entries = [{"type": "InternalIP", "address": address} for address in addresses]
+        self.api.patch("Node", name, status={"addresses": entries, "conditions": READY})
+
+    def create_pod(self, name, node, address, component="speaker", workload=None):
+        """Creates a ready Pod in MetalLB's namespace: from the template of a workload, or else a placeholder for a component."""
+        spec = workload["spec"]["template"]["spec"] if workload else {"containers": [{"name": component, "image": "none"}]}
+        pod = new_object("v1", "Pod", name, NAMESPACE, {"app": "metallb", "component": component}, spec=spec | {"nodeName": node})
+        if workload:
+            pod["metadata"] |= workload["spec"]["template"]["metadata"] | owned_by(workload)
+        self.api.apply(pod)
+        self.api.patch("Pod", name, NAMESPACE, status={"phase": "Running", "podIP": address, "conditions": READY})
+
+    def create_endpoint(self, service, address, node=None, ports=({"name": "", "port": 80},), namespace="default"):
+        """Sets the only endpoint of a Service in the IP family of the address."""
+        family = "IPv6" if ":" in address else "IPv4"
+        endpoint = {"addresses": [address], "conditions": {"ready": True}} | ({"nodeName": node} if node else {})
+        fields = {"labels": {"kubernetes.io/service-name": service}, "addressType": family, "endpoints": [endpoint]}
+        name = f"{service}-{family.lower()}"
+        self.api.apply(new_object("discovery.k8s.io/v1", "EndpointSlice", name, namespace, ports=list(ports), **fields))
+
+    def mark_rolled_out(self, kind, name, namespace=NAMESPACE, nodes=1):
+        """Reports all Pods of a Deployment or DaemonSet as updated and ready."""
+        fields = {
+            "Deployment": "replicas updatedReplicas readyReplicas availableReplicas",
+            "DaemonSet": "desiredNumberScheduled currentNumberScheduled updatedNumberScheduled numberReady numberAvailable",
+        }
+        workload = self.api.get(kind, name, namespace)
+        counts = dict.fromkeys(fields[kind].split(), workload["spec"].get("replicas", nodes))
+        return self.api.patch(kind, name, namespace, status=counts | {"observedGeneration": workload["metadata"]["generation"]})
+
+    def save_diagnostics(self, directory):
+        for log in self.directory.glob("*.log"):
+            shutil.copy(log, directory)
+        attempt(["metallb", "gather", "--output-file", directory / "gather.tar"], env={"KUBECONFIG": self.kubeconfig}, timeout=60)

@@ -1,0 +1,129 @@
+"""Faults, as context managers that undo them."""
+
+import contextlib
+import itertools
+import os
+import signal
+
+from harness.commands import run
+
+EXCLUSION_LABEL = "node.kubernetes.io/exclude-from-external-load-balancers"
+# A free address on the network of `second_network`.
+SECOND_ADDRESS = "198.18.0.200"
+_table_numbers = itertools.count()
+
+
+@contextlib.contextmanager
+def changed(apply, value, original):
+    """Calls `apply` with `value`, and with `original` at the end of the block."""
+    apply(value)
+    try:
+        yield
+    finally:
+        apply(original)
+
+
+def send(number, pids):
+    assert pids, "the fault matches no process"
+    for pid in pids:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, number)
+
+
+def paused(pids):
+    return changed(lambda number: send(number, pids), signal.SIGSTOP, signal.SIGCONT)
+
+
+def without_api_server(lab):
+    return paused(lab.processes("control", "kube-apiserver"))
+
+
+@contextlib.contextmanager
+def filtering(netns, hook, *rules, family="inet", priority=-150):
+    """Adds nftables rules to a network namespace, by default ahead of destination NAT. Yields the name of their table."""
+    table = f"{family} fault{next(_table_numbers)}"
+    chain = f"type filter hook {hook} priority {priority}; {'; '.join(rules)};"
+    run(["nft", "-f", "-"], netns=netns, input=f"table {table} {{ chain rules {{ {chain} }}; }}\n")
+    try:
+        yield table
+    finally:
+        run(["nft", "delete", "table", table], netns=netns)
+
+
+def dropping(lab, *matches):
+    """Drops the matching frames in the switch, whose ports are named after the hosts. The links stay up."""
+    return filtering(lab.netns("switch"), "forward", *(f"{match} drop" for match in matches), family="bridge")
+
+
+def isolated(lab, node):
+    return dropping(lab, f"iifname {node}", f"oifname {node}")
+
+
+def isolate_for(lab, node, seconds):
+    """Isolates a node, and returns afterward. The kernel ends the outage, so a busy machine cannot prolong it."""
+    rules = f"""table bridge outage {{
+        set ports {{ type ifname; flags timeout; elements = {{ "{node}" timeout {seconds}s }}; }}
+        chain forward {{ type filter hook forward priority 0; iifname @ports drop; oifname @ports drop; }}
+    }}\n"""
+    lab.on("switch", f"nft -f -; sleep {seconds}; nft delete table bridge outage", input=rules)
+
+
+@contextlib.contextmanager
+def shut_down(lab, node):
+    """Stops the kubelet and terminates all containers, as the shutdown of a node does. The network stays up."""
+    with paused(lab.processes(node, "kubelet")):
+        send(signal.SIGTERM, lab.processes(node, cgroup="/kubepods"))
+        yield
+
+
+def partitioned(lab, host, other):
+    return dropping(lab, f"iifname {host} oifname {other}", f"iifname {other} oifname {host}")
+
+
+def link_down(lab, port):
+    return changed(lambda state: lab.on("switch", f"ip link set {port} {state}"), "down", "up")
+
+
+def ip_entry(lab, host, kind, entry):
+    """Adds an entry of a kind that `ip` manages, such as `route` or `rule`."""
+    return changed(lambda verb: lab.on(host, f"ip {kind} {verb} {entry}"), "add", "delete")
+
+
+def sysctl(lab, host, name, value):
+    original = lab.on(host, ["sysctl", "-n", name]).strip()
+    return changed(lambda setting: lab.on(host, ["sysctl", f"{name}={setting}"]), value, original)
+
+
+def address_on(lab, host, address):
+    return ip_entry(lab, host, "address", f"{address} dev eth0")
+
+
+def excluded(lab, node):
+    return changed(lambda value: lab.api.patch("Node", node, metadata={"labels": {EXCLUSION_LABEL: value}}), "", None)
+
+
+def unschedulable(node):
+    """Keeps new Pods, including speakers, off the node."""
+    return changed(lambda taint: run(f"kubectl taint node {node} {taint}"), "fault:NoSchedule", "fault-")
+
+
+def network_unavailable(lab, node):
+    def set_condition(status):
+        conditions = [{"type": "NetworkUnavailable", "status": status, "reason": "Test"}]
+        lab.api.patch("Node", node, strategy="strategic-merge", status={"conditions": conditions})
+
+    return changed(set_condition, "True", "False")
+
+
+@contextlib.contextmanager
+def second_network(lab, first_host="client"):
+    """Connects eth1 of one host and the nodes to a network that gossip does not use. The switch ports are named HOST-eth1."""
+    with contextlib.ExitStack() as cleanup:
+        lab.on("switch", "ip link add name second up type bridge")
+        cleanup.callback(lab.on, "switch", "ip link delete second")
+        for number, host in enumerate([first_host, *lab.nodes]):
+            peer = f"name eth1 address 02:4c:42:00:02:{number:02x} netns {lab.netns(host)}"
+            lab.on("switch", f"ip link add name {host}-eth1 master second up type veth peer {peer}")
+            cleanup.callback(lab.on, "switch", f"ip link delete {host}-eth1")
+            lab.on(host, f"ip address add 198.18.0.{number + 1}/24 dev eth1; ip link set eth1 up")
+        yield

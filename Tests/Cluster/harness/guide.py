@@ -1,0 +1,79 @@
+"""The commands and the output that the documentation shows. Pages are relative to the root of the checkout."""
+
+import contextlib
+import os
+import re
+
+from harness import ROOT
+from harness.waiting import wait_until
+
+_HEADING_OR_BLOCK = re.compile(
+    r"^#+ (?P<heading>[^\n]*)|^(?P<indent> *)(?P<fence>`{3,})(?P<language>[^\n]*)\n(?P<body>.*?)^ *(?P=fence) *$",
+    re.MULTILINE | re.DOTALL,
+)
+# The details of the README's output that differ between runs.
+_MASKS = {
+    # The demo prints these times only if it captured a frame.
+    r", (reply in|announced after) [\d.]+ m?s": "",
+    r"(echo|web)-\w+-\w+": "POD",
+    r"node-\d((,| and) node-\d)*": "NODES",
+    r"(\w\w:){5}\w\w": "MAC",
+    r":\d+/TCP +\w+": ":NODEPORT/TCP AGE",
+    r"[\d.]+ (m?s|failed requests)": "MEASUREMENT",
+    r"\d+(\.\d+){3}": "IP",
+    # The README wraps long lines.
+    r"\s+": " ",
+}
+
+
+def sections(page, language="sh"):
+    """Returns the fenced blocks of a page, in order, by the nearest heading of any level. Headings without blocks are omitted."""
+    found = {}
+    heading = ""
+    for match in _HEADING_OR_BLOCK.finditer((ROOT / page).read_text()):
+        heading = match["heading"] or heading
+        if match["language"] == language:
+            # A block inside a list item is indented.
+            found.setdefault(heading, []).append(re.sub(f"(?m)^{match['indent']}", "", match["body"]))
+    return found
+
+
+def commands(page, heading):
+    """Returns all `sh` blocks under a heading as one script."""
+    return "".join(sections(page)[heading])
+
+
+def _masked(output):
+    for pattern, mask in _MASKS.items():
+        output = re.sub(pattern, mask, output)
+    return output.strip()
+
+
+def readme_shows(heading, output):
+    """Whether the `text` block under a heading of the README is this output, apart from names, addresses and measurements."""
+    [shown] = sections("README.md", "text")[heading]
+    return _masked(output) == _masked(shown)
+
+
+def assert_readme_shows(heading, output):
+    """With METALLB_UPDATE_GOLDEN=1, replaces a block that differs."""
+    [shown] = sections("README.md", "text")[heading]
+    if os.environ.get("METALLB_UPDATE_GOLDEN") == "1" and not readme_shows(heading, output):
+        readme = ROOT / "README.md"
+        readme.write_text(readme.read_text().replace(shown, output))
+    assert readme_shows(heading, output), f"the README differs from this output; METALLB_UPDATE_GOLDEN=1 updates it:\n{output}"
+
+
+def wait_for_readme_output(heading, produce):
+    """Like `assert_readme_shows`, but calls `produce` for up to a minute until its output matches. Returns that output."""
+    outputs = []
+    with contextlib.suppress(AssertionError):
+        wait_until(lambda: outputs.append(produce()) or readme_shows(heading, outputs[-1]), "the output matches the README", 60)
+    assert_readme_shows(heading, outputs[-1])
+    return outputs[-1]
+
+
+def with_example_address(output, address):
+    """Replaces an address with the README's, and keeps the columns aligned."""
+    example = "192.0.2.240"
+    return output.replace(f"{address}  ", example.ljust(len(address) + 2)).replace(address, example)

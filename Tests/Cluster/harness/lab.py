@@ -1,0 +1,202 @@
+"""Starts `metallb-lab up`, and observes its network from the client and the router. See docs/development/lab.md."""
+
+import contextlib
+import dataclasses
+import hashlib
+import ipaddress
+import json
+import os
+import pathlib
+import re
+import shlex
+import shutil
+import unittest.mock
+
+from harness import NAMESPACE, PREVIOUS_BINARY, ROOT, UPSTREAM
+from harness.api import API
+from harness.commands import Background, attempt, is_isolated, network_namespace, run
+from harness.traffic import fetch, ip_version
+from harness.waiting import seconds_until, wait_until
+
+# The prefixes that the client reaches through the router, by IP version.
+ROUTED = {4: "198.51.100.0/24", 6: "2001:db8:200::/120"}
+# The nodes also have the current binary under the image name of the manifest in install/releases.
+OLDER_MANIFEST_VERSION = "1.0.0-alpha"
+
+
+@dataclasses.dataclass(frozen=True, order=True)
+class LabOptions:
+    nodes: int = 3
+    # Additional arguments of `metallb-lab up`.
+    arguments: tuple = ()
+    # Tests with different labels never share a lab.
+    label: str = ""
+
+
+def node_of(mac_address):
+    """The last byte of a node's MAC address is its number."""
+    return f"node-{int(mac_address[-2:], 16)}"
+
+
+class Lab(contextlib.AbstractContextManager):
+    """A dual-stack cluster with a BIRD router. Its hosts are `client`, `router`, `switch`, `control`, `node-1` and so on."""
+
+    def __init__(self, options=LabOptions()):
+        assert is_isolated(), "a lab for tests must run as root, under hack/lib/isolate"
+        self.options = options
+        self.nodes = [f"node-{number + 1}" for number in range(options.nodes)]
+        # The manifest of the operator that runs unchanged, if there is one.
+        self.installed_manifest = None
+        self._shared = {}
+        self._shared_cleanup = contextlib.ExitStack()
+        command = ["metallb-lab", "up", "--dual-stack", "--router", "bird", "--nodes", options.nodes, *options.arguments]
+        command += ["--kubernetes", ROOT / ".build/kubernetes/bin"]
+        command += ["--image", f"localhost/metallb:v{OLDER_MANIFEST_VERSION}"]
+        command += ["--upstream", UPSTREAM] if UPSTREAM else []
+        command += ["--previous", PREVIOUS_BINARY] if PREVIOUS_BINARY else []
+        # These settings reduce the CPU time that Kubernetes spends in Go's garbage collector and scheduler.
+        self._process = Background(command, env={"GOGC": 300, "GOMAXPROCS": 1})
+        try:
+            self._process.wait_for_output(" is ready.", timeout=300)
+            self.name = re.search(r"Lab (\S+) is ready", self._process.output)[1]
+            entries = run(f'eval "$(hack/lab env {self.name})"; env -0').split("\0")
+            self.environment = dict(entry.split("=", 1) for entry in entries if entry.startswith(("LAB_", "KUBECONFIG=")))
+            # The ranges for layer 2 Services, by IP version.
+            self.ranges = {4: self.environment["LAB_ADDRESSES"], 6: self.environment["LAB_IPV6_ADDRESSES"]}
+            self.api = API(self.environment["KUBECONFIG"])
+            self._configure_router()
+        except BaseException:
+            self.stop()
+            raise
+
+    def _configure_router(self):
+        self.on("router", f"ip address replace {self.host_address('router', 6)}/64 dev eth0 nodad")
+        for version, prefix in ROUTED.items():
+            self.on("client", f"ip route replace {prefix} via {self.host_address('router', version)}")
+            # Hash the five-tuple, like a hardware router. Otherwise, Linux reuses the hash of the sending socket, which changes
+            # with each retransmission timeout, so that a lost packet could move a connection to another node.
+            self.on("router", f"sysctl net.ipv{version}.fib_multipath_hash_{{fields=0x37,policy=3}}")
+
+    def __exit__(self, *_):
+        self.stop()
+
+    def stop(self):
+        try:
+            self.stop_sharing()
+        finally:
+            # The lab stops its own children.
+            self._process.process.terminate()
+            self._process.process.wait(120)
+
+    @contextlib.contextmanager
+    def as_client(self):
+        """Enters the client's network namespace, and exports the variables of `hack/lab env`."""
+        with unittest.mock.patch.dict(os.environ, self.environment), network_namespace(self.netns("client")):
+            yield self
+
+    def share(self, setup):
+        """Returns the result of `setup(lab, cleanup)`, which consecutive tests share. Each test must undo its own changes.
+
+        `cleanup` is an ExitStack, which is closed before the next installation.
+        """
+        if setup not in self._shared:
+            cleanup = contextlib.ExitStack()
+            self._shared = {setup: setup(self, cleanup)}
+            self._shared_cleanup.push(cleanup)
+        return self._shared[setup]
+
+    def stop_sharing(self):
+        self._shared = {}
+        self._shared_cleanup.close()
+
+    def netns(self, host):
+        return f"/run/netns/{self.environment['LAB_CLIENT_NETNS'].removesuffix('client')}{host}"
+
+    def on(self, host, command, **options):
+        return run(command, netns=self.netns(host), **options)
+
+    def birdc(self, command):
+        return run(f'eval "$(hack/lab env {self.name})"; on_router birdc {shlex.quote(command)}')
+
+    def address(self, index=0, version=4):
+        """Returns an address of the range for layer 2 Services."""
+        return str(ipaddress.ip_address(self.ranges[version].split("-")[0]) + index)
+
+    def host_address(self, host, version=4):
+        number = {"client": 2, "router": 3, "control": 4}.get(host) or 11 + self.nodes.index(host)
+        return re.sub(r"\w+$", str(number), self.address(version=version))
+
+    def other_node(self, node):
+        return self.nodes[self.nodes.index(node) - 1]
+
+    def processes(self, host, name=None, cgroup=""):
+        """Returns the IDs of a host's processes, including containers, optionally by command name or by a part of the cgroup."""
+        inode = os.stat(self.netns(host)).st_ino
+        found = []
+        for directory in pathlib.Path("/proc").glob("[0-9]*"):
+            with contextlib.suppress(OSError):
+                cgroups = (directory / "cgroup").read_text()
+                is_on_host = f"/{host}/kubepods" in cgroups or (directory / "ns/net").stat().st_ino == inode
+                if is_on_host and cgroup in cgroups and name in (None, (directory / "comm").read_text().strip()):
+                    found.append(int(directory.name))
+        return found
+
+    def node_processes(self, name):
+        return [pid for node in self.nodes for pid in self.processes(node, name)]
+
+    def pod_processes(self, pod):
+        """Returns the IDs of the processes in a Pod's first container."""
+        return self.processes(pod["spec"]["nodeName"], cgroup=pod["status"]["containerStatuses"][0]["containerID"].split("/")[-1])
+
+    def cached_owner(self, address):
+        """Returns the node in the client's neighbor entry for a layer 2 address, or None."""
+        entries = json.loads(run(["ip", "-json", "neighbour", "show", address]))
+        return next((node_of(entry["lladdr"]) for entry in entries if "lladdr" in entry), None)
+
+    def seconds_until_move(self, address, node):
+        """Returns how long it takes until another node's announcement changes the client's neighbor entry."""
+        return seconds_until(lambda: self.cached_owner(address) not in (node, None), f"{address} has left {node}")
+
+    def owner(self, address):
+        """Waits until a new client reaches a layer 2 address, and returns the node that it uses."""
+        return wait_until(lambda: fetch(address, as_new_client=True) and self.cached_owner(address), f"{address} has an owner")
+
+    def responders(self, address, interface="eth0"):
+        """Returns the nodes to which the replies to an ARP request point. Takes one second."""
+        # With a count, arping would exit after the first reply.
+        result = attempt(["arping", "-b", "-w", "1", "-I", interface, address])
+        assert "Sent " in result.stdout, result
+        # The client, the router and the control plane have a zero in the fifth byte.
+        return {node_of(mac) for mac in re.findall(r"\[([0-9A-F:]{17})]", result.stdout) if mac[12:14] != "00"}
+
+    def wait_for_default_owner(self, address):
+        """Waits until only the first node in upstream's order announces a Service's first address, and returns that node."""
+        node = min(self.nodes, key=lambda name: hashlib.sha256(f"{name}#{address}".encode()).digest())
+        wait_until(lambda: self.responders(address) == {node} and self.owner(address) == node, f"{node} announces {address}")
+        return node
+
+    def next_hops(self, address):
+        """Returns the number of nodes through which the router reaches an address."""
+        return self.on("router", ["ip", f"-{ip_version(address)}", "route", "show", address]).count("via ")
+
+    def wait_for_routes(self, addresses, count=None):
+        count = len(self.nodes) if count is None else count
+        wait_until(lambda: all(self.next_hops(address) == count for address in addresses), f"{addresses} have {count} next hops")
+
+    @contextlib.contextmanager
+    def capturing(self, host, *arguments):
+        """Runs tcpdump, and yields a function that returns the packets since its previous call."""
+        with Background(["tcpdump", "-nlp", "--immediate-mode", "-s", "256", *arguments], netns=self.netns(host)) as capture:
+            capture.wait_for_output("snapshot length 256 bytes\n")
+            yield lambda: [line for line in capture.read() if line[:1].isdigit()]
+
+    def save_diagnostics(self, directory):
+        script = f"""kubectl get nodes,pods,services -A -o wide; kubectl get events -A
+            kubectl -n {NAMESPACE} get metallb -o yaml || true; metallb gather --output-file {directory}/gather.tar"""
+        for base in pathlib.Path("/var/lib/metallb-lab", self.name), pathlib.Path("/run/metallb-lab", self.name):
+            for pattern in "*.log", "node-*/*.log", "node-*/log/pods/*/*/*.log":
+                for log in base.glob(pattern):
+                    with contextlib.suppress(FileNotFoundError):
+                        shutil.copy(log, directory / "_".join(log.relative_to(base).parts))
+        result = attempt(script, env=self.environment, timeout=90)
+        (directory / "cluster.txt").write_text(result.stdout + result.stderr)

@@ -1,0 +1,56 @@
+# The sections whose commands test_installation_guide.py does not run, by page and heading, each with the reason.
+README:
+  Expose a Service: test_quick_start.py runs it
+  Uninstall: test_quick_start.py runs it
+  Try it without a cluster: test_demo.py runs the demo
+manifest:
+  Build the image: needs a release build; hack/release runs hack/image instead
+  Load the image onto the nodes: needs kind or a shell on each node
+  Push the image to a registry: needs podman
+  Customize the manifest: RenderCommandTests covers render install
+  Publish a release: prompts for a password; the test's setup runs hack/release
+cli:
+  Install MetalLB: test_tutorials.py runs this command
+  Uninstall MetalLB: test_tutorials.py runs this command
+helm:
+  From the checkout: the chart tests install this chart
+  Change the values: the chart tests upgrade with other values
+  Switch between the manifest and the chart: the chart tests adopt the manifest
+openshift:
+  Install MetalLB: needs podman; test_quick_start.py installs this manifest
+  Verify the installation: needs OpenShift
+  Gateway modes: needs the Cluster Network Operator
+  Use a second interface: needs the Cluster Network Operator
+  Choose a BGP backend: needs the Cluster Network Operator
+  Other differences from Kubernetes: needs OpenShift
+  MicroShift: needs MicroShift
+olm:
+  Build a catalog: needs opm and podman
+  Subscribe to the operator: needs OLM
+  Create the MetalLB resource: needs OLM
+air-gapped:
+  Prepare the files: needs a release build, skopeo and the internet
+  Push the images and install: needs skopeo
+  Use a pull secret: needs a registry with credentials
+gitops:
+  Flux: needs Flux
+  Argo CD: test_argocd.py runs it
+  Check changes before you merge: needs a file of changed pools
+upgrade:
+  Manifest: test_upgrade.py upgrades from the previous release
+  Helm: the chart tests upgrade and roll back
+  Restore the configuration: the installer tests run it
+uninstall:
+  Remove a second installation: the installer tests run it
+  Helm: the chart tests uninstall the chart
+  Keep the workloads running: the operator's tests orphan the workloads
+  OLM: needs OLM
+  If the namespace is stuck in Terminating: needs a broken installation
+migration:
+  List the unused objects: needs upstream's manifest
+  Keep custom settings: needs upstream's workloads
+  Create the MetalLB resource: needs upstream's workloads
+  Remove unused objects: needs upstream's manifest
+  Upgrade the release: needs a release of upstream's chart
+  Convert a vendor pack: the chart tests convert the sample packs
+  Convert a legacy ConfigMap: needs a legacy ConfigMap

@@ -1,0 +1,139 @@
+"""Installs, upgrades and uninstalls the Helm chart."""
+
+import json
+
+import pytest
+import yaml
+
+from harness import NAMESPACE, ROOT
+from harness.api import metallb_object, new_object, plural
+from harness.commands import run
+from harness.installers import CHART, OPERATOR, WEBHOOK_SERVER, Helm, environment, node_affinity, pod_spec, workload
+
+pytestmark = pytest.mark.ci
+
+POOL = metallb_object("IPAddressPool", "gold", addresses=["192.0.2.0/28"])
+TOLERATIONS = [{"operator": "Exists"}]
+
+
+@pytest.fixture
+def api(empty_control_plane):
+    return empty_control_plane.api
+
+
+@pytest.fixture
+def helm(control_plane, api):
+    api.apply(new_object("v1", "Namespace", NAMESPACE))
+    return Helm(control_plane)
+
+
+def test_helm_installs_upgrades_rolls_back_and_uninstalls_the_chart(api, helm, subtests):
+    with subtests.test("the values of upstream's chart take effect"):
+        values = {
+            "loadBalancerClass": "example.org/lb",
+            "controller": {"logLevel": "debug", "image": {"tag": "v0.15.3"}},
+            "speaker": {"nodeSelector": {"role": "edge"}, "tolerations": TOLERATIONS},
+            "tls.minVersion": "VersionTLS12",
+        }
+        helm.install(values=values)
+        api.apply(POOL)
+        placement = {"nodeSelector": {"role": "edge"}, "speakerTolerations": TOLERATIONS}
+        assert api.get("MetalLB", "metallb")["spec"] == {"loadBalancerClass": "example.org/lb", "logLevel": "debug"} | placement
+        variables = environment(api.get("Deployment", OPERATOR, NAMESPACE))
+        assert variables["TLS_MIN_VERSION"] == "VersionTLS12"
+        assert variables["CONTROLLER_IMAGE"] == variables["SPEAKER_IMAGE"]
+
+    limits = {"cpu": "1", "memory": "100Mi"}
+    role = {"key": "role", "operator": "Exists"}
+    by_name = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": ["edge"]}]}
+    values = {
+        "image.architectures": ["arm64"],
+        "controller": {"tolerations": TOLERATIONS, "nodeSelector": {"role": "infra"}, "resources": {"limits": limits}},
+        "operator.affinity": node_affinity({"matchExpressions": [role]}, by_name, {}),
+        "webhookServer": {"nodeSelector": {}, "priorityClassName": "high"},
+        "crds.validationFailurePolicy": "Ignore",
+        "prometheus.serviceMonitor": {"enabled": True, "speaker": {"additionalLabels": {"release": "monitoring"}}},
+    }
+    helm.upgrade(values=values)
+    operator = api.get("Deployment", OPERATOR, NAMESPACE)
+    pods = [pod_spec(item) for item in (operator, api.get("Deployment", WEBHOOK_SERVER, NAMESPACE), helm.jobs[-1])]
+
+    with subtests.test("every Pod has the controller's placement and resources, unless it has its own"):
+        linux = {"kubernetes.io/os": "linux"}
+        assert [pod["tolerations"] for pod in pods] == [TOLERATIONS] * 3
+        assert [pod["containers"][0]["resources"]["limits"] for pod in pods] == [limits] * 3
+        assert [pod["nodeSelector"] for pod in pods] == [linux | {"role": "infra"}, linux, linux | {"role": "infra"}]
+        assert [pod.get("priorityClassName") for pod in pods] == [None, "high", None]
+
+    with subtests.test("every Pod requires the image's architecture"):
+        arm64 = {"key": "kubernetes.io/arch", "operator": "In", "values": ["arm64"]}
+        on_arm64 = {"matchExpressions": [arm64]}
+        assert pods[0]["affinity"] == node_affinity({"matchExpressions": [role, arm64]}, by_name | on_arm64, {})
+        assert pods[1]["affinity"] == pods[2]["affinity"] == node_affinity(on_arm64)
+        assert environment(operator)["IMAGE_ARCHITECTURES"] == "arm64"
+
+    with subtests.test("an upgrade changes the monitors' labels and the failure policy"):
+        assert environment(operator)["MONITOR_LABELS"] == "release=monitoring"
+        webhooks = api.get("ValidatingWebhookConfiguration", "metallb-webhook-configuration")["webhooks"]
+        assert {webhook["failurePolicy"] for webhook in webhooks} == {"Ignore"}
+
+    with subtests.test("no network policy selects other Pods"):
+        selectors = [policy["spec"]["podSelector"]["matchLabels"] for policy in api.list("NetworkPolicy", NAMESPACE)]
+        assert selectors and all("metallb" in " ".join(labels.values()) for labels in selectors)
+
+    with subtests.test("a rollback restores the previous values"):
+        helm.upgrade(values={"spec.logLevel": "warn"})
+        assert api.get("MetalLB", "metallb")["spec"] == {"logLevel": "warn"}
+        helm.run("rollback")
+        assert api.get("MetalLB", "metallb")["spec"]["controllerNodeSelector"] == {"role": "infra"}
+
+    with subtests.test("uninstalling removes the operator and keeps the pools"):
+        helm.uninstall()
+        assert not api.list("Deployment", NAMESPACE)
+        assert api.find("IPAddressPool", "gold")
+
+
+def test_upgrade_of_a_release_that_owns_its_crds_keeps_them_and_the_bgp_backend(api, helm, tmp_path):
+    """The old chart resembles upstream's, whose CRDs are templates that Helm would delete."""
+    templates = tmp_path / "old/templates"
+    templates.mkdir(parents=True)
+    (tmp_path / "old/Chart.yaml").write_text("{apiVersion: v2, name: old, version: 0.15.3}")
+    for name in "ipaddresspools.yaml", "frrconfigurations.yaml":
+        definition = yaml.load((ROOT / "crds" / name).read_text(), yaml.CSafeLoader)
+        (templates / name).write_text(json.dumps(definition | {"metadata": {"name": definition["metadata"]["name"]}}))
+    backend = {"name": "METALLB_BGP_TYPE", "value": "frr-k8s"}
+    speaker = workload("DaemonSet", "old-speaker", {"app.kubernetes.io/component": "speaker"}, env=[backend])
+    (templates / "speaker.yaml").write_text(json.dumps(speaker))
+    helm.run("install", templates.parent)
+    # Helm needs this CRD before it runs the hook that applies the others.
+    run(f"kubectl apply --server-side --field-manager=helm -f {CHART}/crds/metallbs.yaml")
+    api.wait_for_crds()
+    api.apply(POOL)
+
+    helm.upgrade()
+
+    assert api.find("IPAddressPool", "gold")
+    resource = api.get("MetalLB", "metallb")
+    assert resource["metadata"]["annotations"]["meta.helm.sh/release-name"] == "metallb"
+    assert resource["spec"] == {"bgpBackend": "frr-k8s"}
+    for name in "ipaddresspools.metallb.io", "frrconfigurations.frrk8s.metallb.io":
+        assert "deletionTimestamp" not in api.get("CustomResourceDefinition", name)["metadata"]
+
+
+def test_only_the_first_installation_exempts_the_configuration_from_mandatory_webhooks(api, helm):
+    specs = {
+        "IPAddressPool": {"addresses": ["192.0.2.0/24", "2001:db8::/32"]},
+        "BGPPeer": {"myASN": 4200000000, "peerASN": 64513, "peerAddress": "198.51.100.1"},
+        "Community": {"communities": [{"name": "backup", "value": "64512:1"}]},
+    } | dict.fromkeys(["L2Advertisement", "BGPAdvertisement", "BFDProfile"], {})
+    values = {"crds.validationFailurePolicy": "Fail"}
+    for kind, spec in specs.items():
+        values[f"configuration.{plural(kind)}"] = {"a": {"spec": spec, "labels": {"team": "network"}}, "removed": None}
+
+    helm.install("--no-hooks", values=values)
+    assert "objectSelector" in run(f"helm get manifest metallb --namespace {NAMESPACE}")
+    for kind in specs:
+        assert [item["metadata"]["labels"]["team"] for item in api.list(kind)] == ["network"]
+
+    upgraded = helm.upgrade("--no-hooks", "--dry-run=server", values=values)
+    assert "failurePolicy" in upgraded and "objectSelector" not in upgraded

@@ -1,0 +1,40 @@
+"""Runs the demo, which starts its own lab and verifies each of its steps."""
+
+import json
+import re
+
+import pytest
+
+from harness import ROOT, guide
+from harness.commands import Background
+
+
+@pytest.mark.ci
+@pytest.mark.lab
+@pytest.mark.timeout(900)
+def test_without_ipv6_the_demo_installs_fails_over_changes_backend_and_proxy_and_uninstalls(isolation, shared_lab, tmp_path):
+    # An idle lab of an earlier test would compete for CPU time.
+    shared_lab.stop()
+    file = tmp_path / "report.json"
+    command = "metallb-lab demo --router frr --switch-backends --switch-proxy --node-grace-period 16 --disable-ipv6".split()
+    with Background([*command, "--kubernetes", ROOT / ".build/kubernetes/bin", "--json", file]) as demo:
+        try:
+            assert demo.process.wait() == 0
+        finally:
+            print(demo.output)
+
+    report = json.loads(file.read_text())
+    assert report["ok"] and all(step["ok"] for step in report["steps"])
+    summary = report["summary"]
+    assert summary["ownerBefore"] and summary["ownerBefore"] != summary["ownerAfter"]
+    # Kubernetes would notice the crash only at the end of the node's grace period.
+    assert summary["failoverSeconds"] < 10
+    assert summary["objectsLeft"] == 0
+    outages = [(switch["backend"], switch["withoutRouteSeconds"]) for switch in summary["router"]["switches"]]
+    assert outages == [("frr", 0), ("native", 0)]
+    results = [step.get("figures", {}) for step in report["steps"]]
+    proxy_change = [result.get("proxyMode") for result in results].index("iptables")
+    assert any("reachableSeconds" in result for result in results[proxy_change:])
+
+    excerpts = r".* ELAPSED .*\n", r".* send a request .*\n.*\n", r".* crash node-.*\n.*\n"
+    guide.assert_readme_shows("Try it without a cluster", "".join(re.search(pattern, demo.output)[0] for pattern in excerpts))

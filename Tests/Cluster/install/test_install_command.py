@@ -1,0 +1,190 @@
+"""Tests `metallb install` and `metallb uninstall`. No Pods run, so the tests write the statuses that `install` waits for."""
+
+import json
+
+import pytest
+
+from harness import NAMESPACE, ROOT
+from harness.api import metallb_object, new_object
+from harness.commands import attempt, run
+from harness.installers import CLUSTER_KINDS, NAMESPACED_KINDS, OPERATOR, WEBHOOK_SERVER, objects, report_condition, workload
+from harness.waiting import wait_until
+
+pytestmark = [pytest.mark.ci, pytest.mark.control_plane(controllers=True)]
+
+ADDRESSES = "--addresses=192.0.2.240-192.0.2.250"
+WITH_CLASS = json.dumps(new_object("metallb.io/v1beta1", "MetalLB", "metallb", spec={"loadBalancerClass": "example.org/metallb"}))
+SPEAKERS = workload("DaemonSet", "speaker", {"metallb.io/inventory": NAMESPACE}, NAMESPACE, account="speaker")
+OUR_LABELS = {"app": "metallb", "component": "operator"}
+CHART_LABELS = {"app.kubernetes.io/name": "metallb", "app.kubernetes.io/component": "speaker"}
+# The page that the commands refer to, a field manager, and a workload.
+OTHER_INSTALLATIONS = [
+    ("migration.md", "kubectl", workload("Deployment", "controller", {"app": "metallb", "component": "controller"})),
+    ("migration.md", "helm", workload("DaemonSet", "metallb-speaker", CHART_LABELS)),
+    ("migration.md", "kubectl", workload("Deployment", OPERATOR, {"control-plane": "controller-manager"})),
+    ("helm.md", "helm", workload("Deployment", OPERATOR, OUR_LABELS, annotations={"meta.helm.sh/release-name": "metallb"})),
+    ("olm.md", "olm", workload("Deployment", "metallb-operator", OUR_LABELS | {"olm.owner": "metallb-operator"})),
+    ("gitops.md", "argocd-controller", workload("Deployment", OPERATOR, OUR_LABELS)),
+    ("cli.md", "kubectl", workload("Deployment", OPERATOR, OUR_LABELS, "kube-system")),
+]
+# A message, the namespace to install in, and the object that prevents it.
+OBSTACLES = [
+    ("--disable=servicelb", NAMESPACE, new_object("v1", "Node", "k3s", annotations={"k3s.io/node-args": '["server"]'})),
+    ("strictARP", NAMESPACE, new_object("v1", "ConfigMap", "kube-proxy", "kube-system", data={"config.conf": "mode: ipvs"})),
+    ("uses ServiceAccount controller", "default", workload("StatefulSet", "shop", {"app": "shop"}, account="controller")),
+    ("level baseline", "shop", new_object("v1", "Namespace", "shop", labels={"pod-security.kubernetes.io/enforce": "baseline"})),
+]
+
+
+@pytest.fixture
+def api(empty_control_plane):
+    empty_control_plane.create_node("worker", "192.0.2.11")
+    empty_control_plane.api.patch("Node", "worker", metadata={"labels": {"kubernetes.io/arch": "amd64"}})
+    return empty_control_plane.api
+
+
+def metallb(arguments, status=0, input=""):
+    """Checks the exit status of a command, and returns both of its outputs."""
+    result = attempt(f"metallb {arguments} 2>&1", input)
+    assert result.returncode == status, result.stdout
+    return result.stdout
+
+
+def versions(api, *kinds):
+    return {key: item["metadata"]["resourceVersion"] for key, item in objects(api, kinds).items()}
+
+
+def assert_nothing_is_installed(api):
+    assert not [key for key in objects(api, ["Namespace", "CustomResourceDefinition", *CLUSTER_KINDS]) if "metallb" in key]
+
+
+@pytest.mark.parametrize("page, manager, item", OTHER_INSTALLATIONS)
+def test_commands_leave_another_installation_alone(api, page, manager, item):
+    assert (ROOT / "docs/installation" / page).exists()
+    with api.applied(item, manager=manager):
+        for command in "install", "uninstall --yes":
+            assert f"docs/installation/{page}" in metallb(f"{command} --metallb-namespace=default --timeout=0", status=2)
+        assert api.list(item["kind"], "")
+    assert_nothing_is_installed(api)
+
+
+@pytest.mark.parametrize("message, namespace, item", OBSTACLES)
+def test_obstacle_stops_only_an_installation_that_it_affects(api, message, namespace, item):
+    with api.applied(item):
+        assert message in metallb(f"install {ADDRESSES} --metallb-namespace={namespace} --timeout=0", status=2)
+        # This installation has a new namespace, a class, and no layer 2 pool.
+        metallb("install --dry-run -f -", input=WITH_CLASS)
+    assert_nothing_is_installed(api)
+
+
+@pytest.mark.parametrize(
+    "arguments, status, message",
+    [
+        ("install --as=nobody", 2, "create customresourcedefinitions"),
+        ("uninstall --as=nobody", 2, "delete clusterroles"),
+        ("install --architecture=arm64", 2, "no node can run the image"),
+        ("install --addresses=192.0.2.9-192.0.2.1", 64, "--addresses:"),
+        (f"install {ADDRESSES} --addresses=192.0.2.0/24", 64, "overlaps"),
+        ("install --dry-run --addresses=192.0.2.0/24", 0, "includes the address of worker"),
+    ],
+)
+def test_commands_check_permissions_and_arguments_before_they_write(api, arguments, status, message):
+    assert message in metallb(arguments, status)
+    assert_nothing_is_installed(api)
+
+
+def test_api_server_applies_the_permissions_of_the_impersonated_user_and_group(api):
+    command = "metallb convert --from-cluster --metallb-namespace default --as jane"
+    assert 'User "jane" cannot' in attempt(command).stderr
+    assert "jane" not in attempt(f"{command} --as-group system:masters").stderr
+
+
+def test_dry_run_in_a_suitable_cluster_has_no_warning(api):
+    assert "warning" not in metallb(f"install --dry-run {ADDRESSES}")
+    assert_nothing_is_installed(api)
+
+
+def test_install_warns_about_nodes_that_may_not_run_the_image(api):
+    api.apply(new_object("v1", "Node", "arm", labels={"kubernetes.io/arch": "arm64"}))
+    assert "add --architecture" in metallb("install --dry-run")
+    assert "the amd64 nodes cannot run the image" in metallb("install --dry-run --architecture=arm64")
+
+
+def test_install_continues_after_a_timeout_and_can_be_repeated(control_plane, api, subtests):
+    assert "timed out" in metallb("install --image=misspelled:1 --architecture=amd64 --timeout=0", status=2)
+    api.wait_for_crds()
+    assert "timed out waiting for the operator" in metallb("install --image=metallb:1 --timeout=0", status=2)
+    for name in OPERATOR, WEBHOOK_SERVER:
+        control_plane.mark_rolled_out("Deployment", name)
+    assert "timed out waiting for the controller and the speakers" in metallb("install --timeout=0", status=2)
+    report_condition(api, "Available")
+    advice = metallb("install")
+    assert "install --addresses FIRST-LAST" in advice and "192.0.2.11" in advice
+    assert not api.list("IPAddressPool")
+    assert "timed out waiting for the controller to load the pool" in metallb(f"install {ADDRESSES} --timeout=0", status=2)
+    api.patch("IPAddressPool", "default", status={"assignedIPv4": 0, "assignedIPv6": 0, "availableIPv4": 11, "availableIPv6": 0})
+
+    with subtests.test("a complete installation is not changed"):
+        kinds = [*NAMESPACED_KINDS, "ValidatingWebhookConfiguration", "MetalLB", "IPAddressPool", "L2Advertisement"]
+        before = versions(api, *kinds)
+        assert "L2Advertisement/default" in before
+        assert "MetalLB is ready" in metallb(f"install --image=metallb:1 {ADDRESSES}")
+        assert "upgrade.md" in metallb("install --image=metallb:2", status=2)
+        assert "upgrade.md" in metallb("install --architecture=amd64 --architecture=arm64", status=2)
+        assert "edit ipaddresspool default" in metallb("install --addresses=192.0.2.128/28", status=2)
+        assert "--filename is ignored" in metallb("install -f -", input=WITH_CLASS)
+        assert versions(api, *kinds) == before
+
+    with subtests.test("a pool that has moved to BGP is not announced in layer 2 mode again"):
+        api.apply(metallb_object("BGPAdvertisement", "routed"))
+        api.delete("L2Advertisement", "default")
+        metallb(f"install {ADDRESSES}")
+        assert not api.list("L2Advertisement")
+
+    with subtests.test("an unavailable installation with a ready speaker keeps its image"):
+        api.patch("MetalLB", "metallb", status={"conditions": []})
+        api.apply(SPEAKERS)
+        api.patch("DaemonSet", "speaker", NAMESPACE, status={"numberReady": 1})
+        assert "upgrade.md" in metallb("install --image=metallb:2 --timeout=0", status=2)
+
+    with subtests.test("the objects equal the manifest's, and kubectl can upgrade them without a conflict"):
+        manifest = run("metallb render install --image=metallb:1 --architecture=amd64")
+        run("kubectl diff --server-side -f -", input=manifest)
+        deployment = manifest.split("---\n")[-1]
+        assert "metallb:1" in deployment
+        run("kubectl apply --server-side --dry-run=server -f -", input=deployment.replace("metallb:1", "metallb:2"))
+
+
+def test_uninstall_asks_first_and_keeps_only_the_configuration(control_plane, api, subtests):
+    """No operator runs, so the command must also remove the operator's objects."""
+    wait_until(lambda: "waiting for the operator" in metallb("install --timeout=0", status=2), "the manifest is applied")
+    api.wait_for_crds()
+    pool = metallb_object("IPAddressPool", "default", addresses=["192.0.2.240/28"])
+    api.apply(metallb_object("MetalLB", "metallb"), SPEAKERS, pool, metallb_object("BGPAdvertisement", "routed"))
+    for name, annotations in ("ours", {"metallb.io/ip-allocated-from-pool": "default"}), ("theirs", None):
+        spec = {"type": "LoadBalancer", "ports": [{"port": 80}]}
+        api.apply(new_object("v1", "Service", name, NAMESPACE, annotations=annotations, spec=spec))
+        api.patch("Service", name, NAMESPACE, status={"loadBalancer": {"ingress": [{"ip": "192.0.2.240"}]}})
+    control_plane.define("frrk8s.metallb.io/v1beta1", "FRRConfiguration")
+    # The objects of our speaker, of an upstream speaker, and of a user.
+    for name, labels in ("metallb-other", {"metallb.io/node": "other"}), ("metallb-worker", None), ("custom", None):
+        spec = {"nodeSelector": {"matchLabels": {"kubernetes.io/hostname": "worker"}}}
+        api.apply(new_object("frrk8s.metallb.io/v1beta1", "FRRConfiguration", name, NAMESPACE, labels, spec=spec))
+    configuration = versions(api, "IPAddressPool", "BGPAdvertisement")
+
+    for reply in "", "\n", "n\n":
+        prompt = metallb("uninstall", status=2, input=reply)
+        assert f"{NAMESPACE}/ours" in prompt and "theirs" not in prompt
+    assert api.list("MetalLB")
+
+    assert "MetalLB is uninstalled" in metallb("uninstall", input="y\n")
+    remaining = objects(api, ["MetalLB", "FRRConfiguration", *NAMESPACED_KINDS])
+    assert set(remaining) == {"Service/ours", "Service/theirs", "FRRConfiguration/custom"}
+    assert not [key for key in objects(api, CLUSTER_KINDS) if "metallb" in key]
+    assert versions(api, "IPAddressPool", "BGPAdvertisement") == configuration
+    assert "not installed" in metallb("uninstall")
+
+    with subtests.test("on OpenShift, the next installation equals the manifest for OpenShift"):
+        control_plane.define("route.openshift.io/v1", "Route")
+        assert "(OpenShift)" in metallb("install --timeout=0", status=2)
+        run("kubectl diff --server-side -f bundle/metallb-operator-openshift.yaml")

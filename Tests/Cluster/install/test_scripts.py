@@ -1,0 +1,186 @@
+"""Tests the scripts in hack/, what they build, and the workflows that run them."""
+
+import hashlib
+import json
+import os
+import pathlib
+import platform
+import re
+import shutil
+import sys
+
+import pytest
+import yaml
+
+from harness import BINARIES, ROOT
+from harness.commands import CommandError, attempt, run
+
+pytestmark = pytest.mark.ci
+
+WORKFLOWS = sorted(ROOT.glob(".github/workflows/*.yml"))
+
+
+@pytest.fixture
+def home():
+    """Keeps the user's home directory, which can contain the Swift toolchain and its caches."""
+
+
+class Workstation:
+    """A copy of the scripts, with a PATH that has only basic tools."""
+
+    def __init__(self, directory):
+        self.directory = directory
+        run(["cp", "-r", "--parents", "hack", "LICENSE", "docs/requirements.txt", directory])
+        (directory / "bin").mkdir()
+        (directory / "bin/python3").symlink_to(os.path.realpath(sys.executable))
+        for name in "awk bash cat clang cmp dirname env grep id mkdir mktemp ps rm sed sort stat swift tee uname unshare".split():
+            (directory / "bin" / name).symlink_to(shutil.which(name))
+
+    def fake(self, programs):
+        """Replaces each program with a shell script, or removes it if the script is None. A name without a slash is on the PATH."""
+        for name, script in programs.items():
+            file = self.directory / (name if "/" in name else f"bin/{name}")
+            file.unlink(missing_ok=True)
+            if script:
+                run(["install", "-D", "/dev/stdin", file], input=f"#!/bin/sh\n{script}\n")
+
+    def run(self, command, fails=False):
+        """Returns the lines of both outputs."""
+        result = attempt(f"exec {command} 2>&1", cwd=self.directory, env={"PATH": self.directory / "bin"})
+        assert bool(result.returncode) == fails, result.stdout
+        return result.stdout.splitlines()
+
+
+@pytest.fixture
+def workstation(tmp_path):
+    return Workstation(tmp_path)
+
+
+def test_workflows_are_valid_and_run_only_commands_that_also_work_locally():
+    run(["actionlint", *WORKFLOWS])
+    commands = re.findall(r"(?m)^ *(?:- )?run: *(.*)", "".join(file.read_text() for file in WORKFLOWS))
+    assert commands
+    for command in commands:
+        is_script = command.startswith("hack/") and os.access(ROOT / command.split()[0], os.X_OK)
+        assert is_script or command.startswith(("swift ", "docker ", "git config "))
+
+
+def test_toolchain_has_the_same_version_everywhere():
+    text = "".join(file.read_text() for file in [ROOT / "Containerfile", *WORKFLOWS])
+    assert set(re.findall(r"swift:([\d.]+)", text)) == {run(". hack/lib/versions; printf $SWIFT_VERSION")}
+
+
+def test_every_swift_package_is_pinned_to_an_exact_version():
+    manifests = (ROOT / "Package.swift").read_text() + (ROOT / "hack/lib/pins/Package.swift").read_text()
+    resolved = {(pin["identity"], pin["state"]["version"]) for pin in json.loads((ROOT / "Package.resolved").read_text())["pins"]}
+    assert resolved and resolved <= set(re.findall(r'/([\w-]+)", exact: "(.*?)"', manifests))
+
+
+def test_build_after_that_of_the_benchmarks_builds_the_main_package(workstation, tmp_path):
+    for name, directory in ("Main", tmp_path), ("Other", tmp_path / "Benchmarks"):
+        (directory / "Sources" / name).mkdir(parents=True)
+        (directory / "Sources" / name / "Empty.swift").touch()
+        package = f'let package = Package(name: "{name}", targets: [.target(name: "{name}")])'
+        (directory / "Package.swift").write_text(f"// swift-tools-version:6.0\nimport PackageDescription\n{package}")
+    # SwiftPM reuses a plan only after the second build.
+    for _ in range(2):
+        run("hack/lib/build-debug --package-path Benchmarks", cwd=tmp_path)
+    run("hack/lib/build-debug", cwd=tmp_path)
+    assert (tmp_path / ".build/scripts/debug/Modules/Main.swiftmodule").exists()
+
+
+def test_lab_prints_the_compiler_output_only_if_the_build_fails(workstation):
+    workstation.fake({"hack/lib/install-packages": "true", ".build/scripts/debug/metallb-lab": "echo started"})
+    workstation.fake({"hack/lib/build-debug": "echo Compiling; echo warning >&2"})
+    assert workstation.run("hack/lab --help") == ["building metallb", "building metallb-lab", "started"]
+    workstation.fake({"hack/lib/build-debug": "echo cause >&2; exit 1"})
+    assert workstation.run("hack/lab --help", fails=True)[-2:] == ["cause", "error: the build of metallb failed"]
+
+
+def test_release_build_fails_above_its_size_budget(workstation, tmp_path):
+    workstation.fake({"hack/lib/install-packages": "true", "swift": "pwd", "./metallb": "true"})
+    os.truncate(tmp_path / "metallb", 45_000_000)
+    workstation.run("hack/build")
+    os.truncate(tmp_path / "metallb", 50_000_000)
+    assert "exceeds the budget" in workstation.run("hack/build", fails=True)[-1]
+
+
+@pytest.mark.parametrize("binary", ["metallb", "kubectl-metallb"])
+def test_foundation_essentials_is_the_only_linked_part_of_foundation(binary):
+    """The other parts would add 44 MB of ICU to a release. An import or a dependency's default traits can link them."""
+    assert re.findall(r"(\S*Foundation\S*) =>", run(["ldd", BINARIES / binary])) == ["libFoundationEssentials.so"]
+
+
+def test_image_has_the_license_of_every_linked_package(tmp_path):
+    run(["hack/lib/image-root", BINARIES / "metallb", tmp_path])
+    licenses = (tmp_path / "licenses/THIRD_PARTY_LICENSES").read_text()
+    for name in "swift-nio", "boringssl", "llhttp", "swift-runtime", "icu", "openssl", "libyaml", "glibc":
+        assert f"===== {name} =====" in licenses.splitlines()
+    # A release links these libraries statically.
+    libraries = set(re.findall(r"NEEDED.*\[(.*)]", run(["readelf", "-d", BINARIES / "metallb"])))
+    toolchain = json.loads(run("swiftc -print-target-info"))["paths"]["runtimeResourcePath"]
+    patterns = [f"*/{platform.machine()}-linux-gnu/{name}" for name in libraries - set(os.listdir(f"{toolchain}/linux"))]
+    for package in {line.split(":")[0] for line in run(["dpkg", "--search", *patterns]).splitlines()}:
+        is_included = pathlib.Path("/usr/share/doc", package, "copyright").read_text().strip() in licenses
+        assert is_included, f"add {package} to hack/lib/contents"
+
+
+def test_package_without_a_license_is_an_error(workstation, tmp_path):
+    build = tmp_path / ".build/scripts"
+    (build / "checkouts/swift-log").mkdir(parents=True)
+    shutil.copy(ROOT / ".build/scripts/workspace-state.json", build)
+    for checkout in ROOT.glob(".build/scripts/checkouts/*"):
+        if checkout.name != "swift-log":
+            (build / "checkouts" / checkout.name).symlink_to(checkout)
+    with pytest.raises(CommandError, match="no license text for swift-log"):
+        run("hack/lib/contents --licenses", cwd=tmp_path)
+
+
+def test_krew_manifest_lists_each_archive_with_its_checksum_and_binary(workstation, tmp_path):
+    workstation.fake({"./plugin": "echo 1.2.3"})
+    other_archive = tmp_path / "kubectl-metallb-linux-riscv64.tar.gz"
+    other_archive.write_text("other")
+    output = run(["hack/plugin", "--binary", tmp_path / "plugin", "--output", tmp_path, "--url", "https://example.org/fork"])
+    manifest = yaml.safe_load(pathlib.Path(output.splitlines()[-1]).read_text())
+    assert (manifest["kind"], manifest["metadata"]["name"], manifest["spec"]["version"]) == ("Plugin", "metallb", "v1.2.3")
+    [own_archive] = set(tmp_path.glob("*.tar.gz")) - {other_archive}
+    for entry, archive in zip(manifest["spec"]["platforms"], [own_archive, other_archive], strict=True):
+        assert entry["uri"] == f"https://example.org/fork/releases/download/v1.2.3/{archive.name}"
+        assert entry["sha256"] == hashlib.sha256(archive.read_bytes()).hexdigest()
+        assert entry["bin"] == "kubectl-metallb"
+    files = run(["tar", "-tf", own_archive]).split()
+    assert files == ["LICENSE", "THIRD_PARTY_LICENSES", "kubectl-metallb", "kubectl_complete-metallb"]
+
+
+@pytest.mark.parametrize("swift", ["5.10", "6.3"])
+@pytest.mark.parametrize("command", ["hack/test", "hack/test unit", "hack/lab demo", "hack/build", "hack/image", "hack/plugin"])
+def test_without_apt_or_a_recent_swift_a_script_stops_and_names_the_container_command(workstation, command, swift):
+    workstation.fake({"swift": f"echo Swift version {swift}", "sudo": "false", "clang": None, "python3": None})
+    [message] = workstation.run(command, fails=True)
+    assert message.startswith("error:") and message.endswith(f"run: hack/in-container {command}")
+
+
+@pytest.mark.parametrize(
+    "fault, command, fix",
+    [
+        ({"sudo": "exit 1"}, "hack/lab demo", "as root: apt-get install iproute2"),
+        ({"sudo": None}, "hack/lab demo", "as root: hack/lab demo"),
+        ({"id": "echo 0"}, "unshare --map-root-user hack/lab demo", "sudo hack/in-container hack/lab"),
+        ({"apt-get": "exit 100"}, "hack/lab demo", "check the network"),
+        ({"apt-get": "echo Remv arping [2.22]"}, "hack/lab demo", "installed ones: arping."),
+        ({"python3": "exit 0"}, "hack/docs build", "run: hack/in-container hack/docs build"),
+        ({"apt-get": None, "clang": "echo libmissing.a"}, "hack/build", "packages: libssl-dev"),
+        ({"apt-get": None}, "hack/lib/kubernetes --api", "run: hack/in-container hack/lib/kubernetes --api"),
+        ({}, "env PIP_NO_INDEX=1 hack/docs build", "Check the network"),
+        ({}, "hack/in-container hack/test", "Install Podman or Docker"),
+        ({"podman": "exit 1"}, "hack/in-container hack/test", "podman machine start"),
+    ],
+)
+def test_on_an_unsuitable_workstation_a_script_installs_nothing_and_prints_the_fix(workstation, fault, command, fix):
+    """Apart from the fault, the user has sudo and apt but lacks the lab's packages."""
+    log = workstation.directory / "sudo.log"
+    log.touch()
+    workstation.fake({"id": "echo 1000", "apt-get": "true", "sudo": f'echo "$*" >>{log}; [ "$1" != env ] || exec "$@"'} | fault)
+    [error] = [line for line in workstation.run(command, fails=True) if line.startswith("error:")]
+    assert fix in error
+    assert "install --no-remove" not in log.read_text()

@@ -1,0 +1,75 @@
+"""Runs the pages in docs/getting-started as they are written."""
+
+import re
+
+import pytest
+
+from harness import NAMESPACE, guide
+from harness.commands import Background, attempt, run
+from harness.installation import EXAMPLE_RANGE, operator_manifest
+from harness.traffic import fetch, wait_until_serving
+from harness.waiting import wait_until
+
+pytestmark = pytest.mark.ci
+QUICK_START = "docs/getting-started/quick-start.md"
+
+
+def follow_tutorial(name):
+    """Runs a page in one shell, whose settings have to come from `hack/lab env`, and returns the output."""
+    sections = guide.sections(f"docs/getting-started/{name}-tutorial.md")
+    script = "".join("".join(blocks) for heading, blocks in sections.items() if heading != "Start the lab")
+    shell = 'env -i HOME="$HOME" LAB_NAME=$LAB_NAME PATH=/usr/sbin:/usr/bin:/sbin:/bin bash -euxo pipefail -c "$SCRIPT"'
+    return run(shell, env={"SCRIPT": script})
+
+
+def test_the_layer2_tutorial_and_then_the_bgp_tutorial_work(empty_lab):
+    output = follow_tutorial("layer2")
+    empty_lab.installed_manifest = operator_manifest()
+    assert "<pending>" in output
+    assert output.count("\npod web-") == 2, output
+    old_owner, new_owner = re.findall(r"lladdr (\S+)", output)
+    assert old_owner != new_owner
+
+    output = follow_tutorial("bgp")
+    assert output.count("\npod web-") == 2, output
+    assert "(64512,100)" in output
+    # The page shows the route before and after node-1 is excluded.
+    nodes = [empty_lab.host_address(node) for node in empty_lab.nodes]
+    assert re.findall(r"nexthop via (\S+)", output) == nodes + nodes[1:]
+
+
+def follow_quick_start(lab):
+    run(guide.commands(QUICK_START, "3. Install MetalLB").replace(EXAMPLE_RANGE, lab.ranges[4]))
+    run(guide.commands(QUICK_START, "4. Create a Service"))
+    wait_until_serving([lab.address()])
+
+
+@pytest.mark.release
+def test_the_quick_start_works_on_an_empty_cluster(empty_lab):
+    follow_quick_start(empty_lab)
+
+
+def test_the_quick_start_removes_an_installation_and_installs_again(lab, installation, subtests):
+    run("kubectl apply -f samples/service.yaml")
+    run(guide.commands(QUICK_START, "5. Clean up"), input="y\n")
+    wait_until(lambda: not lab.api.list("Pod", NAMESPACE), "no Pod remains")
+    follow_quick_start(lab)
+    run("kubectl rollout status deployment/web --timeout=3m")
+
+    with subtests.test("the commands that go through the kubelet work"):
+        assert '"level"' in run(f"kubectl -n {NAMESPACE} logs deployment/controller")
+        assert run("kubectl exec deployment/web -- /metallb --version")[0].isdigit()
+        with Background("exec kubectl port-forward deployment/web 18080:http") as forwarding:
+            forwarding.wait_for_output("Forwarding")
+            assert fetch("127.0.0.1", port=18080, timeout=30)
+
+    def diagnosis():
+        lines = re.findall(r"(?m)^(?:endpoints|ARP/NDP|forwarding|pods|  fix:) .*\n", attempt("metallb explain web").stdout)
+        return guide.with_example_address("".join(lines), lab.address())
+
+    with subtests.test("explain finds the fault that the README shows, and its fix works"):
+        lab.api.patch("Service", "web", strategy="strategic-merge", spec={"ports": [{"port": 80, "targetPort": 80}]})
+        wait_until(lambda: not fetch(lab.address()), "the Service is broken")
+        output = guide.wait_for_readme_output("Find a fault", diagnosis)
+        run(re.search("fix: (.*)", output)[1])
+        wait_until_serving([lab.address()])

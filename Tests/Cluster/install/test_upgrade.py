@@ -1,0 +1,35 @@
+"""Upgrades an older installation to this version, and rolls it back."""
+
+import pytest
+
+from harness import PREVIOUS_BINARY
+from harness.commands import run
+from harness.installation import Installation, operator_manifest
+from harness.lab import OLDER_MANIFEST_VERSION
+from harness.traffic import Requests, Streams, fetch
+
+# This manifest runs the current binary, so it covers only the changes to the installed objects.
+OLDER_MANIFEST = pytest.param(
+    f"gzip -dc Tests/Cluster/install/releases/{OLDER_MANIFEST_VERSION}.yaml.gz", id="older-manifest", marks=pytest.mark.ci
+)
+OLDER_BINARY = pytest.param(
+    [PREVIOUS_BINARY, "render", "install", "--image", "localhost/metallb:previous"],
+    id="older-binary",
+    marks=[pytest.mark.release, pytest.mark.skipif(not PREVIOUS_BINARY, reason="needs METALLB_PREVIOUS_BINARY")],
+)
+
+
+@pytest.mark.parametrize("print_manifest", [OLDER_MANIFEST, OLDER_BINARY])
+def test_a_service_keeps_its_address_and_connections_in_an_upgrade_and_a_rollback(lab, print_manifest):
+    older = run(print_manifest)
+    installation = Installation(lab, manifest=older)
+    address = installation.serve_samples()
+    for change, manifest in ("upgrade", operator_manifest()), ("rollback", older):
+        with Streams([address]) as streams, Requests([address], connect_timeout=3, timeout=30) as requests:
+            installation.upgrade(manifest)
+            assert lab.api.wait_for_addresses("web") == [address], change
+            assert fetch(address, connect_timeout=5, as_new_client=True), change
+            assert not streams.broken(), change
+        assert not requests.failures(), change
+    # The next test has to remove the objects of both versions.
+    lab.installed_manifest = f"{older}\n---\n{operator_manifest()}"

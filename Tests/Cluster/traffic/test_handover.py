@@ -1,0 +1,186 @@
+"""With connection handover, open connections survive when their traffic moves to another node."""
+
+import contextlib
+import ipaddress
+import json
+import socket
+import time
+
+import pytest
+
+from harness import faults
+from harness.commands import attempt, run
+from harness.traffic import Requests, Streams, ip_keyword, ip_version, wait_until_serving
+from harness.waiting import wait_until
+
+pytestmark = [pytest.mark.release, pytest.mark.extensions(failover={"connections": "Handover", "detection": "Fast"})]
+IPTABLES = pytest.mark.lab(arguments=("--proxy", "iptables"))
+in_both_proxy_modes = pytest.mark.parametrize("proxy", ["nftables", pytest.param("iptables", marks=IPTABLES)])
+
+
+def report(arguments):
+    return json.loads(attempt(f"metallb {arguments} -o json").stdout or "{}")
+
+
+def is_covered(service):
+    return any(
+        check["check"] == "handover" and check["state"] == "ok" for check in report(f"explain {service}").get("checks", [])
+    )
+
+
+def held_connections(node):
+    return report(f"plan --drain {node}").get("heldConnections")
+
+
+def tracked_connections(lab, node, address):
+    options = f"--family ipv{ip_version(address)} --proto tcp --state ESTABLISHED --orig-dst {address}"
+    return len(lab.on(node, f"conntrack --dump {options}").splitlines())
+
+
+def cached_owners(lab, services):
+    return set(map(lab.cached_owner, services.layer2))
+
+
+@contextlib.contextmanager
+def drained(lab, services):
+    """Moves all traffic off the owner, and back at the end of the block."""
+    with faults.excluded(lab, services.owner):
+        lab.wait_for_routes(services.routed, len(lab.nodes) - 1)
+        wait_until(lambda: services.owner not in cached_owners(lab, services), "the addresses leave")
+        yield
+    lab.wait_for_routes(services.routed)
+    wait_until(lambda: cached_owners(lab, services) == {services.owner}, "the addresses return")
+
+
+@pytest.fixture
+def services(lab, installation, policy):
+    for node in lab.nodes:
+        lab.on(node, "conntrack --delete --proto tcp --dport 80 || true")  # The tests count these entries.
+    services = installation.serve(policy, "Local" if policy == "Cluster" else "Cluster")
+    if installation.implementation == "ours":
+        assert list(map(ip_version, services.addresses)) == [4, 6, 4, 6]
+        wait_until(lambda: is_covered("web") and is_covered("routed"), "explain reports that handover covers the Services")
+    return services
+
+
+@pytest.mark.extensions()
+def test_without_handover_a_drain_resets_the_connections_of_the_node(lab, installation):
+    services = installation.serve("Local")
+    with Streams(services.layer2, 20) as streams, drained(lab, services):
+        assert streams.broken() == dict.fromkeys(services.layer2, 20)
+
+
+@pytest.mark.extensions(failover={"connections": "Handover"})
+@pytest.mark.parametrize(
+    "policy", [pytest.param("Cluster", marks=pytest.mark.ci), "Local", pytest.param("Cluster", marks=IPTABLES, id="iptables")]
+)
+def test_a_drain_and_the_return_of_the_node_reset_no_connection(lab, services):
+    node = services.owner
+    with contextlib.ExitStack() as stack:
+        before = stack.enter_context(Streams(services.addresses))
+        held = sum(tracked_connections(lab, node, address) for address in services.addresses)
+        with drained(lab, services):
+            assert before.broken() == {}
+            wait_until(lambda: held_connections(node) == held, f"plan reports {held} connections")
+            assert attempt(f"metallb plan --drain {node} --wait 0").returncode == 3
+            assert before.broken() == {}
+            before.close()
+            run(f"metallb plan --drain {node} --wait 2m")
+            during = stack.enter_context(Streams(services.addresses))
+        time.sleep(1)
+        assert during.broken() == {}
+
+
+@in_both_proxy_modes
+def test_connections_survive_when_the_owner_is_wrongly_declared_dead(lab, services, proxy):
+    with Streams(services.layer2, 50) as streams:
+        for seconds in 2, 2, 2, 2, 2, 7:
+            with faults.isolated(lab, services.owner):
+                time.sleep(seconds)
+                assert services.owner not in cached_owners(lab, services)
+            lab.wait_for_default_owner(services.address)
+            time.sleep(3)
+            assert streams.broken() == {}, f"after {seconds} s of silence"
+
+
+def test_connections_survive_a_move_to_a_node_with_time_wait_entries_for_their_ports(lab, services):
+    for port, address in enumerate(services.layer2 * 50, 20000):
+        with socket.create_connection((address, 80), 30, ("", port)) as connection:
+            # The server closes first, so that the client can reuse the port.
+            connection.sendall(b"GET / HTTP/1.1\r\nHost: test\r\nConnection: close\r\n\r\n")
+            connection.makefile().read()
+    with contextlib.ExitStack() as stack:
+        with drained(lab, services):
+            time.sleep(3)
+            streams = stack.enter_context(Streams(services.layer2, 50, first_port=20000))
+        time.sleep(3)
+        assert streams.broken() == {}
+
+
+def test_connections_survive_a_speaker_that_stops_for_longer_than_its_rules_last(lab, installation, services):
+    with Streams(services.addresses, slow=True) as streams, faults.unschedulable(services.owner):
+        installation.delete_speakers(services.owner)
+        time.sleep(70)
+        assert services.owner not in cached_owners(lab, services)
+        assert streams.broken() == {}
+
+
+@in_both_proxy_modes
+def test_a_dead_node_takes_only_its_own_connections_with_it(lab, services, proxy):
+    node = lab.nodes[0]
+    with Streams(services.routed, 50) as streams:
+        shares = {address: tracked_connections(lab, node, address) for address in services.routed}
+        with faults.isolated(lab, node):
+            lab.wait_for_routes(services.routed, len(lab.nodes) - 1)
+            time.sleep(2)
+            assert streams.broken(patience=5) == shares
+
+
+def test_handover_is_not_reported_while_a_node_bypasses_netfilter(lab, services):
+    """Rewrites Service traffic at a node's interface, as Cilium does."""
+    node = lab.other_node(services.owner)
+    assert held_connections(node) is not None
+    rules = [
+        f"{ip_keyword(address)} daddr {address} {ip_keyword(address)} daddr set {lab.host_address('client', ip_version(address))}"
+        for address in services.addresses
+    ]
+    with faults.filtering(lab.netns(node), "ingress device eth0", *rules, family="netdev"):
+        wait_until(lambda: not is_covered("web") and held_connections(node) is None, "the reports change", 40, interval=3)
+
+
+@in_both_proxy_modes
+def test_downloads_complete_over_a_path_with_a_smaller_mtu(lab, services, proxy):
+    """The ICMP errors must come from beyond the ECMP router, so the client becomes the router of a remote network."""
+    create = """sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1
+        ip netns add remote
+        ip link add name remote up type veth peer name eth0 netns remote
+        ip address add 192.0.2.1/32 dev remote
+        ip address add fe80::1/64 dev remote nodad
+        ip -n remote link set lo up
+        ip -n remote link set eth0 up
+        ip -n remote route add default via 192.0.2.1 dev eth0 onlink
+        ip -n remote -6 route add default via fe80::1 dev eth0"""
+    delete = "ip link delete remote; ip netns delete remote; sysctl -qw net.ipv4.ip_forward=0 net.ipv6.conf.all.forwarding=0"
+    with faults.changed(run, create, delete):
+        for address, network in zip(services.routed, map(ipaddress.ip_network, ["198.19.14.0/24", "2001:db8:1400::/64"])):
+            for host in "router", *lab.nodes:
+                lab.on(host, f"ip route replace {network} via {lab.host_address('client', network.version)}")
+            run(f"ip route add {network} dev remote mtu lock 1400")
+            host, flags = (f"[{address}]", "nodad") if network.version == 6 else (address, "")
+            # Each download has a new source address, because a Pod caches the path MTU of each client.
+            for source in (network[number] for number in range(1, 13)):
+                run(f"ip -n remote address add {source} dev eth0 {flags}")
+                run(f"ip netns exec remote curl -gsf --max-time 10 --interface {source} -o /dev/null http://{host}/large")
+
+
+def test_a_rolling_update_of_local_pods_loses_no_request(lab, installation, services):
+    """Replaces two Pods on three nodes, so that nodes lose their last Pod."""
+    installation.deploy("rolling", 2, lifecycle={"preStop": {"sleep": {"seconds": 5}}})
+    layer2, routed = (installation.expose(f"rolling-{pool}", pool, "Local", app="rolling") for pool in ("layer2", "bgp"))
+    lab.wait_for_routes(routed, 2)
+    wait_until_serving(layer2 + routed)
+    time.sleep(5)
+    with Requests(layer2 + routed, rate=40, connect_timeout=30, timeout=10, duration=1) as requests:
+        run("kubectl rollout restart deployment/rolling; kubectl rollout status deployment/rolling --timeout=3m")
+        wait_until(lambda: len(lab.api.list("Pod", labels="app=rolling")) == 2, "the old Pods are gone")
+    assert requests.failures() == []
