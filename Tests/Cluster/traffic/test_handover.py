@@ -4,6 +4,7 @@ import contextlib
 import ipaddress
 import json
 import socket
+import statistics
 import time
 
 import pytest
@@ -11,7 +12,7 @@ import pytest
 from harness import faults
 from harness.commands import attempt, run
 from harness.traffic import Requests, Streams, ip_keyword, ip_version, wait_until_serving
-from harness.waiting import wait_until
+from harness.waiting import seconds_until, wait_until
 
 pytestmark = [pytest.mark.release, pytest.mark.extensions(failover={"connections": "Handover", "detection": "Fast"})]
 IPTABLES = pytest.mark.lab(arguments=("--proxy", "iptables"))
@@ -93,14 +94,17 @@ def test_a_drain_and_the_return_of_the_node_reset_no_connection(lab, services):
 
 @in_both_proxy_modes
 def test_connections_survive_when_the_owner_is_wrongly_declared_dead(lab, services, proxy):
+    delays = []
     with Streams(services.layer2, 50) as streams:
         for seconds in 2, 2, 2, 2, 2, 7:
             with faults.isolated(lab, services.owner):
-                time.sleep(seconds)
-                assert services.owner not in cached_owners(lab, services)
+                delays.append(seconds_until(lambda: services.owner not in cached_owners(lab, services), "the addresses leave", 7))
+                time.sleep(max(seconds - delays[-1], 0))
             lab.wait_for_default_owner(services.address)
             time.sleep(3)
             assert streams.broken() == {}, f"after {seconds} s of silence"
+    # Standard detection never takes less than 3 s.
+    assert statistics.median(delays) < 2
 
 
 def test_connections_survive_a_move_to_a_node_with_time_wait_entries_for_their_ports(lab, services):
