@@ -10,6 +10,8 @@ package enum LeaderElectionError: Error, Sendable, Hashable, CustomStringConvert
   case lost(lease: NamespacedName)
   /// This process is not currently the leader and must not write.
   case notLeading(lease: NamespacedName)
+  /// The API server was unavailable at the last renewal, so the leader must not write until the next renewal.
+  case unconfirmed(lease: NamespacedName)
   /// This process has lacked RBAC permission to use Leases since it started.
   case forbidden(lease: NamespacedName, KubernetesError)
 
@@ -17,6 +19,7 @@ package enum LeaderElectionError: Error, Sendable, Hashable, CustomStringConvert
     switch self {
     case .lost(let lease): "lost the lease \(lease)"
     case .notLeading(let lease): "this process does not hold the lease \(lease)"
+    case .unconfirmed(let lease): "waiting to renew the lease \(lease) after an API server outage"
     case .forbidden(let lease, let error): "not permitted to use the lease \(lease): \(error)"
     }
   }
@@ -57,6 +60,8 @@ package final class LeaderElector: ServiceLifecycle.Service {
     var lastWrittenLease: Lease?
     /// Whether the Lease may list this process as its holder. A write can succeed even if its response is lost.
     var mayHoldLease = false
+    /// Whether the API server has been unavailable since the last renewal.
+    var hasSeenOutage = false
     /// Whether this process runs without an election, because access to Leases is forbidden.
     var runsWithoutElection = false
     /// Whether this process has been able to read the Lease. If so, a 403 response is treated as temporary.
@@ -103,8 +108,12 @@ package final class LeaderElector: ServiceLifecycle.Service {
   package var isLeader: Bool { isLeader(at: time.now) }
 
   /// Throws unless this process is currently the leader. Call this immediately before every write.
+  ///
+  /// This also throws between an outage and the next renewal. etcd may have been restored during the outage, which
+  /// invalidates the leader's decisions, and only a renewal detects that.
   package func checkLeadership() throws(LeaderElectionError) {
     guard isLeader else { throw .notLeading(lease: lease) }
+    guard !state.withLock(\.hasSeenOutage) else { throw .unconfirmed(lease: lease) }
   }
 
   /// The last known holder of the lease, or `nil` if there is none.
@@ -191,6 +200,8 @@ package final class LeaderElector: ServiceLifecycle.Service {
         guard try await time.withTimeout(remaining, { try await self.tryAcquireOrRenew() }) ?? true
         else { break }
       } catch let error as KubernetesError {
+        let isOutage = [.connection, .timeout, .serverError].contains(error.failure)
+        if isOutage { state.withLock { $0.hasSeenOutage = true } }
         logger.warning(
           "cannot renew the lease",
           metadata: ["error": "\(error)", "remaining": "\(remaining)"])
@@ -250,6 +261,7 @@ package final class LeaderElector: ServiceLifecycle.Service {
     }
     state.withLock { state in
       state.lastWrittenLease = stored
+      state.hasSeenOutage = false
       state.election.recordWrite(stored, sentAt: sentAt)
     }
     return true

@@ -68,6 +68,28 @@ struct FaultInjectionTests {
     }
   }
 
+  @Test func `The leader does not write between an outage and its next renewal`() async throws {
+    try await withTestCluster { cluster in
+      let elector = LeaderElector(
+        client: cluster.client, lease: NamespacedName(namespace: cluster.namespace, name: "lease"),
+        identity: "a",
+        timing: LeaseTiming(
+          duration: .seconds(45), renewDeadline: .seconds(30), retryPeriod: .milliseconds(50)),
+        logger: noOpLogger)
+      var mayWrite: Bool { (try? elector.checkLeadership()) != nil }
+      try await withThrowingTaskGroup(of: Void.self) { group in
+        group.addTask { try await elector.run() }
+        try await elector.waitForLeadership()
+        let outage = try cluster.inject(.status(500), ["leases"], .init(every: 1))
+        while mayWrite { try await Task.sleep(for: .milliseconds(20)) }
+        try #require(elector.isLeader)
+        outage.remove()
+        while !mayWrite { try await Task.sleep(for: .milliseconds(20)) }
+        group.cancelAll()
+      }
+    }
+  }
+
   @Test func `There is at most one leader during faults, and exactly one afterward`()
     async throws
   {
