@@ -57,10 +57,10 @@ spec:
       jsonPath: .status.conditions[?(@.type=="Ready")].status
     - name: Reason
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      jsonPath: .status.conditions[0].reason
     - name: Message
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].message
+      jsonPath: .status.conditions[0].message
       priority: 10
     - name: Age
       type: date
@@ -276,10 +276,10 @@ spec:
       jsonPath: .status.conditions[?(@.type=="Ready")].status
     - name: Reason
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      jsonPath: .status.conditions[0].reason
     - name: Message
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].message
+      jsonPath: .status.conditions[0].message
       priority: 10
     - name: Age
       type: date
@@ -503,10 +503,10 @@ spec:
       jsonPath: .status.conditions[?(@.type=="Ready")].status
     - name: Reason
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      jsonPath: .status.conditions[0].reason
     - name: Message
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].message
+      jsonPath: .status.conditions[0].message
       priority: 10
     - name: Age
       type: date
@@ -586,18 +586,19 @@ spec:
                 maximum: 254
           status:
             type: object
+            default: {observedGeneration: -1}
             description: Whether the controller accepted the resource.
             properties:
               observedGeneration:
                 type: integer
                 format: int64
-                description: The metadata.generation that the conditions describe.
+                description: The metadata.generation that the conditions describe, or -1 before the first report.
               conditions:
                 type: array
                 description: >-
                   Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message
                   explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is
-                  True.
+                  True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
@@ -674,10 +675,10 @@ spec:
       jsonPath: .status.conditions[?(@.type=="Ready")].status
     - name: Reason
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      jsonPath: .status.conditions[0].reason
     - name: Message
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].message
+      jsonPath: .status.conditions[0].message
       priority: 10
     - name: Age
       type: date
@@ -919,18 +920,19 @@ spec:
                       type: string
           status:
             type: object
+            default: {observedGeneration: -1}
             description: Whether the controller accepted the resource.
             properties:
               observedGeneration:
                 type: integer
                 format: int64
-                description: The metadata.generation that the conditions describe.
+                description: The metadata.generation that the conditions describe, or -1 before the first report.
               conditions:
                 type: array
                 description: >-
                   Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message
                   explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is
-                  True.
+                  True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
@@ -1015,10 +1017,10 @@ spec:
       jsonPath: .status.conditions[?(@.type=="Ready")].status
     - name: Reason
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      jsonPath: .status.conditions[0].reason
     - name: Message
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].message
+      jsonPath: .status.conditions[0].message
       priority: 10
     - name: Age
       type: date
@@ -1272,18 +1274,19 @@ spec:
                     enum: [DefaultRoute, Peer]
           status:
             type: object
+            default: {observedGeneration: -1}
             description: Whether the controller accepted the resource.
             properties:
               observedGeneration:
                 type: integer
                 format: int64
-                description: The metadata.generation that the conditions describe.
+                description: The metadata.generation that the conditions describe, or -1 before the first report.
               conditions:
                 type: array
                 description: >-
                   Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message
                   explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is
-                  True.
+                  True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
@@ -1346,10 +1349,10 @@ spec:
       jsonPath: .status.conditions[?(@.type=="Ready")].status
     - name: Reason
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      jsonPath: .status.conditions[0].reason
     - name: Message
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].message
+      jsonPath: .status.conditions[0].message
       priority: 10
     - name: Age
       type: date
@@ -1475,18 +1478,19 @@ spec:
                   multihop session. Not allowed if peerASN equals myASN. Defaults to false.
           status:
             type: object
+            default: {observedGeneration: -1}
             description: Whether the controller accepted the resource.
             properties:
               observedGeneration:
                 type: integer
                 format: int64
-                description: The metadata.generation that the conditions describe.
+                description: The metadata.generation that the conditions describe, or -1 before the first report.
               conditions:
                 type: array
                 description: >-
                   Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message
                   explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is
-                  True.
+                  True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
@@ -1553,10 +1557,10 @@ spec:
       jsonPath: .status.conditions[?(@.type=="Ready")].status
     - name: Reason
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      jsonPath: .status.conditions[0].reason
     - name: Message
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].message
+      jsonPath: .status.conditions[0].message
       priority: 10
     - name: Age
       type: date
@@ -1597,18 +1601,19 @@ spec:
                         A standard community, such as 65535:65282, or a large community, such as large:64512:1:2.
           status:
             type: object
+            default: {observedGeneration: -1}
             description: Whether the controller accepted the resource.
             properties:
               observedGeneration:
                 type: integer
                 format: int64
-                description: The metadata.generation that the conditions describe.
+                description: The metadata.generation that the conditions describe, or -1 before the first report.
               conditions:
                 type: array
                 description: >-
                   Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message
                   explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is
-                  True.
+                  True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
@@ -1855,10 +1860,10 @@ spec:
       jsonPath: .status.conditions[?(@.type=="Ready")].status
     - name: Reason
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      jsonPath: .status.conditions[0].reason
     - name: Message
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].message
+      jsonPath: .status.conditions[0].message
       priority: 10
     - name: Age
       type: date
@@ -2043,7 +2048,8 @@ spec:
                       Names of IPAddressPools or AddressPools whose addresses this pool takes over. Use it to split,
                       merge or rename pools without changing the address of a Service. This pool may overlap the named
                       pools, and gets the shared addresses. Services that request a named pool keep their addresses in
-                      this pool. Advertisements that list a named pool also apply to this pool.
+                      this pool. Advertisements that list a named pool also apply to this pool, unless the named pool
+                      exists and does not overlap this pool.
                     maxItems: 64
                     x-kubernetes-list-type: set
                     items:
@@ -2061,6 +2067,7 @@ spec:
                     enum: [Disabled, Enabled]
           status:
             type: object
+            default: {observedGeneration: -1, assignedIPv4: 0, assignedIPv6: 0, availableIPv4: 0, availableIPv6: 0}
             description: Whether the controller accepted the pool, and how many of its addresses are in use.
             required: [assignedIPv4, assignedIPv6, availableIPv4, availableIPv6]
             properties:
@@ -2085,13 +2092,13 @@ spec:
               observedGeneration:
                 type: integer
                 format: int64
-                description: The metadata.generation that the conditions describe.
+                description: The metadata.generation that the conditions describe, or -1 before the first report.
               conditions:
                 type: array
                 description: >-
                   Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message
                   explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is
-                  True.
+                  True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
@@ -2168,10 +2175,10 @@ spec:
       jsonPath: .status.conditions[?(@.type=="Ready")].status
     - name: Reason
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      jsonPath: .status.conditions[0].reason
     - name: Message
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].message
+      jsonPath: .status.conditions[0].message
       priority: 10
     - name: Age
       type: date
@@ -2458,6 +2465,7 @@ spec:
                           Authorization.
           status:
             type: object
+            default: {observedGeneration: -1}
             description: >-
               Whether the controller accepted the resource, and the results of the calls to
               spec.extensions.floatingIPHook.
@@ -2465,13 +2473,13 @@ spec:
               observedGeneration:
                 type: integer
                 format: int64
-                description: The metadata.generation that the conditions describe.
+                description: The metadata.generation that the conditions describe, or -1 before the first report.
               conditions:
                 type: array
                 description: >-
                   Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message
                   explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is
-                  True.
+                  True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
@@ -4699,8 +4707,29 @@ rules:
   - configmaps
   resourceNames:
   - kube-proxy
+  - microshift-version
   verbs:
   - get
+- apiGroups:
+  - apiextensions.k8s.io
+  resources:
+  - customresourcedefinitions
+  resourceNames:
+  - addresspools.metallb.io
+  - bfdprofiles.metallb.io
+  - bgpadvertisements.metallb.io
+  - bgppeers.metallb.io
+  - communities.metallb.io
+  - configurationstates.metallb.io
+  - ipaddresspools.metallb.io
+  - l2advertisements.metallb.io
+  - metallbs.metallb.io
+  - servicebgpstatuses.metallb.io
+  - servicel2statuses.metallb.io
+  verbs:
+  - get
+  - list
+  - watch
 - apiGroups:
   - admissionregistration.k8s.io
   resources:
@@ -4968,6 +4997,17 @@ rules:
   - l2advertisements
   verbs:
   - patch
+- apiGroups:
+  - metallb.io
+  resources:
+  - bfdprofiles/status
+  - bgpadvertisements/status
+  - bgppeers/status
+  - communities/status
+  - ipaddresspools/status
+  - l2advertisements/status
+  verbs:
+  - update
 - apiGroups:
   - metallb.io
   resources:
@@ -5631,12 +5671,14 @@ rules:
   - services
   verbs:
   - list
+  - watch
 - apiGroups:
   - networking.k8s.io
   resources:
   - servicecidrs
   verbs:
   - list
+  - watch
 - apiGroups:
   - discovery.k8s.io
   resources:
@@ -5645,18 +5687,21 @@ rules:
   - kubernetes
   verbs:
   - list
+  - watch
 - apiGroups:
   - k8s.ovn.org
   resources:
   - egressips
   verbs:
   - list
+  - watch
 - apiGroups:
   - config.openshift.io
   resources:
   - infrastructures
   verbs:
   - list
+  - watch
 - apiGroups:
   - authentication.k8s.io
   resources:
@@ -5697,9 +5742,15 @@ rules:
   - bgpadvertisements
   - bgppeers
   - communities
-  - ipaddresspools
   - l2advertisements
   - metallbs
+  verbs:
+  - list
+  - watch
+- apiGroups:
+  - metallb.io
+  resources:
+  - ipaddresspools
   verbs:
   - list
 - apiGroups:
@@ -5708,6 +5759,7 @@ rules:
   - configurationstates
   verbs:
   - list
+  - watch
 - apiGroups:
   - ""
   resources:
@@ -5722,7 +5774,8 @@ rules:
   resourceNames:
   - speaker
   verbs:
-  - get
+  - list
+  - watch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -6144,6 +6197,21 @@ rules:
   - bgppeers.metallb.io
   verbs:
   - get
+- apiGroups:
+  - apiextensions.k8s.io
+  resources:
+  - customresourcedefinitions
+  verbs:
+  - list
+- apiGroups:
+  - rbac.authorization.k8s.io
+  resources:
+  - clusterrolebindings
+  - clusterroles
+  - rolebindings
+  - roles
+  verbs:
+  - list
 - apiGroups:
   - rbac.authorization.k8s.io
   resources:
@@ -6802,7 +6870,7 @@ spec:
         resources:
           requests:
             cpu: 50m
-            memory: 20Mi
+            memory: 64Mi
         livenessProbe:
           httpGet:
             path: /healthz
@@ -6924,7 +6992,7 @@ spec:
         resources:
           requests:
             cpu: 50m
-            memory: 20Mi
+            memory: 64Mi
         livenessProbe:
           httpGet:
             path: /healthz

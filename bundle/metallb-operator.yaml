@@ -56,10 +56,10 @@ spec:
       jsonPath: .status.conditions[?(@.type=="Ready")].status
     - name: Reason
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      jsonPath: .status.conditions[0].reason
     - name: Message
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].message
+      jsonPath: .status.conditions[0].message
       priority: 10
     - name: Age
       type: date
@@ -275,10 +275,10 @@ spec:
       jsonPath: .status.conditions[?(@.type=="Ready")].status
     - name: Reason
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      jsonPath: .status.conditions[0].reason
     - name: Message
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].message
+      jsonPath: .status.conditions[0].message
       priority: 10
     - name: Age
       type: date
@@ -502,10 +502,10 @@ spec:
       jsonPath: .status.conditions[?(@.type=="Ready")].status
     - name: Reason
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      jsonPath: .status.conditions[0].reason
     - name: Message
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].message
+      jsonPath: .status.conditions[0].message
       priority: 10
     - name: Age
       type: date
@@ -585,18 +585,19 @@ spec:
                 maximum: 254
           status:
             type: object
+            default: {observedGeneration: -1}
             description: Whether the controller accepted the resource.
             properties:
               observedGeneration:
                 type: integer
                 format: int64
-                description: The metadata.generation that the conditions describe.
+                description: The metadata.generation that the conditions describe, or -1 before the first report.
               conditions:
                 type: array
                 description: >-
                   Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message
                   explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is
-                  True.
+                  True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
@@ -673,10 +674,10 @@ spec:
       jsonPath: .status.conditions[?(@.type=="Ready")].status
     - name: Reason
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      jsonPath: .status.conditions[0].reason
     - name: Message
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].message
+      jsonPath: .status.conditions[0].message
       priority: 10
     - name: Age
       type: date
@@ -918,18 +919,19 @@ spec:
                       type: string
           status:
             type: object
+            default: {observedGeneration: -1}
             description: Whether the controller accepted the resource.
             properties:
               observedGeneration:
                 type: integer
                 format: int64
-                description: The metadata.generation that the conditions describe.
+                description: The metadata.generation that the conditions describe, or -1 before the first report.
               conditions:
                 type: array
                 description: >-
                   Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message
                   explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is
-                  True.
+                  True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
@@ -1014,10 +1016,10 @@ spec:
       jsonPath: .status.conditions[?(@.type=="Ready")].status
     - name: Reason
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      jsonPath: .status.conditions[0].reason
     - name: Message
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].message
+      jsonPath: .status.conditions[0].message
       priority: 10
     - name: Age
       type: date
@@ -1271,18 +1273,19 @@ spec:
                     enum: [DefaultRoute, Peer]
           status:
             type: object
+            default: {observedGeneration: -1}
             description: Whether the controller accepted the resource.
             properties:
               observedGeneration:
                 type: integer
                 format: int64
-                description: The metadata.generation that the conditions describe.
+                description: The metadata.generation that the conditions describe, or -1 before the first report.
               conditions:
                 type: array
                 description: >-
                   Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message
                   explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is
-                  True.
+                  True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
@@ -1345,10 +1348,10 @@ spec:
       jsonPath: .status.conditions[?(@.type=="Ready")].status
     - name: Reason
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      jsonPath: .status.conditions[0].reason
     - name: Message
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].message
+      jsonPath: .status.conditions[0].message
       priority: 10
     - name: Age
       type: date
@@ -1474,18 +1477,19 @@ spec:
                   multihop session. Not allowed if peerASN equals myASN. Defaults to false.
           status:
             type: object
+            default: {observedGeneration: -1}
             description: Whether the controller accepted the resource.
             properties:
               observedGeneration:
                 type: integer
                 format: int64
-                description: The metadata.generation that the conditions describe.
+                description: The metadata.generation that the conditions describe, or -1 before the first report.
               conditions:
                 type: array
                 description: >-
                   Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message
                   explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is
-                  True.
+                  True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
@@ -1552,10 +1556,10 @@ spec:
       jsonPath: .status.conditions[?(@.type=="Ready")].status
     - name: Reason
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      jsonPath: .status.conditions[0].reason
     - name: Message
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].message
+      jsonPath: .status.conditions[0].message
       priority: 10
     - name: Age
       type: date
@@ -1596,18 +1600,19 @@ spec:
                         A standard community, such as 65535:65282, or a large community, such as large:64512:1:2.
           status:
             type: object
+            default: {observedGeneration: -1}
             description: Whether the controller accepted the resource.
             properties:
               observedGeneration:
                 type: integer
                 format: int64
-                description: The metadata.generation that the conditions describe.
+                description: The metadata.generation that the conditions describe, or -1 before the first report.
               conditions:
                 type: array
                 description: >-
                   Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message
                   explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is
-                  True.
+                  True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
@@ -1854,10 +1859,10 @@ spec:
       jsonPath: .status.conditions[?(@.type=="Ready")].status
     - name: Reason
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      jsonPath: .status.conditions[0].reason
     - name: Message
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].message
+      jsonPath: .status.conditions[0].message
       priority: 10
     - name: Age
       type: date
@@ -2042,7 +2047,8 @@ spec:
                       Names of IPAddressPools or AddressPools whose addresses this pool takes over. Use it to split,
                       merge or rename pools without changing the address of a Service. This pool may overlap the named
                       pools, and gets the shared addresses. Services that request a named pool keep their addresses in
-                      this pool. Advertisements that list a named pool also apply to this pool.
+                      this pool. Advertisements that list a named pool also apply to this pool, unless the named pool
+                      exists and does not overlap this pool.
                     maxItems: 64
                     x-kubernetes-list-type: set
                     items:
@@ -2060,6 +2066,7 @@ spec:
                     enum: [Disabled, Enabled]
           status:
             type: object
+            default: {observedGeneration: -1, assignedIPv4: 0, assignedIPv6: 0, availableIPv4: 0, availableIPv6: 0}
             description: Whether the controller accepted the pool, and how many of its addresses are in use.
             required: [assignedIPv4, assignedIPv6, availableIPv4, availableIPv6]
             properties:
@@ -2084,13 +2091,13 @@ spec:
               observedGeneration:
                 type: integer
                 format: int64
-                description: The metadata.generation that the conditions describe.
+                description: The metadata.generation that the conditions describe, or -1 before the first report.
               conditions:
                 type: array
                 description: >-
                   Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message
                   explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is
-                  True.
+                  True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
@@ -2167,10 +2174,10 @@ spec:
       jsonPath: .status.conditions[?(@.type=="Ready")].status
     - name: Reason
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      jsonPath: .status.conditions[0].reason
     - name: Message
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].message
+      jsonPath: .status.conditions[0].message
       priority: 10
     - name: Age
       type: date
@@ -2457,6 +2464,7 @@ spec:
                           Authorization.
           status:
             type: object
+            default: {observedGeneration: -1}
             description: >-
               Whether the controller accepted the resource, and the results of the calls to
               spec.extensions.floatingIPHook.
@@ -2464,13 +2472,13 @@ spec:
               observedGeneration:
                 type: integer
                 format: int64
-                description: The metadata.generation that the conditions describe.
+                description: The metadata.generation that the conditions describe, or -1 before the first report.
               conditions:
                 type: array
                 description: >-
                   Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message
                   explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is
-                  True.
+                  True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
@@ -4698,8 +4706,29 @@ rules:
   - configmaps
   resourceNames:
   - kube-proxy
+  - microshift-version
   verbs:
   - get
+- apiGroups:
+  - apiextensions.k8s.io
+  resources:
+  - customresourcedefinitions
+  resourceNames:
+  - addresspools.metallb.io
+  - bfdprofiles.metallb.io
+  - bgpadvertisements.metallb.io
+  - bgppeers.metallb.io
+  - communities.metallb.io
+  - configurationstates.metallb.io
+  - ipaddresspools.metallb.io
+  - l2advertisements.metallb.io
+  - metallbs.metallb.io
+  - servicebgpstatuses.metallb.io
+  - servicel2statuses.metallb.io
+  verbs:
+  - get
+  - list
+  - watch
 - apiGroups:
   - admissionregistration.k8s.io
   resources:
@@ -4924,6 +4953,17 @@ rules:
   - l2advertisements
   verbs:
   - patch
+- apiGroups:
+  - metallb.io
+  resources:
+  - bfdprofiles/status
+  - bgpadvertisements/status
+  - bgppeers/status
+  - communities/status
+  - ipaddresspools/status
+  - l2advertisements/status
+  verbs:
+  - update
 - apiGroups:
   - metallb.io
   resources:
@@ -5579,12 +5619,14 @@ rules:
   - services
   verbs:
   - list
+  - watch
 - apiGroups:
   - networking.k8s.io
   resources:
   - servicecidrs
   verbs:
   - list
+  - watch
 - apiGroups:
   - discovery.k8s.io
   resources:
@@ -5593,18 +5635,21 @@ rules:
   - kubernetes
   verbs:
   - list
+  - watch
 - apiGroups:
   - k8s.ovn.org
   resources:
   - egressips
   verbs:
   - list
+  - watch
 - apiGroups:
   - config.openshift.io
   resources:
   - infrastructures
   verbs:
   - list
+  - watch
 - apiGroups:
   - authentication.k8s.io
   resources:
@@ -5645,9 +5690,15 @@ rules:
   - bgpadvertisements
   - bgppeers
   - communities
-  - ipaddresspools
   - l2advertisements
   - metallbs
+  verbs:
+  - list
+  - watch
+- apiGroups:
+  - metallb.io
+  resources:
+  - ipaddresspools
   verbs:
   - list
 - apiGroups:
@@ -5656,6 +5707,7 @@ rules:
   - configurationstates
   verbs:
   - list
+  - watch
 - apiGroups:
   - ""
   resources:
@@ -5670,7 +5722,8 @@ rules:
   resourceNames:
   - speaker
   verbs:
-  - get
+  - list
+  - watch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -6063,6 +6116,21 @@ rules:
   - bgppeers.metallb.io
   verbs:
   - get
+- apiGroups:
+  - apiextensions.k8s.io
+  resources:
+  - customresourcedefinitions
+  verbs:
+  - list
+- apiGroups:
+  - rbac.authorization.k8s.io
+  resources:
+  - clusterrolebindings
+  - clusterroles
+  - rolebindings
+  - roles
+  verbs:
+  - list
 - apiGroups:
   - rbac.authorization.k8s.io
   resources:
@@ -6684,7 +6752,7 @@ spec:
         resources:
           requests:
             cpu: 50m
-            memory: 20Mi
+            memory: 64Mi
         livenessProbe:
           httpGet:
             path: /healthz
@@ -6798,7 +6866,7 @@ spec:
         resources:
           requests:
             cpu: 50m
-            memory: 20Mi
+            memory: 64Mi
         livenessProbe:
           httpGet:
             path: /healthz

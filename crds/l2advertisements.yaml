@@ -36,10 +36,10 @@ spec:
       jsonPath: .status.conditions[?(@.type=="Ready")].status
     - name: Reason
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      jsonPath: .status.conditions[0].reason
     - name: Message
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].message
+      jsonPath: .status.conditions[0].message
       priority: 10
     - name: Age
       type: date
@@ -326,6 +326,7 @@ spec:
                           Authorization.
           status:
             type: object
+            default: {observedGeneration: -1}
             description: >-
               Whether the controller accepted the resource, and the results of the calls to
               spec.extensions.floatingIPHook.
@@ -333,13 +334,13 @@ spec:
               observedGeneration:
                 type: integer
                 format: int64
-                description: The metadata.generation that the conditions describe.
+                description: The metadata.generation that the conditions describe, or -1 before the first report.
               conditions:
                 type: array
                 description: >-
                   Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message
                   explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is
-                  True.
+                  True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:

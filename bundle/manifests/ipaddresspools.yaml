@@ -45,10 +45,10 @@ spec:
       jsonPath: .status.conditions[?(@.type=="Ready")].status
     - name: Reason
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      jsonPath: .status.conditions[0].reason
     - name: Message
       type: string
-      jsonPath: .status.conditions[?(@.type=="Ready")].message
+      jsonPath: .status.conditions[0].message
       priority: 10
     - name: Age
       type: date
@@ -233,7 +233,8 @@ spec:
                       Names of IPAddressPools or AddressPools whose addresses this pool takes over. Use it to split,
                       merge or rename pools without changing the address of a Service. This pool may overlap the named
                       pools, and gets the shared addresses. Services that request a named pool keep their addresses in
-                      this pool. Advertisements that list a named pool also apply to this pool.
+                      this pool. Advertisements that list a named pool also apply to this pool, unless the named pool
+                      exists and does not overlap this pool.
                     maxItems: 64
                     x-kubernetes-list-type: set
                     items:
@@ -251,6 +252,7 @@ spec:
                     enum: [Disabled, Enabled]
           status:
             type: object
+            default: {observedGeneration: -1, assignedIPv4: 0, assignedIPv6: 0, availableIPv4: 0, availableIPv6: 0}
             description: Whether the controller accepted the pool, and how many of its addresses are in use.
             required: [assignedIPv4, assignedIPv6, availableIPv4, availableIPv6]
             properties:
@@ -275,13 +277,13 @@ spec:
               observedGeneration:
                 type: integer
                 format: int64
-                description: The metadata.generation that the conditions describe.
+                description: The metadata.generation that the conditions describe, or -1 before the first report.
               conditions:
                 type: array
                 description: >-
                   Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message
                   explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is
-                  True.
+                  True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:

@@ -102,6 +102,17 @@ rules:
 - apiGroups:
   - metallb.io
   resources:
+  - bfdprofiles/status
+  - bgpadvertisements/status
+  - bgppeers/status
+  - communities/status
+  - ipaddresspools/status
+  - l2advertisements/status
+  verbs:
+  - update
+- apiGroups:
+  - metallb.io
+  resources:
   - configurationstates
   verbs:
   - get

@@ -463,12 +463,12 @@ spec:
       statusDescriptors:
       - path: observedGeneration
         displayName: Observed Generation
-        description: The metadata.generation that the conditions describe.
+        description: The metadata.generation that the conditions describe, or -1 before the first report.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: conditions
         displayName: Conditions
-        description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True.
+        description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
         x-descriptors:
         - urn:alm:descriptor:io.kubernetes.conditions
       - path: conditions[0].type
@@ -629,12 +629,12 @@ spec:
       statusDescriptors:
       - path: observedGeneration
         displayName: Observed Generation
-        description: The metadata.generation that the conditions describe.
+        description: The metadata.generation that the conditions describe, or -1 before the first report.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: conditions
         displayName: Conditions
-        description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True.
+        description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
         x-descriptors:
         - urn:alm:descriptor:io.kubernetes.conditions
       - path: conditions[0].type
@@ -834,12 +834,12 @@ spec:
       statusDescriptors:
       - path: observedGeneration
         displayName: Observed Generation
-        description: The metadata.generation that the conditions describe.
+        description: The metadata.generation that the conditions describe, or -1 before the first report.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: conditions
         displayName: Conditions
-        description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True.
+        description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
         x-descriptors:
         - urn:alm:descriptor:io.kubernetes.conditions
       - path: conditions[0].type
@@ -960,12 +960,12 @@ spec:
       statusDescriptors:
       - path: observedGeneration
         displayName: Observed Generation
-        description: The metadata.generation that the conditions describe.
+        description: The metadata.generation that the conditions describe, or -1 before the first report.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: conditions
         displayName: Conditions
-        description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True.
+        description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
         x-descriptors:
         - urn:alm:descriptor:io.kubernetes.conditions
       - path: conditions[0].type
@@ -1022,12 +1022,12 @@ spec:
       statusDescriptors:
       - path: observedGeneration
         displayName: Observed Generation
-        description: The metadata.generation that the conditions describe.
+        description: The metadata.generation that the conditions describe, or -1 before the first report.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: conditions
         displayName: Conditions
-        description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True.
+        description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
         x-descriptors:
         - urn:alm:descriptor:io.kubernetes.conditions
       - path: conditions[0].type
@@ -1253,7 +1253,7 @@ spec:
         description: Load balancer classes of other controllers. If such a controller writes an address of this pool into the status of a Service, the speakers announce the address, unless serviceAllocation excludes the Service or another Service has the address. MetalLB never changes the status of these Services.
       - path: extensions.replaces
         displayName: Replaces
-        description: Names of IPAddressPools or AddressPools whose addresses this pool takes over. Use it to split, merge or rename pools without changing the address of a Service. This pool may overlap the named pools, and gets the shared addresses. Services that request a named pool keep their addresses in this pool. Advertisements that list a named pool also apply to this pool.
+        description: Names of IPAddressPools or AddressPools whose addresses this pool takes over. Use it to split, merge or rename pools without changing the address of a Service. This pool may overlap the named pools, and gets the shared addresses. Services that request a named pool keep their addresses in this pool. Advertisements that list a named pool also apply to this pool, unless the named pool exists and does not overlap this pool.
       - path: extensions.localSharing
         displayName: Local Sharing
         description: 'Whether Services with externalTrafficPolicy Local and the same metallb.io/allow-shared-ip annotation can share an address although they select different Pods: "Enabled" or "Disabled" (the default). The address is announced from the nodes that have ready Pods for the most Services, and a Service without a Pod on these nodes is unreachable. Cannot be enabled while upstream MetalLB speakers are present.'
@@ -1283,12 +1283,12 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: observedGeneration
         displayName: Observed Generation
-        description: The metadata.generation that the conditions describe.
+        description: The metadata.generation that the conditions describe, or -1 before the first report.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: conditions
         displayName: Conditions
-        description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True.
+        description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
         x-descriptors:
         - urn:alm:descriptor:io.kubernetes.conditions
       - path: conditions[0].type
@@ -1480,12 +1480,12 @@ spec:
       statusDescriptors:
       - path: observedGeneration
         displayName: Observed Generation
-        description: The metadata.generation that the conditions describe.
+        description: The metadata.generation that the conditions describe, or -1 before the first report.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
       - path: conditions
         displayName: Conditions
-        description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True.
+        description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
         x-descriptors:
         - urn:alm:descriptor:io.kubernetes.conditions
       - path: conditions[0].type
@@ -2215,8 +2215,29 @@ spec:
           - configmaps
           resourceNames:
           - kube-proxy
+          - microshift-version
           verbs:
           - get
+        - apiGroups:
+          - apiextensions.k8s.io
+          resources:
+          - customresourcedefinitions
+          resourceNames:
+          - addresspools.metallb.io
+          - bfdprofiles.metallb.io
+          - bgpadvertisements.metallb.io
+          - bgppeers.metallb.io
+          - communities.metallb.io
+          - configurationstates.metallb.io
+          - ipaddresspools.metallb.io
+          - l2advertisements.metallb.io
+          - metallbs.metallb.io
+          - servicebgpstatuses.metallb.io
+          - servicel2statuses.metallb.io
+          verbs:
+          - get
+          - list
+          - watch
         - apiGroups:
           - admissionregistration.k8s.io
           resources:
@@ -2442,12 +2463,14 @@ spec:
           - services
           verbs:
           - list
+          - watch
         - apiGroups:
           - networking.k8s.io
           resources:
           - servicecidrs
           verbs:
           - list
+          - watch
         - apiGroups:
           - discovery.k8s.io
           resources:
@@ -2456,18 +2479,21 @@ spec:
           - kubernetes
           verbs:
           - list
+          - watch
         - apiGroups:
           - k8s.ovn.org
           resources:
           - egressips
           verbs:
           - list
+          - watch
         - apiGroups:
           - config.openshift.io
           resources:
           - infrastructures
           verbs:
           - list
+          - watch
         - apiGroups:
           - authentication.k8s.io
           resources:
@@ -2567,7 +2593,7 @@ spec:
                 resources:
                   requests:
                     cpu: 50m
-                    memory: 20Mi
+                    memory: 64Mi
                 livenessProbe:
                   httpGet:
                     path: /healthz
@@ -2676,7 +2702,7 @@ spec:
                 resources:
                   requests:
                     cpu: 50m
-                    memory: 20Mi
+                    memory: 64Mi
                 livenessProbe:
                   httpGet:
                     path: /healthz

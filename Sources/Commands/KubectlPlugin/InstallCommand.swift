@@ -11,9 +11,10 @@ struct InstallCommand: AsyncParsableCommand {
     discussion: """
       Checks the cluster, applies the manifest that 'render install' prints, and creates the MetalLB resource. With \
       --addresses, also creates a pool that is announced in layer 2 mode. Running the command again completes an \
-      interrupted installation. Installations from upstream MetalLB, Helm, OLM or GitOps tools are never changed.
+      interrupted installation, and restores objects that were deleted or overwritten. Installations \
+      from upstream MetalLB, Helm, OLM or GitOps tools are never changed.
 
-      Exits with 0 if MetalLB is ready or a dry run passed, 2 if a check failed or the timeout expired, and 1 on error.
+      Exits with 0 if MetalLB is installed or a dry run passed, 2 if a check failed or the timeout expired, and 1 on error.
 
       Examples:
         # Check the cluster without changing it

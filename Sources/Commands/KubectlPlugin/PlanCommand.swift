@@ -17,6 +17,9 @@ package struct PlanCommand: AsyncParsableCommand {
       disruptive if a Service would lose or change its address or stop being announced, or if an object would be \
       rejected, in any order in which the objects can be applied. A drain is disruptive if no other eligible node has the interface and the subnet that an address needs.
 
+      The plan also lists Services that would be announced with a new protocol, on a new interface or to a new BGP peer. \
+      This is disruptive only if it happens temporarily, because of the order in which the objects are applied.
+
       --drain asks a speaker for the state of the nodes. If none responds, the plan is labeled as unverified, and the \
       command exits with 1 if an affected advertisement names interfaces.
 

@@ -96,14 +96,16 @@ struct ControllerCommand: AsyncParsableCommand {
       registry: registry, client: client, logger: logger)
     let names = NameAffixes(
       account: environment("SERVICE_ACCOUNT_NAME"), original: ServiceAccountName.webhookServer)
+    let admission = ConfigurationWebhooks(client: client, options: options, logger: logger)
     let webhookServer = WebhookService(
       options: webhooks.options(
         .controller.renamed(names), secret: webhookSecret, namespace: options.namespace,
         tlsOptions: try process.parsedTLSSettings.options),
-      handlers: ConfigurationWebhooks(client: client, options: options).handlers, client: client,
+      handlers: admission.handlers, client: client,
       readiness: readiness, logger: logger)
+    let webhookServices = servesWebhooks ? admission.informers + [webhookServer] : []
     try await runUntilSignaled(
-      endpoints + (servesWebhooks ? [webhookServer] : []) + [controller], gracePeriod: .seconds(5),
+      endpoints + webhookServices + [controller], gracePeriod: .seconds(5),
       logger: logger)
   }
 

@@ -72,10 +72,12 @@ struct FRRMetricsCommand: AsyncParsableCommand {
     ignoredFlags.logWarnings(to: logger)
     let client = try makeClient(component: "frr-metrics", kubeconfig: kubeconfig)
     let exporter = FRRExporter(shell: VTYShell(baseCommand: vtysh))
-    let source: CertificateSource =
+    let selfSigned = try ServingCertificate.selfSigned(names: ["metallb"], at: Int64(time(nil)))
+    let configured: CertificateSource =
       tlsCertFile.isEmpty
-      ? .fixed(try .selfSigned(names: ["metallb"], at: Int64(time(nil))))
-      : .files(certificate: tlsCertFile, key: tlsPrivateKeyFile)
+      ? .fixed(selfSigned) : .files(certificate: tlsCertFile, key: tlsPrivateKeyFile)
+    // The kubelet kills FRR unless /livez responds, and does not verify the certificate.
+    let source = CertificateSource.provider { (try? configured.load()) ?? selfSigned }
     let tlsOptions = try ServerTLSOptions(
       minimumVersion: tlsMinVersion, cipherSuites: tlsCipherSuites,
       curvePreferences: tlsCurvePreferences)
@@ -83,7 +85,11 @@ struct FRRMetricsCommand: AsyncParsableCommand {
       address: .init(host: metricsBindAddress, port: metricsPort),
       security: .tls(source, tlsOptions), path: metricsPath,
       authorizer: MetricsAuthorizer(client: client), logger: logger
-    ) { try await exporter.renderMetrics() }
+    ) {
+      // Metrics are served only with the configured certificate.
+      _ = try configured.load()
+      return try await exporter.renderMetrics()
+    }
     endpoint.liveness = ("/livez", { try await Self.livenessFailure(of: exporter) })
     try await runUntilSignaled([endpoint], gracePeriod: .seconds(2), logger: logger)
   }

@@ -8,7 +8,7 @@ import NetworkAddresses
 /// Pools that already work take priority: first the unchanged ConfigMap entries, then the IPAddressPools, and then
 /// new or changed objects, oldest first. An invalid or conflicting object is excluded and reported. Its previous
 /// entry stays in the ConfigMap unless that entry also conflicts. As a result, neither a bad edit nor an operator
-/// restart removes addresses. Pools with a ``LostConflictMark`` come after all others.
+/// restart removes addresses. A pool with a ``LostConflictMark`` comes after the pools that the mark names.
 package struct AddressPoolAdmission: Sendable {
   package struct Decision: Sendable, Hashable {
     package var pool: AddressPool
@@ -35,23 +35,35 @@ package struct AddressPoolAdmission: Sendable {
     let candidates = pools.sortedByPrecedence.map {
       Candidate($0, previousVersion: previous[$0.metadata.name])
     }
+    let unchanged = candidates.filter(\.isUpToDate).map {
+      Contender($0.pool, value: Source.addressPool($0))
+    }
+    let current = ipAddressPools.sortedByPrecedence.map {
+      Contender($0, value: Source.ipAddressPool($0))
+    }
+    let changed = candidates.filter { !$0.isUpToDate }.map {
+      Contender($0.pool, value: Source.addressPool($0))
+    }
     var decisions: [Decision] = []
-    for hasLostConflict in [false, true] {
-      let tier = candidates.filter { $0.pool.metadata.hasLostConflict == hasLostConflict }
-      for candidate in tier where candidate.isUpToDate { decisions.append(decide(candidate)) }
-      for pool in ipAddressPools.sortedByPrecedence
-      where pool.metadata.hasLostConflict == hasLostConflict {
+    for source in Contender.ranking(unchanged + current + changed) {
+      switch source {
+      case .addressPool(let candidate): decisions.append(decide(candidate))
+      case .ipAddressPool(let pool):
         // Skip invalid or conflicting IPAddressPools, because the controller reports their errors.
         guard let parsed = try? ParsedPool(pool), conflict(for: parsed) == nil else { continue }
         accept(parsed, from: ConfigurationObject(pool))
       }
-      for candidate in tier where !candidate.isUpToDate { decisions.append(decide(candidate)) }
     }
     self.decisions = decisions.sorted { $0.pool.metadata.name < $1.pool.metadata.name }
   }
 
   /// The document to write to the ConfigMap, with its pools sorted by name.
   package var document: LegacyDocument { LegacyDocument(pools: decisions.compactMap(\.entry)) }
+
+  private enum Source {
+    case addressPool(Candidate)
+    case ipAddressPool(IPAddressPool)
+  }
 
   private struct Candidate {
     var pool: AddressPool

@@ -31,16 +31,21 @@ package struct ConfigurationAdmission: Sendable {
       $0.object.isSameObject(as: object) || !existingErrors.contains(ErrorKey($0))
     }
     // During a restore, the loser of a conflict can be created first. It must not keep the winner out.
-    let losers = isNew ? before.objectsThatLostConflicts : []
+    let winners = isNew ? before.conflictWinners : [:]
     let blocking = newProblems.filter { problem in
-      let losesAgain = problem.error.reason.isConflict && losers.contains(problem.object)
+      let rivals = LostConflictMark.markNames(in: problem.error.message)
+      let losesAgain =
+        problem.error.reason.isConflict && !rivals.isDisjoint(with: winners[problem.object] ?? [])
       return !problem.error.isMissingReference && !losesAgain
     }
     let problemInObject = blocking.first { $0.object.isSameObject(as: object) }
     denial = problemInObject?.error.description ?? blocking.first?.summary
     warnings = isNew ? [] : newProblems.filter(\.error.isMissingReference).map(\.summary)
-    warnings += assessment.warnings.filter {
-      !existingWarnings.contains($0) && !(isNew && $0.reason.mayResolveLater)
+    warnings += assessment.warnings.filter { warning in
+      let silencesOtherPool =
+        warning.reason == .poolNotAdvertised && !warning.object.isSameObject(as: object)
+      let isPremature = isNew && warning.reason.mayResolveLater && !silencesOtherPool
+      return !existingWarnings.contains(warning) && !isPremature
     }.map(\.description)
   }
 
@@ -67,11 +72,16 @@ package struct ConfigurationAdmission: Sendable {
 }
 
 extension ConfigurationSources {
-  fileprivate var objectsThatLostConflicts: [ConfigurationObject] {
-    func objects(of kind: some AnyConfigurationKind) -> [ConfigurationObject] {
-      self[keyPath: kind.objects].filter(\.metadata.hasLostConflict).map { ConfigurationObject($0) }
+  /// The winners that each object's ``LostConflictMark`` names.
+  fileprivate var conflictWinners: [ConfigurationObject: Set<String>] {
+    var winners: [ConfigurationObject: Set<String>] = [:]
+    func addWinners(of kind: some AnyConfigurationKind) {
+      for object in self[keyPath: kind.objects] {
+        winners[ConfigurationObject(object)] = object.metadata.conflictWinners
+      }
     }
-    return (Self.currentKinds + [ConfigurationKind(\.addressPools)]).flatMap { objects(of: $0) }
+    for kind in Self.currentKinds + [ConfigurationKind(\.addressPools)] { addWinners(of: kind) }
+    return winners
   }
 
   /// Adds an object, or replaces the object that has the same name.

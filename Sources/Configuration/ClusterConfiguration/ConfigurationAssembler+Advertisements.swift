@@ -240,10 +240,10 @@ extension Array where Element: KubernetesResource {
 }
 
 extension [String: AcceptedPool] {
-  /// The names of the pools that replace a pool, keyed by the name of the replaced pool.
+  /// The names of the pools that inherit a name, keyed by the inherited name.
   fileprivate var successors: [String: [String]] {
     reduce(into: [:]) { successors, pool in
-      for name in pool.value.configured.formerNames {
+      for name in pool.value.configured.inheritedNames {
         successors[name, default: []].append(pool.key)
       }
     }
@@ -251,7 +251,7 @@ extension [String: AcceptedPool] {
 }
 
 extension PoolSelection {
-  /// Returns the names of the selected pools. A name also selects the pools that replace the named pool.
+  /// Returns the names of the selected pools. A name also selects the pools that inherit it.
   fileprivate func selectedPoolNames(
     in pools: [String: AcceptedPool], successors: [String: [String]]
   ) -> [String] {

@@ -16,17 +16,20 @@ extension ConfigurationAssembler {
       }
       candidates += legacy.invalidCandidates(.legacyPool, accepted: pools, readable: candidates)
     }
-    for hasLostConflict in [false, true] {
-      candidates += sources.addressPools.sortedByPrecedence
-        .filter { $0.metadata.hasLostConflict == hasLostConflict }.map { Candidate($0) }
-      candidates += sources.ipAddressPools.sortedByPrecedence
-        .filter { $0.metadata.hasLostConflict == hasLostConflict }.map { Candidate($0) }
+    let addressPools = sources.addressPools.sortedByPrecedence.map {
+      Contender($0, value: Candidate<PoolVersion>($0))
     }
+    let ipAddressPools = sources.ipAddressPools.sortedByPrecedence.map {
+      Contender($0, value: Candidate<PoolVersion>($0))
+    }
+    candidates += Contender.ranking(addressPools + ipAddressPools)
 
     var accepted = AcceptedPools(
       namespaces: NamespaceSelection(sources.namespaces), communities: communities)
     assessment.problems += pools.accept(candidates, affectsPools: true) { accepted.admit($0, $1) }
-    accepted.inheritFormerNames()
+    let stored =
+      sources.ipAddressPools.map(\.metadata.name) + sources.addressPools.map(\.metadata.name)
+    accepted.inheritFormerNames(storedNames: Set(stored))
     accepted.removeReplacedAddresses()
     pools.removeOrphanedEntries { accepted.pools[$0.version.objectName] == nil }
     assessment.warnings += accepted.warnings
@@ -142,18 +145,38 @@ private struct AcceptedPools {
     return nil
   }
 
-  /// Follows chains of replacements, so that references to the first pool of a chain reach the last one.
-  mutating func inheritFormerNames() {
+  /// Records the pools that each pool replaces, and the names that it inherits from them.
+  ///
+  /// - Parameter storedNames: The names of all pool resources, including those that were not accepted.
+  mutating func inheritFormerNames(storedNames: Set<String>) {
     for (key, pool) in pools where !pool.version.pool.replaces.isEmpty {
-      var names: Set<String> = []
-      var pending = pool.version.pool.replaces
-      while let name = pending.popLast() {
-        if name != key, names.insert(name).inserted {
-          pending += pools[name]?.version.pool.replaces ?? []
+      let former = namesReplaced(by: key) { _ in true }
+      // The remainder of a split cannot be distinguished from an unrelated pool that reuses the name. Their ages would
+      // differ, but not after a restore.
+      let inherited = namesReplaced(by: key) { name in
+        guard let other = pools[name]?.version.pool else { return !storedNames.contains(name) }
+        return other.ranges.contains { range in
+          pool.version.pool.ranges.contains { $0.overlaps(range) }
         }
       }
-      pools[key]?.configured.formerNames = names.sorted()
+      pools[key]?.configured.formerNames = former
+      pools[key]?.configured.inheritedNames = inherited
     }
+  }
+
+  /// Follows chains of replacements, so that references to the first pool of a chain reach the last one.
+  ///
+  /// - Parameter isIncluded: Returns whether to include a name, and to follow its replacements.
+  private func namesReplaced(by key: String, isIncluded: (String) -> Bool) -> [String] {
+    var names: Set<String> = []
+    var pending = pools[key]?.version.pool.replaces ?? []
+    while let name = pending.popLast() {
+      let other = pools[name]?.version.pool
+      if name != key, isIncluded(name), names.insert(name).inserted {
+        pending += other?.replaces ?? []
+      }
+    }
+    return names.sorted()
   }
 
   /// Removes from each pool the addresses that another pool takes over, and drops the pools that have none left.

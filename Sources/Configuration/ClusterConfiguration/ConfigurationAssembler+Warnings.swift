@@ -115,7 +115,7 @@ extension ConfiguredL2Advertisement {
 }
 
 extension PoolSelection {
-  /// Returns warnings for pool names that do not exist and selectors that match no pool.
+  /// Returns warnings for pool names that do not exist or are inherited, and for selectors that match no pool.
   ///
   /// - Parameter stored: The names of all IPAddressPools, including invalid ones.
   func warnings(
@@ -138,6 +138,17 @@ extension PoolSelection {
             "pool \"\(name)\" does not exist: correct the name in spec.ipAddressPools, or create the pool"
           ))
       }
+    }
+    for name in selected.sorted() {
+      guard let pool = pools[name],
+        let inherited = pool.configured.inheritedNames.first(where: names.contains),
+        !selects(name: name, labels: pool.version.pool.labels)
+      else { continue }
+      warnings.append(
+        ConfigurationWarning(
+          object: object, reason: .inheritedAdvertisement,
+          "the advertisement applies to pool \"\(name)\" only because that pool replaces \"\(inherited)\": add \"\(name)\" to spec.ipAddressPools, or remove \"\(inherited)\" from the pool's spec.extensions.replaces"
+        ))
     }
     if selected.isEmpty, !selectors.isEmpty {
       warnings.append(

@@ -198,6 +198,8 @@ package struct ConfigurationWarning: Sendable, Hashable {
     case outsideSubnet = "OutsideSubnet"
     /// Another pool names this pool in `spec.extensions.replaces`.
     case poolReplaced = "PoolReplaced"
+    /// An advertisement applies to a pool only through the pool's `spec.extensions.replaces`.
+    case inheritedAdvertisement = "InheritedAdvertisement"
     /// Two advertisements of a pool have different ownership settings or different hooks.
     case differentOwnership = "DifferentOwnership"
     /// The Secret of a peer has an empty password, so the session is not authenticated.
@@ -224,7 +226,7 @@ package struct ConfigurationWarning: Sendable, Hashable {
       case .selfAnnouncedPool, .unknownInterface, .noInterface, .duplicateDefinition,
         .suspiciousAddresses, .occupiedAddresses, .differentOwnership, .nothingMovesAddresses,
         .portInUse, .noHostRules, .noReturnPath, .emptyPassword, .unsupportedByBackend,
-        .ignoredField, .outsideSubnet:
+        .ignoredField, .outsideSubnet, .inheritedAdvertisement:
         false
       }
     }

@@ -20,8 +20,11 @@ package struct ConfiguredPool: Sendable, Hashable {
   /// The BGP advertisements. If empty, the pool is not announced over BGP.
   package var bgpAdvertisements: [ConfiguredBGPAdvertisement]
   package var extensions = Extensions()
-  /// The names of the pools that this pool replaces. Services can still request the pool by these names.
+  /// The names of the pools that this pool replaces. Services that request those pools keep their addresses in this pool.
   package var formerNames: [String] = []
+  /// The ``formerNames`` whose pools no longer exist or still list addresses of this pool. Advertisements and requests
+  /// for new addresses can refer to this pool by these names.
+  package var inheritedNames: [String] = []
 
   /// The settings that upstream does not have.
   package struct Extensions: Sendable, Hashable {

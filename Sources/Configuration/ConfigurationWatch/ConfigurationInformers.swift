@@ -1,6 +1,6 @@
 package import ClusterConfiguration
 package import ControllerRuntime
-import KubernetesAPI
+package import KubernetesAPI
 package import KubernetesClient
 import LegacyConfiguration
 package import Logging
@@ -91,9 +91,40 @@ package struct ConfigurationInformers: Sendable {
     return customResources.informers + optional.compactMap(\.self) + [configMaps]
   }
 
-  /// Waits until every informer has synced.
+  /// The informers that only BGP needs. Address assignment and layer 2 do not depend on them.
+  package var bgpInformers: [any AnyInformer] {
+    allInformers.filter { Self.bgpKinds.contains($0.kind) }
+  }
+
+  private static let bgpKinds: Set = [
+    BGPPeer.resource, BGPAdvertisement.resource, BFDProfile.resource, Community.resource,
+    Secret.resource,
+  ]
+
+  private var unsyncedKinds: Set<ResourceKind> {
+    Set(bgpInformers.filter { !$0.hasSynced }.map(\.kind))
+  }
+
+  /// The kinds that the BGP configuration needs, but that have not been read yet.
+  package var awaitedKinds: Set<ResourceKind> {
+    let unsynced = unsyncedKinds
+    guard !unsynced.isEmpty else { return [] }
+    var sources = ConfigurationSources()
+    customResources.populate(&sources)
+    var needed = [BGPPeer.resource, BGPAdvertisement.resource]
+    needed += sources.knownPeers.flatMap(\.referencedKinds)
+    needed += sources.bgpAdvertisements.flatMap(\.referencedKinds)
+    if configMaps.store.values.legacyConfiguration(named: configMapName) != nil {
+      needed += [BFDProfile.resource, Community.resource]
+    }
+    return unsynced.intersection(needed)
+  }
+
+  /// Waits until every informer has synced, except for the ``bgpInformers``.
   package func waitForSync() async throws {
-    for informer in allInformers { try await informer.waitForSync() }
+    for informer in allInformers where !Self.bgpKinds.contains(informer.kind) {
+      try await informer.waitForSync()
+    }
     try await verifyConfigMapAccess()
   }
 
@@ -155,12 +186,13 @@ package struct ConfigurationInformers: Sendable {
     return configMaps.store[name]?.data?["extras"] ?? ""
   }
 
-  /// Returns the current sources from the caches.
+  /// Returns the current sources from the caches, without the objects that refer to one of the ``awaitedKinds``.
   ///
   /// - Parameter nodes: The labels of all nodes, if known.
   package func sources(
     nodes: [[String: String]]? = nil, backend: ConfigurationSources.Backend = .native
   ) -> ConfigurationSources {
+    let unsynced = unsyncedKinds
     var sources = ConfigurationSources(
       legacy: configMaps.store.values.legacyConfiguration(named: configMapName),
       namespaces: namespaces.store.values,
@@ -168,6 +200,24 @@ package struct ConfigurationInformers: Sendable {
         Dictionary(informer.store.values.map { ($0.metadata.name, $0) }) { first, _ in first }
       }, nodes: nodes, backend: backend)
     customResources.populate(&sources)
+    sources.bgpPeers?.removeAll { !unsynced.isDisjoint(with: $0.referencedKinds) }
+    sources.bgpAdvertisements.removeAll { !unsynced.isDisjoint(with: $0.referencedKinds) }
     return sources
+  }
+}
+
+extension BGPPeer {
+  fileprivate var referencedKinds: [ResourceKind] {
+    var kinds: [ResourceKind] = []
+    if spec.passwordSecret?.name?.isEmpty == false { kinds.append(Secret.resource) }
+    if spec.bfdProfile?.isEmpty == false { kinds.append(BFDProfile.resource) }
+    return kinds
+  }
+}
+
+extension BGPAdvertisement {
+  /// Even a literal value can be the name of a community.
+  fileprivate var referencedKinds: [ResourceKind] {
+    spec?.communities?.isEmpty == false ? [Community.resource] : []
   }
 }

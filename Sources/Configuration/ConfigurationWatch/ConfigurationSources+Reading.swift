@@ -13,14 +13,11 @@ extension ConfigurationSources {
   ///
   /// - Parameters:
   ///   - namespace: MetalLB's namespace.
-  ///   - bgpType: The BGP backend to use if no MetalLB resource specifies one. If empty, the backend of the running
-  ///     speakers is used.
   ///   - readsNodes: Whether to also read the nodes, and the addresses that the speakers report for them.
   ///   - onReadFailure: Called for each kind whose request is forbidden, fails or times out. If set, all such kinds
   ///     are treated as empty, including pools.
   package init(
     reading client: APIClient, namespace: String,
-    configMapName: String = LegacyDocument.configMapName, bgpType: String = "",
     readsNodes: Bool = true, onReadFailure: ReadFailureHandler? = nil
   ) async throws {
     typealias Mutation = @Sendable (inout ConfigurationSources) -> Void
@@ -42,7 +39,8 @@ extension ConfigurationSources {
       return try await group.reduce(into: []) { $0.append($1) }
     }
     async let configMaps = client.listConfigMaps(
-      configuredName: configMapName, namespace: namespace, onReadFailure: onReadFailure)
+      configuredName: LegacyDocument.configMapName, namespace: namespace,
+      onReadFailure: onReadFailure)
     async let nodes =
       readsNodes
       ? client.listIfReadable(Node.self, namespace: nil, onReadFailure: onReadFailure) : nil
@@ -67,50 +65,47 @@ extension ConfigurationSources {
       onReadFailure: ignored)
     async let metalLBs = client.listIfReadable(
       MetalLB.self, namespace: namespace, onReadFailure: onReadFailure)
-    // A ConfigMap that the operator rendered only duplicates the AddressPools, so it is ignored.
-    let configMap = try await configMaps?.legacyConfiguration(named: configMapName)
-    let legacy = configMap.flatMap { $0.isRendered ? nil : $0 }
     let metalLB = try await metalLBs?.first { $0.metadata.name == MetalLB.singletonName }
-    let backend = try await Backend(
-      metalLB, bgpType: bgpType, reading: client, namespace, isLenient: onReadFailure != nil)
+    let namesBackend = metalLB?.spec?.bgpBackend?.isEmpty == false
+    let speakers =
+      namesBackend
+      ? nil : try await client.findSpeakers(in: namespace, isLenient: onReadFailure != nil)
     try await self.init(
-      legacy: legacy, nodes: nodes?.map(\.metadata.labels), backend: backend)
+      configMaps: configMaps ?? [], configMapName: LegacyDocument.configMapName, metalLB: metalLB,
+      bgpType: speakers?.bgpType ?? "")
+    self.nodes = try await nodes?.map(\.metadata.labels)
     occupiedAddresses = try await OccupiedAddresses(
       nodes ?? [], serviceCIDRs: serviceCIDRs ?? [], apiServerSlices: apiServerSlices ?? [],
       egressIPs: egressIPs ?? [], infrastructures: infrastructures ?? [])
     occupiedAddresses.interfaceAddresses = try await NodeInterfaceAddresses(
       states ?? [], nodes: nodes ?? [])
-    areSpeakersDisabled = metalLB?.spec?.extensions?.speakers == .disabled
-    hasReturnPaths = metalLB.map { $0.spec?.extensions?.hasReturnPaths == true }
     retainedAddresses = RetainedAddresses.entries(of: try await retainedEntries?.first)
     for mutation in try await mutations { mutation(&self) }
+  }
+
+  /// Creates sources with the user's legacy ConfigMap and the settings of the MetalLB resource.
+  ///
+  /// - Parameter bgpType: The BGP backend to use if the MetalLB resource specifies none.
+  package init(configMaps: [ConfigMap], configMapName: String, metalLB: MetalLB?, bgpType: String) {
+    // A ConfigMap that the operator rendered only duplicates the AddressPools, so it is ignored.
+    let configMap = configMaps.legacyConfiguration(named: configMapName)
+    self.init(
+      legacy: configMap.flatMap { $0.isRendered ? nil : $0 },
+      backend: Backend(metalLB, bgpType: bgpType))
+    areSpeakersDisabled = metalLB?.spec?.extensions?.speakers == .disabled
+    hasReturnPaths = metalLB.map { $0.spec?.extensions?.hasReturnPaths == true }
+  }
+}
+
+extension DaemonSet {
+  /// The `METALLB_BGP_TYPE` of the speakers in this DaemonSet. The operator keeps it when it takes over a cluster.
+  package var bgpType: String? {
+    let container = spec?.template.spec.containers?.first { $0.name == "speaker" }
+    return container?.env?.first { $0.name == "METALLB_BGP_TYPE" }?.value
   }
 }
 
 extension ConfigurationSources.Backend {
-  /// Determines the backend from the MetalLB resource, falling back to `bgpType` and then to the running speakers. The
-  /// operator keeps the speakers' backend when it takes over a cluster.
-  ///
-  /// - Parameter isLenient: Whether to treat the speakers as absent if they cannot be read for any reason.
-  fileprivate init(
-    _ metalLB: MetalLB?, bgpType: String, reading client: APIClient, _ namespace: String,
-    isLenient: Bool
-  ) async throws {
-    var type = bgpType
-    if bgpType.isEmpty, (metalLB?.spec?.bgpBackend ?? "").isEmpty {
-      do {
-        let speaker = try await client.find(DaemonSet.self, "speaker", namespace: namespace)
-        let container = speaker?.spec?.template.spec.containers?.first { $0.name == "speaker" }
-        type = container?.env?.first { $0.name == "METALLB_BGP_TYPE" }?.value ?? ""
-      } catch let error as KubernetesError
-        where error.isForbidden || isLenient && !error.affectsAllRequests
-      {
-        type = ""
-      }
-    }
-    self.init(metalLB, bgpType: type)
-  }
-
   /// Determines the backend from the MetalLB resource, falling back to `bgpType`.
   ///
   /// - Parameter bgpType: The value of `METALLB_BGP_TYPE`.
@@ -126,6 +121,31 @@ extension ConfigurationSources.Backend {
 }
 
 extension APIClient {
+  /// Identifies the speakers in MetalLB's namespace, as far as RBAC permits.
+  package func speakerIdentities(in namespace: String) async throws -> SpeakerIdentities {
+    // Read the states last, so that they include the speakers that have just become ready.
+    let pods = try await listIfReadable(Pod.self, namespace: namespace)
+    let states: [ConfigurationState]?
+    do {
+      states = try await list(ConfigurationState.self, namespace: namespace).items
+    } catch let error as KubernetesError where error.isNotFound || error.isForbidden {
+      // Without the CRD, as in older upstream installations, no speaker has identified itself.
+      states = error.isNotFound ? [] : nil
+    }
+    return SpeakerIdentities(pods: pods ?? [], states: states)
+  }
+
+  /// - Parameter isLenient: Whether to treat the speakers as absent if they cannot be read for any reason.
+  fileprivate func findSpeakers(in namespace: String, isLenient: Bool) async throws -> DaemonSet? {
+    do {
+      return try await find(DaemonSet.self, "speaker", namespace: namespace)
+    } catch let error as KubernetesError
+      where error.isForbidden || isLenient && !error.affectsAllRequests
+    {
+      return nil
+    }
+  }
+
   /// Lists objects, or returns `nil` if the kind is unknown or forbidden. If `onReadFailure` is set, other errors that
   /// are specific to this request also return `nil`.
   package func listIfReadable<R: KubernetesResource>(
@@ -147,9 +167,9 @@ extension APIClient {
 
   /// Lists all ConfigMaps in the namespace, because legacy Helm charts name the ConfigMap differently. If that is
   /// forbidden, lists only the ConfigMap with the given name.
-  fileprivate func listConfigMaps(
+  package func listConfigMaps(
     configuredName name: String, namespace: String,
-    onReadFailure: ConfigurationSources.ReadFailureHandler?
+    onReadFailure: ConfigurationSources.ReadFailureHandler? = nil
   ) async throws -> [ConfigMap]? {
     // Even if listing fails, the single ConfigMap may still be readable.
     let ignored: ConfigurationSources.ReadFailureHandler = { _, _ in }

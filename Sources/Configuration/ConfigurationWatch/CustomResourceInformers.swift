@@ -84,7 +84,7 @@ extension Informer {
     onChange { change in
       guard
         change.isGenerationChange || change.old?.metadata.labels != change.new?.metadata.labels
-          || change.old?.metadata.hasLostConflict != change.new?.metadata.hasLostConflict
+          || change.old?.metadata.conflictWinners != change.new?.metadata.conflictWinners
       else { return }
       handler()
     }

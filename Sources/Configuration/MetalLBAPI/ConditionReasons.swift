@@ -11,8 +11,8 @@ package enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
   case noNodeSelected = "NoNodeSelected"
   /// The API server rejects the Pods of a workload.
   case podsRejected = "PodsRejected"
-  /// The cluster runs OpenShift, but the operator was installed with the RBAC permissions for plain Kubernetes.
-  case openShiftManifestRequired = "OpenShiftManifestRequired"
+  /// Installed CRDs lack fields that this version uses, so the API server drops them.
+  case outdatedCRDs = "OutdatedCRDs"
   /// The workloads cannot be rendered because the spec is invalid.
   case invalidSpec = "InvalidSpec"
   case incorrectName = "IncorrectMetalLBResourceName"
@@ -50,6 +50,7 @@ package enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
   case otherMetalLBPresent = "OtherMetalLBPresent"
   case ipFailoverPresent = "IPFailoverPresent"
   case serviceLBPresent = "ServiceLBPresent"
+  case microShiftLoadBalancerPresent = "MicroShiftLoadBalancerPresent"
   /// Another controller keeps overwriting the status of Services.
   case statusOverwritten = "StatusOverwritten"
   case strictARPRequired = "StrictARPRequired"
@@ -67,6 +68,9 @@ package enum ReadinessReason: String, Sendable, Hashable, CaseIterable {
   /// The `config` ConfigMap was written by a user, not by the operator.
   case configMapNotOwned = "ConfigMapNotOwned"
   case incorrectNamespace = "IncorrectAddressPoolNamespace"
+  case noMetalLBResource = "NoMetalLBResource"
+  /// The controller has another image than the operator, or the operator does not manage it.
+  case otherController = "OtherController"
 }
 
 extension MetalLB {

@@ -3,7 +3,7 @@ package import KubernetesAPI
 /// The status fields that all configuration kinds have. They follow the kstatus conventions, which Helm and Flux use to
 /// wait for a resource.
 package protocol ReadinessStatus: Codable, Sendable, Hashable {
-  /// The `metadata.generation` that the conditions describe.
+  /// The `metadata.generation` that the conditions describe. The CRDs set it to -1 until the first report.
   var observedGeneration: Int64? { get set }
   /// The conditions. See ``Readiness``.
   var conditions: [Condition]? { get set }
@@ -43,6 +43,21 @@ package struct Readiness: Sendable, Hashable {
     case reconciling = "Reconciling"
     /// The resource has an error that a user must fix.
     case stalled = "Stalled"
+    /// No controller uses the resource.
+    case unserved = "Unserved"
+    /// The controller has not reported whether it accepts the resource, and may never do so.
+    case unverified = "Unverified"
+
+    /// Whether the state results from an evaluation of the resource.
+    ///
+    /// The other states have no `Ready` condition. Deployment tools would wait for it to become true, and never reach the
+    /// step that creates the controller.
+    package var isVerdict: Bool {
+      switch self {
+      case .ready, .reconciling, .stalled: true
+      case .unserved, .unverified: false
+      }
+    }
   }
 
   /// The maximum length of a message. Every speaker receives the status, so the limit is lower than the schema's.
@@ -58,11 +73,11 @@ package struct Readiness: Sendable, Hashable {
     self.message = message
   }
 
-  /// Returns the `Ready` condition, followed by `Reconciling` or `Stalled` if the resource is not ready. A condition
+  /// Returns the condition of the state, preceded by a false `Ready` condition if the resource has an error. A condition
   /// keeps its transition time while its status is unchanged.
   package func conditions(generation: Int64?, previous: [Condition], now: Timestamp) -> [Condition]
   {
-    let types: [State] = state == .ready ? [.ready] : [.ready, state]
+    let types: [State] = state.isVerdict && state != .ready ? [.ready, state] : [state]
     return types.map { type in
       let status = ConditionStatus(type == state)
       let unchanged = previous.first { $0.type == type.rawValue && $0.status == status }
@@ -75,6 +90,12 @@ package struct Readiness: Sendable, Hashable {
 }
 
 extension ReadinessStatus {
+  /// Restores the state of a new resource. Conditions that other clients added are kept.
+  package mutating func markUnobserved() {
+    observedGeneration = -1
+    conditions?.removeAll { Readiness.State(rawValue: $0.type) != nil }
+  }
+
   /// Records the readiness of a generation. Conditions that other clients added are kept.
   package mutating func record(_ readiness: Readiness, generation: Int64?, now: Timestamp) {
     let previous = conditions ?? []

@@ -30,6 +30,11 @@ extension Allocator {
   private func newPlacement(for request: ServiceRequest) throws(AllocationError) -> Placement {
     guard let name = request.requestedPool else { return try automaticPlacement(for: request) }
     guard let pool = table.index(ofPool: name) else { throw .unknownPool(name) }
+    if !request.alternativePools.isEmpty {
+      var pools = [pool] + request.alternativePools.compactMap { table.index(ofPool: $0) }
+      pools.removeAll { (try? checkServiceAllocation(request, pool: $0)) == nil }
+      if let found = placement(for: request, inFirstOf: pools) { return found }
+    }
     return try firstPlacement(for: request, in: pool)
   }
 
@@ -66,7 +71,7 @@ extension Allocator {
   /// address. Retentions and external uses are not checked.
   func selectableSlot(of address: IPAddress, for request: ServiceRequest) -> PoolSlot? {
     guard request.families.families.contains(address.family), !reservedAddresses.contains(address),
-      let placement = try? placement(of: [address], requestedPool: request.requestedPool),
+      let placement = try? placement(of: [address], inPoolsOf: request),
       (try? checkCanHold(request, at: placement)) != nil
     else { return nil }
     let isAutomatic =
@@ -108,7 +113,7 @@ extension Allocator {
       throw .unknownPool(pool)
     }
     let ordered = expected.compactMap { family in addresses.first { $0.family == family } }
-    let placement = try placement(of: ordered, requestedPool: request.requestedPool)
+    let placement = try placement(of: ordered, inPoolsOf: request)
     try checkCanHold(request, at: placement)
     for address in ordered where !held.contains(address) {
       try checkNotWithheld(address, from: request.service, isRequested: true)
@@ -121,12 +126,7 @@ extension Allocator {
   ) throws(AllocationError) -> Placement {
     var pinned = table.pinnedPools(for: request.service.namespace)
     pinned.removeAll { pool in (try? checkServiceAllocation(request, pool: pool)) == nil }
-    if !pinned.isEmpty {
-      let found = request.families.firstResult { choice in
-        pinned.lazy.compactMap { placement(for: request, in: $0, choice) }.first
-      }
-      if let found { return found }
-    }
+    if !pinned.isEmpty, let found = placement(for: request, inFirstOf: pinned) { return found }
     let found = request.families.firstResult { choice in
       unpinnedPlacement(for: request, choice: choice)
     }
@@ -138,6 +138,23 @@ extension Allocator {
       throw conflict(for: request, in: eligible[0], families: families) ?? shortage
     }
     throw eligible.lazy.compactMap { exclusionError(in: $0, families) }.first ?? shortage
+  }
+
+  /// Searches the pools in order. A pool that has all requested families wins over an earlier pool that has only one.
+  private func placement(for request: ServiceRequest, inFirstOf pools: [Int]) -> Placement? {
+    request.families.firstResult { choice in
+      pools.lazy.compactMap { placement(for: request, in: $0, choice) }.first
+    }
+  }
+
+  /// Locates addresses, which must be in the requested pool or in one of its alternatives.
+  private func placement(
+    of addresses: [IPAddress], inPoolsOf request: ServiceRequest
+  ) throws(AllocationError) -> Placement {
+    for name in request.alternativePools {
+      if let found = try? placement(of: addresses, requestedPool: name) { return found }
+    }
+    return try placement(of: addresses, requestedPool: request.requestedPool)
   }
 
   /// Searches the unpinned pools. The first pool with free addresses is used, unless an earlier pool has an address

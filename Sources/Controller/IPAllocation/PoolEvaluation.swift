@@ -87,10 +87,12 @@ extension Allocator {
   /// specific one.
   ///
   /// Eligible pools come first, in allocation order, followed by the ineligible pools. If the Service requests a
-  /// pool, only that pool is evaluated.
+  /// pool, only that pool and its alternatives are evaluated.
   package func evaluatePools(for request: ServiceRequest) -> [PoolEvaluation] {
     if let name = request.requestedPool {
-      return table.index(ofPool: name).map { [evaluate(pool: $0, for: request)] } ?? []
+      return ([name] + request.alternativePools).compactMap { table.index(ofPool: $0) }.map {
+        evaluate(pool: $0, for: request)
+      }
     }
     let (ineligible, eligible) = (0..<table.poolCount).partitioned { isEligible($0, for: request) }
     return (eligible + ineligible).map { evaluate(pool: $0, for: request) }

@@ -91,6 +91,8 @@ package struct ServiceRequest: Sendable, Hashable {
   package var requestedAddresses: [IPAddress]
   /// The requested pool.
   package var requestedPool: String?
+  /// The pools that also satisfy the request for ``requestedPool``, in order of preference.
+  package var alternativePools: [String] = []
   /// The number of addresses requested per family.
   package var addressesPerFamily = 1
   /// The addresses to try first, in the order of the Service's status. They are used only if automatic allocation could

@@ -41,12 +41,15 @@ final class ConfigurationReconciler: SingletonReconciler {
   /// The last assessment, or `nil` before the first reconcile.
   var currentAssessment: ConfigurationAssessment? { tracker.current }
 
-  /// The readiness of the resources in the last assessment, or `nil` before the first reconcile.
+  /// The readiness of the resources in the last assessment, or `nil` until all of them have been read.
   var readinessReport: ReadinessReport? { lastReadinessReport.withLock { $0 } }
 
   var watches: [Watch<Void>] {
     [
       informers.configuration.watch,
+      .syncs(of: informers.configuration.bgpInformers),
+      .syncs(of: informers.cluster.allInformers),
+      .syncs(of: [informers.addressPools]),
       .changes(of: informers.addressPools, waitsForSync: false) {
         $0.old?.awaitsRendering != $0.new?.awaitsRendering
       },
@@ -54,20 +57,20 @@ final class ConfigurationReconciler: SingletonReconciler {
       // then.
       .changes(of: informers.retainedAddresses) { _ in false },
       .changes(of: informers.services) { [weak self] in self?.affectsClusterIPInPool($0) ?? false },
-      .changes(of: informers.speakerStates, waitsForSync: false) {
+      .changes(of: informers.cluster.speakerStates, waitsForSync: false) {
         $0.old?.status?.extensions?.nodeAddresses != $0.new?.status?.extensions?.nodeAddresses
           || $0.old?.status?.extensions?.nodeSubnets != $0.new?.status?.extensions?.nodeSubnets
       },
-      .changes(of: informers.nodes, waitsForSync: false) {
+      .changes(of: informers.cluster.nodes, waitsForSync: false) {
         $0.old?.status != $0.new?.status || $0.old?.spec != $0.new?.spec
           || $0.old?.metadata.labels != $0.new?.metadata.labels
       },
-      .changes(of: informers.serviceCIDRs, waitsForSync: false),
-      .changes(of: informers.apiServerSlices, waitsForSync: false),
-      .changes(of: informers.egressIPs, waitsForSync: false) {
+      .changes(of: informers.cluster.serviceCIDRs, waitsForSync: false),
+      .changes(of: informers.cluster.apiServerSlices, waitsForSync: false),
+      .changes(of: informers.cluster.egressIPs, waitsForSync: false) {
         $0.old?.addresses != $0.new?.addresses
       },
-      .changes(of: informers.infrastructures, waitsForSync: false),
+      .changes(of: informers.cluster.infrastructures, waitsForSync: false),
     ]
   }
 
@@ -79,10 +82,7 @@ final class ConfigurationReconciler: SingletonReconciler {
       .contains { configuration.pool(containing: $0) != nil }
   }
 
-  func waitUntilReady() async throws {
-    try await informers.waitForOptionalSources(time: time)
-    trigger.schedule()
-  }
+  func waitUntilReady() { trigger.schedule() }
 
   /// Compares the cached pools with the API server and returns whether they match. If so, ``confirmations`` is
   /// published once the caches have been applied.
@@ -96,9 +96,12 @@ final class ConfigurationReconciler: SingletonReconciler {
 
   func reconcile() -> ReconcileResult {
     let confirmation = pendingConfirmation.withLock { $0.take() }
+    let isComplete = informers.configuration.awaitedKinds.isEmpty
+    var update = tracker.update()
+    // Warnings and the readiness of resources would describe objects as missing that have only not been read yet.
+    if !isComplete { update.assessment.warnings = [] }
     // The controller records events for all problems, but its ConfigurationState lists only those that affect the
     // controller.
-    let update = tracker.update()
     let assessment = update.assessment.filteringProblems(for: .controller)
     if update.hasChanged {
       logger.info(
@@ -113,7 +116,7 @@ final class ConfigurationReconciler: SingletonReconciler {
     }
     metrics.recordConfiguration(isStale: !assessment.isValid)
     let hasPendingReports = reportProblems(update)
-    let report = ReadinessReport(update.assessment, of: update.sources)
+    let report = isComplete ? ReadinessReport(update.assessment, of: update.sources) : nil
     lastReadinessReport.withLock { $0 = report }
     assessments.send(assessment)
     if let confirmation { confirmations.send(confirmation) }

@@ -1,7 +1,5 @@
 import ClusterConfiguration
-import ConfigurationWatch
 import KubernetesAPI
-import KubernetesClient
 import MetalLBAPI
 import ServiceAssignment
 import WebhookServer
@@ -24,12 +22,12 @@ extension ConfigurationWebhooks {
       let name =
         request.oldObject?[path: ["metadata", "name"]]?.stringValue ?? request.name
       let new = try request.object?.decode(R.self)
-      let before = try await fetchSources()
+      let before = try await reader.sources(beforeChangeTo: R.resource)
       var after = before
       after.remove(NamespacedName(namespace: request.namespace, name: name), from: list)
       if let new { after[keyPath: list].append(new) }
       let isNew = request.operation == .create
-      let disruptions = isNew ? [] : try await disruptionWarnings(from: before, to: after)
+      let disruptions = isNew ? [] : await disruptionWarnings(from: before, to: after)
       guard let new else { return .allowed(warnings: disruptions) }
       let admission = ConfigurationAdmission(
         before: before, after: after, object: ConfigurationObject(new), isNew: isNew)
@@ -41,26 +39,23 @@ extension ConfigurationWebhooks {
   }
 
   /// Returns one warning for each Service whose address would be disrupted by an update. As in upstream, the update is
-  /// still allowed. Returns no warnings if RBAC forbids listing Services, as it does in upstream installations.
+  /// still allowed. Returns no warnings if the Services cannot be read in time.
   func disruptionWarnings(
     from before: ConfigurationSources, to after: ConfigurationSources
-  ) async throws -> [String] {
-    async let allNamespaces = client.listIfReadable(Namespace.self, namespace: nil)
-    async let metalLBs = client.listIfReadable(MetalLB.self, namespace: options.namespace)
-    let metalLB = try await metalLBs?.first { $0.metadata.name == MetalLB.singletonName }
-    guard let namespaces = try await allNamespaces else { return [] }
-    var (before, after) = (before, after)
-    (before.namespaces, after.namespaces) = (namespaces, namespaces)
+  ) async -> [String] {
+    guard let tenants = await reader.tenants() else { return [] }
+    var before = before
+    var after = after
+    before.namespaces = tenants.namespaces
+    after.namespaces = tenants.namespaces
     // Pass the old and then the new configuration through the same assembler, as the running controller would.
     var assembler = ConfigurationAssembler()
     let old = assembler.assemble(before)
     let new = assembler.assemble(after)
-    guard old.configuration != new.configuration,
-      let services = try await client.listIfReadable(Service.self, namespace: nil)
-    else { return [] }
+    guard old.configuration != new.configuration else { return [] }
     let plan = AssignmentPlan(
-      services: services, before: old, after: new,
-      loadBalancerClass: metalLB?.spec?.loadBalancerClass ?? options.loadBalancerClass,
+      services: tenants.services, before: old, after: new,
+      loadBalancerClass: tenants.loadBalancerClass,
       areSpeakersDisabled: before.areSpeakersDisabled)
     return plan.warnings(limit: Self.maximumWarnings)
   }

@@ -1,26 +1,37 @@
 import ClusterConfiguration
 import ConfigurationWatch
+import ControllerRuntime
 import ErrorText
 import KubernetesAPI
 package import KubernetesClient
 import LegacyConfiguration
+package import Logging
 import MetalLBAPI
+package import ServiceLifecycle
 package import WebhookServer
 
 /// Validates MetalLB configuration resources before they are stored, and converts BGPPeers between API versions.
 ///
-/// Each request is checked against the whole configuration, read live from the API server, because an informer could
-/// miss an object that the same `kubectl apply` has just stored. Two concurrent conflicting requests may still both be
-/// admitted. `ConfigurationAssembler` then resolves the conflict in favor of the higher-ranked object.
+/// Each request is checked against the whole configuration. Two concurrent conflicting requests may both be admitted.
+/// `ConfigurationAssembler` then resolves the conflict in favor of the higher-ranked object.
 package struct ConfigurationWebhooks: Sendable {
-  let client: APIClient
-  let options: ControllerOptions
+  /// Stays within the API server's webhook timeout of ten seconds.
+  static let requestTimeout = Duration.seconds(5)
 
-  package init(client: APIClient, options: ControllerOptions) {
-    // Stay within the API server's webhook timeout of ten seconds.
-    self.client = client.withTimeout(.seconds(5))
+  private let client: APIClient
+  let options: ControllerOptions
+  let reader: AdmissionReader
+
+  package init(
+    client: APIClient, options: ControllerOptions, logger: Logger = Logger(label: "webhooks")
+  ) {
+    self.client = client.withTimeout(Self.requestTimeout)
     self.options = options
+    reader = AdmissionReader(client: client, options: options, logger: logger)
   }
+
+  /// The informers to run alongside the handlers. Until they have synced, the handlers send more requests.
+  package var informers: [any ServiceLifecycle.Service] { reader.allInformers }
 
   /// The handlers, keyed by URL path.
   package var handlers: [String: WebhookHandler] {
@@ -40,13 +51,6 @@ package struct ConfigurationWebhooks: Sendable {
         try BGPPeerConversion.convert(object, to: version)
       },
     ]
-  }
-
-  /// Reads the cluster's current configuration from the API server.
-  func fetchSources() async throws -> ConfigurationSources {
-    try await ConfigurationSources(
-      reading: client, namespace: options.namespace, configMapName: options.configMapName,
-      bgpType: options.bgpType)
   }
 
   /// A key path to the objects of one kind in `ConfigurationSources`.
@@ -71,7 +75,7 @@ package struct ConfigurationWebhooks: Sendable {
       object.metadata.name = (object.metadata.generateName ?? "") + "…"
     }
     do {
-      let before = try await fetchSources()
+      let before = try await reader.sources(beforeChangeTo: R.resource)
       var after = before
       after.upsert(object, in: list)
       let admission = ConfigurationAdmission(
@@ -79,13 +83,12 @@ package struct ConfigurationWebhooks: Sendable {
         isNew: request.operation == .create)
       if let denial = admission.denial { return .denied(denial, warnings: admission.warnings) }
       if !after.poolsEnablingLocalSharing(since: before).isEmpty,
-        let pods = try await client.listIfReadable(Pod.self, namespace: options.namespace),
-        let denial = ConfigurationSources.localSharingDenial(pods: pods)
+        let denial = try await client.speakerIdentities(in: options.namespace).localSharingDenial
       {
         return .denied(denial, warnings: admission.warnings)
       }
       guard request.operation == .update else { return .allowed(warnings: admission.warnings) }
-      let disruptions = try await disruptionWarnings(from: before, to: after)
+      let disruptions = await disruptionWarnings(from: before, to: after)
       return .allowed(warnings: disruptions + admission.warnings)
     } catch {
       return .failed(

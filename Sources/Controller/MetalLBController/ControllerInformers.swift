@@ -5,7 +5,6 @@ import KubernetesAPI
 import KubernetesClient
 import Logging
 import MetalLBAPI
-import ServiceLifecycle
 import Timekeeping
 
 /// The informers for all objects that the leader reads.
@@ -15,19 +14,7 @@ struct ControllerInformers: Sendable {
   /// The AddressPools. Their addresses are read from the ConfigMap, but their status shows the address counts.
   let addressPools: Informer<AddressPool>
   let controllerState: Informer<ConfigurationState>
-  /// The speakers' ConfigurationStates. The node addresses that they report are excluded from automatic allocation.
-  let speakerStates: Informer<ConfigurationState>
-  /// The Nodes. Their labels are used to detect node selectors that match nothing or that overlap.
-  /// Their addresses are excluded from automatic allocation. Upstream's RBAC rules do not allow watching Nodes.
-  let nodes: Informer<Node>
-  /// The Service network, which is excluded from automatic allocation.
-  let serviceCIDRs: Informer<ServiceCIDR>
-  /// The API server's addresses, which are excluded from automatic allocation.
-  let apiServerSlices: Informer<EndpointSlice>
-  /// The egress IPs of OVN-Kubernetes, which are excluded from automatic allocation.
-  let egressIPs: Informer<EgressIP>
-  /// The virtual IPs of OpenShift, which are excluded from automatic allocation.
-  let infrastructures: Informer<Infrastructure>
+  let cluster: ClusterAddressInformers
   /// The ConfigMap that stores the `RetainedAddresses` entries.
   let retainedAddresses: Informer<ConfigMap>
   /// The ServiceL2Statuses, in which speakers report address owners and conflicts.
@@ -46,7 +33,6 @@ struct ControllerInformers: Sendable {
         client: client, namespace: options.namespace, fieldSelector: "metadata.name=\(name)",
         isOptional: true, time: time, logger: logger, transform: transform)
     }
-    let compressed = ListPolicy(isCompressed: true)
     let urgent = ListPolicy(isCompressed: true, isUrgent: true)
     services = Informer(client: client, listPolicy: urgent, time: time, logger: logger) {
       $0.dropUnusedFields()
@@ -62,44 +48,7 @@ struct ControllerInformers: Sendable {
     addressPools = Informer(
       client: client, namespace: options.namespace, isOptional: true, time: time, logger: logger)
     controllerState = informer(named: ConfigurationStateWriter.Component.controller.name)
-    speakerStates = Informer(
-      client: client, namespace: options.namespace,
-      labelSelector: "\(StatusLabel.componentType)=speaker", isOptional: true, time: time,
-      logger: logger
-    ) { state in
-      state.metadata.annotations = [:]
-      state.metadata.ownerReferences = []
-      state.status?.conditions = nil
-      state.status?.errorSummary = nil
-    }
-    nodes = Informer(
-      client: client, isOptional: true, listPolicy: compressed, time: time, logger: logger
-    ) { node in
-      let (spec, addresses) = (node.spec, node.status?.addresses)
-      node = Node(
-        metadata: ObjectMeta(
-          name: node.metadata.name, uid: node.metadata.uid,
-          resourceVersion: node.metadata.resourceVersion, labels: node.metadata.labels))
-      var kept = Node.Spec()
-      // Floating IP hooks identify the machine by its provider ID.
-      kept.providerID = spec?.providerID
-      kept.podCIDRs = spec?.podCIDRs ?? spec?.podCIDR.map { [$0] }
-      if kept != Node.Spec() { node.spec = kept }
-      if let addresses {
-        node.status = Node.Status()
-        node.status?.addresses = addresses
-      }
-    }
-    serviceCIDRs = Informer(client: client, isOptional: true, time: time, logger: logger)
-    apiServerSlices = Informer(
-      client: client, namespace: OccupiedAddresses.apiServerSlice.namespace,
-      fieldSelector: OccupiedAddresses.apiServerSlice.selector, isOptional: true, time: time,
-      logger: logger)
-    // Most clusters do not have these kinds, so their absence is logged only when debugging.
-    var quietLogger = logger
-    if logger.logLevel == .info { quietLogger.logLevel = .warning }
-    egressIPs = Informer(client: client, isOptional: true, time: time, logger: quietLogger)
-    infrastructures = Informer(client: client, isOptional: true, time: time, logger: quietLogger)
+    cluster = ClusterAddressInformers(client: client, options: options, time: time, logger: logger)
     retainedAddresses = informer(named: RetainedAddresses.configMapName)
     layer2Statuses = Informer(
       client: client, namespace: options.namespace, isOptional: true, time: time, logger: logger
@@ -108,12 +57,12 @@ struct ControllerInformers: Sendable {
     memberlistSecret = secretName.isEmpty ? nil : informer(named: secretName) { $0.data = nil }
   }
 
-  var allInformers: [any ServiceLifecycle.Service] {
-    let secrets: [any ServiceLifecycle.Service] = memberlistSecret.map { [$0] } ?? []
-    return [
-      services, controllerState, speakerStates, nodes, serviceCIDRs, apiServerSlices,
-      egressIPs, infrastructures, retainedAddresses, layer2Statuses, addressPools,
-    ] + configuration.allInformers + secrets
+  var allInformers: [any AnyInformer] {
+    var all: [any AnyInformer] = [
+      services, controllerState, retainedAddresses, layer2Statuses, addressPools,
+    ]
+    if let memberlistSecret { all.append(memberlistSecret) }
+    return all + cluster.allInformers + configuration.allInformers
   }
 
   /// Creates the tracker that assembles the configuration from the caches.
@@ -133,32 +82,24 @@ struct ControllerInformers: Sendable {
       })
   }
 
-  /// Waits for the caches behind ``occupiedAddresses`` and for the AddressPools to sync.
-  /// A short timeout avoids holding up address assignment.
-  func waitForOptionalSources(time: TimeSource) async throws {
-    let sources: [any AnyInformer] = [
-      speakerStates, nodes, serviceCIDRs, apiServerSlices, egressIPs, infrastructures, addressPools,
-    ]
-    _ = try await time.withTimeout(.seconds(5)) {
-      for source in sources { try await source.waitForSync() }
-    }
-  }
-
   /// The addresses that the cluster itself uses. Resources that the controller has no permission to read are skipped.
   private var occupiedAddresses: OccupiedAddresses {
-    let nodes = nodes.unavailableError == nil ? nodes.store.values : []
+    let nodes = cluster.nodes.unavailableError == nil ? cluster.nodes.store.values : []
     var occupied = OccupiedAddresses(
-      nodes, services: services.store.snapshot.values, serviceCIDRs: serviceCIDRs.store.values,
-      apiServerSlices: apiServerSlices.store.values, egressIPs: egressIPs.store.values,
-      infrastructures: infrastructures.store.values)
-    occupied.interfaceAddresses = NodeInterfaceAddresses(speakerStates.store.values, nodes: nodes)
+      nodes, services: services.store.snapshot.values,
+      serviceCIDRs: cluster.serviceCIDRs.store.values,
+      apiServerSlices: cluster.apiServerSlices.store.values,
+      egressIPs: cluster.egressIPs.store.values,
+      infrastructures: cluster.infrastructures.store.values)
+    occupied.interfaceAddresses = NodeInterfaceAddresses(
+      cluster.speakerStates.store.values, nodes: nodes)
     return occupied
   }
 
   /// The labels of each node, or `nil` if the Node cache has not synced or Nodes cannot be read.
   private var nodeLabels: [[String: String]]? {
-    guard nodes.hasSynced, nodes.unavailableError == nil else { return nil }
-    return nodes.store.values.map(\.metadata.labels)
+    guard cluster.nodes.hasSynced, cluster.nodes.unavailableError == nil else { return nil }
+    return cluster.nodes.store.values.map(\.metadata.labels)
   }
 }
 

@@ -117,8 +117,7 @@ final class ResourceStatusReconciler: SingletonReconciler {
     let permission = R.resource == IPAddressPool.resource ? poolPermission : otherPermission
     do {
       let result = try await permission.run {
-        if let peer = object as? BGPPeer { try await checkConversion(of: peer) }
-        let stored = try await client.updateStatus(object)
+        let stored = try await client.updateConfigurationStatus(object)
         let wasDropped = status?.conditions != nil && stored.status?.conditions == nil
         if wasDropped {
           schemaRetryTimes.withLock { $0[R.resource] = time.now + Self.schemaRetryInterval }
@@ -132,21 +131,5 @@ final class ResourceStatusReconciler: SingletonReconciler {
       // Retry once the store has the newer version.
       trigger.schedule()
     }
-  }
-
-  /// Throws if a client manages the peer as v1beta1 and the conversion webhook is down.
-  ///
-  /// The API server would accept an update, but discard the peer's `managedFields`. Server-side apply would then no
-  /// longer remove the fields that a user deletes from the manifest.
-  private func checkConversion(of peer: BGPPeer) async throws {
-    var oldKind = BGPPeer.resource
-    oldKind.version = "v1beta1"
-    let key = peer.namespacedName
-    let live = try await client.get(BGPPeer.resource, key.name, namespace: key.namespace)
-    let managers = live[path: ["metadata", "managedFields"]]?.arrayValue ?? []
-    guard managers.contains(where: { $0["apiVersion"]?.stringValue == oldKind.apiVersion }) else {
-      return
-    }
-    _ = try await client.get(oldKind, key.name, namespace: key.namespace)
   }
 }

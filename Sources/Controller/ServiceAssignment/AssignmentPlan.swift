@@ -15,8 +15,17 @@ package struct AssignmentPlan: Sendable, Hashable {
       case changes = "Changes"
       /// The Service would keep its address, but no node would announce it.
       case notAnnounced = "NotAnnounced"
+      /// The Service would keep its address, which would be announced with another protocol, interface or peer.
+      case newlyAnnounced = "NewlyAnnounced"
       /// The Service is pending and would get an address.
       case gains = "Gains"
+
+      package var isDisruptive: Bool {
+        switch self {
+        case .loses, .changes, .notAnnounced: true
+        case .newlyAnnounced, .gains: false
+        }
+      }
     }
 
     package var service: NamespacedName
@@ -111,6 +120,27 @@ package struct AssignmentPlan: Sendable, Hashable {
     sortChanges()
   }
 
+  /// Adds the Services that would be announced in a new way, unless the plan already lists them.
+  ///
+  /// - Parameter describe: Returns how a Service would newly be announced, or `nil` if nothing would be new.
+  package mutating func addNewAnnouncements(
+    of services: [Service], before: ValidatedConfiguration, after: ValidatedConfiguration,
+    describe: (Service) -> String?
+  ) {
+    let listed = Set(changes.map(\.service))
+    for service in services where !listed.contains(service.namespacedName) {
+      guard let reason = describe(service) else { continue }
+      let addresses = service.ingressIPs
+      changes.append(
+        Change(
+          service: service.namespacedName, kind: .newlyAnnounced, before: addresses,
+          after: addresses,
+          poolsBefore: before.poolNames(of: addresses), poolsAfter: after.poolNames(of: addresses),
+          reason: reason))
+    }
+    sortChanges()
+  }
+
   private mutating func sortChanges() {
     let order = Change.Kind.allCases
     changes.sort {
@@ -120,11 +150,11 @@ package struct AssignmentPlan: Sendable, Hashable {
   }
 
   /// Whether any Service would lose its address, change its address or no longer be announced.
-  package var isDisruptive: Bool { changes.contains { $0.kind != .gains } }
+  package var isDisruptive: Bool { changes.contains { $0.kind.isDisruptive } }
 
   /// Returns one line per disrupted Service. Beyond `limit` lines, the rest are summarized as a count.
   package func warnings(limit: Int = 10) -> [String] {
-    let lines = changes.filter { $0.kind != .gains }.map(\.description)
+    let lines = changes.filter { $0.kind.isDisruptive }.map(\.description)
     guard lines.count > limit else { return lines }
     return lines.prefix(limit) + ["and \(lines.count - limit) more"]
   }
@@ -176,6 +206,7 @@ extension AssignmentPlan.Change: CustomStringConvertible {
       case .loses: "would lose its address \(old)"
       case .changes: "would change its address from \(old) to \(new)"
       case .notAnnounced: "would keep its address \(old), but no node would announce it"
+      case .newlyAnnounced: "would keep its address \(old)"
       case .gains: "would be assigned the address \(new)"
       }
     return "Service \(service) \(effect)\(reason.isEmpty ? "" : ": \(reason)")"

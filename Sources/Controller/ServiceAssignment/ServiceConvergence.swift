@@ -307,18 +307,20 @@ package struct ServiceConvergence: Sendable {
   /// Returns a Service's address requirements, with the requested pool name resolved.
   ///
   /// If a ConfigMap pool's name is not a valid object name, it resolves to the converted name. The name of a replaced
-  /// pool resolves to the replacement that contains the Service's addresses, or to any replacement once the pool is gone.
+  /// pool resolves to the replacement that contains the Service's addresses, or to all replacements once the pool is gone.
   func intent(of service: Service) -> ServiceIntent {
     var intent = ServiceIntent(service)
     guard let name = intent.requestedPool else { return intent }
-    if let successor = successor(of: name, holdingAddressesOf: service, intent) {
-      intent.requestedPool = successor
-    } else if configuration.pool(named: name) == nil {
-      let pool =
-        configuration.pools.first { $0.formerNames.contains(name) }
-        ?? LegacyDocument.objectName(name).flatMap { configuration.pool(named: $0) }
-      intent.requestedPool = pool?.name ?? name
+    let holder = successor(of: name, holdingAddressesOf: service, intent)
+    guard configuration.pool(named: name) == nil else {
+      intent.requestedPool = holder ?? name
+      return intent
     }
+    let successors = configuration.pools.filter { $0.inheritedNames.contains(name) }.map(\.name)
+    let converted = LegacyDocument.objectName(name).flatMap { configuration.pool(named: $0)?.name }
+    let pool = holder ?? successors.first ?? converted ?? name
+    intent.requestedPool = pool
+    intent.alternativePools = successors.filter { $0 != pool }
     return intent
   }
 

@@ -96,6 +96,11 @@ package struct ServiceIntent: Sendable, Hashable {
     set { baseRequest.requestedPool = newValue }
   }
 
+  var alternativePools: [String] {
+    get { baseRequest.alternativePools }
+    set { baseRequest.alternativePools = newValue }
+  }
+
   /// Returns the allocator request for the given families and requested addresses. A Service that only prefers two
   /// families may request a single address.
   func allocatorRequest(

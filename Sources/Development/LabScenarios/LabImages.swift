@@ -56,8 +56,7 @@ package enum LabImages {
     return layer
   }
 
-  /// Returns the name of an upstream image, tagged with the directory name. The operator determines the release from
-  /// the tag.
+  /// Returns the name of an upstream image, tagged with the directory name.
   package static func name(of component: String, upstream directory: String) -> String {
     "localhost/\(component):\(directory.split(separator: "/").last ?? "main")"
   }

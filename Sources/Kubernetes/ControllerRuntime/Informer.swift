@@ -35,6 +35,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
 
   private struct State {
     var handlers: [Handler] = []
+    var syncHandlers: [@Sendable () -> Void] = []
     var ownWrites: OwnWriteCallbacks?
     /// The error that currently prevents the informer from listing or watching the resource.
     var unavailableError: KubernetesError?
@@ -94,6 +95,11 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     state.withLock { $0.handlers.append(handler) }
   }
 
+  /// Adds a handler that is called once, when ``hasSynced`` becomes true. Call this before ``run()``.
+  package func onSync(_ handler: @escaping @Sendable () -> Void) {
+    state.withLock { $0.syncHandlers.append(handler) }
+  }
+
   /// Skips decoding watch events for versions that this process wrote or has since overwritten. Call this before
   /// ``run()``.
   ///
@@ -137,6 +143,18 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
   /// Waits until the store has synced. Throws `CancellationError` if the task is canceled.
   package func waitForSync() async throws {
     if startLatch?.isOpen ?? true { try await syncLatch.wait() }
+  }
+
+  /// Returns the cached objects, or reads them from the API server while the store has not synced or the watch is
+  /// forbidden. Returns `nil` if the kind is not served, or if that request fails or exceeds `timeout`.
+  package func objects(readingWithin timeout: Duration) async -> [R]? {
+    if hasSynced, unavailableError == nil { return store.values }
+    if unavailableError?.isNotFound == true { return nil }
+    let options = ListOptions(
+      labelSelector: selection.labelSelector, fieldSelector: selection.fieldSelector)
+    return try? await time.withTimeout(timeout) { [client, selection] in
+      try await client.list(R.self, namespace: selection.namespace, options: options).items
+    }
   }
 
   /// Reads the objects from the API server and returns whether the store has the same objects. Call this before an
@@ -215,7 +233,7 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
     case .available:
       let previous = state.withLock { exchange(&$0.unavailableError, with: nil) }
       if previous != nil { logger.info("the resource type is now available") }
-      syncLatch.open()
+      markSynced()
     case .unavailable(let error):
       let previous = state.withLock { exchange(&$0.unavailableError, with: error) }
       if previous?.failure != error.failure {
@@ -224,13 +242,24 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
           level: isOptional && error.isNotFound ? .info : .warning,
           "cannot read the resource type; retrying periodically", metadata: ["error": "\(error)"])
       }
-      if isOptional { syncLatch.open() }
+      if isOptional { markSynced() }
     }
+  }
+
+  private func markSynced() {
+    syncLatch.open()
+    for handler in state.withLock({ exchange(&$0.syncHandlers, with: []) }) { handler() }
   }
 }
 
 /// An ``Informer`` of any kind.
 package protocol AnyInformer: ServiceLifecycle.Service {
+  /// The watched resource.
+  var kind: ResourceKind { get }
+  /// Whether the initial list has been loaded into the store.
+  var hasSynced: Bool { get }
+  /// Adds a handler that is called once, when ``hasSynced`` becomes true.
+  func onSync(_ handler: @escaping @Sendable () -> Void)
   /// Waits until the store has synced. Throws `CancellationError` if the task is canceled.
   func waitForSync() async throws
 }

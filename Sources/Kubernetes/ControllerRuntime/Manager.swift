@@ -14,6 +14,9 @@ package import Timekeeping
 /// dependencies first. The Lease is released last. A reconciler starts once the caches of its watches have synced, this
 /// process is the leader, and ``Reconciler/waitUntilReady()`` has returned.
 package final class Manager: Service {
+  /// How long to wait for optional sources after all required sources have synced.
+  package static let optionalSyncTimeout = Duration.seconds(5)
+
   /// The time source for all queues and timers.
   package let time: TimeSource
   package let logger: Logger
@@ -91,8 +94,13 @@ package final class Manager: Service {
     syncLatches.withLock { $0.append(synced) }
     let controller = Controller(
       name: name, queue: queue, concurrency: reconciler.concurrency, logger: logger,
-      waitUntilReady: { [weak self, elector] in
-        for watch in watches { try await watch.waitForSync() }
+      waitUntilReady: { [weak self, elector, time] in
+        for watch in watches where !watch.isOptional { try await watch.waitForSync() }
+        if watches.contains(where: \.isOptional) {
+          _ = try await time.withTimeout(Manager.optionalSyncTimeout) {
+            for watch in watches where watch.isOptional { try await watch.waitForSync() }
+          }
+        }
         synced.open()
         for latch in self?.sharedSyncLatches ?? [] { try await latch.wait() }
         try await elector?.waitForLeadership()
@@ -184,7 +192,10 @@ private struct SingletonAdapter<Base: SingletonReconciler>: Reconciler {
 
   var watches: [Watch<Trigger.Key>] {
     base.watches.map { [trigger = base.trigger] watch in
-      Watch(waitForSync: watch.waitForSync) { _ in watch.subscribe { trigger.schedule() } }
+      watch.compactMap { _ -> Trigger.Key? in
+        trigger.schedule()
+        return nil
+      }
     }
   }
 

@@ -7,6 +7,7 @@ package struct Watch<Key>: Sendable {
 
   let subscribe: @Sendable (@escaping Enqueue) -> Void
   let waitForSync: @Sendable () async throws -> Void
+  var isOptional = false
 
   /// Watches any source of events.
   ///
@@ -68,15 +69,32 @@ package struct Watch<Key>: Sendable {
     Watch { _ in source.subscribe(handler) }
   }
 
+  /// This watch, for a source that the reconciler can do without. Such a source delays the start of the reconciler by
+  /// at most ``Manager/optionalSyncTimeout``.
+  package var optional: Watch {
+    var watch = self
+    watch.isOptional = true
+    return watch
+  }
+
   /// Returns a watch that transforms each key before queuing it. A key is dropped if `transform` returns `nil`.
   package func compactMap<New>(_ transform: @escaping @Sendable (Key) -> New?) -> Watch<New> {
-    Watch<New>(waitForSync: waitForSync) { enqueue in
+    var watch = Watch<New>(waitForSync: waitForSync) { enqueue in
       self.subscribe { if let key = transform($0) { enqueue(key) } }
     }
+    watch.isOptional = isOptional
+    return watch
   }
 }
 
 extension Watch where Key == Void {
+  /// An ``optional`` watch that fires when one of the informers has synced. An empty list causes no other event.
+  package static func syncs(of informers: [any AnyInformer]) -> Watch {
+    Watch(waitingFor: informers) { enqueue in
+      for informer in informers { informer.onSync { enqueue(()) } }
+    }.optional
+  }
+
   /// Watches an informer for changes that satisfy a predicate.
   ///
   /// - Parameter waitsForSync: Whether the reconciler waits for the informer's cache to sync before starting.

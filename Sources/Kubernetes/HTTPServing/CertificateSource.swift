@@ -41,9 +41,12 @@ extension CertificateSource {
     certificatePath certificate: String, keyPath key: String, location: String
   ) throws(CertificateError) -> ServingCertificate {
     do {
-      return ServingCertificate(
+      let loaded = ServingCertificate(
         chain: try NIOSSLCertificate.fromPEMFile(certificate),
         key: try NIOSSLPrivateKey(file: key, format: .pem))
+      // Creating a context checks that the key belongs to the certificate.
+      _ = try NIOSSLContext(configuration: loaded.serverConfiguration)
+      return loaded
     } catch {
       throw CertificateError(location: location, cause: error)
     }
@@ -70,6 +73,14 @@ package struct ServingCertificate: Sendable {
   package init(chain: [NIOSSLCertificate], key: NIOSSLPrivateKey) {
     self.chain = chain
     self.key = key
+  }
+
+  fileprivate var serverConfiguration: TLSConfiguration {
+    var configuration = TLSConfiguration.makeServerConfiguration(
+      certificateChain: chain.map { .certificate($0) }, privateKey: .privateKey(key))
+    // The server never verifies client certificates, so avoid loading the system trust store.
+    configuration.trustRoots = .certificates([])
+    return configuration
   }
 
   /// Creates a self-signed certificate for `names`. As with upstream MetalLB, metrics scrapers are expected to skip
@@ -131,11 +142,7 @@ package func tlsConfiguration(
   source: CertificateSource, options: ServerTLSOptions, logger: Logger
 ) throws(CertificateError) -> TLSConfiguration {
   let latest = try CertificateReloader(source, logger: logger)
-  let initial = latest.certificate
-  var configuration = TLSConfiguration.makeServerConfiguration(
-    certificateChain: initial.chain.map { .certificate($0) }, privateKey: .privateKey(initial.key))
-  // The server never verifies client certificates, so avoid loading the system trust store.
-  configuration.trustRoots = .certificates([])
+  var configuration = latest.certificate.serverConfiguration
   // Metrics scrapers keep idle connections open. Use a short TLS shutdown timeout so that they do not delay a server
   // shutdown.
   configuration.shutdownTimeout = .milliseconds(100)

@@ -6,8 +6,10 @@ import NIOSSL
 extension HTTPServerBuilder {
   /// Returns a builder for HTTP/1.1 connections with idle timeouts.
   ///
-  /// - Parameter tls: The TLS configuration, or `nil` for plain HTTP.
-  static func http1(limits: ConnectionLimits, tls: TLSConfiguration? = nil) -> Self {
+  /// - Parameter tls: Returns the TLS configuration, or `nil` for plain HTTP. Called each time the server starts.
+  static func http1(
+    limits: ConnectionLimits, tls: @escaping @Sendable () throws -> TLSConfiguration? = { nil }
+  ) -> Self {
     HTTPServerBuilder { responder in
       let plain = HTTP1Channel(
         responder: responder,
@@ -15,7 +17,7 @@ extension HTTPServerBuilder {
           additionalChannelHandlers: IdleTimeoutHandler.makeHandlers(
             idleTimeout: limits.idleTimeout),
           idleTimeout: TimeAmount(limits.idleTimeout)))
-      guard let tls else { return RetainingChildChannel(plain) }
+      guard let tls = try tls() else { return RetainingChildChannel(plain) }
       return RetainingChildChannel(try TLSChannel(plain, tlsConfiguration: tls))
     }
   }

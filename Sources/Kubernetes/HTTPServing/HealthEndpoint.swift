@@ -32,7 +32,7 @@ package struct HealthEndpoint: Service {
     let server = RequestServer(
       address: address, serverBuilder: .http1(limits: limits), limits: limits, logger: logger,
       onListening: onListening, respond: { request, _ in respond(to: request) })
-    try await server.runSupervised(name: "health")
+    try await server.runSupervised(name: "health", isRequired: true)
   }
 
   private func respond(to request: Request) -> Response {

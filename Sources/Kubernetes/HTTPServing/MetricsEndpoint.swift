@@ -68,21 +68,21 @@ package struct MetricsEndpoint: Service {
     ) { registry.render() }
   }
 
-  /// Serves until shutdown. Throws ``ListenError`` if it cannot listen at startup, or ``CertificateError`` if it cannot
-  /// load the initial certificate.
+  /// Serves until shutdown. The endpoint stays closed until its port is free and its certificate can be loaded.
+  ///
+  /// - Throws: ``ListenError`` or ``CertificateError`` if an endpoint with a ``liveness`` check cannot start.
   package func run() async throws {
-    let connections: HTTPServerBuilder =
+    let connections = HTTPServerBuilder.http1(limits: limits) {
       switch security {
-      case .plain: .http1(limits: limits)
+      case .plain: nil
       case .tls(let source, let options):
-        .http1(
-          limits: limits,
-          tls: try tlsConfiguration(source: source, options: options, logger: logger))
+        try tlsConfiguration(source: source, options: options, logger: logger)
       }
+    }
     let server = RequestServer(
       address: address, serverBuilder: connections, limits: limits, logger: logger,
       onListening: onListening, respond: { request, _ in await respond(to: request) })
-    try await server.runSupervised(name: "metrics")
+    try await server.runSupervised(name: "metrics", isRequired: liveness != nil)
   }
 
   private func respond(to request: Request) async -> Response {

@@ -65,11 +65,14 @@ package struct RequestServer: ServiceLifecycle.Service {
   ///
   /// - Parameters:
   ///   - name: The name used in log messages.
+  ///   - isRequired: Whether to throw if the server cannot start. Otherwise, starting is retried.
   ///   - serve: Runs the server until it stops. Called again for each restart.
   package func runSupervised(
-    name: String, _ serve: (RequestServer) async throws -> Void = { try await $0.run() }
+    name: String, isRequired: Bool,
+    _ serve: (RequestServer) async throws -> Void = { try await $0.run() }
   ) async throws {
-    try await ServerSupervisor(name: name, logger: logger).run { didListen in
+    try await ServerSupervisor(name: name, isRequired: isRequired, logger: logger).run {
+      didListen in
       var server = self
       server.onListening = { port in
         didListen()

@@ -49,8 +49,7 @@ struct WebhookEndpoint: ServiceLifecycle.Service {
   /// The timeout for reading a request body.
   private static let bodyReadTimeout = Duration.seconds(10)
 
-  /// Serves until cancellation or graceful shutdown. A graceful shutdown lets in-flight requests finish. Throws if the
-  /// server cannot listen at startup.
+  /// Serves until cancellation or graceful shutdown. A graceful shutdown lets in-flight requests finish.
   func run() async throws {
     do {
       try await cancelWhenGracefulShutdown { try await waitUntilReady() }
@@ -60,7 +59,7 @@ struct WebhookEndpoint: ServiceLifecycle.Service {
     let server = RequestServer(
       address: address, serverBuilder: try makeServerBuilder(), limits: Self.limits, logger: logger,
       onListening: onListening, respond: { request, _ in await respond(to: request) })
-    try await server.runSupervised(name: "webhooks") {
+    try await server.runSupervised(name: "webhooks", isRequired: false) {
       try await serve(ServiceGroup(running: [$0], logger: logger))
     }
   }

@@ -19,6 +19,8 @@ struct AddressPoolReconciler: SingletonReconciler {
   let customResources: CustomResourceInformers
   /// The informer for all ConfigMaps in the operator's namespace, including `config`.
   let configMaps: Informer<LiveObject>
+  /// The informer for all Deployments in the operator's namespace.
+  let deployments: Informer<Deployment>
   let objects: OwnedObjects
   let client: APIClient
   let statusWriter: StatusWriter
@@ -31,7 +33,9 @@ struct AddressPoolReconciler: SingletonReconciler {
   private var namespace: String { metalLBs.namespace }
   private var configMapKey: ObjectKey { .configuration(in: namespace) }
 
-  var informers: [any AnyInformer] { [addressPools, configMaps] + customResources.informers }
+  var informers: [any AnyInformer] {
+    [addressPools, configMaps, deployments] + customResources.informers
+  }
 
   var watches: [Watch<Void>] {
     let (singleton, configKey, trigger) = (metalLBs.singletonKey, configMapKey, trigger)
@@ -39,11 +43,11 @@ struct AddressPoolReconciler: SingletonReconciler {
       // Ignore the address counts, which the controller updates whenever it assigns an address.
       .changes(of: addressPools) {
         $0.isGenerationChange
-          || $0.old?.metadata.hasLostConflict != $0.new?.metadata.hasLostConflict
+          || $0.old?.metadata.conflictWinners != $0.new?.metadata.conflictWinners
           || $0.old?.status?.conditions != $0.new?.status?.conditions
           || $0.old?.status?.observedGeneration != $0.new?.status?.observedGeneration
-      },
-      customResources.watch,
+      }.optional,
+      customResources.watch.optional,
       // Reconcile when the MetalLB resource is created or deleted, because the ConfigMap exists only while that
       // resource does.
       .changes(of: metalLBs.informer) {
@@ -52,13 +56,19 @@ struct AddressPoolReconciler: SingletonReconciler {
       .changes(of: configMaps) {
         $0.key == configKey.name || $0.old?.configMap != nil || $0.new?.configMap != nil
       },
+      .changes(of: deployments) { $0.old?.isMetalLBController != $0.new?.isMetalLBController },
       objects.watch { key, repairDelay in
         if key == configKey { trigger.schedule(after: repairDelay ?? .zero) }
       },
     ]
   }
 
-  func waitUntilReady() { trigger.schedule() }
+  /// Waits for the pools. Their watches are optional only so that the other reconcilers do not wait for them.
+  func waitUntilReady() async throws {
+    try await addressPools.waitForSync()
+    try await customResources.ipAddressPools.waitForSync()
+    trigger.schedule()
+  }
 
   func reconcile() async throws -> ReconcileResult {
     do {
@@ -86,17 +96,21 @@ struct AddressPoolReconciler: SingletonReconciler {
     let ownership =
       legacyChartConfigMap.map { ConfigMapOwner.ownedByChart($0) }
       ?? ConfigMapOwner(configMap, sources: sources)
+    let rendered = LegacyDocument.read(configMap?.legacyText ?? "").document.pools
     let admission = AddressPoolAdmission(
       pools: localPools, ipAddressPools: customResources.ipAddressPools.store.values,
-      rendered: LegacyDocument.read(configMap?.legacyText ?? "").document.pools)
+      rendered: rendered)
 
     if ownership.isManagedByOperator {
       try await syncConfigMap(admission.document, isEmpty: localPools.isEmpty, existing: configMap)
     }
+    // An orphaned controller keeps serving the ConfigMap as it was last written.
+    let hasController = deployments.store.values.contains(where: \.isMetalLBController)
     for decision in admission.decisions {
+      let isUsed =
+        metalLBs.current != nil || hasController && rendered.contains { $0 == decision.entry }
       try await report(
-        Readiness(
-          decision, ownership, configMap: configMapKey.name, isUsed: metalLBs.current != nil),
+        Readiness(decision, ownership, configMap: configMapKey.name, isUsed: isUsed),
         on: decision.pool)
     }
     for pool in pools where pool.metadata.namespace != namespace && !pool.isBeingDeleted {
@@ -144,7 +158,7 @@ struct AddressPoolReconciler: SingletonReconciler {
   private func report(_ readiness: Readiness, on pool: AddressPool) async throws {
     // Our CRD has a default for `observedGeneration`. Upstream's CRD declares no status fields and rejects the write.
     guard pool.status?.observedGeneration != nil else {
-      if readiness.state != .ready {
+      if readiness.state == .stalled {
         recorder.record(.warning, reason: readiness.reason, readiness.message, on: pool)
       }
       return
@@ -225,15 +239,12 @@ extension Readiness {
           decision.entry == nil ? "the pool is ignored" : "the last valid version remains in use"
         self.init(
           .stalled, reason: error.reason.rawValue, message: "\(error) (\(consequence))")
-      } else {
+      } else if isUsed {
         self.init(
           .ready, reason: ReadinessReason.accepted.rawValue,
-          message: isUsed
-            ? "the pool was added to \(configMap)"
-            : """
-            the pool is valid and takes effect when a MetalLB resource named \
-            \(MetalLB.singletonName) is created
-            """)
+          message: "the pool was added to \(configMap)")
+      } else {
+        self = .unserved
       }
     }
   }

@@ -17,9 +17,16 @@ struct ConflictMarkReconciler: SingletonReconciler {
   let time: TimeSource
   let trigger: Trigger
 
-  var watches: [Watch<Void>] { [.changes(of: addressPools), customResources.watchIncludingStatus] }
+  var watches: [Watch<Void>] {
+    [.changes(of: addressPools).optional, customResources.watchIncludingStatus.optional]
+  }
 
-  func waitUntilReady() { trigger.schedule() }
+  /// Waits for all objects. Their watches are optional only so that the other reconcilers do not wait for them.
+  func waitUntilReady() async throws {
+    try await addressPools.waitForSync()
+    for informer in customResources.informers { try await informer.waitForSync() }
+    trigger.schedule()
+  }
 
   func reconcile() async throws -> ReconcileResult {
     var sources = ConfigurationSources()
@@ -30,21 +37,22 @@ struct ConflictMarkReconciler: SingletonReconciler {
       sources.l2Advertisements, sources.bgpAdvertisements, sources.knownPeers, sources.communities,
     ]
     var delays: [Duration] = []
-    for object in kinds.joined() {
-      if let delay = try await updateMark(of: object) { delays.append(delay) }
+    let objects = Array(kinds.joined())
+    for object in objects {
+      if let delay = try await updateMark(of: object, among: objects) { delays.append(delay) }
     }
     return delays.min().map { .requeue(after: $0) } ?? .done
   }
 
   /// Returns the time after which the object must be checked again, if any.
-  private func updateMark<R: ConfigurationResource>(of object: R) async throws -> Duration? {
+  private func updateMark<R: ConfigurationResource>(
+    of object: R, among objects: [any ConfigurationResource]
+  ) async throws -> Duration? {
     let value: JSONValue
-    switch LostConflictMark.step(
-      for: object.metadata, conditions: object.status?.conditions ?? [], now: time.wallClock)
-    {
+    switch LostConflictMark.step(for: object, among: objects, now: time.wallClock) {
     case .keep: return nil
     case .recheck(let delay): return delay
-    case .add: value = "true"
+    case .set(let winners): value = .string(winners)
     case .remove: value = .null
     }
     let metadata: JSONValue = [

@@ -33,9 +33,9 @@ struct IgnoredMetalLBReconciler: Reconciler {
     let platform = PlatformSupport(
       platformScanner.platformInfo, loadBalancerClass: object.spec?.loadBalancerClass,
       extensions: object.spec?.extensions)
-    guard
-      try await reporter.report(MetalLBConditions(problem: problem, platform: platform), on: object)
-    else { return .done }
+    let status = MetalLBConditions(
+      problem: problem, platform: platform, isPlatformKnown: platformScanner.hasScanned)
+    guard try await reporter.report(status, on: object) else { return .done }
     reporter.logger.warning(
       "ignoring MetalLB resource",
       metadata: ["object": "\(name)", "reason": "\(problem.reason.rawValue)"])

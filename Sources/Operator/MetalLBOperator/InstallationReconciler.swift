@@ -22,6 +22,8 @@ final class InstallationReconciler: SingletonReconciler {
   private let serviceAccounts: Informer<ServiceAccount>
   private let configurationStates: Informer<ConfigurationState>
   private let l2Advertisements: Informer<L2Advertisement>
+  /// One informer for each CRD, because the operator may not list the CRDs of other applications.
+  private let definitions: [Informer<InstalledCRD>]
   /// The cluster-wide settings, or `nil` if the platform is not OpenShift.
   private let openShift: OpenShiftSettings?
   private let platformScanner: PlatformScanner
@@ -60,6 +62,11 @@ final class InstallationReconciler: SingletonReconciler {
     configurationStates = Informer(
       client: client, namespace: metalLBs.namespace, isOptional: true, time: time, logger: logger)
     l2Advertisements = addressPoolReconciler.customResources.l2Advertisements
+    definitions = InstalledCRD.names.map {
+      Informer(
+        client: client, fieldSelector: "metadata.name=\($0)", isOptional: true, time: manager.time,
+        logger: manager.logger)
+    }
     self.client = InstallationClient(
       client: client, objects: objects, environment: options.environment,
       recorder: reporter.recorder, logger: logger)
@@ -70,6 +77,7 @@ final class InstallationReconciler: SingletonReconciler {
     [configurationStates, serviceAccounts]
       + objects.informers
       + openShiftInformers
+      + definitions
   }
 
   private var openShiftInformers: [Informer<LiveObject>] {
@@ -92,7 +100,7 @@ final class InstallationReconciler: SingletonReconciler {
       },
       .changes(of: serviceAccounts) {
         $0.old?.metadata.uid != $0.new?.metadata.uid
-      },
+      }.optional,
       // Watch L2Advertisements, because they define floating IP hooks. The network policies must allow the controller
       // to reach these hooks.
       .changes(of: l2Advertisements) { $0.isGenerationChange },
@@ -103,10 +111,17 @@ final class InstallationReconciler: SingletonReconciler {
         change.old?.frrRejection != change.new?.frrRejection
           || change.old?.contestedServices ?? [] != change.new?.contestedServices ?? []
           || change.old?.hostRulesFailure != change.new?.hostRulesFailure
-      },
-      platformScanner.watch,
+      }.optional,
+      platformScanner.watch.optional,
+      .syncs(of: informers),
     ]
-    return watches + openShiftInformers.map { .changes(of: $0) }
+    let definitionWatches: [Watch<Void>] = definitions.map { informer in
+      .changes(of: informer, waitsForSync: false) {
+        $0.old?.isOutdated == true || $0.new?.isOutdated == true
+      }
+    }
+    return watches + openShiftInformers.map { .changes(of: $0).optional }
+      + definitionWatches
   }
 
   func waitUntilReady() {
@@ -132,20 +147,26 @@ final class InstallationReconciler: SingletonReconciler {
       options: options, cluster: clusterInfo, now: time.now, wallClock: time.wallClock)
     snapshot.history = history.withLock { $0 }
     snapshot.metalLB = metalLBs.informer.store[metalLBs.singletonKey]
+    snapshot.unlistedKinds = objects.unlistedKinds
     for key in objects.keys { try snapshot.setObject(objects.object(key), for: key) }
     snapshot.lastApplied = objects.lastApplied
     snapshot.unservedKinds = objects.unservedKinds
     snapshot.writeConflicts = objects.conflicts
-    if serviceAccounts.unavailableError == nil {
+    if serviceAccounts.hasSynced, serviceAccounts.unavailableError == nil {
       snapshot.serviceAccounts = serviceAccounts.store.values
     }
     snapshot.hasFloatingIPHooks = l2Advertisements.store.values.contains {
       $0.spec?.extensions?.floatingIPHook != nil
     }
+    snapshot.outdatedCRDs = definitions.flatMap(\.store.values).filter(\.isOutdated)
+      .map(\.metadata.name)
+    snapshot.isPlatformKnown = platformScanner.hasScanned
     snapshot.platformInfo = platformScanner.platformInfo
     snapshot.speakerReports = SpeakerReports(states: configurationStates.store.values)
     snapshot.configMapWriteFailure = configMapWriteFailure.withLock { $0 }
-    if let tls = openShift?.tls { snapshot.options.environment.tls = tls }
+    if let tls = openShift?.tls(initially: clusterInfo.tls) {
+      snapshot.options.environment.tls = tls
+    }
     snapshot.networkOperator = openShift?.networkOperator
     snapshot.network = openShift?.network
     return snapshot

@@ -21,14 +21,17 @@ struct MetalLBConditions: Sendable, Hashable {
   /// The problem that sets the `Degraded` condition, if any.
   var problem: Problem?
   var platform = PlatformSupport.supported
+  /// Whether the platform has been checked. If not, the `PlatformSupported` condition is left unchanged.
+  var isPlatformKnown = true
 
   /// Returns the conditions in a fixed order. A condition keeps its transition time while its status is unchanged.
   func conditions(
     generation: Int64?, previous: [Condition], now: Timestamp
   ) -> [Condition] {
-    MetalLB.ConditionType.allCases.map { type in
+    MetalLB.ConditionType.allCases.compactMap { type -> Condition? in
       let (status, reason, message) = state(of: type)
       let old = previous.first { $0.type == type.rawValue }
+      if type == .platformSupported, !isPlatformKnown { return old }
       return Condition(
         type: type.rawValue, status: status, observedGeneration: generation,
         lastTransitionTime: old?.status == status ? old?.lastTransitionTime ?? now : now,
@@ -85,24 +88,23 @@ extension MetalLBConditions.Problem {
   private static func effect(of reason: MetalLBReason) -> Effect {
     switch reason {
     case .failedToSync, .waitingForNetworkOperator: .delaysRollout
-    case .monitorsUnavailable, .nodeFailureUnavailable, .rejectedByFRR, .nodesNotReady:
+    case .monitorsUnavailable, .nodeFailureUnavailable, .rejectedByFRR, .nodesNotReady,
+      .outdatedCRDs:
       .unrelatedToRollout
     // Every other problem keeps the workloads from matching the spec.
     default: .blocksRollout
     }
   }
 
-  static let openShiftManifestAdvice =
-    "on OpenShift, install MetalLB with metallb-operator-openshift.yaml or the OpenShift OLM bundle"
-
-  /// Returns the problem to report if the operator lacks permission to manage the speakers'
-  /// SecurityContextConstraints.
-  static func missingOpenShiftPermissions(_ message: String) -> Self {
-    Self(
-      reason: .openShiftManifestRequired,
+  /// Returns the problem to report if CRDs lack fields that this version uses, or `nil` if there are none.
+  static func outdatedCRDs(_ names: [String]) -> Self? {
+    guard !names.isEmpty else { return nil }
+    return Self(
+      reason: .outdatedCRDs,
       message: """
-        the operator cannot grant the speakers access to the host network: \(message); \
-        \(openShiftManifestAdvice)
+        the API server drops fields such as spec.extensions, because these CRDs come from upstream or from an \
+        older version: \(names.joined(separator: ", ")); disable the installer that applies them, apply this \
+        version's manifest or chart again, and then apply your resources again
         """)
   }
 

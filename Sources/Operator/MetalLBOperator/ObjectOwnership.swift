@@ -50,11 +50,17 @@ extension LiveObject {
   }
 }
 
+extension ResourceKind {
+  /// Whether the operator deploys the workloads even if it cannot list its objects of this kind.
+  var isOptional: Bool {
+    self == NetworkPolicy.resource || self == Service.resource || group == Monitors.group
+  }
+}
+
 extension ObjectKey {
   /// Whether MetalLB assigns and announces addresses without the object.
   var isOptional: Bool {
-    resource == NetworkPolicy.resource || resource.group == Monitors.group
-      || resource == Service.resource && name.name != ObjectName.frrK8sWebhookService
+    resource.isOptional && name.name != ObjectName.frrK8sWebhookService
       || resource == Secret.resource && name.name == ObjectName.metricsTokenSecret
       || belongsToOperator
   }

@@ -26,9 +26,12 @@ struct OpenShiftSettings: Sendable {
 
   var informers: [Informer<LiveObject>] { [apiServers, clusterOperators, networks] }
 
-  /// The cluster-wide TLS settings for servers, or `nil` if there are none.
-  var tls: OperatorEnvironment.TLSOptions? {
-    apiServers.store.values.first.map { TLSProfile.options($0.value) }
+  /// Returns the cluster-wide TLS settings for servers, or `nil` if there are none.
+  ///
+  /// - Parameter initial: The settings that were read at startup, which apply until the informer has synced.
+  func tls(initially initial: OperatorEnvironment.TLSOptions?) -> OperatorEnvironment.TLSOptions? {
+    guard apiServers.hasSynced else { return initial }
+    return apiServers.store.values.first.map { TLSProfile.options($0.value) }
   }
 
   /// Calls the handler with the TLS settings whenever they may have changed.

@@ -42,6 +42,7 @@ extension Operator {
         client: client, namespace: namespace, time: time, logger: logger),
       configMaps: Informer(
         client: client, kind: ConfigMap.resource, namespace: namespace, time: time, logger: logger),
+      deployments: Informer(client: client, namespace: namespace, time: time, logger: logger),
       objects: objects, client: client, statusWriter: reporter.statusWriter, recorder: recorder,
       logger: logger,
       trigger: manager.makeTrigger(maximumDelay: Self.maximumRetryDelay))
@@ -55,6 +56,11 @@ extension Operator {
       customResources: addressPools.customResources,
       client: client, time: time, trigger: manager.makeTrigger(maximumDelay: Self.maximumRetryDelay)
     )
+    let statuses = FallbackStatusReconciler(
+      metalLBs: metalLBs, deployments: addressPools.deployments,
+      customResources: addressPools.customResources, environment: options.environment,
+      client: client, time: time, trigger: manager.makeTrigger(maximumDelay: Self.maximumRetryDelay)
+    )
     let ignored = IgnoredMetalLBReconciler(
       metalLBs: metalLBs, reporter: reporter, platformScanner: scanner,
       queue: manager.makeQueue(maximumDelay: Self.maximumRetryDelay))
@@ -65,6 +71,7 @@ extension Operator {
     manager.add(installation, name: "installation")
     manager.add(addressPools, name: "addresspools")
     manager.add(conflictMarks, name: "conflicts")
+    manager.add(statuses, name: "statuses")
     manager.add(ignored, name: "ignored")
     readinessCheck.withLock {
       $0 = {

@@ -15,6 +15,7 @@ package import Timekeeping
 /// ```
 /// MetalLB, owned objects ─▶ InstallationReconciler ───▶ workloads, conditions, events
 /// AddressPools ───────────▶ AddressPoolReconciler ────▶ ConfigMap `config`, conditions, events
+/// other configuration ────▶ FallbackStatusReconciler ─▶ conditions, while no controller writes them
 /// other MetalLB objects ──▶ IgnoredMetalLBReconciler ─▶ conditions, events
 /// ```
 ///

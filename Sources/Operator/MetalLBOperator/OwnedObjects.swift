@@ -68,14 +68,16 @@ final class OwnedObjects: Sendable {
     }
   }
 
-  /// Watches all owned objects.
+  /// Watches all owned objects. The watch does not wait for optional kinds; see ``unlistedKinds``.
   ///
   /// - Parameter handler: Called once ``object(_:)`` reflects a change. It is also called when a repair is
   ///   postponed. In that case, `repairDelay` is how long to wait before reapplying the object.
   func watch(
     _ handler: @escaping @Sendable (ObjectKey, _ repairDelay: Duration?) -> Void
   ) -> Watch<Void> {
-    Watch(waitingFor: informers) { _ in self.events.subscribe { handler($0.key, $0.repairDelay) } }
+    Watch(waitingFor: informers.filter { !$0.kind.isOptional }) { _ in
+      self.events.subscribe { handler($0.key, $0.repairDelay) }
+    }
   }
 
   /// Returns the last known state of an object, or `nil` if it does not exist or lacks the inventory label.
@@ -96,6 +98,9 @@ final class OwnedObjects: Sendable {
   var lastApplied: [ObjectKey: RenderedObject] {
     applyHistory.withLock { $0.mapValues(\.lastAppliedObject) }
   }
+
+  /// The kinds whose informer has not synced.
+  var unlistedKinds: Set<ResourceKind> { Set(informers.filter { !$0.hasSynced }.map(\.kind)) }
 
   /// The kinds whose informer got a 404.
   var unservedKinds: Set<ResourceKind> {

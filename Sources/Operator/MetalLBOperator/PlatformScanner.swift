@@ -13,7 +13,7 @@ import Timekeeping
 /// The scanner reads one page at a time and keeps only the findings. It skips a kind if RBAC denies access,
 /// because the check is advisory and must not warn without evidence.
 final class PlatformScanner: ServiceLifecycle.Service {
-  /// Sends an event when the findings change.
+  /// Sends an event after the first successful scan, and when the findings change.
   let changes = EventSource<Void>()
   private let client: APIClient
   private let namespace: String
@@ -25,6 +25,7 @@ final class PlatformScanner: ServiceLifecycle.Service {
 
   private struct State {
     var platformInfo: PlatformInfo
+    var hasScanned = false
     /// The resources that the last scan skipped because access was forbidden.
     var forbiddenResources: Set<String> = []
   }
@@ -43,6 +44,9 @@ final class PlatformScanner: ServiceLifecycle.Service {
   }
 
   var platformInfo: PlatformInfo { state.withLock { $0.platformInfo } }
+
+  /// Whether a scan has succeeded. Until then, ``platformInfo`` contains only the version.
+  var hasScanned: Bool { state.withLock { $0.hasScanned } }
 
   /// Whether the namespace still contains the speakers of upstream's chart, which a migration is about to delete.
   private var isMigrating: Bool {
@@ -77,7 +81,9 @@ final class PlatformScanner: ServiceLifecycle.Service {
       logger.debug("platform check failed", metadata: ["error": "\(error.plainText)"])
       return false
     }
-    if state.withLock({ exchange(&$0.platformInfo, with: found) }) != found { changes.send(()) }
+    let hasChanged = state.withLock { exchange(&$0.platformInfo, with: found) } != found
+    let isFirstScan = !state.withLock { exchange(&$0.hasScanned, with: true) }
+    if hasChanged || isFirstScan { changes.send(()) }
     return true
   }
 
@@ -101,10 +107,11 @@ final class PlatformScanner: ServiceLifecycle.Service {
         }
       }
     }
-    try await skippingIfForbidden("kube-proxy") {
-      let name = "kube-proxy"
-      if let map = try await client.find(ConfigMap.self, name, namespace: "kube-system") {
-        platformInfo.add(kubeProxy: map)
+    for key in PlatformInfo.configMaps {
+      try await skippingIfForbidden(key.name) {
+        if let found = try await client.find(ConfigMap.self, key.name, namespace: key.namespace) {
+          platformInfo.add(configMap: found)
+        }
       }
     }
     return platformInfo

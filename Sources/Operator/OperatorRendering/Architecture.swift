@@ -1,4 +1,4 @@
-import KubernetesAPI
+package import KubernetesAPI
 
 /// A CPU architecture for which the image can be built.
 package enum Architecture: String, Sendable, CaseIterable {
@@ -14,6 +14,17 @@ package enum Architecture: String, Sendable, CaseIterable {
     let architectures = names.compactMap { Architecture(rawValue: String($0).trimmingSpaces) }
     return architectures.count == names.count ? architectures : nil
   }
+
+  /// Returns the architectures to which a rendered Pod's affinity restricts it, or `nil` if there is no restriction.
+  package static func required(by affinity: JSONValue) -> [Architecture]? {
+    let requirement = affinity[path: termsPath]?[0]?["matchExpressions"]?.arrayValue?.last
+    guard requirement?["key"]?.stringValue == nodeLabel else { return nil }
+    return requirement?["values"]?.arrayValue?.compactMap(\.stringValue).compactMap(Self.init)
+  }
+
+  fileprivate static let termsPath = [
+    "nodeAffinity", "requiredDuringSchedulingIgnoredDuringExecution", "nodeSelectorTerms",
+  ]
 }
 
 extension PodSpec {
@@ -26,9 +37,7 @@ extension PodSpec {
       "key": .string(Architecture.nodeLabel), "operator": "In",
       "values": .strings(architectures.map(\.rawValue)),
     ]
-    let path = [
-      "nodeAffinity", "requiredDuringSchedulingIgnoredDuringExecution", "nodeSelectorTerms",
-    ]
+    let path = Architecture.termsPath
     var restricted = affinity ?? [:]
     // A node needs to match only one term, so each term gets the requirement.
     let terms = restricted[path: path]?.arrayValue?.map { term -> JSONValue in

@@ -23,7 +23,7 @@ enum ControllerDeployment {
       [Volume(name: "cert", secret: certificate)]
       + input.metricsCertificateVolumes(for: .controller)
     pod.apply(configuration)
-    pod.restrict(to: input.environment.images.controllerArchitectures)
+    pod.restrict(to: input.environment.images.requiredArchitectures)
 
     let labels = ObjectLabels.pod(ComponentName.controller)
     if input.usesFastNodeFailure { NodeFailure.addTopologySpread(to: &pod, labels: labels) }
@@ -43,16 +43,12 @@ enum ControllerDeployment {
 
   private static func container(_ input: RenderingInput, resources: JSONValue?) -> Container {
     let images = input.environment.images
-    let generation = images.controllerGeneration
     var container = Container(
       name: ComponentName.controller, image: images.controller.description)
     // Always set the command, because one image contains every component. The controller binary has the same path in
     // upstream's image.
     container.command = ["/controller"]
-    container.args =
-      input.commonArguments(generation)
-      + (generation == .configMap ? [] : ["--webhook-mode=disabled"])
-      + input.tlsArguments(generation)
+    container.args = input.commonArguments + ["--webhook-mode=disabled"] + input.tlsArguments
     container.env =
       [
         EnvVar(name: "METALLB_POD_NAME", fieldPath: "metadata.name"),
@@ -65,7 +61,7 @@ enum ControllerDeployment {
         EnvVar(name: ExtensionVariable.speakers, value: FeatureState.disabled.rawValue))
     }
     container.ports = [.tcp("metricshttps", input.environment.ports.metrics)]
-    input.setProbes(of: &container, generation)
+    input.setProbes(of: &container)
     container.resources = resources
     container.securityContext = .restricted()
     container.volumeMounts =

@@ -12,8 +12,6 @@ struct FRRContainers {
   let metricsPort: Int
   /// The resource requirements of the FRR container. FRR's sessions drop if it is starved of CPU time.
   let resources: JSONValue?
-  /// Whether frr-metrics serves HTTP instead of HTTPS, as it does in older upstream releases.
-  var usesPlainHTTP = false
 
   private var image: String { input.environment.images.effectiveFRRImage }
 
@@ -68,10 +66,9 @@ struct FRRContainers {
   func metricsContainer(securityContext context: SecurityContext?) -> Container {
     var container = Container(name: "frr-metrics", image: image)
     container.command = ["/etc/frr_metrics/frr-metrics"]
-    container.args = ["--metrics-port=\(metricsPort)"]
-    if !usesPlainHTTP {
-      container.args? += ["--metrics-bind-address=0.0.0.0"] + certificateArguments + input.tlsFlags
-    }
+    container.args =
+      ["--metrics-port=\(metricsPort)", "--metrics-bind-address=0.0.0.0"] + certificateArguments
+      + input.tlsFlags
     container.env = [EnvVar(name: "VTYSH_HISTFILE", value: "/dev/null")]
     container.ports = [.tcp("frrmetricshttps", metricsPort)]
     container.securityContext = context
@@ -90,7 +87,7 @@ struct FRRContainers {
 
   /// The frr-metrics endpoint that checks the health of all FRR daemons.
   private var healthEndpoint: Probe.HTTPGet {
-    .init(path: "/livez", port: .int(metricsPort), scheme: usesPlainHTTP ? nil : "HTTPS")
+    .init(path: "/livez", port: .int(metricsPort), scheme: "HTTPS")
   }
 
   // MARK: Volumes

@@ -60,7 +60,7 @@ enum FRRK8sDaemonSet {
       [
         "--node-name=$(NODE_NAME)", "--namespace=$(NAMESPACE)",
         "--metrics-bind-address=0.0.0.0:\(ports.frrK8sMetrics)", "--log-level=\(input.logLevel)",
-      ] + alwaysBlockArguments(input) + input.tlsArguments()
+      ] + alwaysBlockArguments(input) + input.tlsArguments
     container.env =
       SpeakerDaemonSet.frrVariables + [
         EnvVar(name: "NODE_NAME", fieldPath: "spec.nodeName"),

@@ -4,7 +4,9 @@ import MetalLBAPI
 extension Installation {
   /// The default resource requests of the installation's containers. They are overridden by
   /// `controllerConfig.resources` if that field is set.
-  static let defaultResources: JSONValue = ["requests": ["cpu": "50m", "memory": "20Mi"]]
+  ///
+  /// The containers need a CPU request, because the API server rejects changes if a webhook does not respond in time.
+  static let defaultResources: JSONValue = ["requests": ["cpu": "50m", "memory": "64Mi"]]
 
   /// Returns a Deployment that is part of the installation, with a single unprivileged container.
   ///
@@ -16,7 +18,7 @@ extension Installation {
     var pod = PodSpec()
     pod.serviceAccountName = account
     pod.terminationGracePeriodSeconds = 10
-    pod.securityContext = .unprivileged(on: platform)
+    pod.securityContext = .unprivileged(on: omitsUserIDs ? .openshift : platform)
     let controller = metalLBSpec.controllerConfig
     pod.nodeSelector = PodSpec.nodeSelector(adding: metalLBSpec.controllerNodeSelector)
     pod.tolerations = metalLBSpec.controllerTolerations
@@ -26,7 +28,8 @@ extension Installation {
     pod.restrict(to: architectures)
     pod.priorityClassName = controller?.priorityClassName
     var container = container
-    container.resources = controller?.resources ?? container.resources
+    container.resources =
+      controller?.resources ?? (omitsDefaultRequests ? nil : Self.defaultResources)
     pod.containers = [container]
     var spec = Deployment.Spec(
       selector: LabelSelector(matchLabels: selector),

@@ -31,6 +31,10 @@ package struct Installation: Sendable {
   /// The spec of the MetalLB resource. Its scheduling settings and resource requirements for the controller also
   /// apply to the operator and the webhook server.
   package var metalLBSpec = MetalLB.Spec()
+  /// Whether the operator and the webhook server have no default resource requests, so that those of a LimitRange apply.
+  package var omitsDefaultRequests = false
+  /// Whether the operator and the webhook server have no fixed user and group, even in the manifest for Kubernetes.
+  package var omitsUserIDs = false
   /// The API server ports to allow in the network policies of the operator and the webhook server.
   ///
   /// If empty, all TCP ports are allowed. Allowing only the Service's port is not enough: a network plugin may match

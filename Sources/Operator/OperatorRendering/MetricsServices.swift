@@ -14,7 +14,7 @@ enum MetricsServices {
 
   private static func service(_ target: MetricsTarget, _ input: RenderingInput) -> Service {
     var annotations = [
-      "prometheus.io/scrape": "true", "prometheus.io/scheme": target.scheme(input),
+      "prometheus.io/scrape": "true", "prometheus.io/scheme": "https",
     ]
     if target == .frrK8s { annotations["prometheus.io/scheme"] = nil }
     if input.platform == .openshift {
@@ -68,16 +68,6 @@ enum MetricsTarget: String, CaseIterable {
 
   /// The name of the Secret that holds the OpenShift-issued certificate for the metrics Service.
   var certificateSecretName: String { "\(rawValue)-certs-secret" }
-
-  /// Returns the URL scheme of `/metrics`. Older upstream images serve it over HTTP without authorization.
-  func scheme(_ input: RenderingInput) -> String {
-    let images = input.environment.images
-    return switch self {
-    case .controller: images.controllerGeneration >= .secureMetrics ? "https" : "http"
-    case .speaker: images.speakerGeneration >= .secureMetrics ? "https" : "http"
-    case .frrK8s: "https"
-    }
-  }
 
   /// Returns the names and numbers of the ports that serve `/metrics`.
   func ports(_ input: RenderingInput) -> [(name: String, port: Int)] {

@@ -45,12 +45,10 @@ package enum Monitors {
   ) -> RenderedObject {
     let endpoints = target.ports(input).map { port in
       var endpoint: JSONObject = [
-        "port": .string(port.name), "honorLabels": true, "scheme": .string(target.scheme(input)),
+        "port": .string(port.name), "honorLabels": true, "scheme": "https",
       ]
-      if endpoint["scheme"] == "https" {
-        endpoint["bearerTokenFile"] = "/var/run/secrets/kubernetes.io/serviceaccount/token"
-        endpoint["tlsConfig"] = tlsConfig(target, input)
-      }
+      endpoint["bearerTokenFile"] = "/var/run/secrets/kubernetes.io/serviceaccount/token"
+      endpoint["tlsConfig"] = tlsConfig(target, input)
       if target == .frrK8s { endpoint["metricRelabelings"] = frrK8sRelabelings }
       return JSONValue.object(endpoint)
     }
@@ -67,15 +65,13 @@ package enum Monitors {
         "port": .string(port.name),
         "path": "/metrics",
         "honorLabels": true,
-        "scheme": .string(target.scheme(input)),
+        "scheme": "https",
       ]
-      if endpoint["scheme"] == "https" {
-        endpoint["authorization"] = [
-          "credentials": ["name": .string(ObjectName.metricsTokenSecret), "key": "token"]
-        ]
-        // A PodMonitor has no CA to verify the certificates against.
-        endpoint["tlsConfig"] = ["insecureSkipVerify": true]
-      }
+      endpoint["authorization"] = [
+        "credentials": ["name": .string(ObjectName.metricsTokenSecret), "key": "token"]
+      ]
+      // A PodMonitor has no CA to verify the certificates against.
+      endpoint["tlsConfig"] = ["insecureSkipVerify": true]
       if target == .frrK8s { endpoint["metricRelabelings"] = frrK8sRelabelings }
       return JSONValue.object(endpoint)
     }

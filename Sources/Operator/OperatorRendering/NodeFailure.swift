@@ -150,6 +150,6 @@ extension RenderingInput {
   /// support this and cannot run with two replicas.
   var usesFastNodeFailure: Bool {
     requestsFastNodeFailure && supportsAdmissionPolicies
-      && !environment.images.hasUpstreamController
+      && !environment.images.areUpstreamImages
   }
 }

@@ -36,7 +36,6 @@ package enum OperatorDeployment {
       .tcp("webhook", WebhookServerNames.port), .tcp("metricshttps", metricsPort),
       .tcp("health", 8080),
     ]
-    container.resources = Installation.defaultResources
     container.livenessProbe = .http(
       .init(path: "/healthz", port: 8080), .liveness, initialDelay: 15, period: 20)
     container.readinessProbe = .http(

@@ -19,7 +19,7 @@ extension OperatorEnvironment {
     let apiServerPort = reader.port("KUBERNETES_API_PORT")
     let servicePort = reader.port("KUBERNETES_SERVICE_PORT")
     let minimumVersion = reader.semanticVersion("CNO_MIN_FRRK8S_VERSION")
-    let upstreamOverride = reader.boolean("UPSTREAM_IMAGES")
+    let areUpstreamImages = reader.boolean("UPSTREAM_IMAGES") ?? false
     let architectures = reader.architectures("IMAGE_ARCHITECTURES")
     guard let controller, let speaker, reader.problems.isEmpty else {
       throw OperatorEnvironmentError(problems: reader.problems)
@@ -28,7 +28,7 @@ extension OperatorEnvironment {
       namespace: namespace,
       images: Images(controller: controller, speaker: speaker, frr: frr, frrK8s: frrK8s),
       ports: ports)
-    images.upstreamOverride = upstreamOverride
+    images.areUpstreamImages = areUpstreamImages
     images.architectures = architectures
     self.monitors = monitors
     serviceMonitorsAreOptional = reader.serviceMonitorsAreOptional

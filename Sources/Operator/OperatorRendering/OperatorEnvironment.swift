@@ -52,8 +52,8 @@ package struct OperatorEnvironment: Sendable, Hashable {
     /// The FRR image, or `nil` to use the same image as upstream's charts.
     package var frr: ImageReference?
     package var frrK8s: ImageReference?
-    /// The value of `UPSTREAM_IMAGES`, which overrides the detection of upstream's images, or `nil` if it is not set.
-    package var upstreamOverride: Bool?
+    /// The value of `UPSTREAM_IMAGES`: whether the controller and speaker images are builds of upstream 0.16 or later.
+    package var areUpstreamImages = false
     /// The architectures of this project's image. If empty, Pods can run on nodes of any architecture.
     var architectures: [Architecture] = []
 
@@ -67,29 +67,11 @@ package struct OperatorEnvironment: Sendable, Hashable {
       self.frrK8s = frrK8s
     }
 
-    /// Whether the controller and speaker images are upstream's. By default, this is inferred from their names:
-    /// upstream has two images, `…/controller` and `…/speaker`, whereas this project has one.
-    package var areUpstreamImages: Bool {
-      isUpstreamImage(controller, for: ComponentName.controller)
-        && isUpstreamImage(speaker, for: ComponentName.speaker)
-    }
+    /// The architectures that the controller and the speakers are restricted to. Those of upstream's images are unknown.
+    var requiredArchitectures: [Architecture] { areUpstreamImages ? [] : architectures }
 
-    package var hasUpstreamController: Bool {
-      isUpstreamImage(controller, for: ComponentName.controller)
-    }
-
-    /// The architectures that the controller is restricted to. Those of upstream's images are unknown.
-    var controllerArchitectures: [Architecture] { hasUpstreamController ? [] : architectures }
-
-    /// The architectures that the speakers are restricted to.
-    var speakerArchitectures: [Architecture] {
-      isUpstreamImage(speaker, for: ComponentName.speaker) ? [] : architectures
-    }
-
-    /// Returns whether a component's image is an upstream image.
-    func isUpstreamImage(_ image: ImageReference, for component: String) -> Bool {
-      upstreamOverride ?? (image.name == component)
-    }
+    /// Whether the images accept `--health-probe-port`, which upstream added in 0.16.1.
+    var hasProbePort: Bool { !(areUpstreamImages && speaker.tag == "v0.16.0") }
 
     /// The configured FRR image, or the default image if none is configured.
     var effectiveFRRImage: String { frr?.description ?? OperatorEnvironment.defaultFRRImage }

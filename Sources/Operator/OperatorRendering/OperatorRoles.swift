@@ -27,11 +27,15 @@ extension Roles {
       // Services.
       .allow(["list"], "nodes"),
       .allow(["list"], "daemonsets", "deployments", group: "apps"),
-      // The operator reads the API server's ports for its network policies, and the kube-proxy settings to check for
-      // strict ARP. Both objects are in system namespaces. A Role there would not work, because kustomize would move it
-      // to the installation's namespace.
+      // The operator reads the API server's ports for its network policies, and two ConfigMaps for the platform check.
+      // These objects are in system namespaces. A Role there would not work, because kustomize would move it to the
+      // installation's namespace.
       .allow(["get"], "endpointslices", group: "discovery.k8s.io", named: ["kubernetes"]),
-      .allow(["get"], "configmaps", named: ["kube-proxy"]),
+      .allow(["get"], "configmaps", named: PlatformInfo.configMaps.map(\.name)),
+      // The operator reports CRDs that another installer has replaced.
+      .allow(
+        Verbs.read, InstalledCRD.resource.plural, group: InstalledCRD.resource.group,
+        named: InstalledCRD.names),
       .allow(
         ["create", "delete", "get", "patch"], webhooks.plural, group: webhooks.group,
         named: [ObjectName.frrK8sWebhookConfiguration]),
@@ -109,6 +113,11 @@ extension Roles {
       .allow(
         ["patch"], "addresspools", "bgpadvertisements", "bgppeers", "communities", "ipaddresspools",
         "l2advertisements", group: metalLBGroup),
+      // The operator writes these statuses while no controller does.
+      .allow(
+        ["update"], "bfdprofiles/status", "bgpadvertisements/status", "bgppeers/status",
+        "communities/status", "ipaddresspools/status", "l2advertisements/status",
+        group: metalLBGroup),
       // Speakers use ConfigurationState objects to report that FRR has rejected their configuration.
       .allow(Verbs.read, "configurationstates", group: metalLBGroup),
       .allow(Verbs.lease, "leases", group: "coordination.k8s.io"),

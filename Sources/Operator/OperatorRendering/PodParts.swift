@@ -1,16 +1,12 @@
 import KubernetesAPI
-import LegacyConfiguration
 import MetalLBAPI
 
 /// The Pod settings that the controller and the speaker have in common.
 extension RenderingInput {
-  /// Returns the flags that come first on the command line of both the controller and the speaker.
-  func commonArguments(_ generation: ImageGeneration) -> [String] {
+  /// The flags that come first on the command line of both the controller and the speaker.
+  var commonArguments: [String] {
     var arguments = ["--port=\(environment.ports.metrics)"]
-    switch generation {
-    case .configMap: arguments.append("--config=\(LegacyDocument.configMapName)")
-    case .plainMetrics, .secureMetrics: break
-    case .healthPort, .current:
+    if environment.images.hasProbePort {
       arguments.append("--health-probe-port=\(environment.ports.liveness)")
     }
     arguments.append("--log-level=\(logLevel)")
@@ -18,10 +14,9 @@ extension RenderingInput {
     return arguments
   }
 
-  /// Returns the TLS flags that come last on the command line of both the controller and the speaker.
-  func tlsArguments(_ generation: ImageGeneration = .current) -> [String] {
-    guard generation >= .secureMetrics else { return [] }
-    return tlsFlags
+  /// The TLS flags that come last on the command line of both the controller and the speaker.
+  var tlsArguments: [String] {
+    tlsFlags
       + (platform == .openshift ? ["--metrics-cert-dir=\(MountPath.metricsCertificates)"] : [])
   }
 
@@ -39,20 +34,14 @@ extension RenderingInput {
     backend.environmentValue.map { [EnvVar(name: "METALLB_BGP_TYPE", value: $0)] } ?? []
   }
 
-  /// Sets the liveness and readiness probes of the controller or the speaker. `host` is the address to probe, or `nil`
-  /// for the Pod's address.
-  func setProbes(of container: inout Container, _ generation: ImageGeneration, host: String? = nil)
-  {
-    guard generation < .healthPort else {
-      return container.setProbes(port: environment.ports.liveness, host: host)
-    }
-    let port = environment.ports.metrics
-    container.setProbes(port: port, livenessPath: "/metrics", readinessPath: "/metrics")
-    guard generation == .secureMetrics else { return }
+  /// Sets the probes of the controller or the speaker. `host` is the address to probe, or `nil` for the Pod's address.
+  func setProbes(of container: inout Container, host: String? = nil) {
+    container.setProbes(port: environment.ports.liveness, host: host)
+    guard !environment.images.hasProbePort else { return }
     // Use TCP probes, because the kubelet is not authorized to read the metrics endpoint.
     for probe in [\Container.livenessProbe, \.readinessProbe] {
       container[keyPath: probe]?.httpGet = nil
-      container[keyPath: probe]?.tcpSocket = ["port": .integer(Int64(port))]
+      container[keyPath: probe]?.tcpSocket = ["port": .integer(Int64(environment.ports.metrics))]
     }
   }
 
@@ -87,13 +76,13 @@ extension Container {
   ///
   /// - Parameter host: The address to probe, or `nil` for the Pod's address.
   mutating func setProbes(
-    port: Int, host: String? = nil, scheme: String? = nil, livenessPath: String = "/healthz",
+    port: Int, host: String? = nil, scheme: String? = nil,
     readinessPath: String = "/readyz"
   ) {
     func endpoint(_ path: String) -> Probe.HTTPGet {
       Probe.HTTPGet(path: path, port: .int(port), host: host, scheme: scheme)
     }
-    livenessProbe = .http(endpoint(livenessPath), .liveness, initialDelay: 10, period: 10)
+    livenessProbe = .http(endpoint("/healthz"), .liveness, initialDelay: 10, period: 10)
     readinessProbe = .http(endpoint(readinessPath), .readiness, initialDelay: 1, period: 2)
   }
 }

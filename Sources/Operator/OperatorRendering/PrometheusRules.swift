@@ -14,7 +14,7 @@ enum PrometheusRules {
     let options = input.environment.alerts
     let rules =
       configurationRules
-      + controllerRules(options, isUpstream: input.environment.images.hasUpstreamController)
+      + controllerRules(options, isUpstream: input.environment.images.areUpstreamImages)
       + (input.runsSpeakers ? speakerRules(options) : [])
     let alerts = rules.filter { !options.disabled.contains($0.name) }
       .map { $0.render(runbooksURL: input.environment.runbooksURL) }

@@ -18,6 +18,9 @@ package struct RenderingInput: Sendable, Hashable {
   /// The Linux capabilities of the speaker Pods that still use an earlier template. The SecurityContextConstraints
   /// continue to allow these capabilities.
   package var capabilitiesInUse: Set<String> = []
+  /// Whether the operator may create the speakers' SecurityContextConstraints on OpenShift. If not, admission chooses among
+  /// the constraints that an administrator has granted to the speakers.
+  package var managesSCC = true
   /// Whether the cluster supports ``NodeFailure/policy``.
   package var supportsAdmissionPolicies = true
   /// Whether to pull the speaker image onto the nodes before the speakers restart.
@@ -48,6 +51,9 @@ package struct RenderingInput: Sendable, Hashable {
   var spec: MetalLB.Spec { metalLB.spec ?? MetalLB.Spec() }
 
   var runsSpeakers: Bool { metalLB.runsSpeakers }
+
+  /// The SCC that the speakers' Pods require on OpenShift, if any.
+  var speakerSCC: String? { managesSCC ? ObjectName.speakerSecurityContextConstraints : nil }
 
   /// Whether the speakers' Pods contain FRR.
   var runsFRRInSpeaker: Bool { backend == .frr }

@@ -60,16 +60,16 @@ package enum SecurityContextConstraints {
 }
 
 extension PodTemplateSpec {
-  /// Creates a template whose Pods OpenShift admits only under the SCC `scc`.
+  /// Creates a template whose Pods OpenShift admits only under the SCC `scc`, unless it is `nil`.
   ///
   /// Without this requirement, OpenShift prefers any higher-priority SCC that the service account may use. One example
   /// is `anyuid`, which assigns no user, so the kubelet would refuse to start a container that must not run as root.
   init(
-    labels: [String: String], annotations: [String: String] = [:], spec: PodSpec, scc: String,
+    labels: [String: String], annotations: [String: String] = [:], spec: PodSpec, scc: String?,
     on platform: Platform
   ) {
     self.init(metadata: ObjectMeta(labels: labels, annotations: annotations), spec: spec)
-    if platform == .openshift {
+    if platform == .openshift, let scc {
       metadata.annotations[SecurityContextConstraints.requiredAnnotation] = scc
     }
   }

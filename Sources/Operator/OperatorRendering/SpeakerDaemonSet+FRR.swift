@@ -7,8 +7,7 @@ extension SpeakerDaemonSet {
   static func addFRR(to pod: inout PodSpec, _ input: RenderingInput) {
     let parts = FRRContainers(
       input: input, metricsPort: input.environment.ports.frrMetrics,
-      resources: input.priority(of: ComponentName.speaker).resources,
-      usesPlainHTTP: input.environment.images.speakerGeneration < .secureMetrics)
+      resources: input.priority(of: ComponentName.speaker).resources)
     pod.shareProcessNamespace = true
     pod.initContainers = [
       parts.copyFilesContainer,

@@ -21,7 +21,7 @@ enum SpeakerDaemonSet {
     pod.volumes = volumes(input)
     if input.runsFRRInSpeaker { addFRR(to: &pod, input) }
     pod.apply(configuration)
-    pod.restrict(to: input.environment.images.speakerArchitectures)
+    pod.restrict(to: input.environment.images.requiredArchitectures)
 
     let labels = ObjectLabels.pod(ComponentName.speaker)
     var annotations = configuration?.annotations ?? [:]
@@ -32,7 +32,7 @@ enum SpeakerDaemonSet {
         labels: ObjectLabels.podTemplate(
           ComponentName.speaker, adding: input.spec.extensions?.speakerLabels),
         annotations: annotations, spec: pod,
-        scc: ObjectName.speakerSecurityContextConstraints, on: input.platform))
+        scc: input.speakerSCC, on: input.platform))
     spec.updateStrategy = input.updateStrategy(ofDaemonSet: ComponentName.speaker)
     let name = ComponentName.speaker
     let metadata = input.metadata(name, component: name, annotations: priority.annotations)
@@ -41,21 +41,20 @@ enum SpeakerDaemonSet {
 
   private static func container(_ input: RenderingInput, resources: JSONValue?) -> Container {
     let ports = input.environment.ports
-    let generation = input.environment.images.speakerGeneration
     var container = Container(
       name: ComponentName.speaker, image: input.environment.images.speaker.description)
     container.command = ["/speaker"]
     container.args =
-      input.commonArguments(generation)
+      input.commonArguments
       + (input.ignoresExclusionLabel ? ["--ignore-exclude-lb"] : [])
-      + gratuitousARPArguments(input, generation) + externalFRRK8sArguments(input)
-      + input.tlsArguments(generation)
+      + gratuitousARPArguments(input) + externalFRRK8sArguments(input)
+      + input.tlsArguments
     container.env = variables(input)
     container.ports = [
       .tcp("metricshttps", ports.metrics), .tcp("memberlist-tcp", ports.memberlist),
       ContainerPort(name: "memberlist-udp", containerPort: ports.memberlist, protocol: .udp),
     ]
-    input.setProbes(of: &container, generation, host: "127.0.0.1")
+    input.setProbes(of: &container, host: "127.0.0.1")
     container.resources = resources
     container.securityContext = .restricted(adding: capabilities(input))
     container.volumeMounts = [
@@ -72,10 +71,9 @@ enum SpeakerDaemonSet {
     return container
   }
 
-  private static func gratuitousARPArguments(
-    _ input: RenderingInput, _ generation: ImageGeneration
-  ) -> [String] {
-    guard generation == .current,
+  /// Returns no flag for upstream's images, because upstream 0.16 does not have it.
+  private static func gratuitousARPArguments(_ input: RenderingInput) -> [String] {
+    guard !input.environment.images.areUpstreamImages,
       let interval = input.spec.speakerGratuitousARPInterval.flatMap({ Duration(goDuration: $0) }),
       interval > .zero
     else { return [] }

@@ -33,7 +33,7 @@ enum SpeakerImagePull {
     var spec = DaemonSet.Spec(
       selector: LabelSelector(matchLabels: labels),
       template: PodTemplateSpec(
-        labels: labels, spec: pod, scc: ObjectName.speakerSecurityContextConstraints,
+        labels: labels, spec: pod, scc: input.speakerSCC,
         on: input.platform))
     spec.template.metadata.annotations[AppliedImage.annotation] = container.image
     spec.updateStrategy = ["type": "RollingUpdate", "rollingUpdate": ["maxUnavailable": "100%"]]

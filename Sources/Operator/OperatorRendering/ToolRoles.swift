@@ -34,6 +34,11 @@ extension Roles {
       .allow(
         ["get"], "customresourcedefinitions", group: "apiextensions.k8s.io",
         named: WebhookServerNames.controller.convertedCRDs),
+      // `metallb status` compares the installation with its manifest.
+      .allow(["list"], "customresourcedefinitions", group: "apiextensions.k8s.io"),
+      .allow(
+        ["list"], "clusterrolebindings", "clusterroles", "rolebindings", "roles",
+        group: "rbac.authorization.k8s.io"),
       // A second installation takes over this binding.
       .allow(
         ["get"], "clusterrolebindings", group: "rbac.authorization.k8s.io",

@@ -23,20 +23,22 @@ extension Roles {
         "\(namespace):\(account)", accounts: [account],
         // The webhook checks peer and advertisement selectors against the nodes, and warns about Services that would
         // lose an address.
-        [.allow(["list"], "namespaces", "nodes", "services")]
-          + PolicyRule.clusterAddressRules(verbs: ["list"]) + PolicyRule.authDelegationRules)
+        [.allow(["list", "watch"], "namespaces", "nodes", "services")]
+          + PolicyRule.clusterAddressRules(verbs: ["list", "watch"])
+          + PolicyRule.authDelegationRules)
       + role(
         account, accounts: [account],
         [
           .allow(
-            ["list"], "addresspools", "bfdprofiles", "bgpadvertisements", "bgppeers",
-            "communities", "ipaddresspools", "l2advertisements", "metallbs", group: metalLBGroup),
+            ["list", "watch"], "addresspools", "bfdprofiles", "bgpadvertisements", "bgppeers",
+            "communities", "l2advertisements", "metallbs", group: metalLBGroup),
+          .allow(["list"], "ipaddresspools", group: metalLBGroup),
           // The speakers report their nodes' subnets, which the webhook compares with layer 2 pools.
-          .allow(["list"], "configurationstates", group: metalLBGroup),
+          .allow(["list", "watch"], "configurationstates", group: metalLBGroup),
           // The Pods show whether upstream speakers are present, in which case `localSharing` is rejected.
           .allow(["list"], "configmaps", "pods"),
           // If the MetalLB resource does not specify a backend, the webhook uses the backend of the running speakers.
-          .allow(["get"], "daemonsets", group: "apps", named: [ComponentName.speaker]),
+          .allow(["list", "watch"], "daemonsets", group: "apps", named: [ComponentName.speaker]),
         ])
   }
 

@@ -31,9 +31,6 @@ enum WebhookServerDeployment {
       + tlsVariables
     container.ports = [.tcp("webhook", WebhookServerNames.port), .tcp("metricshttps", 9120)]
     container.setProbes(port: 17472)
-    // The container needs a CPU request, because the API server rejects changes if the webhook does not respond in
-    // time.
-    container.resources = Installation.defaultResources
     container.securityContext = .restricted()
     return container
   }

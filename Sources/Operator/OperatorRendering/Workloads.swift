@@ -18,7 +18,7 @@ import KubernetesAPI
 package enum Workloads {
   package static func render(_ input: RenderingInput) throws -> [RenderedObject] {
     var objects: [RenderedObject] = []
-    if input.platform == .openshift, input.runsSpeakers {
+    if input.platform == .openshift, input.runsSpeakers, input.managesSCC {
       objects.append(SecurityContextConstraints.speaker(input))
     }
     if input.environment.createsNetworkPolicies {

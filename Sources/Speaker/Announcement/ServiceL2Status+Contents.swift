@@ -56,23 +56,28 @@ extension AddressOwners.Record {
         Dictionary(
           addresses.compactMap { owned in IPAddress(owned.address).map { ($0, owned.term) } },
           uniquingKeysWith: max)
-      },
-      successors: Self.parseSuccessors(
-        from: object.metadata.annotations[Self.successorAnnotation] ?? ""))
+      })
+    successors = parseSuccessors(from: object.metadata.annotations[Self.successorAnnotation] ?? "")
   }
 
-  /// The annotation that names the next owner of each address, for example
-  /// `192.0.2.1=worker-2,192.0.2.7=worker-3`. It is set on the current owner's status object.
+  /// The annotation that names the next owner of each address, for example `192.0.2.1=worker-2@4,192.0.2.7=worker-3@1`.
+  ///
+  /// It is set on the current owner's status object, which outlasts the move if the node owns other addresses of the
+  /// Service. Each entry therefore applies only to the owner's term after the `@`.
   package static let successorAnnotation = "metallb.io/successors"
 
-  package static func annotationValue(successors: [IPAddress: String]) -> String {
-    successors.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }.joined(separator: ",")
+  /// Returns the value of ``successorAnnotation`` that ends the terms in this record.
+  package func annotationValue(successors: [IPAddress: String]) -> String {
+    successors.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)@\(terms?[$0.key] ?? 0)" }
+      .joined(separator: ",")
   }
 
-  private static func parseSuccessors(from text: String) -> [IPAddress: String] {
+  private func parseSuccessors(from text: String) -> [IPAddress: String] {
     let pairs = text.split(separator: ",").compactMap { entry -> (IPAddress, String)? in
-      let parts = entry.split(separator: "=", maxSplits: 1)
-      guard parts.count == 2, let address = IPAddress(parts[0]) else { return nil }
+      let parts = entry.split { $0 == "=" || $0 == "@" }
+      guard parts.count == 3, let address = IPAddress(parts[0]),
+        Int64(parts[2]) == terms?[address] ?? 0
+      else { return nil }
       return (address, String(parts[1]))
     }
     return Dictionary(pairs) { first, _ in first }

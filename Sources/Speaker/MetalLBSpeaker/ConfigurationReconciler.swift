@@ -28,6 +28,8 @@ actor ConfigurationReconciler: Reconciler {
   nonisolated let queue: WorkQueue<Key>
   nonisolated let core: SpeakerCore
   nonisolated let informers: SpeakerInformers
+  /// Opens once a configuration with all BGP objects has been submitted to the core.
+  nonisolated let completed = Latch()
   let options: SpeakerOptions
   let configuration: ConfigurationTracker
   let recorder: EventRecorder
@@ -69,6 +71,9 @@ actor ConfigurationReconciler: Reconciler {
       },
       Watch(waitForSync: informers.waitForSync) { [informers] enqueue in
         informers.configuration.onChange { enqueue(.configuration) }
+        for informer in informers.configuration.bgpInformers {
+          informer.onSync { enqueue(.configuration) }
+        }
       },
     ]
   }
@@ -97,7 +102,7 @@ actor ConfigurationReconciler: Reconciler {
   func loadConfiguration() {
     metrics.reconcileCounter.increment()
     let labels = informers.node(named: options.nodeName)?.metadata.labels
-
+    let awaitedKinds = informers.configuration.awaitedKinds
     let update = configuration.update(for: .speaker(nodeLabels: labels ?? [:]))
     let assessment = update.assessment
     metrics.recordConfiguration(isStale: !assessment.isValid)
@@ -120,5 +125,12 @@ actor ConfigurationReconciler: Reconciler {
     }
     if update.hasPendingReports { queue.add(.configuration, after: DelayedProblems.delay) }
     core.submit(.configuration(assessment.configuration))
+    if awaitedKinds.isEmpty {
+      completed.open()
+    } else {
+      logger.warning(
+        "part of the BGP configuration has not been read yet; continuing without it",
+        metadata: ["kinds": "\(awaitedKinds.map(\.kind).sorted())"])
+    }
   }
 }

@@ -43,6 +43,8 @@ actor CoreReconciler: Reconciler {
   private var podReadiness: [String: Bool] = [:]
   private var members: [String: GossipMember] = [:]
   private var loggedMembers: Set<String>?
+  private var hasInitialRoutes = false
+  private var isConfigurationComplete = false
 
   init(
     manager: Manager, core: SpeakerCore, informers: SpeakerInformers, gossip: SpeakerGossip,
@@ -87,6 +89,14 @@ actor CoreReconciler: Reconciler {
     handleSubmittedInputs()
     handle(.start)
     core.started.open()
+  }
+
+  /// Records that the submitted configuration includes all BGP objects. Until then, the initial routes do not count as
+  /// complete, so that FRR and the routers keep the routes of the previous speaker.
+  func completeConfiguration() {
+    handleSubmittedInputs()
+    isConfigurationComplete = true
+    if hasInitialRoutes { bgp?.completeInitialRoutes() }
   }
 
   private func subscribe() {
@@ -170,7 +180,9 @@ actor CoreReconciler: Reconciler {
     case .probe(let probe): layer2.queue.add(.probe(probe))
     case .setRoutes(let service, let routes):
       bgp?.backend.setRoutes(routes, of: RouteSource(service))
-    case .completeInitialRoutes: bgp?.completeInitialRoutes()
+    case .completeInitialRoutes:
+      hasInitialRoutes = true
+      if isConfigurationComplete { bgp?.completeInitialRoutes() }
     case .publish(let metadata): gossip.setMetadata(metadata)
     case .setFailureDetection(let detection): gossip.setFailureDetection(detection)
     case .readProxyStatus: queue.add(.proxyStatus, priority: Self.urgent)

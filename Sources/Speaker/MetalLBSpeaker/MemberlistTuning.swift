@@ -11,12 +11,7 @@ enum MemberlistTuning {
   /// Returns the parameters from the tuning file. Falls back to the profile if the file does not exist.
   static func parameters(_ options: GossipOptions) throws(InvalidFileError) -> MemberlistParameters
   {
-    let profile: MemberlistParameters =
-      switch (options.profile, options.usesWANProfile) {
-      case (.fast, _): .fast
-      case (.upstream, true): .wan
-      case (.upstream, false): .lan
-      }
+    let profile = options.profileParameters
     guard options.hasTuningFile else { return profile }
     return try parseFile(at: options.tuningPath) { try parameters(json: $0, base: profile) }
   }
@@ -88,6 +83,15 @@ enum MemberlistTuning {
 }
 
 extension GossipOptions {
+  /// The parameters that apply without a tuning file.
+  var profileParameters: MemberlistParameters {
+    switch (profile, usesWANProfile) {
+    case (.fast, _): .fast
+    case (.upstream, true): .wan
+    case (.upstream, false): .lan
+    }
+  }
+
   /// Whether the memberlist tuning file exists.
   var hasTuningFile: Bool { FileManager.default.fileExists(atPath: tuningPath) }
 }

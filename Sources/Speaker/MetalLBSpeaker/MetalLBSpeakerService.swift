@@ -79,13 +79,13 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
   }
 
   /// Builds the components. They stop in reverse order, so each component is added after its dependencies.
-  private func makeManager() throws -> Manager {
+  private func makeManager() -> Manager {
     let manager = Manager(time: time, logger: logger)
     let recorder = EventRecorder(
       client: client, component: "metallb-speaker", host: options.nodeName, time: time,
       logger: logger)
     let informers = SpeakerInformers(client: client, options: options, time: time, logger: logger)
-    let gossip = try SpeakerGossip(
+    let gossip = SpeakerGossip(
       options: options, informers: informers, metrics: metricsFactory, time: time, logger: logger)
     let pod = CurrentPod(options.podName, namespace: options.namespace, client: client)
     manager.add(services: [recorder] + informers.backgroundServices + [gossip])

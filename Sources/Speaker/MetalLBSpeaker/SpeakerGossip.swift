@@ -52,11 +52,10 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   /// Fires when other nodes may have considered this node dead and announced its addresses.
   let possibleSplitBrains = EventSource<Void>()
 
-  /// Creates the service. Throws ``InvalidFileError`` if the memberlist configuration file is unreadable or invalid.
   init(
     options: SpeakerOptions, informers: SpeakerInformers, metrics factory: any MetricsFactory,
     time: TimeSource, logger: Logger
-  ) throws {
+  ) {
     let speakers = informers.speakerPods
     let gossip = speakers == nil ? nil : options.gossip
     self.options = gossip
@@ -65,7 +64,15 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     nodeName = options.nodeName
     self.informers = informers
     self.speakerPods = speakers
-    parameters = try gossip.map { try MemberlistTuning.parameters($0) } ?? .lan
+    var parameters = gossip?.profileParameters ?? .lan
+    do {
+      if let gossip { parameters = try MemberlistTuning.parameters(gossip) }
+    } catch {
+      logger.warning(
+        "ignoring the invalid memberlist configuration; correct the ConfigMap metallb-memberlist-config and restart the speakers",
+        metadata: [LogKey.error: "\(error)"])
+    }
+    self.parameters = parameters
     metrics = gossip.map { _ in MembershipMetrics(factory: factory) }
     if gossip == nil { membershipKnown.open() }
   }

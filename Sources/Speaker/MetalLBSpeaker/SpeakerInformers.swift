@@ -31,12 +31,14 @@ struct SpeakerInformers: Sendable {
   let configurationStates: Informer<ConfigurationState>
   /// The class of Services to handle, or nil for Services without a class.
   let handledLoadBalancerClass: String?
+  private let time: TimeSource
   private let sliceFilter: EndpointSliceFilter
   private let sliceFilterChosen = Latch()
 
   init(
     client: APIClient, options: SpeakerOptions, time: TimeSource, logger: Logger
   ) {
+    self.time = time
     let namespace = options.namespace
     handledLoadBalancerClass = options.handledClass
     let counts = ObjectCounts()
@@ -105,7 +107,8 @@ struct SpeakerInformers: Sendable {
       + (speakerPods.map { [$0] } ?? [])
   }
 
-  /// Waits for the initial sync of the informers needed for announcement decisions.
+  /// Waits for the initial sync of the informers needed for announcement decisions. The wait for the BGP
+  /// configuration is limited, because layer 2 does not need it.
   func waitForSync() async throws {
     try await services.waitForSync()
 
@@ -114,6 +117,9 @@ struct SpeakerInformers: Sendable {
     try await nodes.waitForSync()
     try await speakerPods?.waitForSync()
     try await configuration.waitForSync()
+    _ = try await time.withTimeout(Manager.optionalSyncTimeout) { [configuration] in
+      for informer in configuration.bgpInformers { try await informer.waitForSync() }
+    }
   }
 }
 

@@ -1,6 +1,7 @@
 import Announcement
 import ControllerRuntime
 import ServiceLifecycle
+import Timekeeping
 
 /// Starts the announcements once all objects have been read, and performs the steps of the shutdown.
 struct SpeakerLifecycle: ServiceLifecycle.Service {
@@ -21,6 +22,7 @@ struct SpeakerLifecycle: ServiceLifecycle.Service {
     await withDiscardingTaskGroup { group in
       group.addTask { try? await cancelWhenGracefulShutdown { try await start() } }
       group.addTask { try? await cancelWhenGracefulShutdown { try await waitForBackends() } }
+      group.addTask { try? await cancelWhenGracefulShutdown { try await waitForConfiguration() } }
     }
     try? await gracefulShutdown()
     await shutDown()
@@ -28,19 +30,26 @@ struct SpeakerLifecycle: ServiceLifecycle.Service {
 
   private func start() async throws {
     try await informers.waitForSync()
-    onReady(.caches)
     await configuration.loadConfiguration()
     try await gossip.waitForMembership()
     await coreReconciler.load()
+    try await layer2.waitForRecordedOwners()
     onReady(.configuration)
     try await handover?.waitForRules()
-    try await layer2.waitUntilBackendIsReady()
+    try await layer2.interfacesLoaded.wait()
     await coreReconciler.start()
     layer2.didCompleteInitialSync()
   }
 
+  /// A speaker that lacks part of its BGP configuration announces the rest, but is not ready, so that a rollout pauses.
+  private func waitForConfiguration() async throws {
+    try await configuration.completed.wait()
+    await coreReconciler.completeConfiguration()
+    onReady(.caches)
+  }
+
   private func waitForBackends() async throws {
-    try await layer2.waitUntilBackendIsReady()
+    try await layer2.interfacesLoaded.wait()
     onReady(.sockets)
     await configuration.enableConfigurationCheck()
   }

@@ -1,4 +1,4 @@
-"""Runs `status`, `explain` and `peers` as users, scripts and shells do, against an API server without speakers."""
+"""Runs `status`, `explain`, `peers` and `plan` as users, scripts and shells do, against an API server without speakers."""
 
 import contextlib
 import json
@@ -95,6 +95,25 @@ def test_kubectl_spellings_have_the_same_result_as_the_long_form():
     same_result("peers --wait 5m", "--wait peers -A")
     same_result("install --dry-run", "install --dry-run=server --wait")
     same_result("--version", "version", "version --client")
+
+
+@pytest.mark.parametrize("image", ["origin-metallb:4.20", "mirror/speaker:v1.0.0"])
+def test_speakers_identify_themselves_whatever_their_image_is_called(api, upstream_speaker, image):
+    def distribution():
+        return json.loads(metallb("status --no-probe -o json").stdout)["distribution"]
+
+    api.patch(
+        "DaemonSet", "speaker", NAMESPACE, spec={"template": {"spec": {"containers": [{"name": "speaker", "image": image}]}}}
+    )
+    assert distribution() == "upstream"
+    condition = {"type": "AcceptsQueries", "status": "True", "reason": "Supported", "message": "supported"}
+    condition["lastTransitionTime"] = "2026-01-01T00:00:00Z"
+    api.apply(new_object("metallb.io/v1beta1", "ConfigurationState", "speaker-node", NAMESPACE))
+    try:
+        api.patch("ConfigurationState", "speaker-node", NAMESPACE, status={"conditions": [condition]})
+        assert distribution() == "swift"
+    finally:
+        api.delete("ConfigurationState", namespace=NAMESPACE)
 
 
 def test_every_fix_repairs_its_problem_when_pasted(api, cluster, upstream_speaker):
@@ -298,3 +317,41 @@ def test_without_status_objects_a_local_connection_proves_that_a_service_works(
     api.apply(metallb_object("BGPPeer", "gold", myASN=64500, peerASN=64512, peerAddress="10.0.0.1"))
     session = explain("peer", "gold")
     assert session["state"] == "unknown" and "metrics" in session["message"]
+
+
+@pytest.fixture
+def plan(tmp_path):
+    def plan(resource):
+        (tmp_path / "change.json").write_text(json.dumps(resource))
+        return json.loads(metallb(f"plan -f {tmp_path}/change.json -o json").stdout)
+
+    return plan
+
+
+@pytest.mark.parametrize("is_name_reused", [False, True])
+def test_plan_shows_whether_an_advertisement_is_inherited(api, plan, is_name_reused):
+    api.patch("IPAddressPool", "gold", NAMESPACE, spec={"extensions": {"replaces": ["default"]}})
+    if is_name_reused:
+        api.apply(metallb_object("IPAddressPool", "default", addresses=["203.0.113.0/28"]))
+    advertisement = metallb_object("BGPAdvertisement", "public", ipAddressPools=["default"])
+    report = plan(advertisement)
+    assert [row["change"] for row in report["changes"]] == ([] if is_name_reused else ["NewlyAnnounced"])
+    assert ("spec.extensions.replaces" in str(report["warnings"])) != is_name_reused
+    api.apply(advertisement)
+    protocols = {pool["name"]: pool["protocols"] for pool in json.loads(metallb("status --no-probe -o json").stdout)["pools"]}
+    assert protocols["gold"] == ([] if is_name_reused else ["bgp"])
+
+
+def test_plan_rejects_an_overlap_with_a_pool_whose_winner_was_deleted(api, plan):
+    api.patch("IPAddressPool", "gold", NAMESPACE, metadata={"annotations": {"metallb.io/lost-conflict": "IPAddressPool/gone"}})
+    [problem] = plan(metallb_object("IPAddressPool", "new", addresses=["192.0.2.0/29"]))["problems"]
+    assert problem.startswith(f"IPAddressPool {NAMESPACE}/new:")
+
+
+def test_plan_uses_the_second_replacement_of_a_requested_pool(api, plan):
+    extensions = {"replaces": ["main"]}
+    api.patch("IPAddressPool", "gold", NAMESPACE, spec={"addresses": ["192.0.2.3/32"], "extensions": extensions})
+    create_service(api, "pending")
+    api.patch("Service", "pending", "shop", metadata={"annotations": {"metallb.io/address-pool": "main"}})
+    report = plan(metallb_object("IPAddressPool", "silver", addresses=["192.0.2.4/32"], extensions=extensions))
+    assert [(row["name"], row["after"]) for row in report["changes"]] == [("pending", ["192.0.2.4"])]

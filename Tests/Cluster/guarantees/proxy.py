@@ -29,11 +29,12 @@ class Rule:
 
 
 class Proxy(contextlib.ExitStack):
-    """Forwards plain HTTP/1.1 requests. Each client has its own entry in `urls`."""
+    """Forwards plain HTTP/1.1 requests. Each client has its own entry in `urls`, and in `requests` for their first lines."""
 
     def __init__(self, plane, clients):
         super().__init__()
         self.disturbed_requests = 0
+        self.requests = {name: [] for name in clients}
         self._rules = []
         self._frozen_at = {}
         self._server = {"host": plane.address, "port": plane.port, "ssl": ssl._create_unverified_context()}
@@ -49,10 +50,17 @@ class Proxy(contextlib.ExitStack):
         self.callback(self.enter_context(concurrent.futures.ThreadPoolExecutor(1)).submit(asyncio.run, listen()).result)
         self.callback(done.set)
 
-    def apply(self, rule, seconds):
+    @contextlib.contextmanager
+    def applying(self, rule):
         self._rules.append(rule)
-        time.sleep(seconds)
-        self._rules.remove(rule)
+        try:
+            yield
+        finally:
+            self._rules.remove(rule)
+
+    def apply(self, rule, seconds):
+        with self.applying(rule):
+            time.sleep(seconds)
 
     def freeze(self, clients):
         """Drops all further data on the open connections of the clients."""
@@ -80,7 +88,9 @@ class Proxy(contextlib.ExitStack):
                 head = await reader.readuntil(b"\r\n\r\n")
                 length = re.search(rb"(?i)\r\ncontent-length: *(\d+)", head)
                 request = head + await reader.readexactly(int(length[1]) if length else 0)
-                rule = next((rule for rule in list(self._rules) if rule.selects(name, head.split(b"\r\n")[0].decode())), None)
+                line = head.split(b"\r\n")[0].decode()
+                self.requests[name].append(line)
+                rule = next((rule for rule in list(self._rules) if rule.selects(name, line)), None)
                 action = rule and rule.action
                 self.disturbed_requests += bool(rule)
                 if is_frozen():
@@ -88,8 +98,13 @@ class Proxy(contextlib.ExitStack):
                 if action == "reject":
                     writer.write(_rejection(rule.value))
                     continue
-                if action == "slow":
+                if action == "garble":
+                    writer.write(b"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: 7\r\n\r\n<html>\n")
+                    continue
+                if action in ("slow", "hold"):
                     await asyncio.sleep(rule.value)
+                    while action == "hold" and rule in self._rules:
+                        await asyncio.sleep(0.2)
                     if reader.at_eof():  # Like the API server, abandon a request whose client has gone.
                         break
                 loses_response = action == "lose"

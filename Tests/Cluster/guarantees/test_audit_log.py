@@ -196,7 +196,9 @@ def configure_every_kind(cluster):
     ]:
         cluster.configure(kind, kind.lower(), **spec)
         # The operator removes this annotation from an edited resource that has no conflict.
-        cluster.retry(api.patch, kind, kind.lower(), spec=edit, metadata={"annotations": {"metallb.io/lost-conflict": "true"}})
+        cluster.retry(
+            api.patch, kind, kind.lower(), spec=edit, metadata={"annotations": {"metallb.io/lost-conflict": f"{kind}/a"}}
+        )
         cluster.expect(f"manager-account patch {plural(kind)}")
     api.patch("IPAddressPool", "pool", spec={"avoidBuggyIPs": True, "extensions": {"retainFor": "1h", "localSharing": "Enabled"}})
     cluster.expect("controller patch configmaps", "speaker watch namespaces")
@@ -282,6 +284,7 @@ def test_components_use_exactly_their_permissions_and_send_no_requests_at_rest(c
     switch_bgp_backends(cluster)
     labels = {"metallb.io/node": "removed"}
     api.apply(new_object("frrk8s.metallb.io/v1beta1", "FRRConfiguration", "metallb-removed", NAMESPACE, labels))
+    cluster.configure("BGPPeer", "bgppeer", **PEER)
     api.delete("MetalLB", "metallb")
 
     granted |= permissions.granted(objects)

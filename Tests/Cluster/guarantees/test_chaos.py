@@ -16,7 +16,7 @@ import yaml
 
 from guarantees import history
 from guarantees.proxy import Proxy, Rule
-from harness import NAMESPACE
+from harness import NAMESPACE, installers
 from harness.api import API_ERRORS, NotFoundError, ingress_addresses, metallb_object, new_object
 from harness.commands import run
 from harness.control_plane import gossip_environment
@@ -295,8 +295,11 @@ def back_up_and_restore(plane, workload, generator):
         return {(metadata["name"], address, metadata["annotations"][history.ALLOCATED_FROM]) for metadata, address in pairs}
 
     def is_marked():
-        return "metallb.io/lost-conflict" in api.get("IPAddressPool", ignored)["metadata"].get("annotations", {})
+        annotations = api.get("IPAddressPool", ignored)["metadata"].get("annotations", {})
+        return annotations.get("metallb.io/lost-conflict") == "IPAddressPool/a"
 
+    # Without a Deployment, the operator would report that no controller serves the pools.
+    api.apply(installers.workload("Deployment", "controllers", {"app": "metallb", "component": "controller"}, NAMESPACE))
     env = {"OPERATOR_NAMESPACE": NAMESPACE, "CONTROLLER_IMAGE": "none", "SPEAKER_IMAGE": "none"}
     plane.start("operator", ["metallb", "operator", "--kubeconfig", plane.write_kubeconfig("operator", "manager-account")], env)
     time.sleep(1)  # Creation times have a resolution of one second.

@@ -38,6 +38,7 @@ def operator_manifest(implementation="ours"):
             image = f"localhost/{component}:{UPSTREAM.name}"
             manifest, count = re.subn(rf"(name: {component.upper()}_IMAGE\n *value: ).*", rf"\g<1>{image}", manifest)
             assert count == 1
+        manifest = re.sub(r"( *)- name: SPEAKER_IMAGE", r'\1- {name: UPSTREAM_IMAGES, value: "true"}\n\g<0>', manifest)
     return manifest
 
 

@@ -44,6 +44,10 @@ def workload(kind, name, labels, namespace=None, annotations=None, account="defa
     return new_object("apps/v1", kind, name, namespace, labels, annotations, spec=spec)
 
 
+def limit_range(minimum):
+    return new_object("v1", "LimitRange", "minimum", NAMESPACE, spec={"limits": [{"type": "Container", "min": minimum}]})
+
+
 def objects(api, kinds, namespace=NAMESPACE):
     """Returns the objects of several kinds by KIND/NAME."""
     return {f"{kind}/{item['metadata']['name']}": item for kind in kinds for item in api.list(kind, namespace)}

@@ -1,5 +1,6 @@
-"""Stands in for OpenShift on a lab: CRDs without schemas for its APIs, and a webhook that assigns users to Pods.
+"""Stands in for OpenShift on a lab: CRDs without schemas for its APIs, and a webhook that admits Pods.
 
+There is no service CA, so the Pods run without their metrics certificates.
 SCCAdmissionTests checks the Pod templates against a complete model of OpenShift's admission.
 """
 
@@ -13,7 +14,7 @@ import threading
 
 import yaml
 
-from harness import NAMESPACE, ROOT
+from harness import NAMESPACE
 from harness.api import new_object, schemaless_crd
 from harness.commands import run
 
@@ -22,20 +23,44 @@ REQUIRED_SCC = "openshift.io/required-scc"
 
 
 class _Admission(http.server.BaseHTTPRequestHandler):
-    """Like the SCC `restricted-v2`, sets the user and the group of a Pod that specifies none."""
+    """Admits a Pod on the host network if its ServiceAccount may use a suitable SCC, and other Pods like `restricted-v2`."""
+
+    def may_use(self, scc, account):
+        api = self.server.api
+        attributes = {"verb": "use", "group": "security.openshift.io", "resource": "securitycontextconstraints", "name": scc}
+        spec = {
+            "user": f"system:serviceaccount:{NAMESPACE}:{account}",
+            "resourceAttributes": attributes | {"namespace": NAMESPACE},
+        }
+        exists = scc == "privileged" or bool(api.find("SecurityContextConstraints", scc))
+        return exists and api.request("POST", api.path("SubjectAccessReview"), {"spec": spec})["status"]["allowed"]
 
     def do_POST(self):
         review = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         request = review.pop("request")
-        context = request["object"]["spec"]["securityContext"]
-        if request["object"]["metadata"].get("annotations", {}).get(REQUIRED_SCC) == "restricted-v2":
+        pod = request["object"]["spec"]
+        context = pod["securityContext"]
+        if pod.get("hostNetwork"):
+            scc = request["object"]["metadata"].get("annotations", {}).get(REQUIRED_SCC, "privileged")
+            is_allowed = self.may_use(scc, pod["serviceAccountName"])
+        else:
             context = {"runAsUser": ASSIGNED_UID, "fsGroup": ASSIGNED_UID} | context
+            is_allowed = context["runAsUser"] == context["fsGroup"] == ASSIGNED_UID
         patch = _encoded(json.dumps([{"op": "add", "path": "/spec/securityContext", "value": context}]))
-        review["response"] = {"uid": request["uid"], "allowed": True, "patchType": "JSONPatch", "patch": patch}
+        rejection = {"status": {"code": 403, "message": "unable to validate against any security context constraint"}}
+        result = {"patchType": "JSONPatch", "patch": patch} if is_allowed else rejection
+        review["response"] = {"uid": request["uid"], "allowed": is_allowed} | result
         self.send_response(200)
         self.send_header("Content-Type", "application/json")
         self.end_headers()
         self.wfile.write(json.dumps(review).encode())
+
+
+class _Server(socketserver.ThreadingTCPServer):
+    """HTTPServer would look up the name of its address, and the lab has no DNS server."""
+
+    allow_reuse_address = True
+    daemon_threads = True
 
 
 def _encoded(text):
@@ -44,36 +69,35 @@ def _encoded(text):
 
 @contextlib.contextmanager
 def simulated_openshift(lab, directory):
-    """Runs the webhook on the client, and yields the shipped OpenShift manifest together with the platform's objects."""
+    """Runs the webhook on the client, and yields a manifest with the platform's objects."""
     address = lab.host_address("client")
     names = f"-subj /CN=admission -addext subjectAltName=IP:{address}"
     run(f"openssl req -x509 -newkey rsa:2048 -nodes -keyout tls.key -out tls.crt {names}", cwd=directory)
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain(directory / "tls.crt", directory / "tls.key")
-    files = {name: _encoded((directory / name).read_text()) for name in ("tls.crt", "tls.key")}
+    authority = _encoded((directory / "tls.crt").read_text())
     webhook = {
         "name": "users.security.openshift.io",
-        "clientConfig": {"url": f"https://{address}:8443/", "caBundle": files["tls.crt"]},
+        "clientConfig": {"url": f"https://{address}:8443/", "caBundle": authority},
         "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "resources": ["pods"], "operations": ["CREATE"]}],
         "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": NAMESPACE}},
         "admissionReviewVersions": ["v1"],
         "sideEffects": "None",
     }
+    use = {"apiGroups": ["security.openshift.io"], "resources": ["securitycontextconstraints"], "verbs": ["use"]}
+    rules = [use | {"resourceNames": ["privileged"]}]
     platform = [
+        new_object("rbac.authorization.k8s.io/v1", "ClusterRole", "system:openshift:scc:privileged", rules=rules),
         # The operator detects OpenShift by this group.
         schemaless_crd("route.openshift.io/v1", "Route"),
         schemaless_crd("security.openshift.io/v1", "SecurityContextConstraints", "Cluster"),
         new_object("admissionregistration.k8s.io/v1", "MutatingWebhookConfiguration", "openshift", webhooks=[webhook]),
     ]
-    shipped = (ROOT / "bundle/metallb-operator-openshift.yaml").read_text()
-    # OpenShift's service CA would issue the certificates for the metrics.
-    secrets = [new_object("v1", "Secret", f"{name}-certs-secret", NAMESPACE, data=files) for name in ("controller", "speaker")]
-    # HTTPServer would look up the name of the address, and the lab has no DNS server.
-    with socketserver.ThreadingTCPServer((address, 8443), _Admission) as server:
-        server.daemon_threads = True
+    with _Server((address, 8443), _Admission) as server:
+        server.api = lab.api
         server.socket = tls.wrap_socket(server.socket, server_side=True)
         threading.Thread(target=server.serve_forever).start()
         try:
-            yield "\n---\n".join([yaml.safe_dump_all(platform), shipped, yaml.safe_dump_all(secrets)])
+            yield yaml.safe_dump_all(platform)
         finally:
             server.shutdown()

@@ -19,6 +19,7 @@ helm:
 openshift:
   Install MetalLB: needs podman; test_quick_start.py installs this manifest
   Verify the installation: needs OpenShift
+  Use the Kubernetes manifest: test_older_procedures.py runs it
   Gateway modes: needs the Cluster Network Operator
   Use a second interface: needs the Cluster Network Operator
   Choose a BGP backend: needs the Cluster Network Operator

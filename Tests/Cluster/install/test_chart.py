@@ -8,7 +8,7 @@ import yaml
 from harness import NAMESPACE, ROOT
 from harness.api import metallb_object, new_object, plural
 from harness.commands import run
-from harness.installers import CHART, OPERATOR, WEBHOOK_SERVER, Helm, environment, node_affinity, pod_spec, workload
+from harness.installers import CHART, OPERATOR, WEBHOOK_SERVER, Helm, environment, limit_range, node_affinity, pod_spec, workload
 
 pytestmark = pytest.mark.ci
 
@@ -137,3 +137,11 @@ def test_only_the_first_installation_exempts_the_configuration_from_mandatory_we
 
     upgraded = helm.upgrade("--no-hooks", "--dry-run=server", values=values)
     assert "failurePolicy" in upgraded and "objectSelector" not in upgraded
+
+
+def test_the_chart_leaves_the_default_requests_to_a_limit_range(api, helm):
+    with api.applied(limit_range({"memory": "256Mi"})):
+        helm.install()
+        for pod in map(pod_spec, [*helm.jobs, *api.list("Deployment", NAMESPACE)]):
+            api.apply(new_object("v1", "Pod", "sample", NAMESPACE, spec=pod), dry_run="All")
+            assert pod["containers"][0]["resources"] == {"requests": {"cpu": "50m"}}

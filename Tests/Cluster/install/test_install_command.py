@@ -1,13 +1,24 @@
 """Tests `metallb install` and `metallb uninstall`. No Pods run, so the tests write the statuses that `install` waits for."""
 
 import json
+import re
 
 import pytest
 
 from harness import NAMESPACE, ROOT
 from harness.api import metallb_object, new_object
 from harness.commands import attempt, run
-from harness.installers import CLUSTER_KINDS, NAMESPACED_KINDS, OPERATOR, WEBHOOK_SERVER, objects, report_condition, workload
+from harness.installers import (
+    CLUSTER_KINDS,
+    NAMESPACED_KINDS,
+    OPERATOR,
+    WEBHOOK_SERVER,
+    limit_range,
+    objects,
+    pod_spec,
+    report_condition,
+    workload,
+)
 from harness.waiting import wait_until
 
 pytestmark = [pytest.mark.ci, pytest.mark.control_plane(controllers=True)]
@@ -30,6 +41,7 @@ OTHER_INSTALLATIONS = [
 # A message, the namespace to install in, and the object that prevents it.
 OBSTACLES = [
     ("--disable=servicelb", NAMESPACE, new_object("v1", "Node", "k3s", annotations={"k3s.io/node-args": '["server"]'})),
+    ("MicroShift", NAMESPACE, new_object("v1", "ConfigMap", "microshift-version", "kube-public")),
     ("strictARP", NAMESPACE, new_object("v1", "ConfigMap", "kube-proxy", "kube-system", data={"config.conf": "mode: ipvs"})),
     ("uses ServiceAccount controller", "default", workload("StatefulSet", "shop", {"app": "shop"}, account="controller")),
     ("level baseline", "shop", new_object("v1", "Namespace", "shop", labels={"pod-security.kubernetes.io/enforce": "baseline"})),
@@ -93,6 +105,53 @@ def test_commands_check_permissions_and_arguments_before_they_write(api, argumen
     assert_nothing_is_installed(api)
 
 
+@pytest.mark.parametrize(
+    "entry, service_class, annotations, status, is_listed",
+    [
+        ({"ip": "192.0.2.11"}, None, None, 2, True),
+        ({"hostname": "lb.example.org"}, None, None, 2, True),
+        ({"ip": "192.0.2.99"}, None, {"metallb.io/ip-allocated-from-pool": "deleted"}, 0, True),
+        ({"ip": "192.0.2.240"}, None, None, 0, False),
+        ({"ip": "192.0.2.11"}, "example.org/other", None, 0, False),
+    ],
+)
+def test_install_lists_the_services_that_would_lose_an_address(api, entry, service_class, annotations, status, is_listed):
+    spec = {"type": "LoadBalancer", "loadBalancerClass": service_class, "ports": [{"port": 80}]}
+    with api.applied(new_object("v1", "Service", "router", annotations=annotations, spec=spec)):
+        api.patch("Service", "router", status={"loadBalancer": {"ingress": [entry]}})
+        output = metallb(f"install {ADDRESSES} {'--timeout=0' if status else '--dry-run'}", status)
+        assert ("default/router" in output) == is_listed
+        assert_nothing_is_installed(api)
+        if status:
+            assert "no conflicting" not in output
+            assert "The checks passed" in run(re.search("echo .*", output)[0] + " --dry-run")
+
+
+@pytest.fixture
+def existing_namespace(api):
+    api.apply(new_object("v1", "Namespace", NAMESPACE))
+    wait_until(lambda: api.find("ServiceAccount", "default", NAMESPACE), "the namespace has its ServiceAccount")
+
+
+@pytest.mark.parametrize("minimum, has_requests", [({"memory": "64Mi"}, True), ({"memory": "256Mi", "cpu": "200m"}, False)])
+def test_install_creates_pods_that_a_limit_range_admits(api, existing_namespace, minimum, has_requests):
+    with api.applied(limit_range(minimum)):
+        assert "applied the manifest" in metallb("install --timeout=0", status=2)
+        for name in OPERATOR, WEBHOOK_SERVER:
+            pod = pod_spec(api.get("Deployment", name, NAMESPACE))
+            api.apply(new_object("v1", "Pod", name, NAMESPACE, spec=pod), dry_run="All")
+            assert bool(pod["containers"][0]["resources"]) == has_requests
+
+
+@pytest.mark.parametrize("resource, message", [("limits.memory", "the operator's Pods"), ("services", "rejects Service")])
+def test_install_changes_nothing_if_admission_rejects_a_dry_run(api, existing_namespace, resource, message):
+    limits = {resource: "0"}
+    with api.applied(new_object("v1", "ResourceQuota", "quota", NAMESPACE, spec={"hard": limits})):
+        api.patch("ResourceQuota", "quota", NAMESPACE, status={"hard": limits, "used": limits})
+        assert message in metallb("install --timeout=0", status=2)
+    assert not api.list("CustomResourceDefinition")
+
+
 def test_api_server_applies_the_permissions_of_the_impersonated_user_and_group(api):
     command = "metallb convert --from-cluster --metallb-namespace default --as jane"
     assert 'User "jane" cannot' in attempt(command).stderr
@@ -118,27 +177,28 @@ def test_install_continues_after_a_timeout_and_can_be_repeated(control_plane, ap
         control_plane.mark_rolled_out("Deployment", name)
     assert "timed out waiting for the controller and the speakers" in metallb("install --timeout=0", status=2)
     report_condition(api, "Available")
-    advice = metallb("install")
+    advice = metallb("install --timeout=0")
     assert "install --addresses FIRST-LAST" in advice and "192.0.2.11" in advice
     assert not api.list("IPAddressPool")
     assert "timed out waiting for the controller to load the pool" in metallb(f"install {ADDRESSES} --timeout=0", status=2)
-    api.patch("IPAddressPool", "default", status={"assignedIPv4": 0, "assignedIPv6": 0, "availableIPv4": 11, "availableIPv6": 0})
+    api.patch("IPAddressPool", "default", status={"observedGeneration": 1, "availableIPv4": 11})
 
     with subtests.test("a complete installation is not changed"):
         kinds = [*NAMESPACED_KINDS, "ValidatingWebhookConfiguration", "MetalLB", "IPAddressPool", "L2Advertisement"]
         before = versions(api, *kinds)
         assert "L2Advertisement/default" in before
-        assert "MetalLB is ready" in metallb(f"install --image=metallb:1 {ADDRESSES}")
+        # The conditions are faked, and the final check notices that nothing runs.
+        assert "MetalLB is installed, but" in metallb(f"install --image=metallb:1 {ADDRESSES} --timeout=0")
         assert "upgrade.md" in metallb("install --image=metallb:2", status=2)
         assert "upgrade.md" in metallb("install --architecture=amd64 --architecture=arm64", status=2)
         assert "edit ipaddresspool default" in metallb("install --addresses=192.0.2.128/28", status=2)
-        assert "--filename is ignored" in metallb("install -f -", input=WITH_CLASS)
+        assert "--filename is ignored" in metallb("install --timeout=0 -f -", input=WITH_CLASS)
         assert versions(api, *kinds) == before
 
     with subtests.test("a pool that has moved to BGP is not announced in layer 2 mode again"):
         api.apply(metallb_object("BGPAdvertisement", "routed"))
         api.delete("L2Advertisement", "default")
-        metallb(f"install {ADDRESSES}")
+        metallb(f"install {ADDRESSES} --timeout=0")
         assert not api.list("L2Advertisement")
 
     with subtests.test("an unavailable installation with a ready speaker keeps its image"):
@@ -147,7 +207,9 @@ def test_install_continues_after_a_timeout_and_can_be_repeated(control_plane, ap
         api.patch("DaemonSet", "speaker", NAMESPACE, status={"numberReady": 1})
         assert "upgrade.md" in metallb("install --image=metallb:2 --timeout=0", status=2)
 
-    with subtests.test("the objects equal the manifest's, and kubectl can upgrade them without a conflict"):
+    with subtests.test("the objects equal the manifest's, also after a repair, and kubectl can upgrade them without a conflict"):
+        api.delete("Deployment", OPERATOR, NAMESPACE)
+        assert "applied the manifest" in metallb("install --timeout=0", status=2)
         manifest = run("metallb render install --image=metallb:1 --architecture=amd64")
         run("kubectl diff --server-side -f -", input=manifest)
         deployment = manifest.split("---\n")[-1]
@@ -188,3 +250,19 @@ def test_uninstall_asks_first_and_keeps_only_the_configuration(control_plane, ap
         control_plane.define("route.openshift.io/v1", "Route")
         assert "(OpenShift)" in metallb("install --timeout=0", status=2)
         run("kubectl diff --server-side -f bundle/metallb-operator-openshift.yaml")
+
+
+def test_install_repairs_only_its_own_version(api):
+    metallb("install --image=metallb:v9.0.0 --timeout=0", status=2)
+    api.delete("ClusterRole", "metallb-manager-role")
+    assert "use version 9.0.0" in metallb("install --timeout=0", status=2)
+    assert not api.find("ClusterRole", "metallb-manager-role")
+
+
+def test_on_openshift_a_repair_keeps_the_ports_of_the_kubernetes_manifest(control_plane, api):
+    control_plane.define("route.openshift.io/v1", "Route")
+    run("sed '/runAsUser:/d; /fsGroup:/d' bundle/metallb-operator.yaml | kubectl apply --server-side -f -")
+    original = pod_spec(api.get("Deployment", OPERATOR, NAMESPACE))
+    api.delete("Deployment", OPERATOR, NAMESPACE)
+    assert "applied the manifest" in metallb("install --timeout=0", status=2)
+    assert pod_spec(api.get("Deployment", OPERATOR, NAMESPACE)) == original | {"securityContext": {"runAsNonRoot": True}}

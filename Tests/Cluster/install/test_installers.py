@@ -93,6 +93,11 @@ def inject_certificates(control_plane, namespace):
         process.stop(signal.SIGKILL)
 
 
+def findings(reason, namespace=NAMESPACE):
+    problems = json.loads(attempt(f"metallb status --no-probe --metallb-namespace {namespace} -o json").stdout)["problems"]
+    return [problem["message"] for problem in problems if problem["reason"] == reason]
+
+
 def snapshot(api, namespace=NAMESPACE):
     """Returns the contents of the installed objects, without metadata and status."""
     found = objects(api, ["CustomResourceDefinition", *installers.CLUSTER_KINDS, *installers.NAMESPACED_KINDS], namespace)
@@ -125,6 +130,7 @@ def test_installer_applies_metallb_again_without_a_conflict_or_a_change(control_
     after = snapshot(api, namespace)
     assert {key: after.get(key) for key in before} == before
     assert not api.get("MetalLB", "metallb", namespace).get("spec")
+    assert not findings("IncompleteInstallation", namespace)
 
     for pod in map(pod_spec, [*installer.jobs, *api.list("Deployment", namespace)]):
         assert pod["nodeSelector"]["kubernetes.io/os"] == "linux"
@@ -133,6 +139,15 @@ def test_installer_applies_metallb_again_without_a_conflict_or_a_change(control_
     installer.uninstall()
     installer.install()
     assert conversion_webhook(api)["service"]["namespace"] == namespace
+
+
+def test_status_compares_a_renamed_installation_by_its_own_names(api, tmp_path):
+    shutil.copytree(ROOT / "bundle", tmp_path / "base")
+    (tmp_path / "kustomization.yaml").write_text("{resources: [base], namespace: edge, namePrefix: a-, nameSuffix: -z}")
+    Manifest(run(["kubectl", "kustomize", tmp_path])).install()
+    assert not findings("IncompleteInstallation", "edge")
+    api.delete("RoleBinding", "a-metallb-operator-speaker-z", "edge")
+    assert findings("IncompleteInstallation", "edge") == ["RoleBinding a-metallb-operator-speaker-z is missing"]
 
 
 def test_guide_restores_edited_and_deleted_resources_from_a_backup(api, tmp_path):
@@ -161,21 +176,17 @@ def test_guide_restores_edited_and_deleted_resources_from_a_backup(api, tmp_path
 
 
 def test_status_reports_the_damage_of_a_second_installation_and_the_guide_repairs_it(api):
-    def conflicts():
-        problems = json.loads(attempt("metallb status --no-probe -o json").stdout)["problems"]
-        return [problem["message"] for problem in problems if problem["reason"] == "ConflictingInstallation"]
-
     Manifest(operator_manifest()).install()
     before = snapshot(api)
-    assert not conflicts()
+    assert not findings("ConflictingInstallation")
 
     Manifest(run("metallb render install --metallb-namespace second-namespace --create-namespace")).install()
-    [message] = conflicts()
+    [message] = findings("ConflictingInstallation")
     for name in "second-namespace", "metallb-manager-rolebinding", CONFIGURATION_WEBHOOKS, OPERATOR_WEBHOOKS:
         assert name in message
 
     run(guide.commands("docs/installation/uninstall.md", "Remove a second installation"))
-    assert not conflicts()
+    assert not findings("ConflictingInstallation")
     assert snapshot(api) == before
 
 

@@ -4,7 +4,7 @@ import os
 
 import pytest
 
-from harness import NAMESPACE, guide
+from harness import NAMESPACE, ROOT, guide
 from harness.commands import run
 from harness.installation import EXAMPLE_RANGE, Installation
 from harness.openshift import ASSIGNED_UID, REQUIRED_SCC, simulated_openshift
@@ -52,8 +52,8 @@ def test_the_readme_installs_metallb_exposes_a_service_and_leaves_nothing_behind
 
 
 def test_on_openshift_pods_run_as_an_assigned_user_and_serve_until_the_resource_is_deleted(lab, tmp_path):
-    with simulated_openshift(lab, tmp_path) as manifest:
-        Installation(lab, manifest=manifest)
+    with simulated_openshift(lab, tmp_path) as platform:
+        Installation(lab, manifest=platform + (ROOT / "bundle/metallb-operator-openshift.yaml").read_text())
     expose_service(lab)
 
     unprivileged = lab.api.list("Pod", NAMESPACE, "component!=speaker")

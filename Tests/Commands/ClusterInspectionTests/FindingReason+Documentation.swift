@@ -34,7 +34,7 @@ extension FindingReason {
     case .sharedWithSelector:
       "The Service has a sharing key, and its advertisement uses `serviceSelectors`."
     case .advertisementRejected: "An advertisement for the pool is invalid."
-    case .noNode: "No node is eligible to announce the Service."
+    case .noNode: "No node is eligible to announce the Service, or any Service."
     case .noOwner: "No node announces the Service."
     case .multipleOwners: "Several nodes announce the same layer 2 address."
     case .duplicateAddress: "Several Services have an address that they are not allowed to share."
@@ -91,6 +91,7 @@ extension FindingReason {
     case .componentNotReady: "A workload is missing or has Pods that are not ready."
     case .conflictingInstallation:
       "A second installation has taken over the role binding or the webhooks."
+    case .incompleteInstallation: "An object of the installation was deleted or overwritten."
     case .operatorMissing: "A `MetalLB` resource exists, but the operator is not deployed."
     case .serviceAccountRecreated:
       "The token of a Pod is invalid because its ServiceAccount was recreated."

@@ -50,7 +50,7 @@ import Testing
   }
 
   @Test func `Upstream speakers are reported without a query`() throws {
-    let check = try handoverCheck([:]) { $0.image = "quay.io/metallb/speaker:v0.15.3" }
+    let check = try handoverCheck([:]) { $0.runUpstreamSpeakers() }
     #expect(check.reason == .handoverLimited && check.message.contains("upstream"))
   }
 }

@@ -64,8 +64,7 @@ import Testing
 
   @Test func `plan and explain report an upstream speaker`() throws {
     var shop = makeShop(usesBGP: false)
-    shop.speakers[0].spec?.containers?[0].image = "quay.io/metallb/speaker:v0.15.2"
-    for index in [1, 2] { shop.speakers[index].spec?.containers?[0].image = shop.image }
+    shop.upstreamNodes = ["worker-1"]
     let reason = "node worker-1 runs an upstream"
     #expect(shop.explain().checks.contains { $0.state == .warning && $0.message.contains(reason) })
 
@@ -75,7 +74,7 @@ import Testing
     ])
     var state = ClusterState(sources: ShopCluster().snapshot.sources, services: [])
     #expect(try PlanReport([change], to: state, namespace: ShopCluster.namespace).problems == [])
-    state.pods = shop.speakers
+    state.speakerIdentities = shop.snapshot.speakerIdentities
     let report = try PlanReport([change], to: state, namespace: ShopCluster.namespace)
     #expect(report.problems.count == 1 && report.problems[0].contains(reason))
   }

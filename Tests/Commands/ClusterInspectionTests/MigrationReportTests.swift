@@ -19,7 +19,7 @@ import Testing
   private func upstreamCluster(_ change: (inout ShopCluster) -> Void = { _ in }) throws
     -> ShopCluster
   {
-    var shop = ShopCluster { $0.image = "quay.io/metallb/controller:v0.15.3" }
+    var shop = ShopCluster { $0.runUpstreamSpeakers() }
     let owner = try #require(
       try shop.snapshot.eligibility(of: shop.service, endpoints: UsableEndpoints?.none).order.first)
     shop.layer2Owners = [(owner, 3)]

@@ -161,12 +161,10 @@ import Testing
   @Test func `A single upstream speaker restores the upstream election order and is reported`() {
     let shop = ShopCluster {
       $0.l2Advertisements = [Self.balancedAdvertisement()]
-      $0.speakers[2].spec?.containers = [
-        Container(name: "speaker", image: "quay.io/metallb/speaker:v0.15.3")
-      ]
+      $0.upstreamNodes = ["worker-3"]
     }
     let owner = shop.explain().checks.first { $0.step == .owner }
-    #expect(shop.snapshot.upstreamSpeakerNodes == ["worker-3"])
+    #expect(shop.snapshot.speakerIdentities.upstreamNodes == ["worker-3"])
     #expect(
       owner?.message.split(separator: ";").last.map(String.init)?.mentions("worker-3", "upstream")
         == true)

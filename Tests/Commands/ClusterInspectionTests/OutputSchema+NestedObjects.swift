@@ -169,8 +169,8 @@ extension OutputSchema {
       ("namespace", .string, "The namespace of the Service."),
       ("name", .string, "The name of the Service."),
       (
-        "change", .values(["Loses", "Changes", "NotAnnounced", "Gains"]),
-        "Whether the Service loses an address, gets a different address, is no longer announced, or gains an address."
+        "change", .values(["Loses", "Changes", "NotAnnounced", "NewlyAnnounced", "Gains"]),
+        "Whether the Service loses an address, gets a different address, is no longer announced, is announced in a new way, or gains an address."
       ),
       ("before", .list(.string), "The current addresses."),
       ("after", .list(.string), "The addresses after the change."),

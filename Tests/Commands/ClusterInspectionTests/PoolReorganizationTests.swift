@@ -181,4 +181,48 @@ struct PoolReorganizationTests {
     #expect(
       problem.hasPrefix("if IPAddressPool high is deleted first, Service shop/b would change"))
   }
+
+  private func object(_ kind: String, _ name: String, _ spec: String) throws -> ConfigurationChange
+  {
+    .put(try JSONValue(yaml: "{kind: \(kind), metadata: {name: \(name)}, spec: {\(spec)}}"))
+  }
+
+  @Test(
+    arguments: [
+      ("L2Advertisement", "", "in layer 2 mode on all interfaces"),
+      ("L2Advertisement", "interfaces: [eth0, eth1]", "in layer 2 mode on eth1"),
+      ("L2Advertisement", "interfaces: [eth0]", nil),
+      ("BGPAdvertisement", "", "over BGP to b"),
+      ("BGPAdvertisement", "peers: [a]", nil),
+      ("BGPAdvertisement", "ipAddressPools: [spare]", nil),
+    ] as [(String, String, String?)])
+  func `The plan lists Services that would be announced in a new way`(
+    kind: String, spec: String, outlet: String?
+  ) throws {
+    var state = try cluster(Self.unsplit)
+    for change in try [
+      object("L2Advertisement", "all", "interfaces: [eth0]"),
+      object("BGPAdvertisement", "a", "peers: [a]"),
+      object("BGPPeer", "a", "myASN: 1, peerASN: 2, peerAddress: 10.0.0.1"),
+      object("BGPPeer", "b", "myASN: 1, peerASN: 2, peerAddress: 10.0.0.2"),
+    ] {
+      try state.apply(change, namespace: Self.namespace)
+    }
+    let report = try PlanReport([object(kind, "new", spec)], to: state, namespace: Self.namespace)
+    let expected = state.services.compactMap { _ in outlet.map { "it would be announced \($0)" } }
+    #expect(report.plan.changes.map(\.reason) == expected)
+    #expect(!report.isDisruptive)
+  }
+
+  @Test func `The plan names an order in which a reused pool name would expose Services`() throws {
+    let state = try cluster([Pool(name: "internal", range: Self.whole, replaces: ["default"])])
+    let commit = try [
+      object("IPAddressPool", "default", "addresses: [203.0.113.0/28]"),
+      object("BGPAdvertisement", "public", "ipAddressPools: [default]"),
+    ]
+    let report = try PlanReport(commit, to: state, namespace: Self.namespace)
+    #expect(report.plan.changes == [])
+    let problem = try #require(report.problems.first)
+    #expect(problem.hasPrefix("if BGPAdvertisement public is applied first, Service shop/a"))
+  }
 }

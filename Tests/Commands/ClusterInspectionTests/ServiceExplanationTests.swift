@@ -391,13 +391,13 @@ import Testing
     }
   }
 
-  @Test(arguments: ["localhost/metallb:v1.4.0", "quay.io/metallb/speaker:v0.14.9"])
+  @Test(arguments: [false, true])
   func `A session without a reported state is unknown, and a connection proves the route`(
-    image: String
+    isUpstream: Bool
   ) throws {
     let cluster = ShopCluster {
       $0.configureBGP()
-      $0.image = image
+      if isUpstream { $0.runUpstreamSpeakers() }
     }
     let explanation = cluster.explain()
     #expect(explanation.checks.first { $0.peer != nil }?.reason == .sessionUnknown)

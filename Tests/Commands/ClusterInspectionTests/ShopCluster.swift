@@ -40,7 +40,8 @@ struct ShopCluster {
   /// The data in the retained-addresses ConfigMap.
   var retainedAddresses: [String: String] = [:]
   var service = service("web", ["192.0.2.8"])
-  var image = "localhost/metallb:v1.4.0"
+  /// The nodes whose speaker does not identify itself as this project's.
+  var upstreamNodes: Set<String> = []
   var loadBalancerClass: String?
   var drainOn: String?
 
@@ -146,6 +147,8 @@ struct ShopCluster {
     lastTransitionTime: Timestamp(seconds: 1_800_000_000), reason: "Supported", message: "supported"
   )
 
+  mutating func runUpstreamSpeakers() { upstreamNodes = Set(nodes.map(\.metadata.name)) }
+
   /// Gives the nodes the addresses `PREFIX.1`, `PREFIX.2` and so on.
   mutating func assignNodeAddresses(_ prefix: String) {
     for index in nodes.indices {
@@ -226,7 +229,7 @@ struct ShopCluster {
   // MARK: Command input
 
   var snapshot: ClusterSnapshot {
-    var speaker = Container(name: "speaker", image: image)
+    var speaker = Container(name: "speaker", image: "localhost/metallb:v1.4.0")
     speaker.args = loadBalancerClass.map { ["--lb-class=\($0)"] }
     var controller = speaker
     controller.name = "controller"
@@ -238,7 +241,7 @@ struct ShopCluster {
       bgpAdvertisements: bgpAdvertisements, bgpPeers: peers)
     sources.retainedAddresses = RetainedAddresses.entries(
       of: ConfigMap(metadata: ObjectMeta(), data: retainedAddresses))
-    return ClusterSnapshot(
+    var snapshot = ClusterSnapshot(
       location: MetalLBLocation(namespace: Self.namespace),
       components: InstalledComponents(
         deployments: [Self.deployment("controller", controller)]
@@ -249,6 +252,15 @@ struct ShopCluster {
       bgpStatuses: bgpStatuses.map { .found($0) } ?? .notServed,
       configurationStates: .found(configurationStates), bgpSessionStates: .found(sessions),
       now: Self.now)
+    let ownNodes = Set(speakers.compactMap(\.spec?.nodeName)).subtracting(upstreamNodes)
+    snapshot.speakerIdentities = SpeakerIdentities(
+      pods: speakers,
+      states: ownNodes.map {
+        ConfigurationState(
+          metadata: ObjectMeta(name: "speaker-\($0)"),
+          status: .init(conditions: [Self.acceptsQueries]))
+      })
+    return snapshot
   }
 
   private var layer2Statuses: [ServiceL2Status]? {

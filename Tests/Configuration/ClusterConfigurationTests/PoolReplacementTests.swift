@@ -98,4 +98,40 @@ import Testing
     #expect(
       assessment.isValid && assessment.configuration.pools.map(\.formerNames) == [["b", "c"]])
   }
+
+  @Test(arguments: [Int64(1), 3], ["old", "older"])
+  func `Nothing is inherited from or through a pool that shares no address`(
+    created: Int64, name: String
+  ) {
+    let assessment = assess(
+      pool("new", created: 2, replaces: "old"),
+      pool("old", created: created, replaces: "older", range: "198.51.100.0/28"),
+      advertising: [name])
+    #expect(assessment.configuration.pools.map(\.l2Advertisements.count) == [0, 1])
+  }
+
+  @Test(arguments: [["old"], ["new"], ["old", "new"], []])
+  func `An advertisement that applies only through replaces has a warning`(names: [String]) {
+    let warnings = assess(pool("new", created: 2, replaces: "old"), advertising: names).warnings
+    #expect(warnings.map(\.reason) == (names == ["old"] ? [.inheritedAdvertisement] : []))
+  }
+
+  @Test func `Nothing is inherited from an invalid pool`() {
+    let assessment = assess(
+      pool("new", created: 1, replaces: "old"), pool("old", created: 2, range: "invalid"),
+      advertising: ["old"])
+    #expect(assessment.configuration.pools.map(\.l2Advertisements.count) == [0])
+  }
+
+  @Test func `A new pool that takes an inherited advertisement away causes a warning`() {
+    let before = ConfigurationSources(
+      ipAddressPools: [pool("new", created: 1, replaces: "old")],
+      l2Advertisements: [advertisement("l2") { $0.ipAddressPools = ["old"] }])
+    let old = pool("old", created: 2, range: "198.51.100.0/28")
+    var after = before
+    after.upsert(old, in: \.ipAddressPools)
+    let admission = ConfigurationAdmission(
+      before: before, after: after, object: .init(old), isNew: true)
+    #expect(admission.warnings.contains { $0.contains("/new: no advertisement selects") })
+  }
 }

@@ -7,7 +7,7 @@ import Testing
 
 struct PrecedenceTests {
   /// Adds an object to the sources with the given creation time in seconds and the given mark.
-  typealias Creation = @Sendable (inout ConfigurationSources, Int64, Bool) -> ConfigurationObject
+  typealias Creation = @Sendable (inout ConfigurationSources, Int64, String?) -> ConfigurationObject
 
   struct Conflict: Sendable, CustomTestStringConvertible {
     var testDescription: String
@@ -18,10 +18,10 @@ struct PrecedenceTests {
   private static func create<R: KubernetesResource>(
     _ object: R, _ list: any WritableKeyPath<ConfigurationSources, [R]> & Sendable
   ) -> Creation {
-    { sources, seconds, isMarked in
+    { sources, seconds, mark in
       var object = object
       object.metadata.creationTimestamp = Timestamp(seconds: seconds)
-      object.metadata.annotations[LostConflictMark.annotation] = isMarked ? "true" : nil
+      object.metadata.annotations[LostConflictMark.annotation] = mark
       sources.upsert(object, in: list)
       return ConfigurationObject(object)
     }
@@ -59,12 +59,19 @@ struct PrecedenceTests {
   ]
 
   @Test(arguments: conflicts)
-  func `A marked object that is restored first loses its conflict again`(conflict: Conflict) {
+  func `A marked object that is restored first loses its conflict again`(conflict: Conflict) throws
+  {
     var before = ConfigurationSources(
       ipAddressPools: [pool("other", ["10.1.0.0/24"])], bgpPeers: [], nodes: [[:]])
-    let loser = conflict.loser(&before, 1, true)
+    var original = before
+    let kind = try #require(conflict.winner(&original, 1, nil).reference.kind)
+    let marked = conflict.loser(&original, 2, "\(kind)/b")
+    let error = try #require(assess(original).problems.first { $0.object == marked }?.error)
+    #expect(LostConflictMark.markNames(in: error.message).contains("\(kind)/b"))
+
+    let loser = conflict.loser(&before, 1, "\(kind)/b")
     var after = before
-    let winner = conflict.winner(&after, 60, false)
+    let winner = conflict.winner(&after, 60, nil)
     #expect(
       ConfigurationAdmission(before: before, after: after, object: winner, isNew: true).denial
         == nil)
@@ -79,41 +86,62 @@ struct PrecedenceTests {
         == after.addressPools.map(\.metadata.name).filter { $0 == "b" })
   }
 
-  @Test(arguments: conflicts)
-  func `Without a mark, the second object is denied`(conflict: Conflict) {
+  @Test(arguments: conflicts, [nil, "IPAddressPool/deleted", "IPAddressPool/other"])
+  func `Unless a mark names it, the second object is denied`(conflict: Conflict, mark: String?) {
     var before = ConfigurationSources(
-      ipAddressPools: [pool("other", ["10.1.0.0/24"])], bgpPeers: [], nodes: [[:]])
-    _ = conflict.loser(&before, 1, false)
+      bgpPeers: [], nodes: [[:]])
+    _ = Self.create(pool("other", ["10.1.0.0/24"]), \.ipAddressPools)(&before, 0, nil)
+    _ = conflict.loser(&before, 1, mark)
     var after = before
-    let second = conflict.winner(&after, 60, false)
+    let second = conflict.winner(&after, 60, nil)
     #expect(
       ConfigurationAdmission(before: before, after: after, object: second, isNew: true).denial
         != nil)
   }
 
-  @Test func `The mark follows the status, but outlasts a restore`() {
-    func step(_ reason: String?, isMarked: Bool, generation: Int64 = 1, age: Int64 = 60)
+  /// Returns a pool whose status has the given reason.
+  private func assessedPool(
+    _ name: String, _ range: String, _ reason: String?, mark: String? = nil, generation: Int64 = 1
+  ) -> IPAddressPool {
+    var object = pool(name, [range])
+    object.metadata.creationTimestamp = Timestamp(seconds: 0)
+    object.metadata.generation = generation
+    object.metadata.annotations[LostConflictMark.annotation] = mark
+    object.status = .init()
+    object.status?.conditions = [reason].compactMap(\.self).map {
+      Condition(
+        type: "Ready", status: ConditionStatus($0 == "Accepted"), observedGeneration: generation,
+        lastTransitionTime: Timestamp(seconds: 0), reason: $0, message: "")
+    }
+    return object
+  }
+
+  @Test func `The mark names all winners and follows the status, but outlasts a restore`() {
+    let others = [
+      assessedPool("b", "10.0.0.0/26", "Accepted"), assessedPool("c", "10.0.0.64/26", "Accepted"),
+      assessedPool("defeated", "10.0.0.128/26", "Accepted", mark: "IPAddressPool/a"),
+      assessedPool("ignored", "10.0.0.0/26", "OverlappingAddresses"),
+      assessedPool("unrelated", "10.1.0.0/24", "Accepted"),
+    ]
+    func step(_ reason: String?, mark: String? = nil, generation: Int64 = 1, age: Int64 = 60)
       -> LostConflictMark.Step
     {
-      var object = ObjectMeta(name: "a", creationTimestamp: Timestamp(seconds: 0))
-      object.generation = generation
-      object.annotations[LostConflictMark.annotation] = isMarked ? "true" : nil
-      let now = Timestamp(seconds: age)
-      let conditions = [reason].compactMap(\.self).map {
-        Condition(
-          type: "Ready", status: ConditionStatus($0 == "Accepted"), observedGeneration: generation,
-          lastTransitionTime: now, reason: $0, message: "")
-      }
-      return LostConflictMark.step(for: object, conditions: conditions, now: now)
+      let object = assessedPool("a", "10.0.0.0/24", reason, mark: mark, generation: generation)
+      return LostConflictMark.step(
+        for: object, among: others + [object], now: Timestamp(seconds: age))
     }
-    #expect(step("Accepted", isMarked: false) == .keep)
-    #expect(step("InvalidAddress", isMarked: false) == .keep)
-    #expect(step("OverlappingAddresses", isMarked: false) == .add)
-    #expect(step("OverlappingAddresses", isMarked: false, generation: 2) == .keep)
-    #expect(step("OverlappingAddresses", isMarked: true, age: 900) == .keep)
-    #expect(step(nil, isMarked: true, age: 900) == .keep)
-    #expect(step("Accepted", isMarked: true) == .recheck(after: .seconds(540)))
-    #expect(step("Accepted", isMarked: true, age: 600) == .remove)
-    #expect(step("Accepted", isMarked: true, generation: 2) == .remove)
+    let winners = "IPAddressPool/b,IPAddressPool/c"
+    let missing = "IPAddressPool/missing"
+    #expect(step("Accepted") == .keep)
+    #expect(step("InvalidAddress") == .keep)
+    #expect(step("OverlappingAddresses") == .set(winners))
+    #expect(step("OverlappingAddresses", generation: 2) == .keep)
+    #expect(step("OverlappingAddresses", mark: winners, age: 900) == .keep)
+    #expect(step("OverlappingAddresses", mark: missing) == .set("\(winners),\(missing)"))
+    #expect(step("OverlappingAddresses", mark: missing, age: 900) == .set(winners))
+    #expect(step(nil, mark: missing, age: 900) == .keep)
+    #expect(step("Accepted", mark: missing) == .recheck(after: .seconds(540)))
+    #expect(step("Accepted", mark: missing, age: 600) == .remove)
+    #expect(step("Accepted", mark: missing, generation: 2) == .remove)
   }
 }

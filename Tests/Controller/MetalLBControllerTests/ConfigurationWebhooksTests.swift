@@ -86,13 +86,25 @@ import WebhookTesting
         spec.containers = [Container(name: "speaker", image: image)]
         let metadata = ObjectMeta(
           name: node, namespace: harness.cluster.namespace, labels: ["component": "speaker"])
-        _ = try await harness.client.create(Pod(metadata: metadata, spec: spec))
+        var pod = try await harness.client.create(Pod(metadata: metadata, spec: spec))
+        pod.status = PodStatus()
+        pod.status?.conditions = [PodCondition(type: "Ready", status: .true)]
+        _ = try await harness.client.updateStatus(pod)
       }
-      try await createSpeaker(on: "new", image: "example.com/metallb:v1.0.0")
+      try await createSpeaker(on: "new", image: "example.com/mirror/speaker:v1.0.0")
+      var state = try await harness.client.create(
+        ConfigurationState(
+          metadata: ObjectMeta(name: "speaker-new", namespace: harness.cluster.namespace)))
+      state.status = .init(conditions: [
+        Condition(
+          type: ConfigurationState.acceptsQueriesCondition, status: .true,
+          lastTransitionTime: Timestamp(seconds: 1), reason: "Supported", message: "supported")
+      ])
+      _ = try await harness.client.updateStatus(state)
       #expect(
         try await Self.rejectionOfUpdate(.ipAddressPool, "early", enabled, in: harness) == nil)
 
-      try await createSpeaker(on: "old", image: "quay.io/metallb/speaker:v0.15.2")
+      try await createSpeaker(on: "old", image: "example.com/origin-metallb:4.20")
       let rejection = try await Self.rejectionOfUpdate(.ipAddressPool, "late", enabled, in: harness)
       #expect(rejection.map { "\($0)" }?.contains("node old runs an upstream") == true)
       // A pool that already has the setting can still be changed.
@@ -543,7 +555,7 @@ import WebhookTesting
       {
         let options = harness.options(change)
         return try await ConfigurationWebhooks(client: harness.client, options: options)
-          .fetchSources()
+          .reader.sources(beforeChangeTo: BGPPeer.resource)
           .backend
       }
       #expect(try await backend() == .native)

@@ -113,7 +113,9 @@ struct FaultInjectionTests {
       let fault = try harness.cluster.inject(
         .status(403), ["\(resource)/status"], verbs: ["update", "patch"], .init(count: 1))
       _ = try await harness.withController {
-        try await harness.cluster.eventually(IPAddressPool.self, "gold") { $0?.status != nil }
+        try await harness.cluster.eventually(IPAddressPool.self, "gold") {
+          $0?.status?.conditions != nil
+        }
         try await harness.cluster.eventually(ConfigurationState.self, "controller") {
           $0?.status != nil
         }

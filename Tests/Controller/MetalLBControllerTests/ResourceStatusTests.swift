@@ -140,7 +140,7 @@ import Timekeeping
       defer { for task in tasks { task.cancel() } }
       for informer in informers.customResources.informers { try await informer.waitForSync() }
       try await harness.withController { try await harness.assignAddressesOneByOne() }
-      #expect(informers.sources().communities.first?.status != nil)
+      #expect(informers.sources().communities.first?.status?.conditions != nil)
       #expect(changeCount.withLock { $0 } == Self.rows.count, "only the initial list counts")
     }
   }
@@ -182,6 +182,7 @@ import Timekeeping
       var versions = definition[path: ["spec", "versions"]]?.arrayValue ?? []
       let status = ["schema", "openAPIV3Schema", "properties", "status", "properties"]
       for index in versions.indices {
+        versions[index][path: status.dropLast() + ["default"]] = nil
         versions[index][path: status + ["conditions"]] = nil
         versions[index][path: status + ["observedGeneration"]] = nil
       }

@@ -212,6 +212,22 @@ extension ServiceConvergence {
       #expect(result.ingressIPs == web.ingressIPs && result.allocatedFromPool == "public")
     }
   }
+
+  @Test func `A request for a replaced pool uses all of its replacements`() {
+    var convergence = ServiceConvergence(
+      pool("spare", ["198.51.100.0/28"]),
+      poolWithExtensions(pool("x", ["203.0.113.1/32"]), .init(replaces: ["main"])),
+      poolWithExtensions(pool("y", ["203.0.113.2/32"]), .init(replaces: ["main"])))
+    let services = ["a", "b", "c"].map {
+      service($0, annotations: ["metallb.io/address-pool": "main"])
+    }
+    let addresses = services.map { convergence.settledAddresses(of: $0) }
+    #expect(addresses == [["203.0.113.1"], ["203.0.113.2"], []])
+    convergence.delete("b")
+    let retried = convergence.retryPending()
+    #expect(retried.map(\.name) == ["c"])
+    #expect(convergence.settledAddresses(of: services[2]) == ["203.0.113.2"])
+  }
 }
 
 @Suite struct RetentionTests {

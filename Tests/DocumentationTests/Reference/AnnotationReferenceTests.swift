@@ -82,7 +82,7 @@ import Testing
     ),
     (
       "metallb.io/lost-conflict", "on pools, advertisements, BGPPeers and Communities",
-      "The operator sets this annotation on a resource that has lost a conflict with another resource, and removes it once the conflict is resolved. Keep it in backups, so that the same resource wins after a restore."
+      "The operator sets this annotation on a resource that has lost a conflict with another resource, and removes it once the conflict is resolved. The value names the winners, such as `IPAddressPool/gold`. Keep it in backups, so that the same resource wins after a restore."
     ),
     (
       "metallb.io/rendered-by", "on the ConfigMap `config`",

@@ -35,7 +35,7 @@ import Testing
           ),
           (
             "UPSTREAM_IMAGES", nil,
-            "Set to `true` or `false` to specify whether the controller and speaker images are builds of upstream MetalLB. By default, the operator treats images named `controller` and `speaker` as upstream images."
+            "Set to `true` if the controller and speaker images are builds of upstream MetalLB, which must be version 0.16 or later. The operator then ignores `failedNodePods` and `speakerGratuitousARPInterval`, and does not pull the speaker image before an upgrade. The names of the images have no effect."
           ),
         ]
       ),

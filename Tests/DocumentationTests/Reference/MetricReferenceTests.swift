@@ -150,7 +150,7 @@ import Testing
         counter(
           "operator_reconciles_total", "reconciler", "result",
           note:
-            "The `reconciler` label is `installation`, `addresspools`, or `ignored` (a resource with the wrong name or namespace). The result is `success` or `error`."
+            "The `reconciler` label is `installation`, `addresspools`, `conflicts`, `statuses`, or `ignored` (a resource with the wrong name or namespace). The result is `success` or `error`."
         ),
       ]
     ),

@@ -269,6 +269,8 @@ enum ReasonDescriptions {
       "The ConfigMap or an AddressPool repeats the definition of another resource. MetalLB treats the two as one."
     case .suspiciousAddresses:
       "A pool contains addresses that clients are unlikely to reach, or a CIDR block that is written with a host address."
+    case .inheritedAdvertisement:
+      "An advertisement applies to a pool only because the pool names another pool in `spec.extensions.replaces`. Add the pool to the advertisement, or remove the name from `replaces`."
     case .poolReplaced:
       "Another pool names this pool in `spec.extensions.replaces`, and has taken over some or all of its addresses. Remove those addresses, or delete the pool."
     case .occupiedAddresses:
@@ -334,10 +336,10 @@ enum ReasonDescriptions {
         .degraded,
         "The API server rejects the Pods of a workload, for example because of Pod Security, an SCC, a quota, a LimitRange or an unknown RuntimeClass. The message contains the API server's reason."
       )
-    case .openShiftManifestRequired:
+    case .outdatedCRDs:
       (
         .degraded,
-        "The operator runs on OpenShift without permission to manage the speakers' SCC. Install the [OpenShift manifest](../installation/openshift.md)."
+        "Installed CRDs come from upstream or from an older version, so the API server drops fields such as `spec.extensions`. [Repair the installation](../installation/cli.md#repair-an-installation)."
       )
     case .invalidSpec:
       (.degraded, "A field of the MetalLB resource is invalid. The message names the field.")
@@ -436,6 +438,11 @@ enum ReasonDescriptions {
         .platformSupported,
         "Another load balancer controller, such as MicroShift's, keeps overwriting the status of Services. Disable it, or set `spec.loadBalancerClass`."
       )
+    case .microShiftLoadBalancerPresent:
+      (
+        .platformSupported,
+        "MicroShift's built-in load balancer handles the same Services. [Set `spec.loadBalancerClass`](../installation/openshift.md#microshift)."
+      )
     case .serviceLBPresent:
       (
         .platformSupported,
@@ -468,6 +475,10 @@ enum ReasonDescriptions {
     switch reason {
     case .accepted:
       "The resource is valid and is part of the configuration."
+    case .noMetalLBResource:
+      "Nothing serves the resource, because there is no `MetalLB` resource. The condition is `Unserved`."
+    case .otherController:
+      "The controller has another image than the operator or belongs to another installation, and has not reported on the resource. The condition is `Unverified`."
     case .configMapNotOwned:
       "The operator does not manage the ConfigMap `config`, so it cannot add the AddressPool. Delete the ConfigMap, or let the operator adopt it with the `metallb.io/adopt` annotation."
     case .incorrectNamespace:

@@ -131,9 +131,16 @@ import Testing
     }
   }
 
-  @Test func `Startup fails if the directory has no certificate`() async throws {
-    let missing = makeEndpoint(.tls(.directory("/nonexistent"), ServerTLSOptions())) { _ in }
-    await #expect(throws: CertificateError.self) { try await missing.run() }
+  @Test func `A key that belongs to another certificate is not loaded`() throws {
+    let first = try TemporaryDirectory()
+    let second = try TemporaryDirectory()
+    try PEMPair(name: "first").write(to: first.path)
+    try PEMPair(name: "second").write(to: second.path)
+    let mixed = CertificateSource.files(
+      certificate: first.path + "/tls.crt", key: second.path + "/tls.key")
+    #expect(throws: CertificateError.self) { try mixed.load() }
+    _ = try CertificateSource.directory(first.path).load()
+    _ = try CertificateSource.directory(second.path).load()
   }
 
   @Test func `Requires a bearer token with permission to read metrics`() async throws {

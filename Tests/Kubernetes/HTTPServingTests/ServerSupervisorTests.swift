@@ -9,9 +9,9 @@ import Testing
   }
 
   private let supervisor = ServerSupervisor(
-    name: "test", logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+    name: "test", isRequired: true, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
 
-  @Test func `An error before the server first listens is thrown`() async {
+  @Test func `An error before a required server first listens is thrown`() async {
     await #expect(throws: ServerError(attempt: 1)) {
       try await supervisor.run { _ in throw ServerError(attempt: 1) }
     }

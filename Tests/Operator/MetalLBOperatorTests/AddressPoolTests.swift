@@ -10,17 +10,18 @@ import Testing
 @Suite(.serialized, .timeLimit(.minutes(3))) struct AddressPoolTests {
   @Test func `A pool is marked while it loses a conflict`() async throws {
     try await withOperatorFixture { fixture in
+      try await fixture.createMetalLB()
       try await fixture.createPool("a", ["192.0.2.0/28"])
       try await fixture.createPool("b", ["192.0.2.0/29"])
       try await fixture.withOperator {
         try await fixture.cluster.eventually(AddressPool.self, "b") {
-          $0?.metadata.hasLostConflict == true
+          $0?.metadata.conflictWinners == ["AddressPool/a"]
         }
         _ = try await fixture.client.patch(
           AddressPool.resource, "b", namespace: fixture.namespace,
           .merge(["spec": ["extensions": ["replaces": ["a"]]]]))
         try await fixture.cluster.eventually(AddressPool.self, "b") {
-          $0?.metadata.hasLostConflict == false
+          $0?.metadata.conflictWinners == []
         }
         let winner = try await fixture.client.get(
           AddressPool.self, "a", namespace: fixture.namespace)
@@ -33,9 +34,9 @@ import Testing
     try await withOperatorFixture { fixture in
       try await fixture.withOperator {
         try await fixture.createPool("silver", ["192.0.2.16-192.0.2.31", "2001:db8::/120"])
-        let waiting = try await fixture.eventuallyPool(
-          "silver", accepted: "True", reason: "Accepted")
-        #expect(waiting.message.contains("MetalLB") && !waiting.message.contains("ConfigMap"))
+        try await fixture.cluster.eventually(AddressPool.self, "silver") {
+          $0?.status?.conditions?.map(\.type) == ["Unserved"]
+        }
         try await fixture.createMetalLB()
         try await fixture.eventuallyConfig(
           """

@@ -40,6 +40,7 @@ struct OperatorFixture {
   static let upstreamImageVariables = [
     "CONTROLLER_IMAGE": "example.org/controller:v0.16.1",
     "SPEAKER_IMAGE": "example.org/speaker:v0.16.1",
+    "UPSTREAM_IMAGES": "true",
   ]
 
   /// Returns the operator's environment, with `variables` added to the required ones.

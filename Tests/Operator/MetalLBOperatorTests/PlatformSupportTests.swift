@@ -94,7 +94,7 @@ import Testing
       $0.add(node(providerID: "ovh://1"))
       $0.add(node(providerID: "linode://1"))
       $0.add(node(providerID: "azure:///x"))
-      $0.add(kubeProxy: kubeProxyConfigMap("mode: ipvs"))
+      $0.add(configMap: kubeProxyConfigMap("mode: ipvs"))
     },
     PlatformCase(
       testDescription: "OpenShift IP failover", status: .unsupported, reason: .ipFailoverPresent,
@@ -182,7 +182,7 @@ import Testing
     PlatformCase(
       testDescription: "IPVS without strict ARP", status: .unsupported, reason: .strictARPRequired,
       expectedSubstrings: ["kube-system/kube-proxy", "nftables", "ipvs.strictARP"]
-    ) { $0.add(kubeProxy: kubeProxyConfigMap("mode: ipvs\nipvs:\n  strictARP: false\n")) },
+    ) { $0.add(configMap: kubeProxyConfigMap("mode: ipvs\nipvs:\n  strictARP: false\n")) },
     PlatformCase(
       testDescription: "valid kube-proxy settings", status: .supported, reason: .supported
     ) {
@@ -190,7 +190,7 @@ import Testing
         "mode: ipvs\nipvs:\n  strictARP: true\n", "mode: iptables\nipvs:\n  strictARP: false\n",
         "mode: \"\"", "", "{", "kind: x",
       ] {
-        $0.add(kubeProxy: kubeProxyConfigMap(text))
+        $0.add(configMap: kubeProxyConfigMap(text))
         #expect(!$0.isStrictARPMissing)
       }
     },

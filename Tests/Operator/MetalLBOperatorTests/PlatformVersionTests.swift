@@ -30,7 +30,8 @@ import Timekeeping
       scanner.changes.subscribe { continuation.yield() }
       await withTaskGroup(of: Void.self) { group in
         group.addTask { try? await scanner.run() }
-        for await _ in changes { break }
+        // The first scan always sends an event.
+        for await _ in changes.dropFirst() { break }
         #expect(scanner.platformInfo.version == KubernetesVersion(major: 1, minor: 26))
         group.cancelAll()
       }

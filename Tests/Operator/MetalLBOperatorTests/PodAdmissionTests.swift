@@ -9,10 +9,8 @@ import Testing
 
 /// Tests installations in namespaces whose admission rules reject MetalLB's Pods.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct PodAdmissionTests {
-  private func withFixture(
-    isExclusive: Bool = false, _ body: (OperatorFixture) async throws -> Void
-  ) async throws {
-    try await withOperatorFixture(isExclusive: isExclusive) { fixture in
+  private func withFixture(_ body: (OperatorFixture) async throws -> Void) async throws {
+    try await withOperatorFixture { fixture in
       // These tests depend on the admission settings of the test API server and write the workloads' status.
       if fixture.cluster.kind == .external { try Test.cancel("needs the test API server") }
       var fixture = fixture
@@ -163,20 +161,6 @@ import Testing
         }
         try await fixture.client.delete(MetalLB.self, "metallb", namespace: fixture.namespace)
         try await fixture.cluster.waitForDeletion(DaemonSet.self, "frr-k8s")
-      }
-    }
-  }
-
-  @Test(.needsExclusiveCluster)
-  func `Using the Kubernetes manifest on OpenShift is reported`() async throws {
-    try await withFixture(isExclusive: true) { fixture in
-      let account = try await fixture.operatorClient()
-      try await fixture.installOpenShiftCRDs()
-      try await fixture.createMetalLB()
-      try await fixture.withOperator(as: account) {
-        let degraded = try await fixture.eventuallyCondition(
-          "Degraded", "True", reason: "OpenShiftManifestRequired")
-        #expect(degraded.message.contains("metallb-operator-openshift.yaml"))
       }
     }
   }

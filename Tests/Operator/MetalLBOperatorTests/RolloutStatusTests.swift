@@ -125,7 +125,7 @@ import Testing
       community.status?.record(readiness, generation: 1, now: Timestamp(seconds: 1))
       #expect(try await argoCDHealth(community, script: script) == .inProgress)
       community.status?.record(readiness, generation: 2, now: Timestamp(seconds: 1))
-      let expected: RolloutHealth = state == .ready ? .current : .failed
+      let expected: RolloutHealth = [.reconciling, .stalled].contains(state) ? .failed : .current
       #expect(try await argoCDHealth(community, script: script) == expected)
     }
   }

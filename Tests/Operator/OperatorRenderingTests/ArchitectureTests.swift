@@ -33,6 +33,7 @@ import Testing
   private func pods(backend: BGPBackend = .native) throws -> [PodSpec] {
     var input = try WorkloadsTests.input(installation.platform) { $0 = installation.metalLBSpec }
     input.environment = try OperatorEnvironment(variables: installation.operatorVariables)
+    input.environment.images.areUpstreamImages = installation.imageOverrides.speaker != nil
     input.backend = backend
     input.prepullsSpeakerImage = true
     let applied = try (installation.objects() + Workloads.render(input)).map(\.value)
@@ -60,8 +61,8 @@ import Testing
   }
 
   @Test mutating func `Pods with upstream's images are not restricted`() throws {
-    installation.imageOverrides.controller = try ImageReference("example.org/controller:v0.16.0")
-    installation.imageOverrides.speaker = try ImageReference("example.org/speaker:v0.16.0")
+    installation.imageOverrides.controller = try ImageReference("example.org/controller:v0.16.1")
+    installation.imageOverrides.speaker = try ImageReference("example.org/speaker:v0.16.1")
     #expect(try countRestrictedPods() == 4)
   }
 

@@ -33,45 +33,16 @@ import Testing
         == backend)
   }
 
-  struct ImageCase: CustomTestStringConvertible {
-    var controller: String
-    var speaker: String
-    var upstreamOverride: String? = nil
-    var areUpstreamImages: Bool
-    var testDescription: String {
-      "\(controller), \(speaker), \(upstreamOverride ?? "no override")"
-    }
-  }
-
-  @Test(arguments: [
-    ImageCase(
-      controller: "quay.io/metallb/controller:v0.16.1", speaker: "quay.io/metallb/speaker:v0.16.1",
-      areUpstreamImages: true),
-    ImageCase(
-      controller: "example.org/metallb:1", speaker: "example.org/metallb:1",
-      areUpstreamImages: false),
-    // Both names refer to our image.
-    ImageCase(
-      controller: "example.org/a/metallb:1", speaker: "mirror.example.org/metallb:1",
-      areUpstreamImages: false),
-    ImageCase(
-      controller: "example.org/metallb-controller:1", speaker: "example.org/metallb-speaker:1",
-      areUpstreamImages: false),
-    ImageCase(
-      controller: "example.org/controller:1", speaker: "example.org/speaker:1",
-      upstreamOverride: "false",
-      areUpstreamImages: false),
-    ImageCase(
-      controller: "example.org/metallb-controller:1", speaker: "example.org/metallb-speaker:1",
-      upstreamOverride: "true", areUpstreamImages: true),
-  ])
-  func `Upstream's images are recognized`(row: ImageCase) throws {
-    var variables = [
-      "OPERATOR_NAMESPACE": "a", "CONTROLLER_IMAGE": row.controller, "SPEAKER_IMAGE": row.speaker,
-    ]
-    variables["UPSTREAM_IMAGES"] = row.upstreamOverride
+  @Test(
+    arguments: ["metallb:1", "speaker:v0.12.1", "origin-metallb:4.20"], [nil, "false", "true"])
+  func `Only UPSTREAM_IMAGES declares that images are upstream's`(image: String, value: String?)
+    throws
+  {
+    var variables = ["OPERATOR_NAMESPACE": "a", "SPEAKER_IMAGE": image]
+    variables["CONTROLLER_IMAGE"] = image.replacing("speaker", with: "controller")
+    variables["UPSTREAM_IMAGES"] = value
     let images = try OperatorEnvironment(variables: variables).images
-    #expect(images.areUpstreamImages == row.areUpstreamImages)
+    #expect(images.areUpstreamImages == (value == "true"))
   }
 
   @Test func `An unrelated DaemonSet does not determine the backend`() throws {

@@ -29,6 +29,7 @@ import Testing
       speaker: try ImageReference("quay.io/metallb/speaker:v0.16.1"),
       frr: try ImageReference("quay.io/frrouting/frr:10.6.2"),
       frrK8s: try ImageReference("quay.io/metallb/frr-k8s:v0.0.27"))
+    input.environment.images.areUpstreamImages = true
     input.environment.externalFRRK8sNamespace = "frr-k8s-system"
     return input
   }
@@ -46,7 +47,7 @@ import Testing
   func `The monitors match the golden file`(combination: Combination) throws {
     var input = try Self.input(combination.backend, combination.platform)
     // The lab tests load the rules from the golden file, so they must be the rules for this project's image.
-    input.environment.images.upstreamOverride = false
+    input.environment.images.areUpstreamImages = false
     input.environment.createsPrometheusRules = combination.platform == .kubernetes
     var monitors: [JSONValue] = []
     for kind in [OperatorEnvironment.Monitors.services, .pods] {

@@ -72,9 +72,11 @@ import Testing
         let groups = rule["apiGroups"]?.arrayValue?.compactMap(\.stringValue) ?? []
         if object.resource.kind == "ClusterRole" { #expect(!resources.contains("secrets")) }
         if groups.contains("rbac.authorization.k8s.io"), object.name.name == "metallb-tools-view" {
-          // `metallb status` reads one binding to detect a second installation.
-          #expect(rule["verbs"] == ["get"] && resources == ["clusterrolebindings"])
-          #expect(rule["resourceNames"] == ["metallb-manager-rolebinding"])
+          // `metallb status` lists the roles and bindings to compare them with the manifest, and reads one binding to
+          // detect a second installation.
+          let readsBinding =
+            rule["verbs"] == ["get"] && rule["resourceNames"] == ["metallb-manager-rolebinding"]
+          #expect(rule["verbs"] == ["list"] || readsBinding)
         } else if groups.contains("rbac.authorization.k8s.io") {
           #expect(object.name.name == "metallb-manager-role")
           let isReading = rule["verbs"] == ["list", "watch"] || rule["verbs"] == ["get"]

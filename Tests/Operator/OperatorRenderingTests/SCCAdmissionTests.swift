@@ -124,6 +124,29 @@ import Testing
     }
   }
 
+  @Test(arguments: [BGPBackend.native, .frr, .frrK8sExternal])
+  func `The Kubernetes manifest works without its UIDs once the speakers may use privileged`(
+    backend: BGPBackend
+  ) throws {
+    var input = try Self.input(backend, [.icmpReplies, .realTimeBFD])
+    input.managesSCC = false
+    let workloads = try Workloads.render(input)
+    #expect(!workloads.contains { $0.resource == SecurityContextConstraints.resource })
+    var templates = try Self.podTemplates(in: workloads)
+    for (name, var template) in try Self.podTemplates(in: Self.installedObjects(.kubernetes)) {
+      template.spec.securityContext?.runAsUser = nil
+      template.spec.securityContext?.fsGroup = nil
+      templates[name] = template
+    }
+    var cluster = cluster
+    cluster.sccNamesByAccount = ["speaker": ["privileged"]]
+    for (name, template) in templates {
+      let (scc, pod) = try cluster.admit(template)
+      #expect(scc == (name.hasPrefix("speaker") ? "privileged" : "restricted-v2"), "\(name)")
+      #expect(SCCAdmission.canStart(pod), "\(name)")
+    }
+  }
+
   @Test(arguments: BGPBackend.allCases)
   func `Every Pod keeps its SCC if its account may also use anyuid`(backend: BGPBackend) throws {
     let objects = try Workloads.render(Self.input(backend, []))
@@ -211,6 +234,7 @@ import Testing
     if options.contains(.upstreamImages) {
       input.environment.images.controller = try ImageReference("example.org/controller:v0.16.1")
       input.environment.images.speaker = try ImageReference("example.org/speaker:v0.16.1")
+      input.environment.images.areUpstreamImages = true
     }
     return input
   }

@@ -12,10 +12,6 @@ import Testing
       "configInline: {address-pools: [{name: default, protocol: layer2, addresses: [192.0.2.0/24], avoid-buggy-ips: true}]}"
     ),
     (
-      "manifests: {metallb: {images: {controller: 'example.org:5000/c:v1', speaker: s}}}",
-      "{controller: {image: {repository: 'example.org:5000/c', tag: v1}}, speaker: {image: {repository: s, tag: latest}}}"
-    ),
-    (
       "charts: {metallb-full: {configuration: {l2advertisements: {a: {}}}, metallb: {speaker: {frr: {enabled: true}}}}}",
       "{configuration: {l2advertisements: {a: {}}}, speaker: {frr: {enabled: true}}}"
     ),
@@ -35,6 +31,7 @@ import Testing
     ("pack: {namespace: lb}", "pack.namespace"),
     ("pack: {namespaceLabels: {lb: a=b}}", "pack.namespaceLabels"),
     ("manifests: {metallb: {color: red}}", "manifests.metallb.color"),
+    ("manifests: {metallb: {images: {speaker: s}}}", "manifests.metallb.images.speaker"),
     ("charts: {other: {}}", "charts.other"),
   ])
   func `A setting that is not converted causes a warning`(text: String, path: String) throws {
@@ -46,7 +43,6 @@ import Testing
   @Test(arguments: [
     ("charts: {metallb-full: a}", "charts.metallb-full"),
     ("manifests: {metallb: {addresses: []}}", "manifests.metallb.addresses"),
-    ("manifests: {metallb: {images: {speaker: a b}}}", "manifests.metallb.images.speaker"),
   ])
   func `An invalid value is reported by its path`(text: String, path: String) throws {
     let document = try JSONValue(yaml: text)

@@ -135,7 +135,7 @@ import Testing
     #expect(NodeFailure.unsupportedReason(for: input)?.contains("Kubernetes 1.30") == true)
     #expect(try Workloads.render(input).map(\.value) == Workloads.render(plain).map(\.value))
     input.supportsAdmissionPolicies = true
-    input.environment.images.upstreamOverride = true
+    input.environment.images.areUpstreamImages = true
     #expect(NodeFailure.unsupportedReason(for: input)?.contains("upstream") == true)
     #expect(try !Workloads.render(input).contains { $0.resource.kind == "ClusterRoleBinding" })
   }

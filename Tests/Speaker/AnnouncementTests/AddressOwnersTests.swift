@@ -192,6 +192,20 @@ import Testing
     #expect(cluster.ownership.owners.terms(of: serviceKey) == [addresses[0]: 6])
   }
 
+  @Test(arguments: [Int64(5), 7])
+  func `A requested move is not repeated when the address returns in a later term`(term: Int64) {
+    let successors = [addresses[0]: "node1"]
+    var object = ServiceL2Status(
+      metadata: ObjectMeta(name: "l2"),
+      status: .init(
+        node: "node2", serviceName: "web", serviceNamespace: "shop", extensions: .init()))
+    object.status?.extensions?.addresses = [.init(address: "\(addresses[0])", term: term)]
+    object.metadata.annotations[AddressOwners.Record.successorAnnotation] =
+      AddressOwners.Record(node: "node2", terms: [addresses[0]: 5]).annotationValue(
+        successors: successors)
+    #expect(AddressOwners.Record(object)?.successors == (term == 5 ? successors : [:]))
+  }
+
   @Test func `Rebalancing makes the fewest moves and reports both nodes`() throws {
     var cluster = Cluster()
     for (index, address) in addresses.enumerated() {

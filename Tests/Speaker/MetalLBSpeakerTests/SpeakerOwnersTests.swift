@@ -71,7 +71,8 @@ import Testing
           #expect(decision.metadata["reason"] == "notOwner")
           #expect(second.announcer.current.announcedAddresses == [fixture.address: .all])
           // A user requests a different owner.
-          let text = AddressOwners.Record.annotationValue(successors: [
+          let record = try #require(written.first.flatMap { AddressOwners.Record($0) })
+          let text = record.annotationValue(successors: [
             fixture.address: fixture.nodes[0]
           ])
           _ = try await fixture.client.patch(

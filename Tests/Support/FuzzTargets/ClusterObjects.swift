@@ -78,7 +78,7 @@ struct ClusterObjects {
            "spec": {"type": "LoadBalancer", "clusterIPs": ["10.96.0.4"], "ports": [{"port": 53, "protocol": "UDP"}]}},
           {"kind": "Service", "metadata": {"name": "external", "namespace": "b"}, "spec": {"externalIPs": ["198.51.100.2"]}},
           {"kind": "ServiceL2Status",
-           "metadata": {"name": "l2-web", "annotations": {"metallb.io/successors": "192.0.2.16=node3"},
+           "metadata": {"name": "l2-web", "annotations": {"metallb.io/successors": "192.0.2.16=node3@7"},
                         "labels": {"metallb.io/service-name": "web", "metallb.io/service-namespace": "a"}},
            "status": {"node": "node2", "extensions": {"addresses": [{"address": "192.0.2.16", "term": 7}]}}},
           {"kind": "ConfigurationState", "metadata": {"name": "speaker-node2"},

@@ -120,8 +120,29 @@ rules:
   - configmaps
   resourceNames:
   - kube-proxy
+  - microshift-version
   verbs:
   - get
+- apiGroups:
+  - apiextensions.k8s.io
+  resources:
+  - customresourcedefinitions
+  resourceNames:
+  - addresspools.metallb.io
+  - bfdprofiles.metallb.io
+  - bgpadvertisements.metallb.io
+  - bgppeers.metallb.io
+  - communities.metallb.io
+  - configurationstates.metallb.io
+  - ipaddresspools.metallb.io
+  - l2advertisements.metallb.io
+  - metallbs.metallb.io
+  - servicebgpstatuses.metallb.io
+  - servicel2statuses.metallb.io
+  verbs:
+  - get
+  - list
+  - watch
 - apiGroups:
   - admissionregistration.k8s.io
   resources:
@@ -346,6 +367,17 @@ rules:
   - l2advertisements
   verbs:
   - patch
+- apiGroups:
+  - metallb.io
+  resources:
+  - bfdprofiles/status
+  - bgpadvertisements/status
+  - bgppeers/status
+  - communities/status
+  - ipaddresspools/status
+  - l2advertisements/status
+  verbs:
+  - update
 - apiGroups:
   - metallb.io
   resources:
@@ -1001,12 +1033,14 @@ rules:
   - services
   verbs:
   - list
+  - watch
 - apiGroups:
   - networking.k8s.io
   resources:
   - servicecidrs
   verbs:
   - list
+  - watch
 - apiGroups:
   - discovery.k8s.io
   resources:
@@ -1015,18 +1049,21 @@ rules:
   - kubernetes
   verbs:
   - list
+  - watch
 - apiGroups:
   - k8s.ovn.org
   resources:
   - egressips
   verbs:
   - list
+  - watch
 - apiGroups:
   - config.openshift.io
   resources:
   - infrastructures
   verbs:
   - list
+  - watch
 - apiGroups:
   - authentication.k8s.io
   resources:
@@ -1067,9 +1104,15 @@ rules:
   - bgpadvertisements
   - bgppeers
   - communities
-  - ipaddresspools
   - l2advertisements
   - metallbs
+  verbs:
+  - list
+  - watch
+- apiGroups:
+  - metallb.io
+  resources:
+  - ipaddresspools
   verbs:
   - list
 - apiGroups:
@@ -1078,6 +1121,7 @@ rules:
   - configurationstates
   verbs:
   - list
+  - watch
 - apiGroups:
   - ""
   resources:
@@ -1092,7 +1136,8 @@ rules:
   resourceNames:
   - speaker
   verbs:
-  - get
+  - list
+  - watch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -1485,6 +1530,21 @@ rules:
   - bgppeers.metallb.io
   verbs:
   - get
+- apiGroups:
+  - apiextensions.k8s.io
+  resources:
+  - customresourcedefinitions
+  verbs:
+  - list
+- apiGroups:
+  - rbac.authorization.k8s.io
+  resources:
+  - clusterrolebindings
+  - clusterroles
+  - rolebindings
+  - roles
+  verbs:
+  - list
 - apiGroups:
   - rbac.authorization.k8s.io
   resources:

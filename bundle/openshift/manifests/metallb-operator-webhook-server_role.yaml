@@ -11,9 +11,15 @@ rules:
   - bgpadvertisements
   - bgppeers
   - communities
-  - ipaddresspools
   - l2advertisements
   - metallbs
+  verbs:
+  - list
+  - watch
+- apiGroups:
+  - metallb.io
+  resources:
+  - ipaddresspools
   verbs:
   - list
 - apiGroups:
@@ -22,6 +28,7 @@ rules:
   - configurationstates
   verbs:
   - list
+  - watch
 - apiGroups:
   - ""
   resources:
@@ -36,4 +43,5 @@ rules:
   resourceNames:
   - speaker
   verbs:
-  - get
+  - list
+  - watch

@@ -196,6 +196,8 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case componentNotReady = "ComponentNotReady"
   /// Cluster-scoped objects refer to an installation in another namespace.
   case conflictingInstallation = "ConflictingInstallation"
+  /// An object of the installation was deleted or overwritten.
+  case incompleteInstallation = "IncompleteInstallation"
   case operatorMissing = "OperatorMissing"
   /// A Pod's token is invalid because its ServiceAccount was recreated.
   case serviceAccountRecreated = "ServiceAccountRecreated"

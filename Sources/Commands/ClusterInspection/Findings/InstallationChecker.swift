@@ -1,3 +1,4 @@
+import Announcement
 import ClusterConfiguration
 import KubernetesAPI
 import MetalLBAPI
@@ -18,15 +19,16 @@ struct InstallationChecker {
   /// Returns the problems, each before the problems that it can cause.
   func problems() -> [Problem] {
     guard !isAbsent else { return [notInstalledProblem] }
-    var problems =
-      imageProblems(of: podsWithoutImage) + conflictingInstallationProblems() + conditionProblems()
+    let conflicts = conflictingInstallationProblems()
+    var problems = imageProblems(of: podsWithoutImage)
+    problems += (conflicts.isEmpty ? driftProblems() : conflicts) + conditionProblems()
     problems += missingOperatorProblems() + scaledDownWorkloadProblems() + stalePodProblems()
     let pods = unreadyPodProblems() + missingPodProblems()
     // The operator creates the other workloads, but only once it runs.
     let isOperatorReady = (cluster.components?["operator"]?.readyCount ?? 0) > 0
     problems +=
       isOperatorReady ? missingWorkloadProblems() + pods : pods + missingWorkloadProblems()
-    return problems + speakerCoverageProblems()
+    return problems + speakerCoverageProblems() + exclusionProblems()
   }
 
   /// Returns the unmet prerequisite that keeps all Pods of a component from running, or nil if there is none.
@@ -106,7 +108,12 @@ struct InstallationChecker {
         && !pullErrorTerms.contains { condition.message.contains($0) }
         && messages.insert(condition.message).inserted
     }.map { condition in
-      Problem(
+      guard condition.metalLBReason != .outdatedCRDs else {
+        return Problem(
+          .failed, .incompleteInstallation, "MetalLB \(MetalLB.singletonName)", condition.message,
+          advice: repairAdvice())
+      }
+      return Problem(
         .failed, .degraded, "MetalLB \(MetalLB.singletonName)",
         "the MetalLB resource is \(condition.type) (\(condition.reason)): \(condition.message)",
         advice: [inspectMetalLBResourceAdvice])
@@ -276,6 +283,44 @@ struct InstallationChecker {
     ]
   }
 
+  /// Reports that every node with a speaker is excluded from load balancers, as the only node of a kubeadm cluster is.
+  private func exclusionProblems() -> [Problem] {
+    let covered = Set((cluster.speakers ?? []).compactMap(\.spec?.nodeName))
+    let nodes = (cluster.nodes ?? []).filter { covered.contains($0.metadata.name) }.sortedByName()
+    let areAllLabeled = nodes.allSatisfy { $0.metadata.labels[NodeState.exclusionLabel] != nil }
+    guard let speakers = cluster.components?["speaker"], !nodes.isEmpty, areAllLabeled,
+      nodes.count >= speakers.desiredCount, !cluster.layer2Policy.ignoresExclusionLabel
+    else { return [] }
+    let names = nodes.map(\.metadata.name)
+    return [
+      Problem(
+        .failed, .noNode, "nodes",
+        "no node may announce addresses, because every node with a speaker has the label \(NodeState.exclusionLabel)",
+        advice: exclusionLabelAdvice(for: names, fixesProblem: true), nodes: names)
+    ]
+  }
+
+  /// Returns advice to remove the exclusion label from the nodes, or to make the speakers ignore it.
+  func exclusionLabelAdvice(for nodes: [String], fixesProblem: Bool) -> [Advice] {
+    let unlabel = commands.kubectl(
+      "label nodes \(nodes.joined(separator: " ")) \(NodeState.exclusionLabel)-")
+    var advice: [Advice] = [
+      fixesProblem
+        ? .fix(
+          unlabel,
+          caveat: "on Talos, also remove the label from machine.nodeLabels, or Talos restores it")
+        : .nextStep("remove the label, and then check the Service again", command: unlabel)
+    ]
+    if cluster.components?["operator"] != nil {
+      let patch: JSONValue = ["spec": ["extensions": ["exclusionLabelPolicy": "Ignore"]]]
+      advice.append(
+        .nextStep(
+          "alternatively, configure the speakers to ignore the label",
+          command: commands.mergePatch("metallb metallb", in: namespace, patch)))
+    }
+    return advice
+  }
+
   /// The Pods of MetalLB's components. The namespace may contain other workloads.
   var componentPods: [Pod] {
     (cluster.pods ?? []).filter { $0.isMetalLBComponent && $0.status?.phase != .succeeded }
@@ -302,7 +347,7 @@ struct InstallationChecker {
     // OpenShift rejects the operator Pod from the plain Kubernetes manifest, so the operator cannot report this itself.
     if podRejectionMessage(for: component)?.contains("security context constraint") == true {
       return .nextStep(
-        "on OpenShift, install MetalLB with metallb-operator-openshift.yaml or the OpenShift OLM bundle"
+        "on OpenShift, install MetalLB with metallb-operator-openshift.yaml or the OpenShift OLM bundle, or see docs/installation/openshift.md#use-the-kubernetes-manifest"
       )
     }
     return .nextStep(

@@ -147,7 +147,7 @@ extension ProblemDetector {
 
   /// The `PlatformSupported` condition reasons that indicate a competing load balancer controller.
   private static let competingControllerReasons: [MetalLBReason?] = [
-    .serviceLBPresent, .otherMetalLBPresent, .statusOverwritten,
+    .serviceLBPresent, .microShiftLoadBalancerPresent, .otherMetalLBPresent, .statusOverwritten,
   ]
 
   func platformProblems() -> [Problem] {

@@ -1,12 +1,16 @@
 import KubernetesAPI
 import MetalLBAPI
+import OperatorRendering
 
 /// Finds problems with the admission and conversion webhooks.
 extension ProblemDetector {
   /// Reports webhooks that have no ready endpoints or that the API server cannot reach.
   func webhookProblems() -> [Problem] {
     // Components that are missing entirely or lack their image are reported as a separate problem.
-    let isPartial = cluster.components?.missingComponents.isEmpty == false
+    let lacksServer = (cluster.drift?.differences ?? []).contains {
+      [Deployment.resource, Service.resource].contains($0.kind) && $0.isFailure
+    }
+    let isPartial = lacksServer || cluster.components?.missingComponents.isEmpty == false
     let unexplained = cluster.unavailableWebhooks.filter { webhook in
       guard let deployment = webhook.deployment else { return !isPartial }
       return webhook.isUnreachable || !installation.lacksImage(workload: deployment)

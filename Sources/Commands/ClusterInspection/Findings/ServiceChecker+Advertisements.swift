@@ -52,7 +52,7 @@ extension ServiceChecker {
         ], headline: headline)
     }
     if cluster.usesLocalSharing(service.service),
-      let denial = ConfigurationSources.localSharingDenial(pods: cluster.speakers ?? [])
+      let denial = cluster.speakerIdentities.localSharingDenial
     {
       return Check(.advertised, .warning, .likelyMistake, "pool \(pool.name): \(denial)")
     }

@@ -1,3 +1,4 @@
+import ClusterConfiguration
 import KubernetesAPI
 import MetalLBAPI
 
@@ -12,7 +13,7 @@ extension ServiceChecker {
         "disabled; open connections survive a move only if spec.extensions.failover.connections is Handover"
       )
     }
-    if cluster.components?.distribution == .upstream || !cluster.upstreamSpeakerNodes.isEmpty {
+    if !cluster.speakerIdentities.upstreamNodes.isEmpty {
       return handoverLimitationCheck(for: .upstreamSpeakers, on: "")
     }
     var longestChain: [String]?

@@ -93,7 +93,7 @@ extension ServiceChecker {
     case .removeExclusionLabel:
       var view = cluster.view
       for node in nodes { view.nodes[node]?.labels[NodeState.exclusionLabel] = nil }
-      return exclusionLabelAdvice(
+      return InstallationChecker(cluster: cluster, commands: commands).exclusionLabelAdvice(
         for: nodes, fixesProblem: isAnnounced(service.service, endpoints, view))
     case .editAdvertisement:
       guard let advertisement else { return [] }
@@ -124,27 +124,6 @@ extension ServiceChecker {
     .fix(
       commands.patch(service: service.name, ["spec": ["externalTrafficPolicy": "Cluster"]]),
       caveat: "with the policy Cluster, Pods do not see the source addresses of clients")
-  }
-
-  /// Returns advice to remove the exclusion label from the nodes, or to make the speakers ignore it.
-  private func exclusionLabelAdvice(for nodes: [String], fixesProblem: Bool) -> [Advice] {
-    let unlabel = commands.kubectl(
-      "label nodes \(nodes.joined(separator: " ")) \(NodeState.exclusionLabel)-")
-    var advice: [Advice] = [
-      fixesProblem
-        ? .fix(
-          unlabel,
-          caveat: "on Talos, also remove the label from machine.nodeLabels, or Talos restores it")
-        : .nextStep("remove the label, and then check the Service again", command: unlabel)
-    ]
-    if cluster.components?["operator"] != nil {
-      let patch: JSONValue = ["spec": ["extensions": ["exclusionLabelPolicy": "Ignore"]]]
-      advice.append(
-        .nextStep(
-          "alternatively, configure the speakers to ignore the label",
-          command: commands.mergePatch("metallb metallb", in: cluster.location.namespace, patch)))
-    }
-    return advice
   }
 
   // MARK: The owner
@@ -246,7 +225,7 @@ extension ServiceChecker {
   /// A note explaining that an upstream speaker is blocking Balanced placement. Empty if that is not the case.
   private var balancingInactiveNote: String {
     let snapshot = cluster.snapshot(of: service.service, endpoints: service.usableEndpoints)
-    guard let node = cluster.upstreamSpeakerNodes.first,
+    guard let node = cluster.speakerIdentities.upstreamNodes.first,
       (try? snapshot.eligibility.get())?.recordsOwners == true
     else { return "" }
     return "; Balanced placement is inactive because \(node) runs an upstream MetalLB speaker"

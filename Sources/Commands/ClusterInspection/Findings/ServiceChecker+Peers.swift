@@ -175,7 +175,7 @@ extension ServiceChecker {
     if cluster.bgpSessionStates.isUnreadable {
       return cluster.readFailureMessage("BGP session states", BGPSessionState.resource)
     }
-    return cluster.components?.distribution == .upstream
+    return cluster.distribution == .upstream
       ? "upstream MetalLB reports session state only through metrics in native and FRR modes"
       : "no speaker has reported its session state yet"
   }

@@ -1,3 +1,4 @@
+import Announcement
 import ClusterConfiguration
 import KubernetesAPI
 package import MetalLBAPI
@@ -31,22 +32,45 @@ struct InstallPlan {
   let request: InstallRequest
   let target: InstallTarget
   let commands: CommandBuilder
+  /// Whether the namespace rejects the default resource requests of the manifest.
+  var omitsDefaultRequests = false
 
   /// The settings of the manifest. Settings that the request omits keep their installed values.
   func installation() throws -> Installation {
+    // A repair must not switch between the manifests, because the speakers' ports would change.
+    let replacesOperator = appliesManifest && target.operatorDeployment != nil
+    let platform = replacesOperator ? target.platform : target.installedPlatform ?? target.platform
     var installation = Installation(
-      platform: target.platform, namespace: target.namespace,
+      platform: platform, namespace: target.namespace,
       image: try request.image ?? target.installedImages.first
         ?? ImageReference(Installation.defaultImage)
     )
     installation.architectures = architectures
     installation.metalLBSpec = spec
     installation.createsNamespace = appliesNamespace
+    installation.omitsDefaultRequests = omitsDefaultRequests
+    installation.omitsUserIDs = target.platform == .openshift
     return installation
   }
 
-  /// Whether to apply the manifest. The operator's Deployment is applied last, so its presence means that the manifest
-  /// is complete. New settings can still correct an installation that has no ready workload.
+  /// Returns the whole manifest, or only the objects that need a repair. The other objects keep their customizations.
+  func objectsToApply() throws -> [RenderedObject] {
+    let damaged = target.drift?.otherVersion == nil ? damagedObjects : []
+    guard appliesManifest || !damaged.isEmpty else { return [] }
+    let installation = try installation()
+    return try (installation.customResourceDefinitions() + installation.objects()).filter {
+      object in
+      appliesManifest || damaged.contains { $0 == object.resource && $1 == object.name.name }
+    }
+  }
+
+  private var damagedObjects: [(ResourceKind, String)] {
+    (target.drift?.differences ?? []).map { ($0.kind, $0.name) }
+      + target.outdatedCRDs.map { (InstalledCRD.resource, $0) }
+  }
+
+  /// Whether to apply the whole manifest. The operator's Deployment is applied last, so its presence means that this has
+  /// been done. New settings can still correct an installation that has no ready workload.
   var appliesManifest: Bool {
     let hasNewSettings = changesImage || request.metalLB != nil
     return target.operatorDeployment == nil || hasNewSettings && !target.isRunning
@@ -87,10 +111,11 @@ struct InstallPlan {
   func checks() throws -> [InstallCheck] {
     if let failure = target.ownershipFailure() { return [failure] }
     let findings = [
-      architectureCheck, fileCheck, namespaceFailure,
+      architectureCheck, exclusionCheck, fileCheck, namespaceFailure,
       target.sharedAccountFailure(try installation().objects()),
     ]
-    return [installationCheck] + platformChecks + findings.compactMap(\.self) + addressChecks
+    return [installationCheck] + platformChecks + serviceChecks + findings.compactMap(\.self)
+      + addressChecks
   }
 
   /// Returns the nodes' addresses and the command that adds a pool.
@@ -107,7 +132,11 @@ struct InstallPlan {
         followedBy: commands.metallb("install --addresses FIRST-LAST"))
   }
 
-  private var spec: MetalLB.Spec {
+  var requestedRanges: [AddressRange] {
+    request.addresses.compactMap { try? AddressRange(notation: $0) }
+  }
+
+  var spec: MetalLB.Spec {
     (updatesMetalLB ? request.metalLB : target.metalLB ?? request.metalLB)?.spec ?? MetalLB.Spec()
   }
 
@@ -142,7 +171,7 @@ struct InstallPlan {
   }
 
   private var installationCheck: InstallCheck {
-    guard let image = target.installedImages.first else {
+    guard target.operatorDeployment != nil, let image = target.installedImages.first else {
       return InstallCheck(.ok, "no other MetalLB installation was found")
     }
     let message =
@@ -152,6 +181,11 @@ struct InstallPlan {
         .warning,
         "\(message), but no workload is ready; the manifest will be applied again with the new settings"
       )
+    }
+    if let version = target.drift?.otherVersion, !damagedObjects.isEmpty, !changesImage {
+      return InstallCheck(
+        .warning, "\(message), which this command cannot repair",
+        advice: [.nextStep("if objects are missing, use version \(version) of this command")])
     }
     guard changesImage else { return InstallCheck(.ok, message) }
     return InstallCheck(
@@ -190,6 +224,18 @@ struct InstallPlan {
       "the \(excluded.formattedList()) nodes cannot run the image, and will not announce addresses")
   }
 
+  /// A warning if no node of a new installation may announce. The final check reports this for running speakers.
+  private var exclusionCheck: InstallCheck? {
+    let label = NodeState.exclusionLabel
+    let areAllLabeled = target.nodes.allSatisfy { $0.metadata.labels[label] != nil }
+    let honorsLabel =
+      spec.extensions?.exclusionLabelPolicy != .ignore && spec.extensions?.speakers != .disabled
+    guard !target.isRunning, !target.nodes.isEmpty, areAllLabeled, honorsLabel else { return nil }
+    return InstallCheck(
+      .warning, "no node may announce addresses, because every node has the label \(label)",
+      advice: [.fix(commands.kubectl("label nodes --all \(label)-"))])
+  }
+
   /// A finding about the MetalLB resource from `--filename`, or nil if there is none.
   private var fileCheck: InstallCheck? {
     guard let requested = request.metalLB else { return nil }
@@ -209,20 +255,25 @@ struct InstallPlan {
     let findings = PlatformSupport.platformFindings(
       target.platformInfo, hasLoadBalancerClass: spec.loadBalancerClass?.isEmpty == false)
     var blockingReasons: [MetalLBReason] = [
-      .kubernetesTooOld, .otherMetalLBPresent, .serviceLBPresent,
+      .kubernetesTooOld, .otherMetalLBPresent, .serviceLBPresent, .microShiftLoadBalancerPresent,
     ]
     // Only layer 2 mode needs strict ARP.
     if !request.addresses.isEmpty { blockingReasons.append(.strictARPRequired) }
+    let harmsServices = serviceChecks.contains { $0.state == .failed }
     guard findings.isEmpty else {
       return findings.map {
-        InstallCheck(blockingReasons.contains($0.reason) ? .failed : .warning, $0.message)
+        let needsClass = $0.reason == .microShiftLoadBalancerPresent && !harmsServices
+        return InstallCheck(
+          blockingReasons.contains($0.reason) ? .failed : .warning, $0.message,
+          advice: needsClass ? classAdvice : [])
       }
     }
     let version = target.platformInfo.version.map { " \($0)" } ?? ""
     let distribution = target.platform == .openshift ? " (OpenShift)" : ""
+    let supported = InstallCheck(.ok, "Kubernetes\(version)\(distribution) is supported")
+    guard !harmsServices else { return [supported] }
     return [
-      InstallCheck(.ok, "Kubernetes\(version)\(distribution) is supported"),
-      InstallCheck(.ok, "no conflicting load balancer or kube-proxy setting was found"),
+      supported, InstallCheck(.ok, "no conflicting load balancer or kube-proxy setting was found"),
     ]
   }
 
@@ -249,7 +300,7 @@ struct InstallPlan {
   }
 
   private var addressChecks: [InstallCheck] {
-    let ranges = request.addresses.compactMap { try? AddressRange(notation: $0) }
+    let ranges = requestedRanges
     guard !ranges.isEmpty else { return [] }
     var checks: [InstallCheck] = target.pools.compactMap { pool in
       let reference = pool.source.reference

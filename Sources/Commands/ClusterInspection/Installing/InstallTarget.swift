@@ -18,6 +18,11 @@ struct InstallTarget: Sendable {
   /// The pools from all sources of configuration.
   var pools: [ConfiguredPool] = []
   var l2Advertisements: [L2Advertisement] = []
+  /// The Services of type LoadBalancer in all namespaces.
+  var loadBalancers: [Service] = []
+  var drift: InstallationDrift?
+  /// The names of the installed CRDs that lack fields of this version.
+  var outdatedCRDs: [String] = []
 
   var operatorDeployment: LiveObject? {
     workloads.first { $0.metadata.isOperator && $0.metadata.namespace == namespace }
@@ -34,20 +39,35 @@ struct InstallTarget: Sendable {
   }
 
   /// The installed operator's image, followed by the image that it deploys as the controller. The two differ if an
-  /// admission policy rewrites images.
+  /// admission policy rewrites images. If the operator was deleted, the webhook server has its image.
   var installedImages: [ImageReference] {
-    [operatorContainer?["image"]?.stringValue, operatorVariable("CONTROLLER_IMAGE")]
+    let container = operatorContainer ?? webhookServer?.container(named: "webhook-server")
+    return [container?["image"]?.stringValue, operatorVariable("CONTROLLER_IMAGE")]
       .compactMap(\.self).compactMap { try? ImageReference($0) }
   }
 
   /// The architectures of the installed image, or nil if they are unknown.
   var installedArchitectures: [Architecture]? {
     operatorVariable("IMAGE_ARCHITECTURES").flatMap(Architecture.parse)
+      ?? webhookServer?.podSpec?["affinity"].flatMap(Architecture.required(by:))
   }
 
-  private var operatorContainer: JSONValue? {
-    operatorDeployment?.podSpec?["containers"]?.arrayValue?.first { $0["name"] == "manager" }
+  /// The platform of the installed manifest, or nil if there is none.
+  var installedPlatform: Platform? {
+    let template = (operatorDeployment ?? webhookServer)?.value[path: ["spec", "template"]]
+    return (try? template?.decode(PodTemplateSpec.self)).map { Platform(ofManifestWith: $0) }
   }
+
+  private var webhookServer: LiveObject? {
+    let name = NamespacedName(namespace: namespace, name: WebhookServerNames.controllerDeployment)
+    // Upstream's webhook server has the same name, but uses the controller's account.
+    return workloads.first {
+      $0.metadata.namespacedName == name
+        && $0.podSpec?["serviceAccountName"]?.stringValue == ServiceAccountName.webhookServer
+    }
+  }
+
+  private var operatorContainer: JSONValue? { operatorDeployment?.container(named: "manager") }
 
   private func operatorVariable(_ name: String) -> String? {
     let variable = operatorContainer?["env"]?.arrayValue?.first { $0["name"] == .string(name) }
@@ -60,6 +80,7 @@ struct InstallTarget: Sendable {
     // Check the operators first, because they identify the installer.
     let operators = components.filter(\.metadata.isOperator)
     return (operators + components).compactMap { otherOwner(of: $0)?.failure(for: $0) }.first
+      ?? webhookServer.flatMap { $0.packageManager?.failure(for: $0) }
   }
 
   /// Returns a failed check if another application uses a ServiceAccount that has the name of one of `objects`.
@@ -87,8 +108,7 @@ struct InstallTarget: Sendable {
       return OtherOwner(name: "upstream MetalLB", page: "migration.md")
     }
     if isThisOperator, let owner = workload.packageManager { return owner }
-    let isFromManifest = metadata.name == OperatorDeployment.name && workload.isAppliedByKubectl
-    if isThisOperator, !isFromManifest {
+    if isThisOperator, !workload.isOperatorFromManifest {
       return OtherOwner(name: "a GitOps tool or a kustomization", page: "gitops.md")
     }
     guard metadata.namespace == namespace else {
@@ -128,10 +148,19 @@ extension LiveObject {
     (value[path: ["spec", "jobTemplate"]] ?? value)[path: ["spec", "template", "spec"]]
   }
 
+  /// Whether the object is an operator's Deployment that was applied with kubectl or `install`, under its original name.
+  var isOperatorFromManifest: Bool {
+    metadata.name == OperatorDeployment.name && isAppliedByKubectl && packageManager == nil
+  }
+
+  fileprivate func container(named name: String) -> JSONValue? {
+    podSpec?["containers"]?.arrayValue?.first { $0["name"] == .string(name) }
+  }
+
   /// Whether this project's operator created the object.
   fileprivate var isInInventory: Bool { metadata.labels[Inventory.label] != nil }
 
-  fileprivate var isAppliedByKubectl: Bool {
+  private var isAppliedByKubectl: Bool {
     let managers = [Installer.fieldManager, "kubectl-client-side-apply", "kubectl-create"]
     let entries = value[path: ["metadata", "managedFields"]]?.arrayValue ?? []
     return entries.compactMap { $0["manager"]?.stringValue }.contains(where: managers.contains)

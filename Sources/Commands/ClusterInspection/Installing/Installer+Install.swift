@@ -4,37 +4,57 @@ import MetalLBAPI
 import OperatorRendering
 
 extension Installer {
-  /// Checks the cluster, creates the missing parts of the installation, and waits until they are ready.
+  /// Checks the cluster, creates or repairs the parts of the installation, and waits until they are ready.
   ///
   /// - Parameter isDryRun: Whether to stop after the checks.
   /// - Throws: ``Stopped`` or `KubernetesError`.
   package func install(_ request: InstallRequest, isDryRun: Bool) async throws {
     try require([await checkInstallPermissions()])
-    let plan = InstallPlan(request: request, target: try await readTarget(), commands: commands)
+    var plan = InstallPlan(request: request, target: try await readTarget(), commands: commands)
     try require(plan.checks())
+    try require(await checkAdmission(of: &plan))
     guard !isDryRun else {
+      for object in plan.appliesManifest ? [] : try plan.objectsToApply() {
+        write(InstallCheck(.warning, "\(object) needs to be restored").text(style))
+      }
       write("\nThe checks passed. Nothing was changed, because this is a dry run.\n")
       return
     }
-    if plan.appliesManifest { try await applyManifest(plan.installation()) }
+    try await applyObjects(plan)
     try await deployWorkloads(plan)
     if !request.addresses.isEmpty { try await createPool(plan) }
+    try await reportResult(of: plan)
+  }
 
-    let report = try await status(in: plan.target.namespace)
-    guard !report.pools.isEmpty else {
-      write("\n" + plan.addressGuidance(style))
-      return
+  /// Shows the problems that `status` finds. Only those that keep every new Service from working fail the command.
+  private func reportResult(of plan: InstallPlan) async throws {
+    let report = try await settledStatus(in: plan.target.namespace)
+    var hasFailed = false
+    var hasOtherFailures = false
+    for problem in report.problems where problem.reason != .noPool {
+      let isDecisive =
+        problem.object == "IPAddressPool \(InstallPlan.poolName)"
+        || [.noNode, .incompleteInstallation].contains(problem.reason)
+      guard isDecisive || problem.state == .failed else { continue }
+      let state = isDecisive ? problem.state : .warning
+      write(InstallCheck(state, problem.message, advice: problem.advice).text(style))
+      hasFailed = hasFailed || state == .failed
+      hasOtherFailures = hasOtherFailures || !isDecisive
     }
-    let problems = report.problems.filter { $0.object == "IPAddressPool \(InstallPlan.poolName)" }
-    for problem in problems {
-      write(InstallCheck(problem.state, problem.message, advice: problem.advice).text(style))
-    }
-    if problems.contains(where: { $0.state == .failed }) { throw Stopped() }
-    write(
-      "\n"
-        + style.sentence(
+    if hasFailed { throw Stopped() }
+    let conclusion =
+      if report.pools.isEmpty {
+        plan.addressGuidance(style)
+      } else if hasOtherFailures || report.result == .unclear {
+        style.sentence(
+          "MetalLB is installed, but may not be healthy. For details, run:",
+          followedBy: commands.metallb("status"))
+      } else {
+        style.sentence(
           "MetalLB is ready. Create a Service of type LoadBalancer, and test it with:",
-          followedBy: commands.metallb("explain NAME")))
+          followedBy: commands.metallb("explain NAME"))
+      }
+    write("\n" + conclusion)
   }
 
   private func checkInstallPermissions() async throws -> InstallCheck {
@@ -47,12 +67,26 @@ extension Installer {
     ])
   }
 
-  private func applyManifest(_ installation: Installation) async throws {
-    let objects = try installation.customResourceDefinitions() + installation.objects()
-    for object in objects { try await apply(object) }
-    reportSuccess(
-      "applied the manifest to namespace \(installation.namespace), with image \(installation.image)"
-    )
+  private func applyObjects(_ plan: InstallPlan) async throws {
+    let installation = try plan.installation()
+    let written = try plan.objectsToApply()
+    for object in written {
+      try await apply(object)
+      if !plan.appliesManifest { reportSuccess("restored \(object)") }
+    }
+    if plan.appliesManifest {
+      reportSuccess(
+        "applied the manifest to namespace \(installation.namespace), with image \(installation.image)"
+      )
+    }
+    // The token of a deleted ServiceAccount is invalid. The operator restarts other Pods with such a token, but not itself.
+    let hasNewAccount = (plan.target.drift?.differences ?? []).contains {
+      $0.kind == ServiceAccount.resource && $0.name == ServiceAccountName.operator
+    }
+    guard hasNewAccount, !written.isEmpty else { return }
+    let pods = try await objects(
+      Pod.resource, in: installation.namespace, selector: "app=metallb,component=operator")
+    for pod in pods { try await delete(Pod.resource, pod.metadata.namespacedName) }
   }
 
   private func deployWorkloads(_ plan: InstallPlan) async throws {
@@ -84,8 +118,11 @@ extension Installer {
     let namespace = plan.target.namespace
     for object in plan.poolObjects { try await createIfMissing(object) }
     try await wait(for: "the controller to load the pool", diagnosing: namespace) {
-      try await client.get(IPAddressPool.self, InstallPlan.poolName, namespace: namespace).status
-        != nil
+      let pool = try await client.get(
+        IPAddressPool.self, InstallPlan.poolName, namespace: namespace)
+      // Upstream's controller reports only the address counts.
+      let observed = pool.status.map { $0.observedGeneration ?? pool.metadata.generation }
+      return observed == pool.metadata.generation
     }
   }
 
@@ -99,8 +136,10 @@ extension Installer {
   }
 
   /// Applies an object. Conflicts are overridden, because another installer may have left the CRDs behind.
-  private func apply(_ object: RenderedObject) async throws {
-    _ = try await client.apply(
-      object.value, object.resource, fieldManager: Self.fieldManager, force: true)
+  func apply(_ object: RenderedObject, isDryRun: Bool = false) async throws {
+    _ = try await client.patch(
+      object.resource, object.name.name, namespace: object.name.namespace,
+      .apply(object.value, force: true),
+      options: WriteOptions(fieldManager: Self.fieldManager, dryRun: isDryRun))
   }
 }

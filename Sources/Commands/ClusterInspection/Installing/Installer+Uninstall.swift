@@ -22,7 +22,7 @@ extension Installer {
       return
     }
     if let failure = target.sharedAccountFailure(installed) { try require([failure]) }
-    write("\n" + affectedServicesText(try await client.list(Service.self).items) + "\n")
+    write("\n" + affectedServicesText(target.loadBalancers) + "\n")
     guard confirm() else {
       write("Nothing was changed. To uninstall without a prompt, add --yes.\n")
       throw Stopped()
@@ -120,7 +120,7 @@ extension Installer {
     }
   }
 
-  private func delete(_ kind: ResourceKind, _ name: NamespacedName) async throws {
+  func delete(_ kind: ResourceKind, _ name: NamespacedName) async throws {
     try await ignoringNotFound {
       try await client.delete(kind, name.name, namespace: name.namespace)
     }

@@ -101,12 +101,21 @@ package struct Installer: Sendable {
     for kind in [Self.statefulSets, Self.cronJobs] {
       target.workloads += try await objects(kind, in: namespace)
     }
+    let reader = ClusterReader(client: client)
     let snapshot = try await Inspector(client: client, metalLBNamespace: namespace)
-      .readSnapshot(using: ClusterReader(client: client))
+      .readSnapshot(using: reader)
     try snapshot.requireReadable(
       IPAddressPool.resource, L2Advertisement.resource, BGPAdvertisement.resource)
     target.pools = snapshot.configuration.pools
     target.l2Advertisements = snapshot.sources.l2Advertisements
+    target.drift = try await reader.installationDrift(in: snapshot)
+    target.loadBalancers = try await client.list(Service.self).items.filter {
+      $0.spec?.type == .loadBalancer
+    }
+    for name in InstalledCRD.names
+    where try await client.find(InstalledCRD.self, name)?.isOutdated == true {
+      target.outdatedCRDs.append(name)
+    }
 
     target.platformInfo.version = KubernetesVersion(try await client.getJSON("/version"))
     for node in target.nodes { target.platformInfo.add(node) }
@@ -116,9 +125,10 @@ package struct Installer: Sendable {
         target.platformInfo.add(workload: workload.value, kind, ownNamespace: namespace)
       }
     }
-    if let settings = try await client.find(ConfigMap.self, "kube-proxy", namespace: "kube-system")
-    {
-      target.platformInfo.add(kubeProxy: settings)
+    for key in PlatformInfo.configMaps {
+      if let found = try await client.find(ConfigMap.self, key.name, namespace: key.namespace) {
+        target.platformInfo.add(configMap: found)
+      }
     }
     return target
   }
@@ -166,8 +176,21 @@ package struct Installer: Sendable {
   }
 
   /// Returns the report of `status`.
-  func status(in namespace: String) async throws -> StatusReport {
+  private func status(in namespace: String) async throws -> StatusReport {
     try await Inspector(client: client, commands: commands, metalLBNamespace: namespace).status()
+  }
+
+  /// Returns the report of `status` once it has no failure, or after the time that a new installation needs to settle.
+  func settledStatus(in namespace: String) async throws -> StatusReport {
+    let deadline = ContinuousClock.now + min(timeout, Self.diagnosisInterval)
+    while true {
+      let report = try await status(in: namespace)
+      let isSettled = report.problems.allSatisfy {
+        $0.state != .failed || [.noPool, .noNode].contains($0.reason)
+      }
+      if isSettled || ContinuousClock.now >= deadline { return report }
+      try await Task.sleep(for: .seconds(2))
+    }
   }
 
   /// Repeats `isDone` until it returns true, also after transient errors.

@@ -11,8 +11,7 @@ package struct ClusterState: Sendable {
   package var services: [Service]
   /// The controller's load balancer class. If empty, the controller handles Services that have no class.
   package var loadBalancerClass = ""
-  /// The Pods in MetalLB's namespace. Empty if they cannot be read.
-  package var pods: [Pod] = []
+  package var speakerIdentities = SpeakerIdentities()
 }
 
 extension ClusterState {
@@ -36,7 +35,7 @@ extension ClusterState {
     if let omission { throw omission.value }
     sources.namespaces = try await namespaces
     self.services = try await services
-    pods = try await client.listIfReadable(Pod.self, namespace: namespace) ?? []
+    speakerIdentities = try await client.speakerIdentities(in: namespace)
     let metalLB = try await client.find(MetalLB.self, MetalLB.singletonName, namespace: namespace)
     loadBalancerClass = metalLB?.spec?.loadBalancerClass ?? ""
     // Without the operator, only the controller's arguments specify the class.

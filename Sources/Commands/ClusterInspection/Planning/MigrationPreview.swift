@@ -1,3 +1,4 @@
+import ClusterConfiguration
 import KubernetesAPI
 import KubernetesClient
 import MetalLBAPI
@@ -54,6 +55,7 @@ struct MigrationPreview: Sendable {
   /// Returns the cluster snapshot with its post-migration settings and speakers.
   func applied(to cluster: ClusterSnapshot) throws -> ClusterSnapshot {
     var result = cluster
+    result.speakerIdentities = SpeakerIdentities()
     result.components?.simulateMigration(
       loadBalancerClass: renderingInput.metalLB.spec?.loadBalancerClass ?? "",
       ignoresExclusionLabel: renderingInput.ignoresExclusionLabel)

@@ -33,7 +33,13 @@ package struct PlanReport: Sendable {
     }
     problems = new.problems.filter { !old.problems.contains($0) }.map(\.description)
     warnings = new.warnings.filter { !old.warnings.contains($0) }.map(\.description)
-    if let denial = ConfigurationSources.localSharingDenial(pods: state.pods) {
+    plan.addNewAnnouncements(
+      of: state.services, before: old.configuration, after: new.configuration
+    ) { service in
+      after.outlets(of: service, in: new.configuration)
+        .subtracting(state.outlets(of: service, in: old.configuration)).summary
+    }
+    if let denial = state.speakerIdentities.localSharingDenial {
       problems += after.sources.poolsEnablingLocalSharing(since: state.sources)
         .map { "IPAddressPool \(namespace)/\($0): \(denial)" }
     }
@@ -47,7 +53,7 @@ package struct PlanReport: Sendable {
     problems += orderProblems(in: partial, from: state, old: old, new: new)
   }
 
-  /// Returns the denials and the changes of address that occur only if the objects are applied in a certain order.
+  /// Returns the denials, changes of address and announcements that occur only in a certain order of the objects.
   private func orderProblems(
     in states: [PartialApply], from state: ClusterState, old: ConfigurationAssessment,
     new: ConfigurationAssessment
@@ -61,7 +67,7 @@ package struct PlanReport: Sendable {
       guard checked.insert(transient).inserted else { return [] }
       let admission = ConfigurationAdmission(
         before: state.sources, after: partial.sources, object: nil)
-      let effects: [String]
+      var effects: [String]
       if partial.isValidated, let denial = admission.denial {
         effects = ["the change would be denied: \(denial)"]
       } else {
@@ -69,7 +75,16 @@ package struct PlanReport: Sendable {
           services: state.services, before: old, transient: transient, after: new,
           loadBalancerClass: state.loadBalancerClass,
           areSpeakersDisabled: state.sources.areSpeakersDisabled
-        ).changes.filter { $0.kind != .gains && !affected.contains($0.service) }.map(\.description)
+        ).changes.filter { $0.kind.isDisruptive && !affected.contains($0.service) }.map(
+          \.description)
+        effects += state.services.compactMap { service in
+          let outlets = state.outlets(of: service, in: transient.configuration)
+            .subtracting(state.outlets(of: service, in: old.configuration))
+            .subtracting(state.outlets(of: service, in: new.configuration))
+          return outlets.summary.map {
+            "Service \(service.namespacedName) would be affected temporarily: \($0)"
+          }
+        }
       }
       return effects.filter { reported.insert($0).inserted }.map { "if \(partial.order), \($0)" }
     }

@@ -14,8 +14,8 @@ package struct RebalancePlan: Sendable {
   package private(set) var balancedServiceCount = 0
   /// Whether the plan is based on a speaker's view of the nodes.
   package let isVerified: Bool
-  /// The next owner of each address that moves, grouped by the name of the current owner's status object.
-  private var successorsByStatusName: [String: [IPAddress: String]] = [:]
+  /// The annotations that request the moves, keyed by the name of the current owner's status object.
+  private var requestsByStatusName: [String: String] = [:]
 
   /// - Parameters:
   ///   - services: All LoadBalancer Services.
@@ -28,6 +28,7 @@ package struct RebalancePlan: Sendable {
     let owners = cluster.recordedOwners(of: services, endpoints: endpoints, in: cluster.view)
     balancedServiceCount = services.count { owners.recordsOwners(for: $0.namespacedName) }
     moves = owners.rebalancingMoves(cluster.view, policy: cluster.layer2Policy)
+    var successorsByStatusName: [String: [IPAddress: String]] = [:]
     for move in moves {
       guard let address = move.addresses.first else { continue }
       let objects = cluster.layer2Statuses.items.filter { object in
@@ -37,6 +38,11 @@ package struct RebalancePlan: Sendable {
       for object in objects {
         successorsByStatusName[object.metadata.name, default: [:]][address] = move.to
       }
+    }
+    for object in cluster.layer2Statuses.items {
+      guard let successors = successorsByStatusName[object.metadata.name] else { continue }
+      requestsByStatusName[object.metadata.name] = AddressOwners.Record(object)?.annotationValue(
+        successors: successors)
     }
   }
 
@@ -53,8 +59,7 @@ package struct RebalancePlan: Sendable {
   ///
   /// - Parameter namespace: MetalLB's namespace.
   package func execute(using client: APIClient, namespace: String) async throws {
-    for (name, successors) in successorsByStatusName.sorted(by: { $0.key < $1.key }) {
-      let text = AddressOwners.Record.annotationValue(successors: successors)
+    for (name, text) in requestsByStatusName.sorted(by: { $0.key < $1.key }) {
       do {
         _ = try await client.patch(
           ServiceL2Status.self, name, namespace: namespace,

@@ -10,6 +10,12 @@ import NetworkAddresses
 /// A snapshot of the cluster objects that affect address assignment and announcement. It contains only objects that
 /// the user has permission to read. ``ServiceObjects`` holds the additional objects for a single Service.
 package struct ClusterSnapshot: Sendable {
+  enum Distribution: String {
+    /// This implementation.
+    case swift
+    case upstream
+  }
+
   package var location: MetalLBLocation
   /// The installed workloads, or nil if they cannot be read.
   package var components: InstalledComponents?
@@ -27,12 +33,15 @@ package struct ClusterSnapshot: Sendable {
   package var layer2Statuses: ReadResult<[ServiceL2Status]>
   package var bgpStatuses: ReadResult<[ServiceBGPStatus]>
   package var configurationStates: ReadResult<[ConfigurationState]>
+  var speakerIdentities: SpeakerIdentities
   /// The sessions that the speakers report in their ConfigurationStates, followed by the BGPSessionState objects.
   package var bgpSessionStates: ReadResult<[BGPSessionState]>
   /// The webhooks that the API server cannot call. Empty if webhooks were not checked.
   package var unavailableWebhooks: [UnavailableWebhook] = []
   /// The namespaces that MetalLB's cluster-scoped objects refer to, keyed by kind and name. Empty if not looked up.
   package var sharedObjectNamespaces: [String: Set<String>] = [:]
+  /// The comparison of the installation with its manifest, or nil if none was made.
+  var drift: InstallationDrift?
   /// The ServiceAccounts in MetalLB's namespace. Empty if they were not looked up or cannot be read.
   package var serviceAccounts: [ServiceAccount] = []
   /// The kube-proxy Pods. Empty if there are none or they cannot be read.
@@ -79,6 +88,8 @@ package struct ClusterSnapshot: Sendable {
     self.layer2Statuses = layer2Statuses
     self.bgpStatuses = bgpStatuses
     self.configurationStates = configurationStates
+    speakerIdentities = SpeakerIdentities(
+      pods: pods ?? [], states: configurationStates.isUnreadable ? nil : configurationStates.items)
     let reported = configurationStates.items.flatMap(\.bgpSessions).map {
       BGPSessionState(metadata: ObjectMeta(), status: $0)
     }
@@ -230,14 +241,10 @@ package struct ClusterSnapshot: Sendable {
     }
   }
 
-  /// The nodes that still run an upstream speaker, such as during a migration. Empty unless this project's workloads
-  /// are installed.
-  package var upstreamSpeakerNodes: [String] {
-    guard components?.distribution == .swift else { return [] }
-    let pods = (speakers ?? []).filter { pod in
-      pod.isReady && pod.spec?.containers?.contains(where: \.isUpstreamSpeaker) == true
-    }
-    return pods.compactMap(\.spec?.nodeName).sorted()
+  /// The distribution that the speakers belong to, or nil if it is unknown. During a migration, it is this project.
+  var distribution: Distribution? {
+    if speakerIdentities.hasOwnSpeakers { return .swift }
+    return speakerIdentities.upstreamNodes.isEmpty ? nil : .upstream
   }
 
   /// The nodes whose speaker is alive according to the API server.
@@ -249,10 +256,10 @@ package struct ClusterSnapshot: Sendable {
   /// the required interfaces.
   package var view: ClusterView {
     let states = (nodes ?? []).map { ($0.metadata.name, NodeState($0)) }
+    let usesExtensions = components?["speaker"] != nil && speakerIdentities.upstreamNodes.isEmpty
     var view = ClusterView(
       nodes: Dictionary(states) { first, _ in first }, members: liveSpeakerNodes,
-      extensions: components?.distribution == .swift && upstreamSpeakerNodes.isEmpty
-        ? .supported : [])
+      extensions: usesExtensions ? .supported : [])
     view.nodeAddresses = NodeAddresses(nodes ?? [])
     view.defaultDrainOn = components?.drainOn ?? []
     if let reportedNodes { view.apply(reportedNodes) }

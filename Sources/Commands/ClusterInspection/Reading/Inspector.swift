@@ -259,8 +259,8 @@ package struct Inspector: Sendable {
     case .forbidden: .forbidden
     case .failed: .undelivered("failed to list \(ConfigurationState.resource.plural)")
     case .notServed: .upstream
-    // Without permission to read the workloads, it is unknown whether the speakers are upstream speakers.
-    case .found: cluster.components?.distribution == .upstream ? .upstream : .noSpeaker
+    // Without permission to read the Pods, it is unknown whether the speakers are upstream speakers.
+    case .found: cluster.distribution == .upstream ? .upstream : .noSpeaker
     }
   }
 
@@ -371,6 +371,7 @@ package struct Inspector: Sendable {
     cluster.copyReadFailures(from: reader)
     cluster.unavailableWebhooks = try await webhooks
     cluster.sharedObjectNamespaces = try await sharedObjects
+    cluster.drift = try await reader.installationDrift(in: cluster)
     cluster.serviceAccounts = try await accounts.items
     cluster.nodeNotServingEvents = try await servingFailures.items
     inventory?.markUnknownStates(in: cluster, isPartial: isPartial)

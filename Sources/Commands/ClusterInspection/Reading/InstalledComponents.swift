@@ -4,12 +4,6 @@ import MetalLBAPI
 
 /// The workloads of an installation, and their settings.
 package struct InstalledComponents: Sendable, Hashable {
-  package enum Distribution: String, Sendable, Hashable {
-    /// This implementation.
-    case swift
-    case upstream
-  }
-
   package struct Component: Sendable, Hashable {
     /// `operator`, `controller`, `speaker` or `frr-k8s`.
     package var name: String
@@ -27,8 +21,6 @@ package struct InstalledComponents: Sendable, Hashable {
   package private(set) var isComplete = true
   /// The required components (`controller` and `speaker`) that have no workload.
   package private(set) var missingComponents: [String] = []
-  /// The MetalLB distribution that the speakers belong to, or nil if there are no speakers.
-  package private(set) var distribution: Distribution?
   /// The load balancer class that the controller handles, or nil if it is unknown.
   package private(set) var loadBalancerClass: String?
   /// Whether speakers also announce from nodes that are excluded from external load balancers.
@@ -65,7 +57,6 @@ package struct InstalledComponents: Sendable, Hashable {
       guard isSpeaker || daemonSet.metadata.isComponent("frr-k8s") else { continue }
       if isSpeaker {
         let speaker = containers.first { $0.name == "speaker" || $0.name == "metallb-speaker" }
-        distribution = speaker?.isUpstreamSpeaker == true ? .upstream : .swift
         gossipPort =
           containers.optionValue("ml-bindport")
           ?? speaker?.env?.first { $0.name == "METALLB_ML_BIND_PORT" }?.value
@@ -95,7 +86,6 @@ package struct InstalledComponents: Sendable, Hashable {
 
   /// Updates the settings to reflect a migration to this version.
   mutating func simulateMigration(loadBalancerClass: String, ignoresExclusionLabel: Bool) {
-    distribution = .swift
     self.loadBalancerClass = loadBalancerClass
     self.ignoresExclusionLabel = ignoresExclusionLabel
   }
@@ -152,7 +142,9 @@ extension ObjectMeta {
 extension Container {
   /// The tag of the image, without the `v` before a version number. Falls back to the abbreviated digest.
   fileprivate var imageVersion: String? {
-    guard let tag = imageNameAndTag.dropFirst().first else {
+    let path = (image ?? "").split(separator: "@", maxSplits: 1).first ?? ""
+    let nameAndTag = (path.split(separator: "/").last ?? "").split(separator: ":")
+    guard let tag = nameAndTag.dropFirst().first else {
       return image?.split(separator: "@").dropFirst().first.map {
         String($0.prefix("sha256:".count + 12))
       }

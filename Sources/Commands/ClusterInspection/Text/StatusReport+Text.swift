@@ -298,7 +298,7 @@ extension StatusReport {
     var object: JSONObject = ["result": .string(result.rawValue)]
     object["version"] = cluster.components?.version.map { .string($0) }
     object["namespace"] = .string(cluster.location.namespace)
-    object["distribution"] = cluster.components?.distribution.map { .string($0.rawValue) }
+    object["distribution"] = cluster.distribution.map { .string($0.rawValue) }
     object["components"] = (cluster.components?.all ?? []).json
     object["pools"] = poolsJSON(name: nil)
     object["nodes"] = nodes.json

@@ -91,7 +91,7 @@ final class FloatingIPReconciler: Reconciler {
         self?.enqueueAddresses(of: service)
       },
       // Hook requests include the node's provider ID, so wait for the Node cache to sync.
-      Watch(informers.nodes) { _ in nil },
+      Watch(informers.cluster.nodes) { _ in nil },
     ]
   }
 
@@ -187,7 +187,8 @@ final class FloatingIPReconciler: Reconciler {
     let response = try await send(
       FloatingIPRequest(
         address: text, node: entry.node,
-        providerID: informers.nodes.store[NamespacedName(name: entry.node)]?.spec?.providerID,
+        providerID: informers.cluster.nodes.store[NamespacedName(name: entry.node)]?.spec?
+          .providerID,
         previousNode: entry.previousNode, number: entry.number),
       to: assignment.hook)
     metrics.countFloatingIPCall(response)
@@ -208,8 +209,8 @@ final class FloatingIPReconciler: Reconciler {
 
   /// Returns whether a status names an existing Node, or `true` if the controller is not permitted to read Nodes.
   private func nodeExists(_ status: ServiceL2Status) -> Bool {
-    informers.nodes.unavailableError != nil
-      || informers.nodes.store[NamespacedName(name: status.status?.node ?? "")] != nil
+    informers.cluster.nodes.unavailableError != nil
+      || informers.cluster.nodes.store[NamespacedName(name: status.status?.node ?? "")] != nil
   }
 
   private func send(_ request: FloatingIPRequest, to hook: L2Advertisement.FloatingIPHook)

@@ -1,6 +1,5 @@
 import ErrorText
 import KubernetesAPI
-import KubernetesClient
 import MetalLBAPI
 import OperatorRendering
 
@@ -17,7 +16,8 @@ extension InstallationPlan {
         snapshot.platformInfo, loadBalancerClass: metalLB.spec?.loadBalancerClass,
         rejections: snapshot.priorityClassRejections,
         extensions: metalLB.spec?.extensions, hostRulesFailures: reports.hostRulesFailures,
-        contestedServices: reports.contestedServices, fieldWarnings: fieldWarnings))
+        contestedServices: reports.contestedServices, fieldWarnings: fieldWarnings),
+      isPlatformKnown: snapshot.isPlatformKnown)
   }
 
   /// Determines the progress of the workloads, adds the steps that depend on it, and sets the conditions.
@@ -49,7 +49,7 @@ extension InstallationPlan {
     let problems: [MetalLBConditions.Problem] = [
       nameConflict, restart.problem, diagnosis.rejection,
       progress == .noMatchingNodes ? .noMatchingNodes(metalLB.spec ?? MetalLB.Spec()) : nil,
-      conflict, problem,
+      conflict, .outdatedCRDs(snapshot.outdatedCRDs), problem,
       progressDeadlineProblem(for: metalLB, progress: progress, explained: explained),
       .nodesNotReady(diagnosis.unreadyNodes),
     ].compactMap(\.self)
@@ -167,11 +167,6 @@ extension InstallationPlan {
 extension MetalLBConditions.Problem {
   /// Returns the problem to report if a reconcile fails.
   static func failure(_ error: any Error) -> Self {
-    if let error = error.asKubernetesError, error.isRBACDenied,
-      error.request.contains("/\(SecurityContextConstraints.resource.plural)/")
-    {
-      return .missingOpenShiftPermissions(error.message)
-    }
     let reason = MetalLBReason.failedToSync
     return Self(reason: reason, message: "\(reason.rawValue): \(error.plainText)")
   }

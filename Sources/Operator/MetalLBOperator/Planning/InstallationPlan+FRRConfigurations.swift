@@ -16,8 +16,10 @@ import OperatorRendering
 extension InstallationPlan {
   private static let speakerSelector = "app=metallb,component=speaker"
 
-  /// Whether another installation has speakers, which may own FRRConfigurations with the same names.
-  private var hasOtherSpeakers: Bool { snapshot.platformInfo.otherSpeakerDaemonSet != nil }
+  /// Whether another installation may have speakers, which may own FRRConfigurations with the same names.
+  private var mayHaveOtherSpeakers: Bool {
+    !snapshot.isPlatformKnown || snapshot.platformInfo.otherSpeakerDaemonSet != nil
+  }
 
   /// Records the namespaces that need to be cleaned up, and deletes the speakers' FRRConfigurations now if they must be
   /// gone before the rollout.
@@ -44,7 +46,7 @@ extension InstallationPlan {
     if let namespace = environment.frrK8sNamespace(
       of: metalLB.spec ?? MetalLB.Spec(), backend: backend)
     {
-      guard !hasOtherSpeakers else { return }
+      guard !mayHaveOtherSpeakers else { return }
       let nodes = try speakerNodes()
       if let nodes, nodes != history.speakerNodes {
         try deleteSpeakerConfigurations(in: namespace, keeping: Set(nodes.map { "metallb-\($0)" }))
@@ -53,7 +55,7 @@ extension InstallationPlan {
       return
     }
     // A migration from upstream's chart disables the speakers while upstream's speakers still advertise the routes.
-    let isMigrating = hasOtherSpeakers && !metalLB.runsSpeakers
+    let isMigrating = mayHaveOtherSpeakers && !metalLB.runsSpeakers
     guard isRolledOut, !isMigrating, !backend.usesFRRConfigurations else { return }
     let isFinal = try metalLB.runsSpeakers || snapshot.pods(matching: Self.speakerSelector).isEmpty
     try cleanUpNamespaces(isFinal: isFinal)
@@ -63,7 +65,7 @@ extension InstallationPlan {
   /// Deletes the speakers' FRRConfigurations when there is no MetalLB resource.
   mutating func removeFRRConfigurations(ofUninstalled speakers: DaemonSet?) throws {
     let isManaged = speakers?.metadata.ownerReferences.contains { $0.kind == "MetalLB" } ?? true
-    guard isManaged, !hasOtherSpeakers else { return }
+    guard isManaged, !mayHaveOtherSpeakers else { return }
     recordNamespace(of: speakers)
     // If the speakers were deleted before the operator started, only the environment specifies their namespace.
     if let external = environment.externalFRRK8sNamespace { history.frrNamespaces.insert(external) }

@@ -67,6 +67,9 @@ extension InstallationPlan {
     input.supportsAdmissionPolicies = snapshot.unservedKinds.isDisjoint(with: [
       NodeFailure.policy, NodeFailure.policyBinding,
     ])
+    if cluster.platform == .openshift, metalLB.runsSpeakers {
+      input.managesSCC = try snapshot.managesSCC()
+    }
     input.capabilitiesInUse = capabilitiesInUse(by: running)
     input.stuckPodCounts = history.podDiagnosis.stuckPodCounts(in: snapshot)
     for component in LiveWorkload.components(of: backend) {
@@ -112,6 +115,9 @@ extension InstallationPlan {
     for object in rendered where RolloutPlan(state).allows(object) {
       do {
         if !snapshot.unservedKinds.contains(object.resource) {
+          let key = ObjectKey(object)
+          // An object that cannot be read may belong to another application.
+          if key.isOptional, snapshot.objects[key] == nil { _ = try snapshot.storedObject(key) }
           try apply(object)
           continue
         }

@@ -27,12 +27,18 @@ struct InstallationSnapshot: Sendable {
   var lastApplied: [ObjectKey: RenderedObject] = [:]
   /// The owned kinds that the API server does not serve.
   var unservedKinds: Set<ResourceKind> = []
+  /// The optional kinds whose objects have not been listed yet.
+  var unlistedKinds: Set<ResourceKind> = []
   /// A message for each object that another client keeps changing or deleting.
   var writeConflicts: [String] = []
   /// The ServiceAccounts in the operator's namespace, or `nil` if they cannot be read.
   var serviceAccounts: [ServiceAccount]?
+  /// The names of the installed CRDs that lack fields of this version.
+  var outdatedCRDs: [String] = []
   var hasFloatingIPHooks = false
   var platformInfo = PlatformInfo()
+  /// Whether ``platformInfo`` is the result of a scan.
+  var isPlatformKnown = true
   var speakerReports = SpeakerReports()
   /// The error message from the last attempt to write the ConfigMap `config`, or `nil` if it succeeded.
   var configMapWriteFailure: String?
@@ -79,17 +85,38 @@ struct InstallationSnapshot: Sendable {
       ?? unmanagedObject(DaemonSet.resource, ComponentName.speaker)?.value.decode(DaemonSet.self)
   }
 
-  /// Returns the keys of the rendered objects whose names are taken by other applications' objects.
+  /// Returns whether the operator manages the speakers' SCC on OpenShift, which the manifest for Kubernetes does not permit.
+  ///
+  /// An existing SCC remains in use if the operator loses its permissions, so that the speakers do not restart.
+  func managesSCC() throws -> Bool {
+    let key = key(SecurityContextConstraints.resource, ObjectName.speakerSecurityContextConstraints)
+    guard objects[key] == nil else { return true }
+    if case .failure(let error) = stepResults[key] { return !error.isRBACDenied }
+    do {
+      _ = try storedObject(key)
+      return true
+    } catch let error as KubernetesError where error.isRBACDenied {
+      return false
+    }
+  }
+
+  /// Returns the keys of the rendered objects whose names are taken by other applications' objects. An optional
+  /// object that cannot be read is not a conflict, but must not be applied either.
   func nameConflicts(of rendered: [RenderedObject]) throws -> [ObjectKey] {
     let new = rendered.filter {
       objects[ObjectKey($0)] == nil && !unservedKinds.contains($0.resource)
     }
-    try require(new.map { .object(ObjectKey($0)) })
+    // Optional objects come last, because a timeout also fails the remaining lookups.
+    let keys = new.map { ObjectKey($0) }
+    let ordered = keys.filter { !$0.isOptional } + keys.filter(\.isOptional)
+    try require(ordered.map { .object($0) })
     return try new.compactMap { object in
       let key = ObjectKey(object)
       do {
         return try storedObject(key)?.isReplaceable(by: object) == false ? key : nil
       } catch let error as KubernetesError where error.isForbidden && key.isBestEffort {
+        return nil
+      } catch is KubernetesError where key.isOptional && !key.belongsToOperator {
         return nil
       }
     }

@@ -37,16 +37,28 @@ extension InstallationSnapshot {
     var lookups: [Lookup]
   }
 
+  /// Returns the recorded result. If a kind cannot be listed, a request for one object would probably stall the
+  /// reconcile, so its lookup fails immediately.
+  private func result(of lookup: Lookup) -> Result<Lookup.Response, KubernetesError>? {
+    guard case .object(let key) = lookup, unlistedKinds.contains(key.resource) else {
+      return lookupResults[lookup]
+    }
+    return .failure(
+      KubernetesError(
+        .timeout, request: "list \(key.resource.plural)",
+        detail: "the API server has not returned the list yet"))
+  }
+
   /// Throws ``IncompleteError`` unless the snapshot has the results of all `lookups`.
   func require(_ lookups: [Lookup]) throws {
-    let missing = lookups.filter { lookupResults[$0] == nil }
+    let missing = lookups.filter { result(of: $0) == nil }
     guard missing.isEmpty else { throw IncompleteError(lookups: missing) }
   }
 
   /// Returns the recorded response to a lookup.
   /// - Throws: The recorded `KubernetesError`, or ``IncompleteError`` if there is no result yet.
   func response(to lookup: Lookup) throws -> Lookup.Response {
-    guard let result = lookupResults[lookup] else { throw IncompleteError(lookups: [lookup]) }
+    guard let result = result(of: lookup) else { throw IncompleteError(lookups: [lookup]) }
     return try result.get()
   }
 

@@ -176,7 +176,13 @@ struct PodDiagnosis: Sendable {
         pod-security.kubernetes.io/enforce=privileged
         """
     } else if reason.contains("security context constraint") {
-      text += "; \(MetalLBConditions.Problem.openShiftManifestAdvice)"
+      text += "; install MetalLB with metallb-operator-openshift.yaml or the OpenShift OLM bundle"
+      if let pod = workload.template?.spec, pod.hostNetwork == true {
+        text += """
+          , or with the Kubernetes manifest, run "oc adm policy add-scc-to-user privileged \
+          -n \(workload.key.name.namespace) -z \(pod.serviceAccountName ?? "")"
+          """
+      }
     }
     return text
   }

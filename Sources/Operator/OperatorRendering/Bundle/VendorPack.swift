@@ -42,10 +42,9 @@ package struct VendorPack: Sendable {
         try addPool(addresses, avoidsBuggyIPs: avoidsBuggyIPs, at: "\(path).addresses")
       }
       try readMembers(of: .object(settings), at: path)
-    case "manifests.metallb.images.controller":
-      values[path: ["controller", "image"]] = try Self.image(value, at: path)
-    case "manifests.metallb.images.speaker":
-      values[path: ["speaker", "image"]] = try Self.image(value, at: path)
+    case "manifests.metallb.images.controller", "manifests.metallb.images.speaker":
+      warnings.append(
+        "\(path): the chart runs its own image; to use a mirror, set image.repository")
     case "pack.namespace", "manifests.metallb.namespace":
       warnings.append("\(path): not a chart value; pass --namespace \(value.jsonText) to Helm")
     case "pack.namespaceLabels":
@@ -72,16 +71,6 @@ package struct VendorPack: Sendable {
     var pool: JSONValue = ["name": "default", "protocol": "layer2", "addresses": addresses]
     pool["avoid-buggy-ips"] = avoidsBuggyIPs
     values[path: ["configInline", "address-pools"]] = .array([pool])
-  }
-
-  private static func image(_ value: JSONValue, at path: String) throws(InvalidValue) -> JSONValue {
-    guard let image = try? ImageReference(value.stringValue ?? "") else {
-      throw InvalidValue(path: path, expected: "an image reference")
-    }
-    let version = [image.tag, image.digest].compactMap { $0 }.joined(separator: "@")
-    return [
-      "repository": .string(image.repository), "tag": .string(version.isEmpty ? "latest" : version),
-    ]
   }
 
   private static func mapping(_ value: JSONValue, at path: String) throws(InvalidValue)

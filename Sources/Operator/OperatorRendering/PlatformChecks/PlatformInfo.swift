@@ -21,6 +21,13 @@ package struct PlatformInfo: Sendable, Hashable {
   /// Whether kube-proxy runs in IPVS mode without strict ARP. If so, every node replies to ARP requests for every
   /// Service.
   package var isStrictARPMissing = false
+  package var isMicroShift = false
+
+  private static let kubeProxy = NamespacedName(namespace: "kube-system", name: "kube-proxy")
+  private static let microShiftVersion = NamespacedName(
+    namespace: "kube-public", name: "microshift-version")
+  /// The ConfigMaps that describe the platform, if they exist.
+  package static let configMaps = [kubeProxy, microShiftVersion]
 
   package init(version: KubernetesVersion? = nil) { self.version = version }
 
@@ -57,11 +64,13 @@ package struct PlatformInfo: Sendable, Hashable {
     }
   }
 
-  /// Records whether kube-proxy runs in IPVS mode without strict ARP.
-  ///
-  /// - Parameter configMap: The ConfigMap `kube-system/kube-proxy`.
-  package mutating func add(kubeProxy configMap: ConfigMap) {
-    isStrictARPMissing = KubeProxySettings(configMap)?.isStrictARPMissing ?? false
+  /// Records one of the ``configMaps``.
+  package mutating func add(configMap: ConfigMap) {
+    if configMap.namespacedName == Self.microShiftVersion {
+      isMicroShift = true
+    } else {
+      isStrictARPMissing = KubeProxySettings(configMap)?.isStrictARPMissing ?? false
+    }
   }
 
   /// Returns whether the node is a K3s server with ServiceLB enabled, which is the default. K3s records the server's

@@ -169,6 +169,14 @@ extension PlatformSupport {
         spec.loadBalancerClass
         """)
     }
+    if !hasLoadBalancerClass, platformInfo.isMicroShift {
+      add(
+        .unsupported, .microShiftLoadBalancerPresent,
+        """
+        MicroShift's built-in load balancer handles the same Services as MetalLB, including the \
+        cluster's router; set spec.loadBalancerClass
+        """)
+    }
     if platformInfo.isStrictARPMissing {
       add(
         .unsupported, .strictARPRequired,

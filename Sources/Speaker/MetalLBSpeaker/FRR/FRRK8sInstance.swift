@@ -85,7 +85,7 @@ final class FRRK8sInstance: FRRInstance {
     [
       Watch(configurations) { $0.old?.spec != $0.new?.spec ? .resync : nil },
       // The status also contains the running configuration, which changes all the time.
-      Watch(nodeStates) { $0.old?.lastError != $0.new?.lastError ? .resync : nil },
+      Watch(nodeStates) { $0.old?.lastError != $0.new?.lastError ? .resync : nil }.optional,
       Watch(sessionStates, waitsForSync: false) { _ in .sessions },
     ]
   }

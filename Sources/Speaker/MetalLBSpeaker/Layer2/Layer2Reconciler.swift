@@ -67,16 +67,33 @@ final class Layer2Reconciler: Reconciler {
     statusWriter = statuses.makeWriter(for: statusCache)
     moveHistory = Mutex(Layer2MoveHistory(startTime: time.wallClock))
     statusCache.informer.onChange { [self] in handleStatusChange($0) }
+    statusCache.informer.onSync { [self] in checkStatusAccess() }
   }
 
   var backgroundServices: [any ServiceLifecycle.Service] {
     [statusCache.informer, BackendRunner(reconciler: self)]
   }
 
-  /// Returns once addresses can be announced. Throws `CancellationError`.
-  func waitUntilBackendIsReady() async throws {
-    try await interfacesLoaded.wait()
-    try await statusCache.informer.waitForSync()
+  /// Waits for the status objects. The wait is limited unless they record the owners of Services, whose addresses would
+  /// otherwise move. Throws `CancellationError`.
+  func waitForRecordedOwners() async throws {
+    let informer = statusCache.informer
+    if !informer.hasSynced {
+      _ = try await time.withTimeout(Manager.optionalSyncTimeout) {
+        try await informer.waitForSync()
+      }
+    }
+    if !informer.hasSynced, recordsOwners { try await informer.waitForSync() }
+    checkStatusAccess()
+  }
+
+  private var recordsOwners: Bool {
+    informers.services.store.keys.contains { service in
+      core.read { (try? $0.snapshot(of: service).eligibility.get())?.recordsOwners == true }
+    }
+  }
+
+  private func checkStatusAccess() {
     if statusCache.informer.unavailableError != nil { didLoseAccess() }
   }
 

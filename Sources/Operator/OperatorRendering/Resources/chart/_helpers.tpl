@@ -184,9 +184,19 @@ Arguments: root context, name of the workload's values. */}}
 {{- end }}
 {{- end -}}
 
-{{/* Returns the resources of a container as JSON. Takes the arguments of "metallb.pod". */}}
+{{/* Returns the resources of a container as JSON. Takes the arguments of "metallb.pod". The default requests of a LimitRange
+replace those of the chart, which the LimitRange might reject. */}}
 {{- define "metallb.resources" -}}
-{{- (include "metallb.pod" . | fromJson).resources | default (fromJson `@DEFAULT_RESOURCES@`) | toJson -}}
+{{- $resources := (include "metallb.pod" . | fromJson).resources -}}
+{{- if not $resources -}}
+  {{- $resources = fromJson `@DEFAULT_RESOURCES@` -}}
+  {{- range (lookup "v1" "LimitRange" (index . 0).Release.Namespace "").items -}}
+    {{- range .spec.limits -}}
+      {{- range keys (.defaultRequest | default dict) -}}{{- $_ := unset $resources.requests . -}}{{- end -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- toJson $resources -}}
 {{- end -}}
 
 {{/* Returns an objectSelector that exempts the resources in the "configuration" value from a webhook that would reject

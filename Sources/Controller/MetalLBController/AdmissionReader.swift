@@ -1,0 +1,156 @@
+import ClusterConfiguration
+import ConfigurationWatch
+import ControllerRuntime
+import KubernetesAPI
+import KubernetesClient
+import LegacyConfiguration
+import Logging
+import MetalLBAPI
+import Timekeeping
+
+/// Reads the objects against which the webhooks check a change.
+///
+/// The kinds with which the changed object can conflict are read from the API server, because an informer could miss an
+/// object that the same `kubectl apply` has just stored. That takes at most five requests. All other kinds come from
+/// informers, and are left out if they are unavailable.
+struct AdmissionReader: Sendable {
+  /// How long to wait for a kind that is not cached. The API server waits three seconds for most creations.
+  private static let timeout = Duration.seconds(2)
+
+  private let client: APIClient
+  private let options: ControllerOptions
+  private let cluster: ClusterAddressInformers
+  private let addressPools: Informer<AddressPool>
+  private let l2Advertisements: Informer<L2Advertisement>
+  private let bgpAdvertisements: Informer<BGPAdvertisement>
+  private let bgpPeers: Informer<BGPPeer>
+  private let bfdProfiles: Informer<BFDProfile>
+  private let communities: Informer<Community>
+  private let metalLBs: Informer<MetalLB>
+  private let speakers: Informer<DaemonSet>
+  private let namespaces: Informer<Namespace>
+  private let services: Informer<Service>
+
+  init(client: APIClient, options: ControllerOptions, logger: Logger) {
+    func informer<R>(named name: String? = nil) -> Informer<R> {
+      Informer(
+        client: client, namespace: options.namespace,
+        fieldSelector: name.map { "metadata.name=\($0)" }, isOptional: true, logger: logger)
+    }
+    self.client = client.withTimeout(ConfigurationWebhooks.requestTimeout)
+    self.options = options
+    cluster = ClusterAddressInformers(
+      client: client, options: options, time: .system, logger: logger)
+    addressPools = informer()
+    l2Advertisements = informer()
+    bgpAdvertisements = informer()
+    bgpPeers = informer()
+    bfdProfiles = informer()
+    communities = informer()
+    metalLBs = informer(named: MetalLB.singletonName)
+    speakers = informer(named: "speaker")
+    namespaces = Informer(client: client, isOptional: true, logger: logger) {
+      $0.metadata.annotations = [:]
+    }
+    services = Informer(
+      client: client, isOptional: true, listPolicy: ListPolicy(isCompressed: true), logger: logger
+    ) { $0.dropUnusedFields() }
+  }
+
+  var allInformers: [any AnyInformer] {
+    let own: [any AnyInformer] = [
+      addressPools, l2Advertisements, bgpAdvertisements, bgpPeers, bfdProfiles, communities,
+      metalLBs, speakers, namespaces, services,
+    ]
+    return own + cluster.allInformers
+  }
+
+  /// The kinds that are read from the API server, by the kind of the changed object. IPAddressPools and ConfigMaps are
+  /// always read from there.
+  private static let conflictingKinds: [ResourceKind: Set<ResourceKind>] = [
+    IPAddressPool.resource: [
+      AddressPool.resource, L2Advertisement.resource, BGPAdvertisement.resource,
+    ],
+    AddressPool.resource: [AddressPool.resource],
+    L2Advertisement.resource: [L2Advertisement.resource],
+    BGPAdvertisement.resource: [BGPAdvertisement.resource, BGPPeer.resource, Community.resource],
+    BGPPeer.resource: [BGPPeer.resource, BFDProfile.resource, MetalLB.resource],
+    BFDProfile.resource: [BFDProfile.resource, BGPPeer.resource, BGPAdvertisement.resource],
+    Community.resource: [Community.resource, BGPAdvertisement.resource],
+  ]
+
+  /// Returns the configuration before a change to an object of the given kind.
+  ///
+  /// - Throws: `KubernetesError` if a kind with which the object can conflict cannot be read. Missing and forbidden
+  ///   kinds are treated as empty, except for IPAddressPools.
+  func sources(beforeChangeTo kind: ResourceKind) async throws -> ConfigurationSources {
+    @Sendable func read<R>(_ informer: Informer<R>) async throws -> [R]? {
+      let canConflict = Self.conflictingKinds[kind, default: []].contains(R.resource)
+      guard canConflict else { return await cached(informer) }
+      return try await client.listIfReadable(R.self, namespace: options.namespace)
+    }
+    async let pools = client.list(IPAddressPool.self, namespace: options.namespace).items
+    async let configMaps = client.listConfigMaps(
+      configuredName: options.configMapName, namespace: options.namespace)
+    async let addressPools = read(self.addressPools)
+    async let l2Advertisements = read(self.l2Advertisements)
+    async let bgpAdvertisements = read(self.bgpAdvertisements)
+    async let bgpPeers = read(self.bgpPeers)
+    async let bfdProfiles = read(self.bfdProfiles)
+    async let communities = read(self.communities)
+    async let metalLBs = read(self.metalLBs)
+    async let speakers = cached(self.speakers)
+    async let nodes = cached(cluster.nodes)
+    async let states = cached(cluster.speakerStates)
+    async let serviceCIDRs = cached(cluster.serviceCIDRs)
+    async let apiServerSlices = cached(cluster.apiServerSlices)
+    async let egressIPs = cached(cluster.egressIPs)
+    async let infrastructures = cached(cluster.infrastructures)
+
+    let runningType = await speakers?.first?.bgpType ?? ""
+    var sources = try await ConfigurationSources(
+      configMaps: configMaps ?? [], configMapName: options.configMapName,
+      metalLB: metalLBs?.first { $0.metadata.name == MetalLB.singletonName },
+      bgpType: options.bgpType.isEmpty ? runningType : options.bgpType)
+    sources.ipAddressPools = try await pools
+    sources.addressPools = try await addressPools ?? []
+    sources.l2Advertisements = try await l2Advertisements ?? []
+    sources.bgpAdvertisements = try await bgpAdvertisements ?? []
+    sources.bgpPeers = try await bgpPeers
+    sources.bfdProfiles = try await bfdProfiles ?? []
+    sources.communities = try await communities ?? []
+    sources.nodes = await nodes?.map(\.metadata.labels)
+    sources.occupiedAddresses = await OccupiedAddresses(
+      nodes ?? [], serviceCIDRs: serviceCIDRs ?? [], apiServerSlices: apiServerSlices ?? [],
+      egressIPs: egressIPs ?? [], infrastructures: infrastructures ?? [])
+    sources.occupiedAddresses.interfaceAddresses = await NodeInterfaceAddresses(
+      states ?? [], nodes: nodes ?? [])
+    sources.retainedAddresses = RetainedAddresses.entries(
+      of: try await configMaps?.first { $0.metadata.name == RetainedAddresses.configMapName })
+    return sources
+  }
+
+  /// The objects that determine how a change affects Services.
+  struct Tenants {
+    var services: [Service]
+    var namespaces: [Namespace]
+    var loadBalancerClass: String
+  }
+
+  /// Returns `nil` if the Services or the Namespaces are unavailable.
+  func tenants() async -> Tenants? {
+    async let allServices = cached(self.services)
+    async let allNamespaces = cached(self.namespaces)
+    let metalLB = await cached(metalLBs)?.first
+    guard let services = await allServices, let namespaces = await allNamespaces else { return nil }
+    return Tenants(
+      services: services, namespaces: namespaces,
+      loadBalancerClass: metalLB?.spec?.loadBalancerClass ?? options.loadBalancerClass)
+  }
+
+  /// Returns the objects in the order of a list response, so that messages are stable.
+  private func cached<R>(_ informer: Informer<R>) async -> [R]? {
+    await informer.objects(readingWithin: Self.timeout)?
+      .sorted { $0.namespacedName < $1.namespacedName }
+  }
+}
