@@ -8,6 +8,9 @@ package struct PeersCommand: AsyncParsableCommand {
     commandName: "peers",
     abstract: "Show the state of BGP sessions and the advertised routes.",
     discussion: """
+      DETECT is the longest time that the router needs to detect a dead node: the negotiated hold time, or the BFD \
+      detection time. It is available with the native BGP backend.
+
       Exits with 0 if all sessions are established or none are configured, 2 if a session is down, and 1 if the \
       state cannot be determined.
 

@@ -31,13 +31,6 @@ package final class CurrentPod: Sendable {
     try await loadReferences()?.controller
   }
 
-  /// Returns whether the Pod currently exists and is not being deleted.
-  package func existsAndIsNotTerminating() async throws -> Bool {
-    guard !name.isEmpty, let pod = try await client.find(Pod.self, name, namespace: namespace)
-    else { return false }
-    return pod.metadata.deletionTimestamp == nil
-  }
-
   private func loadReferences() async throws -> References? {
     if let known = cachedReferences.withLock({ $0 }) { return known }
     guard !name.isEmpty, let pod = try await client.find(Pod.self, name, namespace: namespace)

@@ -3,6 +3,17 @@ import NetworkAddresses
 
 /// A snapshot of the cluster's nodes, which should be the same on all speakers.
 package struct ClusterView: Sendable, Hashable {
+  /// What identifies a layer 2 network: the subnets and the names of the members' interfaces on it.
+  struct Network: Sendable, Hashable {
+    var subnets: Set<CIDRBlock> = []
+    var interfaceNames: Set<String> = []
+
+    mutating func formUnion(_ other: Network) {
+      subnets.formUnion(other.subnets)
+      interfaceNames.formUnion(other.interfaceNames)
+    }
+  }
+
   /// The Nodes, keyed by name.
   package var nodes: [String: NodeState]
   /// The extensions to upstream's election that all members support. Using any other extension would make speakers
@@ -12,8 +23,8 @@ package struct ClusterView: Sendable, Hashable {
   package var nodeAddresses = NodeAddresses()
   /// The states that drain a node whose speaker publishes no metadata, for example because gossip is disabled.
   package var defaultDrainOn: Set<DrainTrigger> = []
-  /// The subnets that members are attached to, keyed by prefix length.
-  private var subnets: [Int: Set<CIDRBlock>] = [:]
+  /// The network of each subnet that members are attached to, keyed by prefix length.
+  private var subnets: [Int: [CIDRBlock: Network]] = [:]
 
   /// - Parameter members: The nodes whose speaker is running.
   package init(
@@ -45,18 +56,27 @@ package struct ClusterView: Sendable, Hashable {
     subnets = [:]
     for interface in published.lazy.flatMap({ $0?.interfaces ?? [] })
     where !interface.families.isEmpty {
-      for link in interface.links {
-        subnets[link.subnet.prefixLength, default: []].insert(link.subnet)
+      let network = Network(
+        subnets: Set(interface.links.map(\.subnet)), interfaceNames: [interface.name])
+      for subnet in network.subnets {
+        subnets[subnet.prefixLength, default: [:]][subnet, default: Network()].formUnion(network)
       }
     }
   }
 
+  /// Returns the network of some addresses. It is empty if no member has a subnet that contains one of them.
+  func network(of addresses: [IPAddress]) -> Network {
+    subnets(containing: addresses).reduce(into: Network()) {
+      $0.formUnion(subnets[$1.prefixLength]?[$1] ?? Network())
+    }
+  }
+
   /// Returns the members' subnets that contain any of the addresses.
-  func subnets(containing addresses: [IPAddress]) -> Set<CIDRBlock> {
+  private func subnets(containing addresses: [IPAddress]) -> Set<CIDRBlock> {
     var found: Set<CIDRBlock> = []
     for (length, known) in subnets {
       for address in addresses {
-        if let subnet = CIDRBlock(address, prefixLength: length), known.contains(subnet) {
+        if let subnet = CIDRBlock(address, prefixLength: length), known[subnet] != nil {
           found.insert(subnet)
         }
       }

@@ -24,14 +24,14 @@ package struct GossipMember: Sendable, Hashable {
   package var status: Status
   /// The encoded ``SpeakerMetadata``. It is empty for an upstream speaker.
   package var metadata: [UInt8]
-  /// Whether memberlist alone, without kernel probes, still counts the speaker as a member. Upstream would then leave
-  /// its addresses in place.
-  var isInMemberlist: Bool
+  /// The state according to memberlist alone, without kernel probes. Upstream leaves the addresses of a present member
+  /// in place.
+  var memberlistState: MemberState
 
   package init(_ status: Status, metadata: [UInt8] = []) {
     self.status = status
     self.metadata = metadata
-    isInMemberlist = status.isConnected
+    memberlistState = status.isConnected ? .alive : .left
   }
 
   /// Reads a member's state. Returns nil if gossip has no record of the member.
@@ -56,6 +56,6 @@ package struct GossipMember: Sendable, Hashable {
       case (nil, .alive): .alive
       }
     self.init(status, metadata: member.metadata)
-    isInMemberlist = member.state.isPresent
+    memberlistState = member.state
   }
 }

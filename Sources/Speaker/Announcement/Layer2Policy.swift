@@ -186,7 +186,7 @@ package struct Layer2Policy: Sendable, Hashable {
     let selection = interfaces(of: constraints.advertisements, node: node, cluster)
     let selected = metadata.interfaces.filter { selection.contains($0.name) }
     func isOnSubnet(_ interface: SpeakerMetadata.Interface) -> Bool {
-      interface.links.contains { constraints.subnets.contains($0.subnet) }
+      interface.links.contains { constraints.network.subnets.contains($0.subnet) }
     }
     if metadata.flags.contains(.unknownInterfaces) {
       // An incomplete list can still show that the interfaces for this Service have failed.
@@ -195,9 +195,18 @@ package struct Layer2Policy: Sendable, Hashable {
       return hasFailed ? ([], false) : (constraints.families, true)
     }
     let usable = selected.filter { !$0.families.isEmpty }
+    // A node does not need an address on a network to announce there. The name then identifies the interface.
+    func isAttachedWithoutAddress(_ interface: SpeakerMetadata.Interface) -> Bool {
+      interface.links.isEmpty
+        && (selection.names.contains(interface.name)
+          || constraints.network.interfaceNames.contains(interface.name))
+    }
+    let mayBeAttached =
+      selected.contains(where: isOnSubnet)
+      ? usable.contains(where: isOnSubnet) : usable.contains(where: isAttachedWithoutAddress)
     return (
       constraints.families.intersection(usable.flatMap(\.families)),
-      constraints.subnets.isEmpty || usable.contains(where: isOnSubnet)
+      constraints.network.subnets.isEmpty || mayBeAttached
     )
   }
 

@@ -75,17 +75,13 @@ package struct LocalInterfaces: Sendable, Hashable {
   /// Networks are matched by subnet. Only if one of two interfaces has no subnet are they matched by name, or because
   /// the other node has no other interface.
   func macAddresses(of other: SpeakerMetadata) -> [String: MACAddress] {
-    func sharesSubnet(_ local: SpeakerMetadata.Interface, _ remote: SpeakerMetadata.Interface)
-      -> Bool
-    {
-      local.links.contains { remote.links.contains(where: $0.isNeighbor) }
-    }
     let remotes = other.usableInterfaces.filter { $0.macAddress != .zero }
-    let unmatched = remotes.filter { remote in !published.contains { sharesSubnet($0, remote) } }
+    let unmatched = remotes.filter { remote in !published.contains { $0.sharesSubnet(with: remote) }
+    }
     let hasOneAddress = Set(remotes.map(\.macAddress).filter { !$0.isVirtualRouter }).count == 1
     var macAddresses: [String: MACAddress] = [:]
     for local in published {
-      var matches = remotes.filter { sharesSubnet(local, $0) }
+      var matches = remotes.filter(local.sharesSubnet)
       if matches.isEmpty {
         matches = unmatched.filter { remote in
           let lacksSubnet = local.links.isEmpty || remote.links.isEmpty
@@ -100,10 +96,12 @@ package struct LocalInterfaces: Sendable, Hashable {
   }
 
   /// Returns the selected interfaces on which clients resolve an address: those in its subnet, or else all of them.
-  func names(facing address: IPAddress, in selection: NameSelection) -> [String] {
+  func interfaces(facing address: IPAddress, in selection: NameSelection) -> [SpeakerMetadata
+    .Interface]
+  {
     let selected = published.filter { isSelected($0.name, by: selection) }
     let attached = selected.filter { $0.links.contains { $0.subnet.contains(address) } }
-    return (attached.isEmpty ? selected : attached).map(\.name)
+    return attached.isEmpty ? selected : attached
   }
 
   /// Returns why an existing interface cannot be used, or nil if the interface is usable or does not exist.

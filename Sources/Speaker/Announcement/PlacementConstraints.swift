@@ -14,8 +14,7 @@ struct PlacementConstraints: Hashable {
   let advertisements: [ConfiguredL2Advertisement]
   /// The node that has one of the addresses as its own.
   let holder: String?
-  /// The nodes' subnets that contain one of the addresses.
-  let subnets: Set<CIDRBlock>
+  let network: ClusterView.Network
   let traffic: Set<TrafficClass>
 
   init(_ service: EligibleService, _ endpoints: UsableEndpoints, _ cluster: ClusterView) {
@@ -25,7 +24,7 @@ struct PlacementConstraints: Hashable {
     sharingRanks = service.sharingRanks
     advertisements = service.l2Advertisements
     holder = cluster.holder(of: service)
-    subnets = cluster.subnets(containing: service.addresses)
+    network = cluster.network(of: service.addresses)
     traffic = service.trafficClasses(in: cluster)
   }
 

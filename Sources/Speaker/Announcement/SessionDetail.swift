@@ -19,6 +19,9 @@ package struct SessionDetail: Sendable {
     },
   ]
 
+  /// The key of the longest time that the router needs to detect a dead node. Every table of sessions shows it.
+  package static let detectionTimeKey = "detectionTime"
+
   /// This field's key in the `details` of a speaker's response. Keys may be added but never renamed.
   package let key: String
   package let column: String
@@ -38,8 +41,21 @@ package struct SessionDetail: Sendable {
   }
 
   /// Returns a JSON object that maps the key of each known field to its value.
-  package static func values(of status: PeerStatus) -> JSONValue {
-    .object(JSONObject(all.compactMap { detail in detail.value(status).map { (detail.key, $0) } }))
+  ///
+  /// - Parameter bfdDetectionTime: The router's BFD detection time, or nil unless BFD is up.
+  package static func values(of status: PeerStatus, bfdDetectionTime: Duration? = nil) -> JSONValue
+  {
+    var values = JSONValue.object(
+      JSONObject(all.compactMap { detail in detail.value(status).map { (detail.key, $0) } }))
+    if let holdTime = status.negotiated?.holdTime {
+      values[detectionTimeKey] = .string(detectionTime(holdTime: holdTime, bfd: bfdDetectionTime))
+    }
+    return values
+  }
+
+  /// Returns the shorter of the enabled timers as text, such as `900ms`, or `never` if there is none.
+  package static func detectionTime(holdTime: Duration, bfd: Duration?) -> String {
+    [holdTime, bfd ?? .zero].filter { $0 > .zero }.min()?.goDurationString ?? "never"
   }
 }
 

@@ -12,7 +12,7 @@ package import NetworkAddresses
 /// | 1 | ``capabilities`` (1 byte) and ``flags`` (1 byte) |
 /// | 2 | one entry of ``reports``: the node (4 bytes) and its classes of traffic (2 bytes each) |
 /// | 3 | ``handover`` |
-/// | 4 | one interface: families (1: IPv4, 2: IPv6), MAC address, name, number of links, and each link's address and prefix length |
+/// | 4 | one interface: flags (1: IPv4, 2: IPv6, 4: interrupted), MAC address, name, number of links, and each link's address and prefix length |
 /// | 5 | ``latestTakeover``: the address and the term (8 bytes) |
 /// | 6 | ``drainOn``: the index of each trigger (1 byte) |
 ///
@@ -69,6 +69,8 @@ package struct SpeakerMetadata: Sendable, Hashable {
     package var families: Set<AddressFamily>
     /// The node's address in each of the interface's subnets.
     package var links: [LinkAddress]
+    /// Whether the interface has failed, but ``families`` does not show that yet. This ranks no node.
+    package var isInterrupted = false
 
     package init(
       name: String, macAddress: MACAddress = .zero, families: Set<AddressFamily>,
@@ -78,6 +80,12 @@ package struct SpeakerMetadata: Sendable, Hashable {
       self.macAddress = macAddress
       self.families = families
       self.links = links
+    }
+
+    var isWorking: Bool { !families.isEmpty && !isInterrupted }
+
+    func sharesSubnet(with other: Interface) -> Bool {
+      links.contains { other.links.contains(where: $0.isNeighbor) }
     }
   }
 
@@ -123,6 +131,20 @@ package struct SpeakerMetadata: Sendable, Hashable {
   /// The interfaces that have a carrier.
   var usableInterfaces: [Interface] { interfaces.filter { !$0.families.isEmpty } }
 
+  /// Returns whether this node has a working link to the network of another node's interface. Networks are matched by
+  /// subnet, then by name, and finally by the lack of a subnet.
+  func hasWorkingCounterpart(of other: Interface) -> Bool {
+    let matches = [
+      interfaces.filter(other.sharesSubnet),
+      interfaces.filter { $0.name == other.name },
+      interfaces.filter { $0.links.isEmpty && other.links.isEmpty },
+    ]
+    guard let best = matches.first(where: { !$0.isEmpty }) else {
+      return flags.contains(.unknownInterfaces)
+    }
+    return best.contains(where: \.isWorking) && !best.contains(where: \.isInterrupted)
+  }
+
   // MARK: Encoding
 
   package var encoded: [UInt8] {
@@ -140,6 +162,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
         interface.families, interface.links.prefix(Self.maximumLinksPerInterface)
       )
       var value: [UInt8] = [(families.contains(.ipv4) ? 1 : 0) | (families.contains(.ipv6) ? 2 : 0)]
+      if interface.isInterrupted { value[0] |= 4 }
       value += interface.macAddress.bytes + Array(interface.name.utf8).lengthPrefixed
       value += [UInt8(links.count)] + links.flatMap(\.encoded)
       let encoded = field(.interface, value)
@@ -195,11 +218,12 @@ package struct SpeakerMetadata: Sendable, Hashable {
           let macAddress = value.popFirst(6).flatMap({ MACAddress(bytes: $0) }),
           let name = value.popLengthPrefixed(), let links = value.popLinks()
         else { return nil }
-        interfaces.append(
-          Interface(
-            name: String(decoding: name, as: UTF8.self), macAddress: macAddress,
-            families: Set(AddressFamily.allCases.filter { bits & ($0 == .ipv4 ? 1 : 2) != 0 }),
-            links: links))
+        var interface = Interface(
+          name: String(decoding: name, as: UTF8.self), macAddress: macAddress,
+          families: Set(AddressFamily.allCases.filter { bits & ($0 == .ipv4 ? 1 : 2) != 0 }),
+          links: links)
+        interface.isInterrupted = bits & 4 != 0
+        interfaces.append(interface)
       case nil: continue
       }
     }

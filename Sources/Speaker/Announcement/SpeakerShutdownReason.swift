@@ -7,6 +7,8 @@ package struct SpeakerWorkload: Sendable, Hashable {
   /// Whether an update of the DaemonSet replaces the Pod.
   package var isPodOutdated: Bool
   package var isDaemonSetDeleted: Bool
+  /// False if the Node is deleted, or if its taints or labels rule out a replacement Pod.
+  package var fitsNode = true
 
   package init(isPodDeleted: Bool, isPodOutdated: Bool, isDaemonSetDeleted: Bool = false) {
     self.isPodDeleted = isPodDeleted
@@ -22,7 +24,7 @@ package struct SpeakerWorkload: Sendable, Hashable {
 /// | `restart` | keep the routes until the speaker is back | answer on its behalf until then |
 /// | `containerStop`, `nodeDrain` | shift traffic, then drop the routes that other nodes also announce | take over |
 /// | `nodeShutdown` | shift traffic, then drop all routes | take over |
-/// | `uninstall` | drop the routes immediately | take over |
+/// | `eviction`, `uninstall` | drop the routes immediately | take over |
 package enum SpeakerShutdownReason: Sendable, Hashable {
   /// The Pod is being replaced.
   case restart
@@ -32,6 +34,8 @@ package enum SpeakerShutdownReason: Sendable, Hashable {
   case nodeDrain
   /// The kubelet reports that the host is about to power off.
   case nodeShutdown
+  /// The Pod is deleted, and the DaemonSet no longer fits the node.
+  case eviction
   /// The DaemonSet is being deleted.
   case uninstall
 
@@ -41,6 +45,8 @@ package enum SpeakerShutdownReason: Sendable, Hashable {
       self = .nodeShutdown
     } else if workload.isDaemonSetDeleted {
       self = .uninstall
+    } else if workload.isPodDeleted, !workload.fitsNode {
+      self = .eviction
     } else if node?.drainTriggers.isEmpty == false, !workload.isPodOutdated {
       self = .nodeDrain
     } else {

@@ -1,4 +1,5 @@
 package import KubernetesAPI
+package import NetworkAddresses
 
 /// The endpoints that can receive a Service's traffic, counted per node.
 package struct UsableEndpoints: Sendable, Hashable {
@@ -8,6 +9,8 @@ package struct UsableEndpoints: Sendable, Hashable {
   private var countsByNode: [String: Int]
   /// The nodes whose usable endpoints are all terminating.
   private(set) var terminatingNodes: Set<String> = []
+  /// The address of one Pod, which shows the network that the Pods use. Nil if an endpoint is not on a node.
+  package var podAddress: IPAddress?
 
   /// - Parameter nodes: The nodes that host one endpoint each.
   package init(hasAny: Bool, nodes: Set<String>) {
@@ -21,14 +24,21 @@ package struct UsableEndpoints: Sendable, Hashable {
     // A dual-stack Pod is in one slice of each family.
     var families: [String: [String: Int]] = [:]
     var readyNodes: Set<String> = []
+    var addresses: [String] = []
+    var hasExternalEndpoint = false
     for slice in slices {
+      addresses += slice.endpoints?.first?.addresses ?? []
       for endpoint in slice.endpoints ?? [] where endpoint.isUsable {
         hasAny = true
-        guard let node = endpoint.nodeName else { continue }
+        guard let node = endpoint.nodeName else {
+          hasExternalEndpoint = true
+          continue
+        }
         families[slice.addressType, default: [:]][node, default: 0] += 1
         if endpoint.conditions?.ready ?? true { readyNodes.insert(node) }
       }
     }
+    if hasAny, !hasExternalEndpoint { podAddress = addresses.min().flatMap { IPAddress($0) } }
     countsByNode = families.values.reduce(into: [:]) { $0.merge($1, uniquingKeysWith: max) }
     if readyNodes.count < countsByNode.count { terminatingNodes = nodes.subtracting(readyNodes) }
   }

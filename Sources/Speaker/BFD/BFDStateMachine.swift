@@ -266,7 +266,8 @@ package struct BFDStateMachine: Sendable {
       return SessionStatus(
         key: session.settings.key, kind: session.kind, state: session.sessionState,
         stateChangedAt: session.stateChangedAt, diagnostic: session.localDiag,
-        detectionTime: session.detectionTime, counters: session.counters, lastDrop: entry.lastDrop)
+        detectionTime: session.detectionTime, remoteDetectionTime: session.remoteDetectionTime,
+        counters: session.counters, lastDrop: entry.lastDrop)
     }.sorted { $0.key.peer < $1.key.peer }
   }
 

@@ -88,6 +88,13 @@ struct Session: Sendable {
     return .microseconds(Int64(remote.detectMult) * Int64(interval))
   }
 
+  /// The detection time that the peer applies to this end (§6.8.4), or nil unless the session is up.
+  var remoteDetectionTime: Duration? {
+    guard sessionState == .up else { return nil }
+    let interval = max(timing.desiredMinTxInterval, remote.minRxInterval)
+    return .microseconds(Int64(settings.detectMultiplier) * Int64(interval))
+  }
+
   // MARK: Packets
 
   /// Returns whether the session accepts a packet of the given kind, and switches the session's kind if needed.

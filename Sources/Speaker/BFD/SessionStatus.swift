@@ -23,6 +23,8 @@ package struct SessionStatus: Hashable, Sendable {
   package var diagnostic: Diagnostic
   /// The negotiated detection time, or nil while the peer is unknown.
   package var detectionTime: Duration?
+  /// How long the peer takes to detect a failure of this end, or nil unless the session is up.
+  package var remoteDetectionTime: Duration?
   package var counters: SessionCounters
   /// The most recently dropped packet from the peer.
   package var lastDrop: DroppedPacket?

@@ -29,6 +29,18 @@ package struct KernelAddresses: Sendable, Hashable {
       && arpIgnoreByLink.values.contains { $0 == 0 || $0 == 3 }
   }
 
+  private var hostSubnets: Set<CIDRBlock> {
+    Set(networks.filter { !Self.serviceProxyInterfaces.contains($0.key) }.values.joined())
+  }
+
+  /// Compares everything that affects elections. The addresses of service proxies are ignored, because they change
+  /// with every Service.
+  func isEquivalent(to other: Self) -> Bool {
+    configuredAddresses == other.configuredAddresses && primaryAddresses == other.primaryAddresses
+      && hostSubnets == other.hostSubnets
+      && repliesToARPForServices == other.repliesToARPForServices
+  }
+
   /// Describes where the kernel answers ARP requests for an address. The address is assigned to `interface`, and
   /// the kernel replies on `link`.
   package struct ARPExposure: Sendable, Hashable {

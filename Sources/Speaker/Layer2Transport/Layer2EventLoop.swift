@@ -196,9 +196,7 @@ final class Layer2EventLoop {
       defer { state.kernelAddresses = kernel }
       return state.kernelAddresses
     }
-    let isChanged =
-      statuses != oldStatuses || kernel.configuredAddresses != oldKernel.configuredAddresses
-      || kernel.repliesToARPForServices != oldKernel.repliesToARPForServices
+    let isChanged = statuses != oldStatuses || !kernel.isEquivalent(to: oldKernel)
     if isChanged { daemon.interfaceContinuation.yield(statuses) }
     return isChanged
   }

@@ -48,9 +48,23 @@ package struct MemberlistParameters: Hashable, Sendable {
   /// How long a node can be unresponsive before kernel probes declare it dead. This is not part of the protocol.
   ///
   /// The timeout avoids a failover during a short outage. Short outages are more common than crashes, and moving an
-  /// address resets its connections. The value must be at least a second below the minimum suspicion timeout, or
-  /// gossip declares the node dead first.
+  /// address resets its connections. Gossip that is tuned to be faster can declare the node dead first.
   package var unreachableTimeout = Duration.seconds(3)
+
+  /// The earliest time at which gossip alone declares a silent member dead, in a cluster of up to 10 members: one
+  /// failed probe and a suspicion. Without probes, gossip never does, which a year approximates.
+  private var gossipDetectionTime: Duration {
+    probeInterval > .zero ? probeInterval * (suspicionMultiplier + 1) : .seconds(365 * 86_400)
+  }
+
+  var isSlowerThanDefault: Bool { gossipDetectionTime > Self.lan.gossipDetectionTime }
+
+  /// Keeps kernel probes from overriding gossip timing that was chosen to tolerate longer outages.
+  package mutating func adaptUnreachableTimeout() {
+    unreachableTimeout =
+      isSlowerThanDefault
+      ? gossipDetectionTime : min(unreachableTimeout, Self.lan.unreachableTimeout)
+  }
 
   /// The memberlist defaults for a local network, which MetalLB uses.
   ///
@@ -76,6 +90,7 @@ package struct MemberlistParameters: Hashable, Sendable {
     parameters.gossipInterval = .milliseconds(500)
     parameters.gossipToTheDeadTime = .seconds(60)
     parameters.rejoinInterval = .seconds(30)
+    parameters.adaptUnreachableTimeout()
     return parameters
   }()
 

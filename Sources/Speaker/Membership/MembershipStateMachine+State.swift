@@ -250,9 +250,13 @@ extension MembershipStateMachine {
       if phase == .running { refute(accusedIncarnation: accusation.incarnation, &context) }
       return
     }
-    let minimum = suspicionTimeout(
+    var minimum = suspicionTimeout(
       multiplier: parameters.suspicionMultiplier, memberCount: table.count,
       probeInterval: parameters.probeInterval)
+    if failureDetector.isEnabled, parameters.isSlowerThanDefault {
+      // Kernel probes raise a suspicion earlier than gossip does, which must not shorten the tolerated outage.
+      minimum = max(minimum, parameters.unreachableTimeout + .seconds(1))
+    }
     let suspicion = Suspicion(
       by: accusation.accuser,
       expectedConfirmations: expectedConfirmations(

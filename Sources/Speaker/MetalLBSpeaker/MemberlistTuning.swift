@@ -12,7 +12,7 @@ enum MemberlistTuning {
   static func parameters(_ options: GossipOptions) throws(InvalidFileError) -> MemberlistParameters
   {
     let profile = options.profileParameters
-    guard options.hasTuningFile else { return profile }
+    guard FileManager.default.fileExists(atPath: options.tuningPath) else { return profile }
     return try parseFile(at: options.tuningPath) { try parameters(json: $0, base: profile) }
   }
 
@@ -46,6 +46,7 @@ enum MemberlistTuning {
     // These two fields tune queues that this implementation does not have.
     _ = try reader.integer("HandoffQueueDepth")
     _ = try reader.duration("QueueCheckInterval")
+    parameters.adaptUnreachableTimeout()
     return parameters
   }
 
@@ -91,7 +92,4 @@ extension GossipOptions {
     case (.upstream, false): .lan
     }
   }
-
-  /// Whether the memberlist tuning file exists.
-  var hasTuningFile: Bool { FileManager.default.fileExists(atPath: tuningPath) }
 }

@@ -100,7 +100,8 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
       states: informers.configurationStates.store, client: client, time: time, logger: logger,
       owner: { try await pod.reference() })
     let workload = WorkloadReader(
-      client: client, pod: pod, podName: options.podName, namespace: options.namespace,
+      client: client, pod: pod, podName: options.podName, nodeName: options.nodeName,
+      namespace: options.namespace,
       speakerPods: informers.speakerPods, time: time)
 
     let usesNftables =

@@ -72,7 +72,7 @@ struct NftablesSupport: Sendable {
         case .uninstall: false
         case .restart, .containerStop, nil:
           await workload.replacementPodHas(environmentVariable: variable)
-        case .nodeDrain, .nodeShutdown: onDeparture
+        case .nodeDrain, .nodeShutdown, .eviction: onDeparture
         }
       }
       if let hostRules,

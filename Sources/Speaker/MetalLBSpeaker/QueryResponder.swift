@@ -115,7 +115,7 @@ actor QueryResponder {
 
   /// Starts a trace. If that fails, the path has no findings about forwarding.
   private func startTrace(_ id: String, of target: QueryTarget, dataPlane: DataPlane) async {
-    // The informer's EndpointSlices have no addresses.
+    // The informer's EndpointSlices lack most addresses.
     let (name, node) = (target.service.info.key, options.nodeName)
     let slices = try? await client.list(
       EndpointSlice.self, namespace: name.namespace,

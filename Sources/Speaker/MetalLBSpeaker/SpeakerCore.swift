@@ -103,7 +103,6 @@ extension SpeakerStateMachine.Settings {
     usesConnectionHandover = options.hasConnectionHandover
     drainOn = options.drainOn
     sessionsOutliveSpeaker = options.bgpType != .native
-    // Custom tuning implies that the user wants slower failure detection, which kernel probes would override.
-    usesGracefulRestart = options.gossip.map { $0.usesKernelProbes && !$0.hasTuningFile } ?? false
+    usesGracefulRestart = options.gossip?.usesKernelProbes ?? false
   }
 }

@@ -182,8 +182,11 @@ extension EndpointSlice {
     metadata.ownerReferences = []
 
     ports = nil
-    endpoints = endpoints?.map {
-      Endpoint(addresses: [], conditions: $0.conditions, nodeName: $0.nodeName)
+    // `UsableEndpoints` needs only the first address.
+    endpoints = endpoints?.enumerated().map { index, endpoint in
+      Endpoint(
+        addresses: index == 0 ? endpoint.addresses : [], conditions: endpoint.conditions,
+        nodeName: endpoint.nodeName)
     }
   }
 }

@@ -4,12 +4,15 @@ import KubernetesAPI
 import KubernetesClient
 import Timekeeping
 
-/// Reads this speaker's Pod and DaemonSet when the process shuts down.
+/// Reads this speaker's Pod, DaemonSet and Node when the process shuts down.
 struct WorkloadReader: Sendable {
-  private enum Owner {
+  private enum Lookup<Object: Sendable>: Sendable {
     case unknown
     case deleted
-    case found(DaemonSet)
+    case found(Object)
+
+    var object: Object? { if case .found(let object) = self { object } else { nil } }
+    var isDeleted: Bool { if case .deleted = self { true } else { false } }
   }
 
   private static let templateRequestTimeout = Duration.seconds(3)
@@ -17,6 +20,7 @@ struct WorkloadReader: Sendable {
   let client: APIClient
   let pod: CurrentPod
   let podName: String
+  let nodeName: String
   let namespace: String
   /// The Pods of all speakers, or nil if they are not tracked.
   let speakerPods: SpeakerPodTracker?
@@ -30,10 +34,17 @@ struct WorkloadReader: Sendable {
 
   /// Returns what the API server reports within the timeout, and otherwise what the cache shows.
   func read(within timeout: Duration) async -> SpeakerWorkload {
-    async let deletion = isPodDeleted(within: timeout)
+    // The caches can lag behind the kubelet, and they omit the fields that affect scheduling.
+    async let podLookup = fetch(Pod.self, podName, namespace: namespace, within: timeout)
+    async let nodeLookup = fetch(Node.self, nodeName, namespace: nil, within: timeout)
     let owner = await fetchOwner(within: timeout)
-    let isDeleted = await deletion
+    let (ownPod, node) = await (podLookup, nodeLookup)
+    let isDeleted =
+      ownPod.isDeleted || ownPod.object?.metadata.deletionTimestamp != nil || isPodDeletedInCache
     var workload = SpeakerWorkload(isPodDeleted: isDeleted, isPodOutdated: isDeleted)
+    // Upstream's RBAC rules do not allow reading the DaemonSet, but the Pod has its node selector and tolerations.
+    let template = owner.object?.spec?.template.spec ?? ownPod.object?.spec
+    workload.fitsNode = node.object.flatMap { template?.fits($0) } ?? !node.isDeleted
     switch owner {
     case .unknown: break
     case .deleted: workload.isDaemonSetDeleted = true
@@ -58,17 +69,18 @@ struct WorkloadReader: Sendable {
     }
   }
 
-  /// The cache can lag behind the kubelet, especially if Pods are polled.
-  private func isPodDeleted(within timeout: Duration) async -> Bool {
-    if isPodDeletedInCache { return true }
-    let isRunning = try? await time.withTimeout(timeout) {
-      try await pod.existsAndIsNotTerminating()
+  private func fetch<Object: KubernetesResource>(
+    _ type: Object.Type, _ name: String, namespace: String?, within timeout: Duration
+  ) async -> Lookup<Object> {
+    guard !name.isEmpty else { return .deleted }
+    let result = try? await time.withTimeout(timeout) { () async throws -> Lookup<Object> in
+      try await client.find(type, name, namespace: namespace).map { .found($0) } ?? .deleted
     }
-    return isRunning == false || isPodDeletedInCache
+    return result ?? .unknown
   }
 
-  private func fetchOwner(within timeout: Duration) async -> Owner {
-    let result = try? await time.withTimeout(timeout) { () async throws -> Owner in
+  private func fetchOwner(within timeout: Duration) async -> Lookup<DaemonSet> {
+    let result = try? await time.withTimeout(timeout) { () async throws -> Lookup<DaemonSet> in
       guard let owner = try await pod.controller(), owner.kind == DaemonSet.resource.kind else {
         return .unknown
       }

@@ -171,7 +171,8 @@ class ControlPlane(contextlib.ExitStack):
         self._create_crds([schemaless_crd(api_version, kind, scope)])
 
     def create_node(self, name, *addresses):
-        self.api.apply(new_object("v1", "Node", name, labels={"kubernetes.io/hostname": name, "kubernetes.io/os": "linux"}))
+        labels = {"kubernetes.io/hostname": name, "kubernetes.io/os": "linux", "kubernetes.io/arch": "amd64"}
+        self.api.apply(new_object("v1", "Node", name, labels=labels))
         entries = [{"type": "InternalIP", "address": address} for address in addresses]
         self.api.patch("Node", name, status={"addresses": entries, "conditions": READY})
 

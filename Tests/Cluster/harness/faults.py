@@ -34,6 +34,11 @@ def paused(pids):
     return changed(lambda number: send(number, pids), signal.SIGSTOP, signal.SIGCONT)
 
 
+def without_scheduler(lab):
+    """Keeps new Pods pending, so that a deleted speaker expects a replacement that does not start."""
+    return paused(lab.processes("control", "kube-scheduler"))
+
+
 def without_api_server(lab):
     return paused(lab.processes("control", "kube-apiserver"))
 
@@ -103,7 +108,7 @@ def excluded(lab, node):
 
 
 def unschedulable(node):
-    """Keeps new Pods, including speakers, off the node."""
+    """Keeps new Pods off the node. A speaker that is deleted meanwhile expects no replacement."""
     return changed(lambda taint: run(f"kubectl taint node {node} {taint}"), "fault:NoSchedule", "fault-")
 
 

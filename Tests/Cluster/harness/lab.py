@@ -169,9 +169,12 @@ class Lab(contextlib.AbstractContextManager):
         # The client, the router and the control plane have a zero in the fifth byte.
         return {node_of(mac) for mac in re.findall(r"\[([0-9A-F:]{17})]", result.stdout) if mac[12:14] != "00"}
 
+    def default_owner(self, address):
+        return min(self.nodes, key=lambda name: hashlib.sha256(f"{name}#{address}".encode()).digest())
+
     def wait_for_default_owner(self, address):
         """Waits until only the first node in upstream's order announces a Service's first address, and returns that node."""
-        node = min(self.nodes, key=lambda name: hashlib.sha256(f"{name}#{address}".encode()).digest())
+        node = self.default_owner(address)
         wait_until(lambda: self.responders(address) == {node} and self.owner(address) == node, f"{node} announces {address}")
         return node
 

@@ -51,7 +51,6 @@ OBSTACLES = [
 @pytest.fixture
 def api(empty_control_plane):
     empty_control_plane.create_node("worker", "192.0.2.11")
-    empty_control_plane.api.patch("Node", "worker", metadata={"labels": {"kubernetes.io/arch": "amd64"}})
     return empty_control_plane.api
 
 

@@ -4,20 +4,20 @@ import re
 
 import pytest
 
-from harness import NAMESPACE, guide
+from harness import NAMESPACE, faults, guide
 from harness.commands import Background, attempt, run
 from harness.installation import EXAMPLE_RANGE, operator_manifest
 from harness.traffic import fetch, wait_until_serving
-from harness.waiting import wait_until
+from harness.waiting import seconds_until, wait_until
 
 pytestmark = pytest.mark.ci
 QUICK_START = "docs/getting-started/quick-start.md"
 
 
-def follow_tutorial(name):
+def follow_tutorial(name, skipping=()):
     """Runs a page in one shell, whose settings have to come from `hack/lab env`, and returns the output."""
     sections = guide.sections(f"docs/getting-started/{name}-tutorial.md")
-    script = "".join("".join(blocks) for heading, blocks in sections.items() if heading != "Start the lab")
+    script = "".join("".join(blocks) for heading, blocks in sections.items() if heading not in ("Start the lab", *skipping))
     shell = 'env -i HOME="$HOME" LAB_NAME=$LAB_NAME PATH=/usr/sbin:/usr/bin:/sbin:/bin bash -euxo pipefail -c "$SCRIPT"'
     return run(shell, env={"SCRIPT": script})
 
@@ -33,9 +33,20 @@ def test_the_layer2_tutorial_and_then_the_bgp_tutorial_work(empty_lab):
     output = follow_tutorial("bgp")
     assert output.count("\npod web-") == 2, output
     assert "(64512,100)" in output
+    assert re.findall(r"64512 +Established +\S+ +\d+ +- +(\S+)", output) == ["9s"] * 3, output
     # The page shows the route before and after node-1 is excluded.
     nodes = [empty_lab.host_address(node) for node in empty_lab.nodes]
     assert re.findall(r"nexthop via (\S+)", output) == nodes + nodes[1:]
+
+
+@pytest.mark.release
+def test_the_bgp_tutorial_fails_over_eight_times_faster_than_the_default(lab, installation):
+    output = follow_tutorial("bgp", skipping=("Remove a node from the route", "Clean up"))
+    address = re.search(r"(\S+) proto bird", output)[1]
+    lab.wait_for_routes([address])
+    with faults.isolated(lab, "node-1"):
+        # With the default hold time, the route stays for about 80 s.
+        assert seconds_until(lambda: lab.next_hops(address) == 2, "the router drops the dead node") < 80 / 8
 
 
 def follow_quick_start(lab):

@@ -112,7 +112,7 @@ def second_owner(lab, installation, services):
     with faults.second_network(lab):
         lab.api.apply(*advertised_pool("second", SECOND_ADDRESS))
         wait_until_serving(installation.expose("second", "second"))
-        time.sleep(6)  # The speakers report a new interface after 3.5 s.
+        time.sleep(6)  # Gossip has to spread the new interfaces.
         [node] = lab.responders(SECOND_ADDRESS, "eth1")
         yield node
         lab.api.delete("Service", "second")
@@ -132,7 +132,7 @@ def test_a_speaker_restart_loses_nothing_if_interface_names_differ(lab, installa
     with faults.changed(lambda script: lab.on(second_owner, script), rename, "ip link delete eth1"):
         lab.on("switch", "ip link set unrelated up")
         time.sleep(8)
-        with faults.unschedulable(second_owner):
+        with faults.without_scheduler(lab):
             installation.delete_speakers(second_owner)
             with Requests([SECOND_ADDRESS], rate=5, connect_timeout=1.5, as_new_client=True) as requests:
                 time.sleep(8)

@@ -122,7 +122,7 @@ def test_connections_survive_a_move_to_a_node_with_time_wait_entries_for_their_p
 
 
 def test_connections_survive_a_speaker_that_stops_for_longer_than_its_rules_last(lab, installation, services):
-    with Streams(services.addresses, slow=True) as streams, faults.unschedulable(services.owner):
+    with Streams(services.addresses, slow=True) as streams, faults.without_scheduler(lab):
         installation.delete_speakers(services.owner)
         time.sleep(70)
         assert services.owner not in cached_owners(lab, services)

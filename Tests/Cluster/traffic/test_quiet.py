@@ -60,7 +60,7 @@ class Cluster(contextlib.ExitStack):
         self.addresses = self.bystanders + tenant
         lab.wait_for_routes(self.routed)
         wait_until_serving(self.bystanders)
-        time.sleep(5)  # The speakers report a new interface after 3.5 s.
+        time.sleep(5)  # Gossip has to spread the new interfaces.
         self.owners = {address: lab.owner(address) for address in self.bystanders if address not in self.routed}
         self.neighbors = self.enter_context(Background(["ip", "monitor", "neigh"]))
         self.routes = self.enter_context(Background(["ip", "-oneline", "monitor", "route"], netns=lab.netns("router")))
@@ -236,7 +236,8 @@ def random_rounds(cluster, generator, halfway):
             crashed_pods.clear()
             return (installation.roll_speakers,)
         # The kubelet backs off after a Pod's second crash, and a node's third crash moves its addresses by design.
-        if generator.random() < 0.5 and node not in crashed_pods and crash_counts[node] < 2:
+        # Behind a filter, no probe can show that the node still serves, so a slow restart moves them as with upstream.
+        if generator.random() < 0.5 and node not in crashed_pods and crash_counts[node] < 2 and not condition:
             crashed_pods.add(node)
             crash_counts[node] += 1
             return installation.crash_speaker, node

@@ -37,7 +37,7 @@ def test_deleting_all_speakers_resets_no_connection(lab, installation, services)
 
 @pytest.mark.ci
 def test_an_address_is_reachable_while_its_speaker_is_down(lab, installation, services):
-    with Requests(services.layer2) as requests, faults.unschedulable(services.owner):
+    with Requests(services.layer2) as requests, faults.without_scheduler(lab):
         installation.delete_speakers(services.owner)
         # Without a stand-in, the first reply would come when the address moves, after 30 s.
         assert wait_until(lambda: lab.responders(services.address), "another speaker replies", 10) == {services.owner}

@@ -129,6 +129,10 @@ extension OutputSchema {
       ("since", .string, "The time at which the session entered this state."),
       ("sent", .integer, "The number of advertised prefixes."),
       ("bfd", .values(["up", "down", "init"]), "The state of the BFD session."),
+      (
+        "detectionTime", .string,
+        "The longest time that the router needs to detect a dead node, such as `9s`, or `never`."
+      ),
       ("vrf", .string, "The VRF. Empty for the default VRF."),
       ("localASN", .integer, "The ASN of the node."),
       ("received", .integer, "The number of prefixes that the router has advertised."),

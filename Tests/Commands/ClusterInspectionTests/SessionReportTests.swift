@@ -33,6 +33,7 @@ import Testing
       peer: "router-a", state: state, since: ShopCluster.now.advanced(by: .seconds(-seconds)))
     session.sent = state == .established ? 8 : 0
     session.error = error
+    if state == .established { session.details = ["detectionTime": "9s"] }
     var response = SpeakerResponse(id: "1")
     response.peers = [session]
     return response

@@ -465,7 +465,9 @@ extension ServiceInfo {
     (
       .otherNetwork,
       Layer2Scenario("is in another subnet") {
-        $0.cluster.nodes["node1"]?.metadata = .init(interfaces: [.ethernet("192.168.2.1")])
+        $0.cluster.nodes["node1"]?.metadata = .init(interfaces: [
+          .ethernet("192.168.2.1"), .init(name: "spare", families: [.ipv4]),
+        ])
         $0.cluster.nodes["node2"]?.metadata = .init(interfaces: [.ethernet("192.168.1.2")])
         $0.cluster.members = ["node1", "node2"]
         $0.cluster.summarizeMetadata()
@@ -489,6 +491,24 @@ extension ServiceInfo {
   @Test(arguments: rejectionScenarios)
   func `Reports why a node may not announce`(rejection: NodeRejection, scenario: Layer2Scenario) {
     #expect(scenario.eligibility?.rejections["node1"] == rejection)
+  }
+
+  @Test(arguments: [true, false])
+  func `A node stays eligible when another gets an address on their common link`(hasSubnet: Bool) {
+    let scenario = Layer2Scenario("") {
+      var first = SpeakerMetadata.Interface.ethernet("192.168.2.1")
+      var second = SpeakerMetadata.Interface.ethernet("192.168.1.2")
+      if hasSubnet {
+        second.links += SpeakerMetadata.Interface.ethernet("192.168.2.2").links
+      } else {
+        first.links = []
+      }
+      $0.cluster.nodes["node1"]?.metadata = .init(interfaces: [first])
+      $0.cluster.nodes["node2"]?.metadata = .init(interfaces: [second])
+      $0.cluster.members = ["node1", "node2"]
+      $0.cluster.summarizeMetadata()
+    }
+    #expect(scenario.eligibility?.order.sorted() == ["node1", "node2"])
   }
 
   @Test func `Exactly one node decides to announce each address`() {

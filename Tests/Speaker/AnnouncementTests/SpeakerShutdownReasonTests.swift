@@ -10,6 +10,7 @@ import Testing
     var isReplaced = false
     var isPodDeleted = true
     var isDaemonSetDeleted = false
+    var fitsNode = true
     var expected: SpeakerShutdownReason
   }
 
@@ -35,11 +36,20 @@ import Testing
     Row(
       testDescription: "uninstalled", node: NodeState(), isDaemonSetDeleted: true,
       expected: .uninstall),
+    Row(testDescription: "no longer fits", node: NodeState(), fitsNode: false, expected: .eviction),
+    Row(
+      testDescription: "an update excludes the cordoned node",
+      node: NodeState(drainTriggers: [.cordoned]), isReplaced: true, fitsNode: false,
+      expected: .eviction),
+    Row(
+      testDescription: "no longer fits, but the Pod stays", node: NodeState(), isPodDeleted: false,
+      fitsNode: false, expected: .containerStop),
   ])
   func `A stopped speaker is expected to return unless its node is leaving`(row: Row) {
-    let workload = SpeakerWorkload(
+    var workload = SpeakerWorkload(
       isPodDeleted: row.isPodDeleted, isPodOutdated: row.isReplaced,
       isDaemonSetDeleted: row.isDaemonSetDeleted)
+    workload.fitsNode = row.fitsNode
     #expect(SpeakerShutdownReason(node: row.node, workload: workload) == row.expected)
   }
 

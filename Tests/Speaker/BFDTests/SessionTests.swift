@@ -290,6 +290,14 @@ struct SessionTests {
     #expect(harness.session.detectionTime == .seconds(6))
   }
 
+  @Test func `The peer's detection time uses the local multiplier and transmit interval`() {
+    let harness = Harness.makeUpSession {
+      $0.transmitInterval = .seconds(2)
+      $0.detectMultiplier = 5
+    }
+    #expect(harness.session.remoteDetectionTime == .seconds(10))
+  }
+
   @Test func `A change during a poll is followed by another poll`() {
     var harness = Harness.makeUpSession()
     _ = harness.update { $0.transmitInterval = .seconds(1) }

@@ -13,6 +13,33 @@ struct Layer2DaemonNamespaceTests {
   private static let arpEtherType = EthernetHeader.arp
   private static let ipv6EtherType = EthernetHeader.ipv6
 
+  // MARK: Node addresses
+
+  @Test(arguments: [
+    ("fd98::1/64", "", 64),
+    ("fd98::1/64 nodad preferred_lft 0", "change fd98::1/64 preferred_lft forever", 64),
+    ("fd98::1/64 nodad", "change fd98::1/64 preferred_lft 0", 0),
+  ])
+  func `The end of duplicate address detection and a change of deprecation are published`(
+    initial: String, change: String, prefixLength: Int
+  ) async throws {
+    try await Layer2Link.with { link in
+      let own = try address("fd98::1")
+      try await link.node.run(
+        "sh", "-c",
+        "echo 1 > /proc/sys/net/ipv6/conf/eth0/accept_dad; ip addr add \(initial) dev eth0")
+      var isChangePending = !change.isEmpty
+      for await _ in link.daemon.interfaceChanges {
+        let kernel = link.daemon.kernelAddresses
+        guard kernel.configuredAddresses.contains(own) else { continue }
+        if kernel.primaryAddresses["eth0"]?[own] ?? 0 == prefixLength { return }
+        if isChangePending { try await link.node.run("sh", "-c", "ip addr \(change) dev eth0") }
+        isChangePending = false
+      }
+      Issue.record("the change was not published")
+    }
+  }
+
   // MARK: Replies
 
   @Test func `arping gets replies for an address until it is withdrawn`() async throws {

@@ -44,6 +44,7 @@ struct MemberlistTuningTests {
     expected.verifiesOutgoing = false
     expected.isCompressionEnabled = true
     expected.maximumDatagramSize = 1300
+    expected.unreachableTimeout = .seconds(16)
     #expect(read == expected)
   }
 
@@ -72,6 +73,21 @@ struct MemberlistTuningTests {
     #expect(!read.isCompressionEnabled)
   }
 
+  @Test(arguments: [
+    ("1s", 4, 3), ("200ms", 4, 3), ("1s", 10, 11), ("5s", 6, 35), ("0s", 4, 31_536_000),
+  ])
+  func `Only slower timing extends the tolerated outage`(
+    interval: String, multiplier: Int, seconds: Int
+  ) throws {
+    let text = Self.completeJSON.replacingOccurrences(of: "2s", with: interval)
+      .replacingOccurrences(of: ": 7", with: ": \(multiplier)")
+    for base in [MemberlistParameters.lan, .wan] {
+      #expect(
+        try MemberlistTuning.parameters(json: text, base: base).unreachableTimeout
+          == .seconds(seconds))
+    }
+  }
+
   @Test func `The profile applies when there is no file`() throws {
     #expect(try MemberlistTuning.parameters(makeOptions()) == .lan)
     #expect(try MemberlistTuning.parameters(makeOptions { $0.usesWANProfile = true }) == .wan)
@@ -83,6 +99,7 @@ struct MemberlistTuningTests {
       try MemberlistTuning.parameters(gossip).unreachableTimeout
     }
     #expect(try unreachableTimeout(makeOptions()) == .seconds(3))
+    #expect(try unreachableTimeout(makeOptions { $0.usesWANProfile = true }) == .seconds(35))
     #expect(try unreachableTimeout(makeOptions { $0.profile = .fast }) == .zero)
   }
 

@@ -1,4 +1,5 @@
 import Announcement
+import KubernetesAPI
 import Layer2
 import Layer2Transport
 import NetworkAddresses
@@ -35,25 +36,29 @@ import Testing
   }
 
   @Test(arguments: Fault.allCases)
-  func `A fault and its end are published only after they have outlasted a short outage`(
+  func `A fault ranks a node only after it has outlasted a short outage, and until it ends`(
     fault: Fault
   ) throws {
     var machine = makeMachine()
     var now = start
     /// Keeps the node in a state for some time, and returns the metadata at the end.
-    func metadata(after milliseconds: Int, with fault: Fault?) throws -> [UInt8] {
+    func metadata(after milliseconds: Int, with fault: Fault?) throws -> SpeakerMetadata {
       _ = machine.handle(try input(["eth0"], fault: fault), now: now)
       _ = machine.handle(.bgpSessionsDown(fault == .noBGPSession), now: now)
       now += .milliseconds(milliseconds)
       _ = machine.handle(.timer, now: now)
-      return machine.encodedMetadata
+      var metadata = try #require(SpeakerMetadata(decoding: machine.encodedMetadata))
+      for index in metadata.interfaces.indices { metadata.interfaces[index].isInterrupted = false }
+      return metadata
     }
+    let peer = SpeakerMetadata(interfaces: [.init(name: "eth0", families: [.ipv4])])
+    _ = machine.handle(.nodes([Node(metadata: ObjectMeta(name: "node2"))]), now: now)
+    _ = machine.handle(.members(["node2": GossipMember(.alive, metadata: peer.encoded)]), now: now)
     _ = machine.handle(.start, now: now)
     let healthy = try metadata(after: 20_000, with: nil)
     for state in [fault, nil, fault] { #expect(try metadata(after: 3000, with: state) == healthy) }
     #expect(try metadata(after: 500, with: fault) != healthy)
-    for state in [nil, fault, nil] { #expect(try metadata(after: 3000, with: state) != healthy) }
-    #expect(try metadata(after: 500, with: nil) == healthy)
+    #expect(try metadata(after: 0, with: nil) == healthy)
   }
 
   @Test func `A speaker warns once if its interfaces do not fit in the metadata`() throws {

@@ -361,6 +361,49 @@ import Timekeeping
     }
   }
 
+  enum SchedulingChange: CaseIterable {
+    case preferNoSchedule, noSchedule, noExecute, taintWithUnknownDaemonSet, nodeSelector,
+      deletedNode
+  }
+
+  @Test(arguments: SchedulingChange.allCases)
+  func `Shutdown withdraws routes if no replacement fits the node`(change: SchedulingChange)
+    async throws
+  {
+    let routers = FakeBGPBackend()
+    try await SpeakerFixture.with(nodes: 1, advertisement: nil) { fixture in
+      let (node, client) = (fixture.nodes[0], fixture.client)
+      if change != .taintWithUnknownDaemonSet {
+        _ = try await fixture.createDaemonSet(owningSpeakerOn: node)
+      }
+      try await fixture.withSpeaker(
+        on: node, announcer: FakeLayer2Daemon(), bgp: routers, time: .slow
+      ) { _ in
+        func taint(_ effect: JSONValue) async throws {
+          _ = try await client.patch(
+            Node.self, node, .merge(["spec": ["taints": [["key": "repair", "effect": effect]]]]))
+        }
+        try await routers.eventually { $0.hasAllRoutes }
+        try await client.delete(Pod.self, "speaker-\(node)", namespace: fixture.namespace)
+        switch change {
+        case .preferNoSchedule: try await taint("PreferNoSchedule")
+        case .noSchedule: try await taint("NoSchedule")
+        case .noExecute, .taintWithUnknownDaemonSet: try await taint("NoExecute")
+        case .deletedNode: try await client.delete(Node.self, node)
+        case .nodeSelector:
+          _ = try await client.patch(
+            DaemonSet.self, "speaker", namespace: fixture.namespace,
+            .merge(["spec": ["template": ["spec": ["nodeSelector": ["role": "edge"]]]]]))
+        }
+      }
+      #expect(routers.current.shutdownMode == (change == .preferNoSchedule ? .restart : .withdraw))
+      // The fixture deletes its Nodes at the end.
+      if change == .deletedNode {
+        _ = try await client.create(Node(metadata: ObjectMeta(name: node)))
+      }
+    }
+  }
+
   // MARK: Planned reboots
 
   @Test(arguments: [1, 2])

@@ -88,6 +88,23 @@ private func expectFailover(
       of: try nodeOwningAddresses(in: simulation), in: &simulation, within: .seconds(1))
   }
 
+  @Test(arguments: [2, 3], [2, 5])
+  func `Slower tuning tolerates an outage for as long as gossip alone would`(
+    nodes: Int, probeSeconds: Int
+  ) throws {
+    var parameters = MemberlistParameters.lan
+    parameters.probeInterval = .seconds(probeSeconds)
+    parameters.adaptUnreachableTimeout()
+    let outage = parameters.probeInterval * (parameters.suspicionMultiplier + 1)
+    var simulation = try makeConvergedCluster(nodes, seed: 1, parameters: parameters)
+    let (before, time) = (ownersByAddress(in: simulation), simulation.now)
+    let node = try nodeOwningAddresses(in: simulation)
+    simulation.run(for: outage, during: .bothDirections, of: node)
+    simulation.run(for: .seconds(6))
+    #expect(takeovers(in: simulation, from: before, since: time) == [])
+    expectFailover(of: node, in: &simulation, within: outage + .seconds(1))
+  }
+
   // MARK: Failures of the gossip network
 
   @Test(arguments: [2, 3])

@@ -9,6 +9,7 @@ private func makeConvergedCluster(_ nodes: Int, seed: UInt64) throws -> SpeakerS
   parameters.unreachableTimeout = .zero
   var simulation = SpeakerSimulation(
     nodes: nodes, services: 12, parameters: parameters, usesGracefulRestart: true, seed: seed)
+  simulation.hasLinkAddresses = true
   for node in 0..<nodes { try simulation.boot(node) }
   _ = simulation.run(until: \.hasExpectedOwners, within: .seconds(10))
   simulation.run(for: .seconds(10))

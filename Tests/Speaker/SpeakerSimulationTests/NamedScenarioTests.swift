@@ -29,6 +29,13 @@ import Testing
   }
 
   @Suite struct Long {
+    @Test(arguments: LinkEventScenario.all, [0, 1] as [UInt64])
+    func `Link events lose no more traffic than with upstream`(
+      scenario: LinkEventScenario, seed: UInt64
+    ) throws {
+      try scenario.run(seed: seed)
+    }
+
     @Test func `No probe results cause a move that upstream would not make`() throws {
       for offset in 0..<SimulationSettings.count {
         try AdversaryScenario.run(seed: SimulationSettings.firstSeed + offset)

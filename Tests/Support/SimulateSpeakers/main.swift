@@ -4,7 +4,7 @@ import SpeakerSimulation
 // Usage: simulate-speakers [COUNT [FIRST-SEED]] [KIND...] [trace]
 //
 // Runs scenarios for clusters of speakers and reports the seeds that failed. A kind is `comparison`, `faults`,
-// `restarts`, `adversary`, `ownership`, `named`, `mechanisms` or the name of a scenario. The first four are the default.
+// `restarts`, `adversary`, `ownership`, `links`, `named`, `mechanisms` or the name of a scenario. The first four are the default.
 
 let arguments = CommandLine.arguments.dropFirst()
 let numbers = arguments.compactMap { UInt64($0) }
@@ -27,6 +27,7 @@ func scenarios(ofKind kind: String) -> [Scenario] {
   case "faults": return [{ _ = try FaultScenario.run(seed: $0) }]
   case "restarts": return [{ try RestartScenario.run(seed: $0) }]
   case "ownership": return [{ _ = try OwnershipScenario.run(seed: $0) }]
+  case "links": return LinkEventScenario.all.map { scenario in { try scenario.run(seed: $0) } }
   case "named": return NamedScenario.allCases.flatMap { scenarios(ofKind: $0.rawValue) }
   case "mechanisms":
     return Mechanism.allCases.map { mechanism in

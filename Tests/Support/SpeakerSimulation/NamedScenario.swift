@@ -59,6 +59,16 @@ package enum NamedScenario: String, Sendable, CaseIterable {
   case restartWithOtherInterfaceNames
   /// A node is `NetworkUnavailable` and has lost its Pod routes, while its `Local` Services still work.
   case lostPodRoutes, bgpLostPodRoutes
+  /// The same, but the Services that still work have backends in the hosts' network or outside the cluster.
+  case lostPodRoutesWithHostBackends, lostPodRoutesWithExternalBackends
+  /// In a cluster of two, a node's containers are killed, and the rules of its service proxy are removed a moment later.
+  case killScript
+  /// A speaker crashes on a node that cannot be probed.
+  case crashWithoutSubnet, crashWithDisabledProbes, crashBehindFilter
+  /// No node has an address on the announced network, and each in turn gets one for six seconds.
+  case temporaryAddress
+  /// No node has an address on the announced network, and a speaker restarts whose interface has another name.
+  case restartOnUnnumberedNetwork
   /// A node shuts down while the API server hangs.
   case shutdownWithHangingAPIServer, bgpShutdownWithHangingAPIServer
   /// With `placement: Balanced`, the only node that cannot reach the API server is silent for six seconds.
@@ -93,8 +103,10 @@ private struct Run {
 
   init(scenario: NamedScenario, seed: UInt64, mechanism: Mechanism?) {
     (self.scenario, self.seed) = (scenario, seed)
-    let hasTwoNodes = [.firewallOnNodeWithOnlyPod, .returnBehindFilter, .returnWithOnlyPod]
-      .contains(scenario)
+    let hasTwoNodes = [
+      .firewallOnNodeWithOnlyPod, .returnBehindFilter, .returnWithOnlyPod, .killScript,
+    ]
+    .contains(scenario)
     cluster = SpeakerSimulation(
       defaultsWithNodes: hasTwoNodes ? 2 : 3 + Int(seed % 3), services: 6, seed: seed)
     cluster.disabledMechanism = mechanism
@@ -147,6 +159,7 @@ private struct Run {
       cluster.probes = []
       try expectSilence(seconds: 30)
     case .briefNetworkUnavailable:
+      if seed % 2 == 1 { cluster.hostNetworkServices = Set(cluster.services.keys) }
       try start()
       for node in nodes {
         cluster.updateNode(node) { $0.isNetworkUnavailable = true }
@@ -276,17 +289,60 @@ private struct Run {
       try start()
       cluster.setLink(of: node, isUp: false)
       try measure(seconds: 5, downtime: .seconds(4))
-      let resets = cluster.resetCount
-      for tick in 0..<10 {
+      // The addresses return once, and then stay as they do with upstream.
+      let resets = 2 * cluster.resetCount
+      for tick in 0...10 {
         cluster.setLink(of: node, isUp: tick % 2 == 0)
-        try measure(seconds: 2, downtime: .seconds(4), resets: resets)
+        cluster.run(for: .seconds(2))
       }
+      try measure(seconds: 5, downtime: .seconds(4), resets: resets)
     case .restartWithOtherInterfaceNames:
       cluster.additionalInterfaceCount = 1
       cluster.nodesWithSwappedNames = [node]
       try start()
       try restartEverySpeaker(seconds: 10)
     case .lostPodRoutes, .bgpLostPodRoutes: try losePodRoutes()
+    case .lostPodRoutesWithHostBackends, .lostPodRoutesWithExternalBackends:
+      let oldest = Set(cluster.services.keys.sorted().prefix(5))
+      let usesHostNetwork = scenario == .lostPodRoutesWithHostBackends
+      cluster.hostNetworkServices = usesHostNetwork ? oldest : []
+      cluster.externalServices = usesHostNetwork ? [] : oldest
+      try start(usesBGP: true)
+      cluster.workloads.nodesWithoutPodRoutes = [node]
+      cluster.updateNode(node) { $0.isNetworkUnavailable = true }
+      try measure(seconds: 20, downtime: .seconds(2))
+    case .killScript:
+      try start()
+      cluster.kill(node)
+      cluster.run(for: .seconds(2))
+      cluster.workloads.nodesWithoutProxyRules = [node]
+      try measure(seconds: 10, downtime: .seconds(4))
+    case .crashWithoutSubnet, .crashWithDisabledProbes, .crashBehindFilter:
+      cluster.hasLinkAddresses = scenario != .crashWithoutSubnet
+      cluster.usesServiceProbes = scenario != .crashWithDisabledProbes
+      try start()
+      cluster.workloads.dropsProbes = scenario == .crashBehindFilter
+      cluster.kill(node)
+      try measure(seconds: 3, downtime: .seconds(1), resets: 0)
+      try measure(seconds: 4, downtime: .seconds(1))
+      try check(cluster.lastAnnouncers[address] != node, "the address stayed without evidence")
+    case .temporaryAddress:
+      cluster.additionalInterfaceCount = 1
+      cluster.network.nodesWithoutLinkAddress = Set(nodes)
+      try start()
+      for node in nodes {
+        for isPresent in [true, false] {
+          cluster.setLinkAddress(of: node, isPresent: isPresent)
+          try expectSilence(seconds: 6)
+        }
+      }
+    case .restartOnUnnumberedNetwork:
+      cluster.additionalInterfaceCount = 1
+      cluster.hasLinkAddresses = false
+      cluster.nodesWithSwappedNames = [node]
+      try start()
+      try restart(node, seconds: 10)
+      try measure(seconds: 5, downtime: .milliseconds(500))
     case .shutdownWithHangingAPIServer, .bgpShutdownWithHangingAPIServer:
       try shutDownWithHangingAPIServer()
     case .balancedSilenceOfNodeWithoutAPIServer:

@@ -7,6 +7,8 @@ package struct SimulatedNetwork: Sendable {
   }
 
   package var delay: ClosedRange<Duration> = .microseconds(100)...(.milliseconds(1))
+  /// The additional delay of gossip datagrams.
+  var gossipDelay = Duration.zero
   /// The fraction of datagrams and frames that are lost.
   package var lossRate = 0.0
   /// The (sender, receiver) pairs of nodes whose gossip is dropped.

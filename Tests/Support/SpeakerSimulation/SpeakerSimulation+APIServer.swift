@@ -140,9 +140,13 @@ extension SpeakerSimulation {
           key: key, addresses: service.addresses, hasLocalTrafficPolicy: isLocal(key))
         info.hasMultipleAddresses = !service.additionalAddresses.isEmpty
         info.ports = .init(tcp: 80, healthCheck: isLocal(key) ? 30_000 : nil)
-        let endpoints =
-          service.hasEndpoint ? UsableEndpoints(hasAny: true, nodes: readyNodes) : .none
-        handle(.service(key, info, endpoints), at: index)
+        var endpoints = UsableEndpoints(hasAny: true, nodes: [])
+        if !externalServices.contains(key) {
+          endpoints.nodes = readyNodes
+          endpoints.podAddress =
+            hostNetworkServices.contains(key) ? Self.nodeAddress(0) : IPAddress("10.244.0.2")
+        }
+        handle(.service(key, info, service.hasEndpoint ? endpoints : .none), at: index)
       }
     }
     for key in new.statuses.filter({ old.statuses[$0.key] != $0.value }).keys.sorted() {

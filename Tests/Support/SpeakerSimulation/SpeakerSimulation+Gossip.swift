@@ -23,7 +23,8 @@ extension SpeakerSimulation {
         let target = reachableNode(at: address, from: index),
         !shouldDropPacket()
       else { return }
-      schedule(.datagram(bytes, from: speakers[index].address), at: target)
+      let delay = randomDelay() + network.gossipDelay
+      schedule(.datagram(bytes, from: speakers[index].address), at: target, after: delay)
     case .openStream(let id, _, _) where network.sendRejectingNodes.contains(index):
       schedule(.closed(id), at: index, after: .microseconds(10))
     case .openStream(let id, let address, let bytes):

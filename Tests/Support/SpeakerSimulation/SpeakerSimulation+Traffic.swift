@@ -59,7 +59,11 @@ extension SpeakerSimulation {
     else { return false }
     return isLocal(key)
       ? !workloads.nodesWithStoppedPods.contains(node) && !workloads.hungNodes.contains(node)
-      : !workloads.nodesWithoutPodRoutes.contains(node)
+      : !workloads.nodesWithoutPodRoutes.contains(node) || !usesPodNetwork(key)
+  }
+
+  private func usesPodNetwork(_ key: NamespacedName) -> Bool {
+    !hostNetworkServices.contains(key) && !externalServices.contains(key)
   }
 
   private func isReachable(_ node: Int) -> Bool {
@@ -144,7 +148,8 @@ extension SpeakerSimulation {
     guard let pod = isLocal(probe.service) ? node : endpoints.randomElement(using: &generator),
       speakers[pod].runState != .off,
       workloads.nodesWithoutForwarding.isDisjoint(with: [node, pod]),
-      pod == node || workloads.nodesWithoutPodRoutes.isDisjoint(with: [node, pod])
+      pod == node || !usesPodNetwork(probe.service)
+        || workloads.nodesWithoutPodRoutes.isDisjoint(with: [node, pod])
     else { return .timedOut }
     return workloads.brokenServices[probe.service]
       ?? (workloads.nodesWithStoppedPods.contains(pod) ? .refused : .success)

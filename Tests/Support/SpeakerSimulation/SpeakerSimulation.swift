@@ -54,6 +54,10 @@ package struct SpeakerSimulation {
   var localServices: Set<NamespacedName> = []
   /// The nodes that run the Pods of the Services, or nil for all nodes.
   var podNodes: Set<Int>?
+  /// The Services whose Pods use the host's network.
+  var hostNetworkServices: Set<NamespacedName> = []
+  /// The Services whose backends are outside the cluster.
+  var externalServices: Set<NamespacedName> = []
   /// The nodes on which the announced network is `eth1`, and the first additional interface is `eth0`.
   var nodesWithSwappedNames: Set<Int> = []
   var usesServiceProbes = true
@@ -281,7 +285,7 @@ package struct SpeakerSimulation {
     enqueue(.node(index, process: speakers[index].processGeneration, event), after: delay)
   }
 
-  private mutating func randomDelay() -> Duration {
+  mutating func randomDelay() -> Duration {
     let range = network.delay
     let nanoseconds = Int64.random(
       in: Int64(range.lowerBound / .nanoseconds(1))...Int64(range.upperBound / .nanoseconds(1)),

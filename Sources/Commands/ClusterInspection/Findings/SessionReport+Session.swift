@@ -44,6 +44,9 @@ extension SessionReport.Session: ReportRow {
     .init(key: "since") { .text($0.reportedState?.since?.rfc3339) },
     .init(column: "SENT", key: "sent") { .number($0.reportedState?.sent) },
     .init(column: "BFD", key: "bfd") { .text($0.reportedState?.bfd?.rawValue) },
+    .init(column: "DETECT", key: "detectionTime") {
+      $0.reportedState?.details?[SessionDetail.detectionTimeKey]
+    },
     .init(column: "VRF", key: "vrf", minimumDetail: .wide) { .text($0.settings.vrf) },
     .init(column: "LOCAL ASN", key: "localASN", minimumDetail: .wide) { .number($0.localAS) },
   ]

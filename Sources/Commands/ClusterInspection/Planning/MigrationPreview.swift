@@ -1,3 +1,4 @@
+import Announcement
 import ClusterConfiguration
 import KubernetesAPI
 import KubernetesClient
@@ -156,20 +157,12 @@ extension MigrationPreview {
 }
 
 extension PodSpec {
-  fileprivate func canBeScheduled(on node: Node) -> Bool { selects(node) && tolerates(node) }
-
-  private func selects(_ node: Node) -> Bool {
-    (nodeSelector ?? [:]).allSatisfy { key, value in
-      (node.metadata.labels[key] ?? (key == "kubernetes.io/os" ? "linux" : nil)) == value
-    }
-  }
-
-  /// Returns whether a DaemonSet with this template tolerates a node's taints. Kubernetes automatically adds
-  /// tolerations for its built-in `node.kubernetes.io/` taints.
-  private func tolerates(_ node: Node) -> Bool {
-    (node.spec?.taints ?? []).allSatisfy { taint in
-      taint.effect == .preferNoSchedule || taint.key.hasPrefix("node.kubernetes.io/")
-        || (tolerations ?? []).contains { $0.tolerates(taint) }
-    }
+  /// Ignores the affinity, and the built-in taints that reflect a temporary state of the node.
+  fileprivate func canBeScheduled(on node: Node) -> Bool {
+    var (spec, node) = (self, node)
+    spec.affinity = nil
+    node.spec?.taints?.removeAll { $0.key.hasPrefix("node.kubernetes.io/") }
+    node.metadata.labels.merge(["kubernetes.io/os": "linux"]) { actual, _ in actual }
+    return spec.fits(node)
   }
 }

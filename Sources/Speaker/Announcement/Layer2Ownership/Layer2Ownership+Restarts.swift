@@ -58,14 +58,25 @@ extension Layer2Ownership {
         owner != policy.node, speaker(owner).isInTransition
       else { continue }
       let macAddresses = cluster.nodes[owner]?.metadata.map(interfaces.macAddresses) ?? [:]
-      let hasMACAddress = interfaces.names(facing: key, in: announcement.settings.interfaces)
-        .contains { macAddresses[$0] != nil }
+      let facing = interfaces.interfaces(facing: key, in: announcement.settings.interfaces)
+      let hasMACAddress = facing.contains { macAddresses[$0.name] != nil }
+      // The clients can be on a network without a subnet, which the two nodes know by different names.
+      let ownerInterfaces = cluster.nodes[owner]?.metadata?.usableInterfaces ?? []
+      let hasUnmatchedNetwork =
+        facing.contains { $0.links.isEmpty && $0.isWorking && macAddresses[$0.name] == nil }
+        && ownerInterfaces.contains { remote in
+          remote.links.isEmpty
+            && !interfaces.published.contains { $0.links.isEmpty && $0.name == remote.name }
+        }
+      let reachesAllClients = hasMACAddress && !hasUnmatchedNetwork
       let mustProbe = group.contains { duplicateDetector.isNew($0, now: now) }
       let previous = outcomes[snapshot.key]
       let hadOtherOwner =
         previous?.announcement != nil
         || previous?.otherOwners.contains { $0 != owner && !election.nodes.contains($0) } == true
-      if !isRecorded, hadOtherOwner || mustProbe || !hasMACAddress && speaker(owner) != .starting {
+      if !isRecorded,
+        hadOtherOwner || mustProbe || !reachesAllClients && speaker(owner) != .starting
+      {
         outcome = .applying(
           .announce(announcement), pendingAddresses: snapshot.pendingAddresses,
           interfaces: interfaces)

@@ -2,29 +2,35 @@ import NetworkAddresses
 
 /// Decides what this speaker publishes about its own node, and when.
 ///
-/// Every fact that the node observes about itself takes effect only once it has outlasted the tolerated outage. That
-/// applies to recoveries too, so that a flapping link does not attract addresses.
+/// Whatever the node gains takes effect immediately. A loss takes effect once it has outlasted the tolerated outage.
+/// The loss of a link is timed only while another node has that link, so an outage of all nodes moves nothing.
 package struct LocalNode: Sendable {
   /// The state of the cluster that the published flags depend on.
   struct Context {
-    /// This node, as all speakers see it.
-    var node: NodeState?
+    /// All nodes, as all speakers see them.
+    var nodes: [String: NodeState]
     /// Whether another speaker probes this node while it is `NetworkUnavailable`.
     var isMonitored: Bool
     var toleratedOutage: Duration
   }
 
+  /// Something that the node has and can lose. The strings are interface names.
   private enum Fact: Hashable {
-    case interface(String)
+    /// An interface is configured for a family.
+    case support(String, AddressFamily)
+    /// An interface also has a carrier.
+    case carrier(String, AddressFamily)
+    case address(String, LinkAddress)
     case subnet(CIDRBlock)
-    case bgpSessionsDown
-  }
+    case bgpSession
 
-  /// The details of a ``Fact``. Only interfaces have any.
-  private struct Details: Equatable {
-    var support: LocalInterfaces.FamilySupport?
-    var isExplicitOnly = false
-    var published: SpeakerMetadata.Interface?
+    /// The interface with which the fact is published.
+    var publishedInterface: String? {
+      switch self {
+      case .carrier(let name, _), .address(let name, _): name
+      case .support, .subnet, .bgpSession: nil
+      }
+    }
   }
 
   /// How long a new speaker gives its monitor to report on the node before it takes addresses from other nodes.
@@ -37,7 +43,7 @@ package struct LocalNode: Sendable {
   /// How long a speaker that started together with the others reports that more may follow. BGP sessions also get this
   /// much time to come up.
   private static let startupPeriod = Duration.seconds(10)
-  /// The time by which a fact must outlast the tolerated outage. Gossip has the same margin.
+  /// The time by which a loss must outlast the tolerated outage. Gossip has the same margin.
   private static let debounceMargin = Duration.milliseconds(500)
 
   var metadata: SpeakerMetadata
@@ -49,12 +55,19 @@ package struct LocalNode: Sendable {
   var namedInterfaces: Set<String> = [] { didSet { hasNewInput = true } }
   var areBGPSessionsDown = false { didSet { hasNewInput = true } }
 
-  private var facts = DebouncedValues<Fact, Details>()
-  private var hasNewInput = false
+  private let name: String
+  /// The facts that are in effect.
+  private var facts: Set<Fact> = []
+  /// The facts that are in effect although the node has lost them.
+  private var losses: Set<Fact> = []
+  /// The time since which each loss has been a disadvantage.
+  private var lossTimes: [Fact: ContinuousClock.Instant] = [:]
+  private var hasNewInput = true
   private var startTime: ContinuousClock.Instant?
   private var networkUnavailableSince: ContinuousClock.Instant?
 
   init(_ settings: SpeakerStateMachine.Settings) {
+    name = settings.policy.node
     metadata = SpeakerMetadata()
     metadata.capabilities.set(.gracefulRestart, to: settings.usesGracefulRestart)
     metadata.capabilities.set(.serviceProbes, to: settings.usesServiceProbes)
@@ -71,9 +84,10 @@ package struct LocalNode: Sendable {
   /// Brings ``metadata`` and ``interfaces`` up to date, and returns when to call this method again.
   mutating func update(_ context: Context, now: ContinuousClock.Instant) -> ContinuousClock.Instant?
   {
-    let delay = startTime == nil ? .zero : context.toleratedOutage + Self.debounceMargin
-    updateFacts(delay: delay, now: now)
-    var next = facts.pendingSince?.advanced(by: delay)
+    let node = context.nodes[name]
+    let delay = context.toleratedOutage + Self.debounceMargin
+    updateFacts(nodes: context.nodes, delay: delay, now: now)
+    var next = lossTimes.values.min()?.advanced(by: delay)
     func hasPassed(_ delay: Duration, since start: ContinuousClock.Instant?) -> Bool {
       guard let deadline = start?.advanced(by: delay) else { return false }
       if now < deadline { next = min(next ?? deadline, deadline) }
@@ -87,16 +101,16 @@ package struct LocalNode: Sendable {
       }
     }
     if metadata.flags.contains(.returning), !metadata.flags.contains(.awaitingProbes) {
-      let isHeldBack = context.node?.unservedTraffic.isEmpty == false
+      let isHeldBack = node?.unservedTraffic.isEmpty == false
       if !isHeldBack || hasPassed(Self.returnLimit, since: startTime) {
         metadata.flags.remove(.returning)
       }
     }
-    let areSessionsDown = facts.values[.bgpSessionsDown] != nil
+    let areSessionsDown = !facts.contains(.bgpSession)
     metadata.flags.set(
       .bgpSessionsDown, to: areSessionsDown && hasPassed(Self.startupPeriod, since: startTime))
 
-    let isUnavailable = context.node?.isNetworkUnavailable == true
+    let isUnavailable = node?.isNetworkUnavailable == true
     networkUnavailableSince = isUnavailable ? networkUnavailableSince ?? now : nil
     let isConfirmed =
       metadata.flags.contains(.networkUnavailable) || !context.isMonitored
@@ -107,51 +121,82 @@ package struct LocalNode: Sendable {
 
   // MARK: Facts
 
-  private var currentFacts: [Fact: Details] {
-    var current: [Fact: Details] = areBGPSessionsDown ? [.bgpSessionsDown: Details()] : [:]
+  private var currentFacts: Set<Fact> {
+    var current: Set<Fact> = areBGPSessionsDown ? [] : [.bgpSession]
     guard let currentInterfaces else { return current }
-    for subnet in currentInterfaces.subnets { current[.subnet(subnet)] = Details() }
-    for (name, support) in currentInterfaces.supportByName {
-      current[.interface(name)] = Details(
-        support: support, isExplicitOnly: currentInterfaces.explicitOnlyNames.contains(name))
+    current.formUnion(currentInterfaces.subnets.map(Fact.subnet))
+    for case (let name, .usable(let families)) in currentInterfaces.supportByName {
+      current.formUnion(families.map { .support(name, $0) })
     }
     for interface in currentInterfaces.published {
-      current[.interface(interface.name), default: Details()].published = interface
+      current.formUnion(interface.families.map { .carrier(interface.name, $0) })
+      current.formUnion(interface.links.map { .address(interface.name, $0) })
     }
     return current
   }
 
-  private mutating func updateFacts(delay: Duration, now: ContinuousClock.Instant) {
-    let hasNewInput = exchange(&hasNewInput, with: false)
-    if hasNewInput { facts.observe(currentFacts, now: now) }
-    guard facts.applyChanges(upTo: now - delay) || hasNewInput, let currentInterfaces else {
-      return
+  private mutating func updateFacts(
+    nodes: [String: NodeState], delay: Duration, now: ContinuousClock.Instant
+  ) {
+    if exchange(&hasNewInput, with: false) {
+      let current = currentFacts
+      losses = startTime == nil ? [] : facts.subtracting(current)
+      facts = current.union(losses)
+      lossTimes = lossTimes.filter { losses.contains($0.key) }
+      updateInterfaces()
     }
+    guard !losses.isEmpty else { return }
+    let shared = interfaces.published.filter { isInterruptedEverywhere($0, nodes) }.map(\.name)
+    for loss in losses {
+      let isShared = loss.publishedInterface.map(shared.contains) == true
+      lossTimes[loss] = isShared ? nil : lossTimes[loss] ?? now
+    }
+    let lasting = lossTimes.filter { $0.value + delay <= now }.keys
+    guard !lasting.isEmpty else { return }
+    facts.subtract(lasting)
+    losses.subtract(lasting)
+    for loss in lasting { lossTimes[loss] = nil }
+    updateInterfaces()
+  }
 
-    interfaces = LocalInterfaces([:])
-    var published: [String: SpeakerMetadata.Interface] = [:]
-    for (fact, details) in facts.values {
-      switch fact {
-      case .interface(let name):
-        interfaces.supportByName[name] = details.support
-        interfaces.explicitOnlyNames.set(name, isMember: details.isExplicitOnly)
-        published[name] = details.published
-      case .subnet(let subnet): interfaces.subnets.append(subnet)
-      case .bgpSessionsDown: break
+  /// Returns whether an existing interface is interrupted, and no other node is known to have a link to its network.
+  private func isInterruptedEverywhere(
+    _ interface: SpeakerMetadata.Interface, _ nodes: [String: NodeState]
+  ) -> Bool {
+    guard interface.isInterrupted, currentInterfaces?.supportByName[interface.name] != nil else {
+      return false
+    }
+    return !nodes.contains { other, node in
+      other != name && node.gossip == .alive
+        && node.metadata?.hasWorkingCounterpart(of: interface) == true
+    }
+  }
+
+  /// Derives ``interfaces`` from what the kernel reports and the ``losses``.
+  private mutating func updateInterfaces() {
+    guard let currentInterfaces else { return }
+    let old = exchange(&interfaces, with: currentInterfaces)
+    for case .subnet(let subnet) in losses { interfaces.subnets.append(subnet) }
+    for case .support(let name, let family) in losses {
+      if case .usable(let families) = interfaces.supportByName[name] {
+        interfaces.supportByName[name] = .usable(families.union([family]))
+      } else {
+        interfaces.supportByName[name] = .usable([family])
+        interfaces.explicitOnlyNames.set(name, isMember: old.explicitOnlyNames.contains(name))
       }
     }
-    // MAC addresses are not delayed. They rank no node, and other speakers need them to recognize this node's frames.
-    for interface in currentInterfaces.published {
-      published[interface.name, default: .init(name: interface.name, families: [])].macAddress =
-        interface.macAddress
-    }
-    // If this node is elected anyway, it announces as soon as it can.
-    for (name, support) in currentInterfaces.supportByName {
-      guard case .usable(var families) = support else { continue }
-      if case .usable(let earlier) = interfaces.supportByName[name] { families.formUnion(earlier) }
-      interfaces.supportByName[name] = .usable(families)
-      interfaces.explicitOnlyNames.set(
-        name, isMember: currentInterfaces.explicitOnlyNames.contains(name))
+    var published = Dictionary(currentInterfaces.published.map { ($0.name, $0) }) { $1 }
+    for earlier in old.published {
+      let name = earlier.name
+      let families = earlier.families.filter { losses.contains(.carrier(name, $0)) }
+      let links = earlier.links.filter { losses.contains(.address(name, $0)) }
+      guard !families.isEmpty || !links.isEmpty else { continue }
+      var interface =
+        published[name] ?? .init(name: name, macAddress: earlier.macAddress, families: [])
+      interface.isInterrupted = interface.families.isEmpty && !families.isEmpty
+      interface.families.formUnion(families)
+      interface.links = (interface.links + links).sorted { $0.address < $1.address }
+      published[name] = interface
     }
     interfaces.subnets.sort()
     interfaces.published = published.values.sorted { rank($0) < rank($1) }
@@ -163,7 +208,7 @@ package struct LocalNode: Sendable {
   private func rank(_ interface: SpeakerMetadata.Interface) -> (Int, Int, String) {
     (
       namedInterfaces.contains(interface.name) ? 0 : interface.links.isEmpty ? 2 : 1,
-      interface.families.isEmpty ? 0 : 1, interface.name
+      interface.isWorking ? 1 : 0, interface.name
     )
   }
 }

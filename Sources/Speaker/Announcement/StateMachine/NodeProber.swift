@@ -9,14 +9,14 @@ import KubernetesAPI
 /// |---|---|---|
 /// | the node has returned | after one success | it happens |
 /// | its speaker is away | after 4 refusals or 3 seconds of timeouts while the control succeeds, or a stalled health check | it is postponed |
-/// | it is `NetworkUnavailable` | after one timeout, or if every sampled Service refuses | it happens |
+/// | it is `NetworkUnavailable`, or gossip has declared its crashed speaker dead | after one timeout, or if every sampled Service refuses | it happens |
 /// | gossip has lost it | unless a probe has succeeded, and after 3 seconds of failures | it happens |
 ///
 /// The control is the same packet through another node. The decision to move is final and ends the probes, so no
 /// sequence of results can move an address back.
 struct NodeProber: Sendable {
   enum Reason: Int, Sendable, Hashable {
-    case returned, speakerAway, networkUnavailable, gossipLost
+    case returned, speakerAway, speakerDead, networkUnavailable, gossipLost
   }
 
   /// Identifies a series of probes that leads to one decision.
@@ -130,7 +130,7 @@ struct NodeProber: Sendable {
       let isServingAtFirst =
         switch check.reason {
         case .returned: false
-        case .speakerAway, .networkUnavailable: true
+        case .speakerAway, .speakerDead, .networkUnavailable: true
         case .gossipLost: check.kind == .neighbor
         }
       var series =
@@ -140,7 +140,7 @@ struct NodeProber: Sendable {
       if samples.isEmpty {
         switch check.reason {
         case .returned: series.finish(isServing: true)
-        case .networkUnavailable, .gossipLost: series.finish(isServing: false)
+        case .speakerDead, .networkUnavailable, .gossipLost: series.finish(isServing: false)
         case .speakerAway: break
         }
       }
@@ -216,10 +216,11 @@ struct NodeProber: Sendable {
       sharesSource ? Self.sharedSourceInterval / series.samples.count : Self.maximumInterval
     switch check.reason {
     case .returned: series.step = .finished
-    case .speakerAway where !sharesSource,
+    case .speakerAway where !sharesSource, .speakerDead where !sharesSource,
       .networkUnavailable where series.sentCount < Self.quickProbeCount:
       series.backOff(now: now)
-    case .speakerAway, .networkUnavailable: series.step = .waiting(until: now + slowInterval)
+    case .speakerAway, .speakerDead, .networkUnavailable:
+      series.step = .waiting(until: now + slowInterval)
     case .gossipLost where check.kind == .neighbor:
       // These requests replace gossip's heartbeats, and reach no Service.
       series.step = .waiting(until: now + max(Self.retryInterval, .milliseconds(20) * memberCount))
@@ -238,7 +239,7 @@ struct NodeProber: Sendable {
     case .returned, .speakerAway:
       guard let control else { return series.backOff(now: now) }
       series.step = .comparing(control, failure: result)
-    case .networkUnavailable:
+    case .speakerDead, .networkUnavailable:
       series.retry(after: result, now: now)
       let mayBeOneBrokenService = result == .refused && series.failureCount < series.samples.count
       if !mayBeOneBrokenService { series.finish(isServing: false) }

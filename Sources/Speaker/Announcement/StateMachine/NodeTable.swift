@@ -2,6 +2,7 @@ import Algorithms
 import ClusterConfiguration
 import KubernetesAPI
 import Layer2
+import Membership
 import NetworkAddresses
 
 /// Combines the Nodes, the speaker Pods, gossip and probe results into one ``NodeState`` per node.
@@ -27,7 +28,7 @@ struct NodeTable: Sendable {
     var isPodReady: Bool?
     /// Whether Kubernetes shows that the speaker has been running since it went missing from gossip.
     var isConfirmed = false
-    var isInMemberlist = false
+    var memberlistState: MemberState?
     /// Whether the node may have rebooted since its speaker was last running.
     var wasDown = true
     /// Whether each class of traffic passes the local speaker's probes, while gossip is losing the node.
@@ -121,9 +122,8 @@ struct NodeTable: Sendable {
     if status == .departed, old.status?.isMissing == true { status = .lost }
     if !status.isMissing { records[name]?.isConfirmed = false }
     if status.isConnected { awaitedSpeakers[name] = nil }
-    let isInMemberlist = member?.isInMemberlist == true
-    records[name, default: Record()].isInMemberlist = isInMemberlist
-    if isInMemberlist != old.isInMemberlist { changes.nodes.insert(name) }
+    records[name, default: Record()].memberlistState = member?.memberlistState
+    if member?.memberlistState != old.memberlistState { changes.nodes.insert(name) }
     set(status, member.map { SpeakerMetadata(decoding: $0.metadata) } ?? old.metadata, of: name)
   }
 
@@ -158,7 +158,10 @@ struct NodeTable: Sendable {
   func isServing(_ name: String) -> Bool { records[name]?.isServing == true }
 
   /// Returns whether a speaker has left gossip, or gossip has declared it dead.
-  func hasLeftGossip(_ name: String) -> Bool { records[name]?.isInMemberlist != true }
+  func hasLeftGossip(_ name: String) -> Bool { records[name]?.memberlistState?.isPresent != true }
+
+  /// Returns whether gossip has declared a speaker dead, which means that it did not announce its exit.
+  func isDeclaredDead(_ name: String) -> Bool { records[name]?.memberlistState == .dead }
 
   /// Records that a missing speaker is running, because it has written to the API server or its Pod has stayed ready.
   /// Returns whether it now counts as partitioned.
@@ -269,6 +272,8 @@ struct NodeTable: Sendable {
     guard let metadata = node.metadata, metadata.capabilities.contains(.gracefulRestart),
       !flags.contains(.leaving), !node.isShuttingDown
     else { return .absent }
+    // Only probes can show that the node of a crashed speaker still serves.
+    if isDeclaredDead(name), !metadata.capabilities.contains(.serviceProbes) { return .absent }
     if node.gossip == .speakerDown || awaitedSpeakers[name] == .restarting {
       return metadata.usableInterfaces.contains { $0.macAddress != .zero } ? .restarting : .absent
     }
@@ -290,6 +295,9 @@ struct NodeTable: Sendable {
       node.isPartitioned = state.isPartitioned && !state.isMember
       node.metadata?.flags.formIntersection([.bgpSessionsDown, .unknownInterfaces])
       node.metadata?.reports = [:]
+      for index in (state.metadata?.interfaces ?? []).indices {
+        node.metadata?.interfaces[index].isInterrupted = false
+      }
       node.metadata?.latestTakeover = nil
       node.metadata?.handover = state.metadata?.handover.map {
         HandoverStatus(links: $0.addresses == nil ? [] : $0.links)
@@ -332,12 +340,12 @@ struct NodeTable: Sendable {
     return chain(sortedMembers[position...], sortedMembers[..<position]).lazy.filter { $0 != name }
   }
 
-  /// Returns the speakers that probe a node when needed: the next running ones that share a subnet with it.
+  /// Returns the speakers that probe a node when needed: the next running ones that share a subnet with it. If there are
+  /// none, the next running speaker decides without probes.
   func monitors(of name: String, count: Int = 1) -> [String] {
-    let capable = members(after: name).lazy.filter { other in
-      view.nodes[other]?.speaker == .running && !probePaths(from: other, to: name).isEmpty
-    }
-    return Array(capable.prefix(count))
+    let running = members(after: name).lazy.filter { view.nodes[$0]?.speaker == .running }
+    let capable = Array(running.filter { !probePaths(from: $0, to: name).isEmpty }.prefix(count))
+    return capable.isEmpty ? Array(running.prefix(1)) : capable
   }
 
   /// Returns a path for each subnet that two nodes share, starting with the subnets of the Node's own addresses.

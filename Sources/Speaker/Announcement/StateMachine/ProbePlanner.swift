@@ -1,4 +1,5 @@
 import Algorithms
+import ClusterConfiguration
 import KubernetesAPI
 import NetworkAddresses
 
@@ -25,6 +26,7 @@ struct ProbePlanner {
     }
 
     var isLocal: Bool { service.info.hasLocalTrafficPolicy }
+    var usesLayer2: Bool { !service.l2Advertisements.isEmpty }
 
     func hasEndpoint(reachableFrom node: String) -> Bool {
       isLocal ? endpoints.count(on: node) > 0 : endpoints.hasAny
@@ -57,6 +59,19 @@ struct ProbePlanner {
       .filter { !$0.value.isEmpty }
   }
 
+  func usesLayer2(_ traffic: TrafficClass) -> Bool {
+    targets[traffic, default: []].contains(where: \.usesLayer2)
+  }
+
+  /// Returns whether a Service depends on the node's Pod network. Backends in a host's network or outside the cluster
+  /// do not. With the `Cluster` policy, what matters is the route to other nodes.
+  private func needsPodNetwork(_ target: Target) -> Bool {
+    guard let backend = target.endpoints.podAddress, table.view.nodeAddresses[backend] == nil,
+      !paths.contains(where: { $0.subnet.contains(backend) })
+    else { return false }
+    return target.isLocal || target.endpoints.nodes != [node]
+  }
+
   /// Returns a check with SYNs for each class of traffic. It has no samples if no Service can be probed.
   func connectionChecks(
     _ reason: NodeProber.Reason, where isIncluded: (Target) -> Bool = { _ in true }
@@ -70,7 +85,9 @@ struct ProbePlanner {
       {
         return []
       }
-      let usable = targets.filter {
+      // Services that work without the Pod network prove nothing about the others.
+      let dependent = reason == .networkUnavailable ? targets.filter(needsPodNetwork) : []
+      let usable = (dependent.isEmpty ? targets : dependent).filter {
         isIncluded($0) && $0.acceptsProbes(through: node) && path(to: $0) != nil
       }
       let samples = usable.min(count: Self.sampleSize, sortedBy: isBetterSample).compactMap {
@@ -111,7 +128,7 @@ struct ProbePlanner {
     let check = NodeProber.Check(
       node: node, reason: .speakerAway, kind: .healthCheck, traffic: .all)
     let target = targets.values.joined().filter {
-      $0.service.info.ports.healthCheck != nil && !$0.service.l2Advertisements.isEmpty
+      $0.service.info.ports.healthCheck != nil && $0.usesLayer2
     }.min { $0.address < $1.address }
     let addresses = table.view.nodes[node]?.addresses ?? []
     guard let target, let port = target.service.info.ports.healthCheck, let path = paths.first,

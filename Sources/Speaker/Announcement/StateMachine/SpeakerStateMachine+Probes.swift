@@ -63,6 +63,11 @@ extension SpeakerStateMachine {
     {
       reasons.append(.speakerAway)
     }
+    if node.speaker == .restarting, table.isDeclaredDead(name),
+      hasBegun(.speakerDead) || isMonitor(of: name)
+    {
+      reasons.append(.speakerDead)
+    }
     if node.isNetworkUnavailable, !node.hasLostNetwork,
       hasBegun(.networkUnavailable) || isMonitor(of: name)
     {
@@ -94,13 +99,17 @@ extension SpeakerStateMachine {
     case .speakerAway:
       guard !isSuspected else { return planner.hangCheck }
       // Only layer 2 addresses can be taken over. With the `Cluster` policy, a Pod sees the same source address for
-      // probes as for clients, and may limit its rate, so the second monitor sends none.
-      let isFirstMonitor = isMonitor(of: name)
+      // probes as for clients, and may limit its rate, so only one check of one monitor sends them.
+      let coversClusterPolicy = isMonitor(of: name) && !table.isDeclaredDead(name)
       let connections = planner.connectionChecks(reason) {
-        !$0.service.l2Advertisements.isEmpty && (isFirstMonitor || $0.isLocal)
+        $0.usesLayer2 && (coversClusterPolicy || $0.isLocal)
       }
       let helpers = planner.helperChecks { layer2.isAnsweredByOtherNode($0, for: name) }
       return connections.merging(helpers) { $1 }.merging(planner.hangCheck) { $1 }
+    case .speakerDead:
+      return planner.connectionChecks(reason, where: \.usesLayer2).filter {
+        planner.usesLayer2($0.key.traffic)
+      }
     case .networkUnavailable: return planner.connectionChecks(reason)
     case .gossipLost:
       return planner.connectionChecks(reason).merging(isSuspected ? [:] : planner.livenessChecks) {
@@ -135,7 +144,7 @@ extension SpeakerStateMachine {
 
     // Upstream moves nothing if a crashed speaker is back before gossip gives up on it.
     let failed = table.hasLeftGossip(name) ? unserved(.speakerAway) : []
-    let report = failed.union(unserved(.returned)).union(unserved(.networkUnavailable))
+    let report = failed.union([.returned, .speakerDead, .networkUnavailable].flatMap(unserved))
     let hash = SpeakerMetadata.hash(ofNode: name)
     let old = exchange(&localNode.metadata.reports[hash], with: report.isEmpty ? nil : report)
     if old == nil, !failed.isEmpty { effects.append(.nodeFailed(name)) }

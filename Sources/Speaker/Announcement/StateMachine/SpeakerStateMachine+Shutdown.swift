@@ -10,7 +10,7 @@ package import KubernetesAPI
 extension SpeakerStateMachine {
   /// A step of the shutdown that may have to wait for I/O. Steps run concurrently.
   package enum ShutdownStep: Sendable, Hashable {
-    /// Read the speaker's Pod and DaemonSet, and reply with ``Input/workload(_:)`` within the timeout.
+    /// Read the speaker's Pod, DaemonSet and Node, and reply with ``Input/workload(_:)`` within the timeout.
     case readWorkload(within: Duration)
     /// Leave the gossip cluster, and reply with ``Input/leftGossip``.
     case leaveGossip
@@ -68,7 +68,7 @@ extension SpeakerStateMachine {
   mutating func terminate(isPodDeleted: Bool, now: ContinuousClock.Instant) {
     let assumed = SpeakerWorkload(isPodDeleted: isPodDeleted, isPodOutdated: false)
     switch SpeakerShutdownReason(node: cluster.nodes[table.localNode], workload: assumed) {
-    case .nodeShutdown, .uninstall: beginShutdown(assumed, now: now)
+    case .nodeShutdown, .eviction, .uninstall: beginShutdown(assumed, now: now)
     case .restart: effects.append(.shutdown(.readWorkload(within: Self.restartLookupTimeout)))
     case .nodeDrain, .containerStop:
       effects.append(.shutdown(.readWorkload(within: Self.urgentLookupTimeout)))
@@ -86,7 +86,7 @@ extension SpeakerStateMachine {
     effects += transfers.map(Effect.layer2)
     effects += [.publish(encodedMetadata), .shutdownBegan(reason, transferCount: transfers.count)]
     switch reason {
-    case .uninstall: closeSessions(.withdraw)
+    case .eviction, .uninstall: closeSessions(.withdraw)
     case .nodeShutdown: closeSessions(.drain)
     case .restart: closeSessions(.restart)
     case .containerStop where settings.sessionsOutliveSpeaker: closeSessions(.restart)

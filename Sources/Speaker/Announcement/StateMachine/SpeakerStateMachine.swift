@@ -354,10 +354,11 @@ package struct SpeakerStateMachine: Sendable {
     let node = cluster.nodes[table.localNode]
     let isMonitored =
       node?.isNetworkUnavailable == true && node?.speaker == .running
-      && cluster.extensions.contains(.serviceProbes) && !table.monitors(of: table.localNode).isEmpty
+      && cluster.extensions.contains(.serviceProbes)
+      && table.monitors(of: table.localNode).contains { !table.probePaths(to: $0).isEmpty }
     let old = localNode.interfaces
     let context = LocalNode.Context(
-      node: node, isMonitored: isMonitored, toleratedOutage: settings.toleratedOutage)
+      nodes: cluster.nodes, isMonitored: isMonitored, toleratedOutage: settings.toleratedOutage)
     if let next = localNode.update(context, now: now) { setTimer(.metadata, at: next) }
     let new = localNode.interfaces
     bgp.policy.localNetworks = new.subnets

@@ -63,11 +63,16 @@ extension BGPReconciler {
   /// Returns the state of the path to a peer, or nil if the BFD daemon does not monitor it.
   ///
   /// `problem` describes a local socket error that prevents monitoring, if there is one.
-  func bfdStatus(of peer: String) -> (isUp: Bool, problem: String?, isPortInUse: Bool)? {
+  func bfdStatus(of peer: String) -> (
+    isUp: Bool, problem: String?, isPortInUse: Bool, remoteDetectionTime: Duration?
+  )? {
     guard let session = bfdState.withLock({ $0.sessions }).first(where: { $0.peer == peer })
     else { return nil }
     let status = bfdDaemon?.statuses.first { $0.key == session.settings.key }
-    return (status?.state == .up, status?.socketError, status?.conflictingPort != nil)
+    return (
+      status?.state == .up, status?.socketError, status?.conflictingPort != nil,
+      status?.remoteDetectionTime
+    )
   }
 }
 

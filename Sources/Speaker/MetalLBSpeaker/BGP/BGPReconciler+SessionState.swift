@@ -70,7 +70,7 @@ extension BGPReconciler {
       session.pendingSettings = state.sessionHistory.pendingSettings(for: status, peer: peer)
     }
     session.sent = routes.count
-    session.details = SessionDetail.values(of: status)
+    session.details = SessionDetail.values(of: status, bfdDetectionTime: bfd?.remoteDetectionTime)
     session.bfd = (bfd?.isUp ?? status.isPathUp).map { $0 ? .up : .down }
     session.bfdError = bfd?.problem
     session.error =
