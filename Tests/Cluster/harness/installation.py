@@ -80,6 +80,7 @@ def reset(lab, keeps_operator):
     wait_until(lambda: not api.list("Pod"), "the Pods of the previous test are gone")
     for namespace in "default", NAMESPACE:
         api.delete("Event", namespace=namespace)
+    lab.forget_connections()
     lab.birdc('restart "bgp*"')
     run("ip neighbour flush all")
 

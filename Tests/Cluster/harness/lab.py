@@ -178,6 +178,11 @@ class Lab(contextlib.AbstractContextManager):
         wait_until(lambda: self.responders(address) == {node} and self.owner(address) == node, f"{node} announces {address}")
         return node
 
+    def forget_connections(self):
+        """Deletes the nodes' conntrack entries for Services, which outlive the test that has created them."""
+        for node in self.nodes:
+            self.on(node, "conntrack --delete --proto tcp --dport 80 || true")
+
     def next_hops(self, address):
         """Returns the number of nodes through which the router reaches an address."""
         return self.on("router", ["ip", f"-{ip_version(address)}", "route", "show", address]).count("via ")

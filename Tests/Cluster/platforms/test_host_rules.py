@@ -166,6 +166,8 @@ def check_without_endpoints(lab, addresses):
 def test_rules_follow_the_services_and_break_no_stream(lab, address, mode):
     layer2 = lab.api.wait_for_addresses("both")
     routed = lab.api.wait_for_addresses("routed")
+    # So many streams reuse earlier source ports. The entry of a failed attempt would send the new SYN the same way.
+    lab.forget_connections()
     with Streams([address], 1000, slow=True) as streams:
         with changed(lambda value: set_proxy_mode(lab, value), mode, "nftables"):
             check_open_services(lab, layer2 + routed)

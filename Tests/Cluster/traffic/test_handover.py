@@ -55,8 +55,7 @@ def drained(lab, services):
 
 @pytest.fixture
 def services(lab, installation, policy):
-    for node in lab.nodes:
-        lab.on(node, "conntrack --delete --proto tcp --dport 80 || true")  # The tests count these entries.
+    lab.forget_connections()  # The tests count conntrack entries.
     services = installation.serve(policy, "Local" if policy == "Cluster" else "Cluster")
     if installation.implementation == "ours":
         assert list(map(ip_version, services.addresses)) == [4, 6, 4, 6]
