@@ -3,6 +3,7 @@
 import contextlib
 import itertools
 import os
+import re
 import signal
 
 from harness.commands import run
@@ -110,6 +111,13 @@ def excluded(lab, node):
 def unschedulable(node):
     """Keeps new Pods off the node. A speaker that is deleted meanwhile expects no replacement."""
     return changed(lambda taint: run(f"kubectl taint node {node} {taint}"), "fault:NoSchedule", "fault-")
+
+
+def without_pod_routes(lab, node):
+    routes = re.findall(r"(?m)^(\S+/\d+) (via .*)", lab.on(node, "ip route show"))
+    blackholes = "\n".join(f"ip route replace blackhole {prefix}" for prefix, _ in routes)
+    originals = "\n".join(f"ip route replace {prefix} {next_hop}" for prefix, next_hop in routes)
+    return changed(lambda script: lab.on(node, script), blackholes, originals)
 
 
 def network_unavailable(lab, node):

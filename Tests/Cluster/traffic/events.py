@@ -210,10 +210,7 @@ class Cluster:
 
     @contextlib.contextmanager
     def lost_pod_routes(self, node):
-        routes = re.findall(r"(?m)^(\S+/\d+) (via .*)", self.lab.on(node, "ip route show"))
-        blackholes = "\n".join(f"ip route replace blackhole {prefix}" for prefix, _ in routes)
-        originals = "\n".join(f"ip route replace {prefix} {next_hop}" for prefix, next_hop in routes)
-        with self.script(node, blackholes, originals), self.unavailable(node):
+        with faults.without_pod_routes(self.lab, node), self.unavailable(node):
             yield
 
     @contextlib.contextmanager

@@ -1,7 +1,6 @@
 """Problems with a node's service proxy, Pod network or interfaces move an address only if that helps."""
 
 import contextlib
-import re
 import signal
 import time
 
@@ -84,10 +83,7 @@ def test_an_address_leaves_a_network_unavailable_node_without_pod_routes(lab, in
     installation.replace_speakers()
     node = lab.wait_for_default_owner(services.address)
     keep_only_endpoint_on(lab, lab.other_node(node))
-    routes = re.findall(r"(?m)^(\S+/\d+) (via .*)", lab.on(node, "ip route show"))
-    blackholes = "\n".join(f"ip route replace blackhole {prefix}" for prefix, _ in routes)
-    originals = "\n".join(f"ip route replace {prefix} {next_hop}" for prefix, next_hop in routes)
-    with faults.changed(lambda script: lab.on(node, script), blackholes, originals):
+    with faults.without_pod_routes(lab, node):
         assert not fetch(services.address)
         with faults.network_unavailable(lab, node):
             # A node that passes its probes keeps the address for 30 s.
@@ -153,3 +149,12 @@ def test_an_address_is_announced_when_its_interface_appears(lab, installation, s
         lab.api.delete("Service", "second")
     lab.wait_for_default_owner(services.address)
     assert lab.node_processes("speaker") == speakers
+
+
+def test_a_pod_on_the_node_does_not_hide_lost_pod_routes(lab, services):
+    """The service proxy picks the Pod of each probe at random, so one round could pass by chance."""
+    for _ in range(15):
+        with faults.without_pod_routes(lab, services.owner), faults.network_unavailable(lab, services.owner):
+            # After the first probes, the next one follows 12 s later.
+            assert lab.seconds_until_move(services.address, services.owner) < 8
+        lab.wait_for_default_owner(services.address)

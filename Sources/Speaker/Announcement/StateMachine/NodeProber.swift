@@ -90,8 +90,11 @@ struct NodeProber: Sendable {
   /// The interval between successful probes of a Service that may limit the connections per source, so that they do not
   /// lock out clients. `ufw limit` allows six in 30 seconds.
   private static let sharedSourceInterval = Duration.seconds(12)
-  /// The number of quick probes of a `NetworkUnavailable` node. The first may reach a Pod that needs no Pod network.
-  private static let quickProbeCount = 3
+  /// The number of quick probes of a `NetworkUnavailable` node. With the `Cluster` policy, most of them can reach the
+  /// node's own Pod, because the service proxy picks a Pod again for each retransmission of a SYN that it cannot route. A
+  /// backend that limits their rate only causes the move that upstream would make.
+  private static let quickProbeCount = 20
+  private static let quickProbeInterval = Duration.milliseconds(10)
   private static let retryInterval = Duration.milliseconds(200)
   private static let outageTolerance = Duration.seconds(3)
   private static let refusalThreshold = 4
@@ -217,8 +220,10 @@ struct NodeProber: Sendable {
     switch check.reason {
     case .returned: series.step = .finished
     case .speakerAway where !sharesSource, .speakerDead where !sharesSource,
-      .networkUnavailable where series.sentCount < Self.quickProbeCount:
+      .networkUnavailable where !sharesSource:
       series.backOff(now: now)
+    case .networkUnavailable where series.sentCount < Self.quickProbeCount:
+      series.step = .waiting(until: now + Self.quickProbeInterval)
     case .speakerAway, .speakerDead, .networkUnavailable:
       series.step = .waiting(until: now + slowInterval)
     case .gossipLost where check.kind == .neighbor:
