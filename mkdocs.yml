@@ -106,6 +106,7 @@ nav:
   - Operator environment: reference/operator-environment.md
   - Helm values: reference/helm-values.md
   - reference/differences.md
+  - reference/stability.md
 - Development:
   - development/code-tour.md
   - development/testing.md

@@ -1265,11 +1265,12 @@ spec:
                   returnPath:
                     type: string
                     description: >-
-                      Path of the replies to requests that arrive from this router. With "DefaultRoute" (the default),
-                      replies follow the routing table of the node. With "Peer", replies from the pools that are
-                      advertised to the router are sent back through the router. The peerAddress must then be in a
-                      subnet of the node, and interface, vrf, ebgpMultiHop and dualStackAddressFamily must not be set.
-                      "Peer" takes effect only if spec.extensions.returnPaths.mode is Enabled in the MetalLB resource.
+                      Experimental. Path of the replies to requests that arrive from this router. With "DefaultRoute"
+                      (the default), replies follow the routing table of the node. With "Peer", replies from the pools
+                      that are advertised to the router are sent back through the router. The peerAddress must then be
+                      in a subnet of the node, and interface, vrf, ebgpMultiHop and dualStackAddressFamily must not be
+                      set. "Peer" takes effect only if spec.extensions.returnPaths.mode is Enabled in the MetalLB
+                      resource.
                     enum: [DefaultRoute, Peer]
           status:
             type: object
@@ -2426,8 +2427,8 @@ spec:
                   returnPath:
                     type: object
                     description: >-
-                      Path of the replies to requests that arrive on the network that the addresses are announced on. If
-                      omitted, replies follow the routing table of the node. Takes effect only if
+                      Experimental. Path of the replies to requests that arrive on the network that the addresses are
+                      announced on. If omitted, replies follow the routing table of the node. Takes effect only if
                       spec.extensions.returnPaths.mode is Enabled in the MetalLB resource.
                     nullable: true
                     properties:
@@ -4152,7 +4153,8 @@ spec:
                           "MarkNotReady", the controller sets their Ready condition to False about 1 second after a
                           majority of the speakers have detected the failure. Database operators that watch Pod
                           readiness can then also fail over sooner. "MarkNotReady" requires Kubernetes 1.30 or later and
-                          at least three nodes, and cannot be combined with GossipOnly detection.
+                          at least three nodes, and cannot be combined with GossipOnly detection. "MarkNotReady" is
+                          experimental.
                         enum: [Keep, MarkNotReady]
                       connections:
                         type: string
@@ -4162,7 +4164,7 @@ spec:
                           survive, because a node forwards the packets of unknown connections to the nodes that may hold
                           them. Each speaker then maintains nftables rules and has the NET_ADMIN capability. "Handover"
                           requires kube-proxy in nftables or iptables mode, or OVN-Kubernetes in local gateway mode. The
-                          nodes that announce an address must share a subnet.
+                          nodes that announce an address must share a subnet. "Handover" is experimental.
                         enum: [Reset, Handover]
                       drainOn:
                         type: array
@@ -4245,8 +4247,8 @@ spec:
                   returnPaths:
                     type: object
                     description: >-
-                      Policy routing that sends replies through the router that delivered the request. Change the marks,
-                      tables and priorities only if other software on the nodes uses the same values.
+                      Experimental. Policy routing that sends replies through the router that delivered the request.
+                      Change the marks, tables and priorities only if other software on the nodes uses the same values.
                     nullable: true
                     x-kubernetes-validations:
                     - rule: >-

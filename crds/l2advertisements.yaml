@@ -288,8 +288,8 @@ spec:
                   returnPath:
                     type: object
                     description: >-
-                      Path of the replies to requests that arrive on the network that the addresses are announced on. If
-                      omitted, replies follow the routing table of the node. Takes effect only if
+                      Experimental. Path of the replies to requests that arrive on the network that the addresses are
+                      announced on. If omitted, replies follow the routing table of the node. Takes effect only if
                       spec.extensions.returnPaths.mode is Enabled in the MetalLB resource.
                     nullable: true
                     properties:

@@ -220,7 +220,7 @@ spec:
                     - ActiveAndPassive
                   returnPath:
                     type: string
-                    description: Path of the replies to requests that arrive from this router. With "DefaultRoute" (the default), replies follow the routing table of the node. With "Peer", replies from the pools that are advertised to the router are sent back through the router. The peerAddress must then be in a subnet of the node, and interface, vrf, ebgpMultiHop and dualStackAddressFamily must not be set. "Peer" takes effect only if spec.extensions.returnPaths.mode is Enabled in the MetalLB resource.
+                    description: Experimental. Path of the replies to requests that arrive from this router. With "DefaultRoute" (the default), replies follow the routing table of the node. With "Peer", replies from the pools that are advertised to the router are sent back through the router. The peerAddress must then be in a subnet of the node, and interface, vrf, ebgpMultiHop and dualStackAddressFamily must not be set. "Peer" takes effect only if spec.extensions.returnPaths.mode is Enabled in the MetalLB resource.
                     enum:
                     - DefaultRoute
                     - Peer

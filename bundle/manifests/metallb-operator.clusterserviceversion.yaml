@@ -827,7 +827,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:select:ActiveAndPassive
       - path: extensions.returnPath
         displayName: Return Path
-        description: Path of the replies to requests that arrive from this router. With "DefaultRoute" (the default), replies follow the routing table of the node. With "Peer", replies from the pools that are advertised to the router are sent back through the router. The peerAddress must then be in a subnet of the node, and interface, vrf, ebgpMultiHop and dualStackAddressFamily must not be set. "Peer" takes effect only if spec.extensions.returnPaths.mode is Enabled in the MetalLB resource.
+        description: Experimental. Path of the replies to requests that arrive from this router. With "DefaultRoute" (the default), replies follow the routing table of the node. With "Peer", replies from the pools that are advertised to the router are sent back through the router. The peerAddress must then be in a subnet of the node, and interface, vrf, ebgpMultiHop and dualStackAddressFamily must not be set. "Peer" takes effect only if spec.extensions.returnPaths.mode is Enabled in the MetalLB resource.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:DefaultRoute
         - urn:alm:descriptor:com.tectonic.ui:select:Peer
@@ -1460,7 +1460,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:select:Disabled
       - path: extensions.returnPath
         displayName: Return Path
-        description: Path of the replies to requests that arrive on the network that the addresses are announced on. If omitted, replies follow the routing table of the node. Takes effect only if spec.extensions.returnPaths.mode is Enabled in the MetalLB resource.
+        description: Experimental. Path of the replies to requests that arrive on the network that the addresses are announced on. If omitted, replies follow the routing table of the node. Takes effect only if spec.extensions.returnPaths.mode is Enabled in the MetalLB resource.
       - path: extensions.returnPath.gateways
         displayName: Gateways
         description: Routers that replies are sent through, each with the prefix length of its subnet, such as "10.50.0.1/24". At most one per IP family. If the nodes have no address in the subnet, list the interface in spec.interfaces.
@@ -1730,14 +1730,14 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:advanced
       - path: extensions.failover.failedNodePods
         displayName: Failed Node Pods
-        description: What happens to the Pods of a failed node. With "Keep" (the default), they remain Service endpoints for the 40 to 50 seconds that Kubernetes takes to detect the failure. With "MarkNotReady", the controller sets their Ready condition to False about 1 second after a majority of the speakers have detected the failure. Database operators that watch Pod readiness can then also fail over sooner. "MarkNotReady" requires Kubernetes 1.30 or later and at least three nodes, and cannot be combined with GossipOnly detection.
+        description: What happens to the Pods of a failed node. With "Keep" (the default), they remain Service endpoints for the 40 to 50 seconds that Kubernetes takes to detect the failure. With "MarkNotReady", the controller sets their Ready condition to False about 1 second after a majority of the speakers have detected the failure. Database operators that watch Pod readiness can then also fail over sooner. "MarkNotReady" requires Kubernetes 1.30 or later and at least three nodes, and cannot be combined with GossipOnly detection. "MarkNotReady" is experimental.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Keep
         - urn:alm:descriptor:com.tectonic.ui:select:MarkNotReady
         - urn:alm:descriptor:com.tectonic.ui:advanced
       - path: extensions.failover.connections
         displayName: Connections
-        description: 'What happens to open TCP connections when an address moves to another node or a router rehashes its ECMP flows: "Reset" (the default) or "Handover". With "Handover", the connections survive, because a node forwards the packets of unknown connections to the nodes that may hold them. Each speaker then maintains nftables rules and has the NET_ADMIN capability. "Handover" requires kube-proxy in nftables or iptables mode, or OVN-Kubernetes in local gateway mode. The nodes that announce an address must share a subnet.'
+        description: 'What happens to open TCP connections when an address moves to another node or a router rehashes its ECMP flows: "Reset" (the default) or "Handover". With "Handover", the connections survive, because a node forwards the packets of unknown connections to the nodes that may hold them. Each speaker then maintains nftables rules and has the NET_ADMIN capability. "Handover" requires kube-proxy in nftables or iptables mode, or OVN-Kubernetes in local gateway mode. The nodes that announce an address must share a subnet. "Handover" is experimental.'
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:select:Reset
         - urn:alm:descriptor:com.tectonic.ui:select:Handover
@@ -1769,7 +1769,7 @@ spec:
         - urn:alm:descriptor:com.tectonic.ui:advanced
       - path: extensions.returnPaths
         displayName: Return Paths
-        description: Policy routing that sends replies through the router that delivered the request. Change the marks, tables and priorities only if other software on the nodes uses the same values.
+        description: Experimental. Policy routing that sends replies through the router that delivered the request. Change the marks, tables and priorities only if other software on the nodes uses the same values.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:advanced
       - path: extensions.returnPaths.mode

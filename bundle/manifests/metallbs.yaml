@@ -1597,7 +1597,8 @@ spec:
                           "MarkNotReady", the controller sets their Ready condition to False about 1 second after a
                           majority of the speakers have detected the failure. Database operators that watch Pod
                           readiness can then also fail over sooner. "MarkNotReady" requires Kubernetes 1.30 or later and
-                          at least three nodes, and cannot be combined with GossipOnly detection.
+                          at least three nodes, and cannot be combined with GossipOnly detection. "MarkNotReady" is
+                          experimental.
                         enum: [Keep, MarkNotReady]
                       connections:
                         type: string
@@ -1607,7 +1608,7 @@ spec:
                           survive, because a node forwards the packets of unknown connections to the nodes that may hold
                           them. Each speaker then maintains nftables rules and has the NET_ADMIN capability. "Handover"
                           requires kube-proxy in nftables or iptables mode, or OVN-Kubernetes in local gateway mode. The
-                          nodes that announce an address must share a subnet.
+                          nodes that announce an address must share a subnet. "Handover" is experimental.
                         enum: [Reset, Handover]
                       drainOn:
                         type: array
@@ -1690,8 +1691,8 @@ spec:
                   returnPaths:
                     type: object
                     description: >-
-                      Policy routing that sends replies through the router that delivered the request. Change the marks,
-                      tables and priorities only if other software on the nodes uses the same values.
+                      Experimental. Policy routing that sends replies through the router that delivered the request.
+                      Change the marks, tables and priorities only if other software on the nodes uses the same values.
                     nullable: true
                     x-kubernetes-validations:
                     - rule: >-

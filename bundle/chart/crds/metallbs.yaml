@@ -1388,13 +1388,13 @@ spec:
                         - Disabled
                       failedNodePods:
                         type: string
-                        description: What happens to the Pods of a failed node. With "Keep" (the default), they remain Service endpoints for the 40 to 50 seconds that Kubernetes takes to detect the failure. With "MarkNotReady", the controller sets their Ready condition to False about 1 second after a majority of the speakers have detected the failure. Database operators that watch Pod readiness can then also fail over sooner. "MarkNotReady" requires Kubernetes 1.30 or later and at least three nodes, and cannot be combined with GossipOnly detection.
+                        description: What happens to the Pods of a failed node. With "Keep" (the default), they remain Service endpoints for the 40 to 50 seconds that Kubernetes takes to detect the failure. With "MarkNotReady", the controller sets their Ready condition to False about 1 second after a majority of the speakers have detected the failure. Database operators that watch Pod readiness can then also fail over sooner. "MarkNotReady" requires Kubernetes 1.30 or later and at least three nodes, and cannot be combined with GossipOnly detection. "MarkNotReady" is experimental.
                         enum:
                         - Keep
                         - MarkNotReady
                       connections:
                         type: string
-                        description: 'What happens to open TCP connections when an address moves to another node or a router rehashes its ECMP flows: "Reset" (the default) or "Handover". With "Handover", the connections survive, because a node forwards the packets of unknown connections to the nodes that may hold them. Each speaker then maintains nftables rules and has the NET_ADMIN capability. "Handover" requires kube-proxy in nftables or iptables mode, or OVN-Kubernetes in local gateway mode. The nodes that announce an address must share a subnet.'
+                        description: 'What happens to open TCP connections when an address moves to another node or a router rehashes its ECMP flows: "Reset" (the default) or "Handover". With "Handover", the connections survive, because a node forwards the packets of unknown connections to the nodes that may hold them. Each speaker then maintains nftables rules and has the NET_ADMIN capability. "Handover" requires kube-proxy in nftables or iptables mode, or OVN-Kubernetes in local gateway mode. The nodes that announce an address must share a subnet. "Handover" is experimental.'
                         enum:
                         - Reset
                         - Handover
@@ -1470,7 +1470,7 @@ spec:
                     - Enabled
                   returnPaths:
                     type: object
-                    description: Policy routing that sends replies through the router that delivered the request. Change the marks, tables and priorities only if other software on the nodes uses the same values.
+                    description: Experimental. Policy routing that sends replies through the router that delivered the request. Change the marks, tables and priorities only if other software on the nodes uses the same values.
                     nullable: true
                     x-kubernetes-validations:
                     - rule: (has(self.mode) && self.mode == 'Enabled') || !(has(self.firstMarkBit) || has(self.firstTable) || has(self.firstRulePriority))
