@@ -104,6 +104,7 @@ let groups: [[Target]] = [
       shell("ErrorText", [nioCore, nioPosix]),
       // The CRDs, the dashboard and the templates of the Helm chart, which are embedded in the binary
       .target(name: "CEmbeddedFiles"),
+      .target(name: "CProcess"),
       .target(name: "CLinuxNetwork"),
       shell("LinuxNetwork", ["CLinuxNetwork", "NetworkAddresses"]),
       tests("NetworkAddresses", ["SeededRandomness", "GoldenFiles"], exclude: ["Golden"]),
@@ -429,7 +430,7 @@ let groups: [[Target]] = [
         [
           "ErrorText", "NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI",
           "LegacyConfiguration", "OperatorRendering", "KubernetesClient",
-          "ClusterInspection", argumentParser,
+          "ClusterInspection", "CProcess", "Cryptography", argumentParser,
         ]),
       .executableTarget(
         name: "kubectl-metallb", dependencies: ["KubectlPlugin"], swiftSettings: settings),
@@ -438,7 +439,7 @@ let groups: [[Target]] = [
         dependencies: [
           "ErrorText", "NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI",
           "LegacyConfiguration", "OperatorRendering", "KubectlPlugin",
-          "LinuxNetwork", "Timekeeping", "ClusterConfiguration",
+          "LinuxNetwork", "Timekeeping", "ClusterConfiguration", "CProcess",
           "KubernetesClient", "ControllerRuntime", "FRR", "FRRControl", "HostRules", "HTTPServing",
           "WebhookServer", "PrometheusMetrics",
           "MetalLBController", "MetalLBSpeaker", "MetalLBOperator",

@@ -1,3 +1,7 @@
+internal import CProcess
+internal import Cryptography
+internal import OperatorRendering
+
 #if canImport(Glibc)
   internal import Glibc
 #else
@@ -5,12 +9,11 @@
 #endif
 
 package enum MainThread {
-  /// Runs the program and then exits with status 0.
-  ///
-  /// With an `async` `main`, the main thread would terminate in `pthread_exit`, which unwinds its stack. To do that, a
-  /// static binary sorts all 200,000 entries of its exception tables, which costs 0.13 s of CPU time and 7 MB of memory
-  /// at every start.
+  /// Prepares the process while it has only one thread, runs the program, and then exits with status 0.
   package static func run(_ body: @escaping @Sendable () async -> Void) -> Never {
+    process_report_crashes(ProductVersion.current)
+    process_use_builtin_name_services()
+    LibCrypto.ignoreHostConfiguration()
     Task.detached {
       await body()
       exit(0)

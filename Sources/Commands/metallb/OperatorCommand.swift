@@ -75,7 +75,8 @@ struct OperatorCommand: AsyncParsableCommand {
     readiness.register("operator") { installer.readinessFailure }
     readiness.registerAuthenticationCheck(for: client, logger: logger)
     let health = HealthEndpoint(
-      address: .wildcard(port: port), readiness: readiness, logger: logger)
+      address: .wildcard(port: port), readiness: readiness, watchdog: installer.watchdog,
+      logger: logger)
     if !environment.tls.cipherSuites.isEmpty,
       environment.tls.normalizedForServers.cipherSuites.isEmpty
     {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CProcess
 import ControllerRuntime
 import ErrorText
 import Glibc
@@ -8,6 +9,7 @@ import Logging
 import PrometheusMetrics
 import ServiceLifecycle
 import Synchronization
+import Timekeeping
 import UnixSignals
 
 enum CommandEnvironment {
@@ -97,15 +99,16 @@ struct ProcessOptions: ParsableArguments {
 
   /// Returns the health endpoint and, unless metrics are disabled, the metrics endpoint.
   func endpoints(
-    healthAddress: ListenAddress, readiness: Readiness, registry: PrometheusRegistry,
-    client: APIClient, logger: Logger
+    healthAddress: ListenAddress, readiness: Readiness, watchdog: Watchdog,
+    registry: PrometheusRegistry, client: APIClient, logger: Logger
   ) throws -> [any Service] {
     let tls = try parsedTLSSettings
     for problem in tls.ignored {
       logger.warning("ignoring invalid TLS environment variable", error: problem)
     }
     readiness.registerAuthenticationCheck(for: client, logger: logger)
-    let health = HealthEndpoint(address: healthAddress, readiness: readiness, logger: logger)
+    let health = HealthEndpoint(
+      address: healthAddress, readiness: readiness, watchdog: watchdog, logger: logger)
     guard port != 0 else { return [health] }
     let source: CertificateSource =
       metricsCertDir.isEmpty
@@ -169,18 +172,9 @@ func runUntilSignaled(_ services: [any Service], gracePeriod: Duration, logger: 
     }
   } catch {
     logger.error("exiting because of an error", metadata: ["error": "\(error.plainText)"])
-    writeTerminationMessage(error.plainText)
+    process_write_termination_message(error.plainText)
     throw ExitCode.failure
   }
-}
-
-/// Writes the container's termination message. The kubelet copies it into the Pod's status, which
-/// `kubectl describe pod` and `metallb status` read. Does nothing outside a container, where the file does not exist.
-private func writeTerminationMessage(_ message: String) {
-  let descriptor = open("/dev/termination-log", O_WRONLY | O_TRUNC | O_CLOEXEC)
-  guard descriptor >= 0 else { return }
-  defer { close(descriptor) }
-  _ = write(descriptor, message, message.utf8.count)
 }
 
 /// Raises the limit on open file descriptors from the default of 1,024, as far as the hard limit allows.

@@ -119,7 +119,7 @@ struct SpeakerCommand: AsyncParsableCommand {
     ) { readiness.markReady($0.rawValue) }
     let endpoints = try process.endpoints(
       healthAddress: .loopback(port: process.healthProbePort), readiness: readiness,
-      registry: registry, client: client, logger: logger)
+      watchdog: speaker.watchdog, registry: registry, client: client, logger: logger)
     try await runUntilSignaled(endpoints + [speaker], gracePeriod: .seconds(25), logger: logger)
   }
 

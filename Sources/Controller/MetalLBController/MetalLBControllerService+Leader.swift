@@ -41,12 +41,12 @@ extension MetalLBControllerService {
       hookClient: makeFloatingIPClient(), recorder: recorder, metrics: metrics, manager: manager)
 
     manager.add(secret, name: "secret")
-    manager.add(configuration, name: "configuration")
+    manager.add(configuration, name: "configuration", watchdog: watchdog)
     manager.add(state, name: "configurationState")
     manager.add(retention, name: "retention")
     manager.add(resourceStatus, name: "resourceStatus")
     manager.add(floatingIPs, name: "floatingIPs")
-    manager.add(services, name: "services")
+    manager.add(services, name: "services", watchdog: watchdog)
     return manager
   }
 }

@@ -22,6 +22,8 @@ package import Timekeeping
 /// leader that loses the Lease discards its state and becomes a candidate again. All replicas serve webhooks and mark
 /// the Pods of dead nodes (``NodeFailureReconciler``).
 package struct MetalLBControllerService: ServiceLifecycle.Service {
+  /// Watches the loops that apply the configuration and assign addresses. The caller runs it.
+  package let watchdog = Watchdog()
   let options: ControllerOptions
   let client: APIClient
   let time: TimeSource

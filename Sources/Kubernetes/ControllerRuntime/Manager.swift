@@ -87,8 +87,10 @@ package final class Manager: Service {
 
   /// Adds a reconciler and subscribes to its watches. Call this before ``run()``.
   ///
-  /// - Parameter name: The value of the `controller` key in log messages.
-  package func add(_ reconciler: some Reconciler, name: String) {
+  /// - Parameters:
+  ///   - name: The value of the `controller` key in log messages.
+  ///   - watchdog: Watches each reconcile. Pass it only for an essential reconciler whose waits all have short timeouts.
+  package func add(_ reconciler: some Reconciler, name: String, watchdog: Watchdog? = nil) {
     let (queue, watches, synced) = (reconciler.queue, reconciler.watches, Latch())
     for watch in watches { watch.subscribe { queue.add($0) } }
     syncLatches.withLock { $0.append(synced) }
@@ -113,7 +115,12 @@ package final class Manager: Service {
           onReconcile(name, succeeded)
           lockLatch?.open()
         }
-        let result = try await reconciler.reconcile(key)
+        let result =
+          if let watchdog {
+            try await watchdog.watch { try await reconciler.reconcile(key) }
+          } else {
+            try await reconciler.reconcile(key)
+          }
         succeeded = true
         return result
       })
@@ -121,10 +128,10 @@ package final class Manager: Service {
   }
 
   /// Adds a reconciler with a single target and subscribes to its watches. Call this before ``run()``.
-  ///
-  /// - Parameter name: The value of the `controller` key in log messages.
-  package func add(_ reconciler: some SingletonReconciler, name: String) {
-    add(SingletonAdapter(base: reconciler), name: name)
+  /// The parameters are the same as for a ``Reconciler``.
+  package func add(_ reconciler: some SingletonReconciler, name: String, watchdog: Watchdog? = nil)
+  {
+    add(SingletonAdapter(base: reconciler), name: name, watchdog: watchdog)
   }
 
   /// The sync latches of all reconcilers if the manager is serial, or an empty array otherwise.

@@ -156,6 +156,7 @@ package struct APIClient: Sendable {
   private func withAlarm<Value>(
     _ request: APIRequest, _ body: (Alarm) async throws -> Value
   ) async throws -> Value {
+    Watchdog.recordProgress()
     guard let response = try await transport.time.withAlarm(after: requestTimeout, body) else {
       throw KubernetesError(
         .timeout, request: request.summary, detail: "no response within \(requestTimeout)")

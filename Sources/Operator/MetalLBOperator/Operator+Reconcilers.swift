@@ -68,11 +68,11 @@ extension Operator {
     manager.add(services: [recorder, scanner, metalLBs.informer])
     manager.add(services: addressPools.informers + installation.informers)
     // The reconciler names are also used as metric label values.
-    manager.add(installation, name: "installation")
-    manager.add(addressPools, name: "addresspools")
-    manager.add(conflictMarks, name: "conflicts")
-    manager.add(statuses, name: "statuses")
-    manager.add(ignored, name: "ignored")
+    manager.add(installation, name: "installation", watchdog: watchdog)
+    manager.add(addressPools, name: "addresspools", watchdog: watchdog)
+    manager.add(conflictMarks, name: "conflicts", watchdog: watchdog)
+    manager.add(statuses, name: "statuses", watchdog: watchdog)
+    manager.add(ignored, name: "ignored", watchdog: watchdog)
     readinessCheck.withLock {
       $0 = {
         metalLBs.readinessFailure

@@ -31,6 +31,8 @@ package final class Operator: ServiceLifecycle.Service {
   /// The upper limit of the backoff after a failed reconcile.
   static let maximumRetryDelay = Duration.seconds(60)
 
+  /// Watches all reconcilers, because each can block the others. The caller runs it.
+  package let watchdog = Watchdog()
   let client: APIClient
   let options: OperatorOptions
   let time: TimeSource

@@ -34,6 +34,8 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     case sockets
   }
 
+  /// Watches the loop that decides what to announce. The caller runs it.
+  package let watchdog = Watchdog()
   let options: SpeakerOptions
   let client: APIClient
   let metricsFactory: any MetricsFactory
@@ -167,7 +169,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     manager.add(configuration, name: "configuration")
     manager.add(layer2, name: "layer2")
     if let bgp { manager.add(bgp, name: "bgp") }
-    manager.add(coreReconciler, name: "core")
+    manager.add(coreReconciler, name: "core", watchdog: watchdog)
     manager.add(services: [
       SpeakerLifecycle(
         core: core, coreReconciler: coreReconciler, configuration: configuration, layer2: layer2,

@@ -14,6 +14,8 @@ def _path(variable, default=None):
 
 # The directory with `metallb` and `metallb-lab`.
 BINARIES = _path("METALLB_BINARIES", ".build/scripts/debug")
+# The directory with the binaries and symbol files of hack/build.
+RELEASE_BINARIES = _path("METALLB_RELEASE_BINARIES", ".build/scripts/release/stripped")
 KUBERNETES = _path("KUBEBUILDER_ASSETS", ".build/kubernetes/bin")
 # The directory with upstream's `controller` and `speaker`, or None.
 UPSTREAM = _path("METALLB_UPSTREAM")

@@ -99,6 +99,7 @@ def test_lab_prints_the_compiler_output_only_if_the_build_fails(workstation):
 
 def test_release_build_fails_above_its_size_budget(workstation, tmp_path):
     workstation.fake({"hack/lib/install-packages": "true", "swift": "pwd", "./metallb": "true"})
+    workstation.fake({"llvm-objcopy": 'shift $(($# - 2)); cp "$@"'})
     os.truncate(tmp_path / "metallb", 45_000_000)
     workstation.run("hack/build")
     os.truncate(tmp_path / "metallb", 50_000_000)
