@@ -1,7 +1,18 @@
+import CoreMetrics
+
 /// The HELP text of every metric family that MetalLB exports. Families that also exist upstream use upstream's text.
 package enum MetricHelp {
   package static let texts = [
     // All processes
+    "process_cpu_seconds_total": "Total user and system CPU time spent in seconds.",
+    "process_max_fds": "Maximum number of open file descriptors.",
+    "process_open_fds": "Number of open file descriptors.",
+    "process_resident_memory_bytes": "Resident memory size in bytes.",
+    "process_start_time_seconds": "Start time of the process since unix epoch in seconds.",
+    "process_virtual_memory_bytes": "Virtual memory size in bytes.",
+    "process_virtual_memory_max_bytes": "Maximum amount of virtual memory available in bytes.",
+
+    // Reconciliation
     "metallb_floating_ip_calls_total": "Number of calls to floating IP hooks, by result.",
     "metallb_k8s_client_updates_total":
       "Number of k8s object updates that have been processed.",
@@ -13,6 +24,8 @@ package enum MetricHelp {
       "1 if running on a stale configuration, because the latest config failed to load.",
     "metallb_node_failure_pods_total":
       "Number of Pods on failed nodes that the controller has marked as not ready.",
+    "metallb_operator_degraded_bool":
+      "1 if this operator replica reports the MetalLB resource as Degraded, 0 otherwise.",
     "metallb_operator_leader_bool": "1 if this operator replica is the leader, 0 otherwise.",
     "metallb_operator_reconciles_total":
       "Number of operator reconciliations, by target and result.",
@@ -79,6 +92,8 @@ package enum MetricHelp {
       "Number of prefixes currently being advertised on the BGP session",
     "metallb_bgp_pending_prefixes_total":
       "Number of prefixes that should be advertised on the BGP session",
+    "metallb_bgp_unsent_families":
+      "Number of IP families whose routes an established BGP session cannot carry, summed over all sessions",
     "metallb_bgp_opens_sent": "Number of BGP open messages sent",
     "metallb_bgp_opens_received": "Number of BGP open messages received",
     "metallb_bgp_notifications_sent": "Number of BGP notification messages sent",
@@ -110,5 +125,18 @@ extension PrometheusRegistry {
     let registry = PrometheusRegistry()
     for (name, help) in MetricHelp.texts { registry.describe(name, help: help) }
     return registry
+  }
+
+  /// Renders values without labels that were read for one scrape. A name that ends in `_total` is a counter.
+  package static func render(_ values: [String: Double]) -> String {
+    let registry = withHelpTexts()
+    for (name, value) in values {
+      if name.hasSuffix("_total") {
+        registry.makeFloatingPointCounter(label: name, dimensions: []).increment(by: value)
+      } else {
+        registry.makeMeter(label: name, dimensions: []).set(value)
+      }
+    }
+    return registry.render()
   }
 }

@@ -88,7 +88,7 @@ struct FRRMetricsCommand: AsyncParsableCommand {
     ) {
       // Metrics are served only with the configured certificate.
       _ = try configured.load()
-      return try await exporter.renderMetrics()
+      return try await exporter.renderMetrics() + ProcessMetrics.render()
     }
     endpoint.liveness = ("/livez", { try await Self.livenessFailure(of: exporter) })
     try await runUntilSignaled([endpoint], gracePeriod: .seconds(2), logger: logger)

@@ -36,8 +36,9 @@ enum MetricsAddress: ExpressibleByArgument {
       names: ["metallb-operator"], at: Int64(time(nil)))
     return [
       MetricsEndpoint(
-        address: address, security: .tls(.fixed(certificate), tlsOptions), registry: registry,
-        authorizer: MetricsAuthorizer(client: client), logger: logger)
+        address: address, security: .tls(.fixed(certificate), tlsOptions),
+        authorizer: MetricsAuthorizer(client: client), logger: logger
+      ) { registry.render() + ProcessMetrics.render() }
     ]
   }
 }

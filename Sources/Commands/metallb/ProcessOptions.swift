@@ -117,8 +117,9 @@ struct ProcessOptions: ParsableArguments {
     return [
       health,
       MetricsEndpoint(
-        address: .wildcard(port: port), security: .tls(source, tls.options), registry: registry,
-        authorizer: MetricsAuthorizer(client: client), logger: logger),
+        address: .wildcard(port: port), security: .tls(source, tls.options),
+        authorizer: MetricsAuthorizer(client: client), logger: logger
+      ) { registry.render() + ProcessMetrics.render() },
     ]
   }
 }

@@ -50,7 +50,9 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
     self.leaseTiming = leaseTiming
     self.logger = logger
     self.onReadinessChange = onReadinessChange
-    metrics = ControllerMetrics(factory: factory)
+    // A process that only serves webhooks never loads a configuration, which would raise an alert.
+    let servesOnlyWebhooks = options.webhookMode == .onlyWebhook
+    metrics = ControllerMetrics(factory: servesOnlyWebhooks ? NOOPMetricsHandler.instance : factory)
   }
 
   /// Runs the controller. On graceful shutdown, finishes in-flight work and then releases the Lease.

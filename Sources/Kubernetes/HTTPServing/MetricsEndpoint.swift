@@ -4,10 +4,10 @@ import HummingbirdCore
 import HummingbirdTLS
 package import Logging
 import NIOSSL
-package import PrometheusMetrics
+import PrometheusMetrics
 import ServiceLifecycle
 
-/// Serves metrics in the Prometheus text format on `/metrics`, usually from a registry.
+/// Serves metrics in the Prometheus text format on `/metrics`.
 ///
 /// It uses plain HTTP, or HTTPS with a self-signed or mounted certificate. Access can be restricted to clients that the
 /// API server authorizes.
@@ -36,6 +36,7 @@ package struct MetricsEndpoint: Service {
   /// - Parameters:
   ///   - path: The URL path of the metrics.
   ///   - authorizer: Authorizes clients. Pass `nil` to allow all clients.
+  ///   - onListening: Called with the bound port once the socket is open, which is useful with port 0.
   ///   - renderMetrics: Renders the metrics for each request.
   package init(
     address: ListenAddress, security: Security, path: String = "/metrics",
@@ -50,22 +51,6 @@ package struct MetricsEndpoint: Service {
     self.authorizer = authorizer
     self.logger = logger
     self.onListening = onListening
-  }
-
-  /// Creates an endpoint that serves the metrics in a Prometheus registry.
-  ///
-  /// - Parameters:
-  ///   - authorizer: Authorizes clients. Pass `nil` to allow all clients.
-  ///   - onListening: Called with the bound port once the socket is open, which is useful with port 0.
-  package init(
-    address: ListenAddress, security: Security, registry: PrometheusRegistry,
-    authorizer: MetricsAuthorizer?, logger: Logger,
-    onListening: @escaping @Sendable (Int) async -> Void = { _ in }
-  ) {
-    self.init(
-      address: address, security: security, authorizer: authorizer, logger: logger,
-      onListening: onListening
-    ) { registry.render() }
   }
 
   /// Serves until shutdown. The endpoint stays closed until its port is free and its certificate can be loaded.

@@ -174,7 +174,11 @@ final class InstallationReconciler: SingletonReconciler {
 
   /// Reports the conditions of a final plan. The plan's failure takes precedence over a failed status update.
   private func finish(_ plan: InstallationPlan) async throws -> ReconcileResult {
+    if plan.snapshot.metalLB == nil { metrics.recordDegraded(false) }
     if let metalLB = plan.snapshot.metalLB, let conditions = plan.conditions {
+      // A failed node has its own alert, and must not hide later problems.
+      let reason = conditions.problem?.reason
+      metrics.recordDegraded(reason != nil && reason != .nodesNotReady)
       do {
         try await reporter.report(conditions, on: metalLB)
       } catch let error where plan.failure != nil {

@@ -5,15 +5,23 @@ import Metrics
 struct OperatorMetrics: Sendable {
   private let factory: any MetricsFactory
   private let leaderGauge: Gauge
+  private let degradedGauge: Gauge
 
   init(factory: any MetricsFactory) {
     self.factory = factory
     leaderGauge = Gauge(label: "metallb_operator_leader_bool", factory: factory)
-    leaderGauge.record(0)
+    degradedGauge = Gauge(label: "metallb_operator_degraded_bool", factory: factory)
+    recordLeadership(false)
   }
 
   /// Records whether this process is the leader.
-  func recordLeadership(_ isLeading: Bool) { leaderGauge.record(isLeading ? 1 : 0) }
+  func recordLeadership(_ isLeading: Bool) {
+    leaderGauge.record(isLeading ? 1 : 0)
+    if !isLeading { recordDegraded(false) }
+  }
+
+  /// Records the `Degraded` condition of the MetalLB resource.
+  func recordDegraded(_ isDegraded: Bool) { degradedGauge.record(isDegraded ? 1 : 0) }
 
   /// Increments the reconcile counter, labeled by reconciler name and result.
   func recordReconcile(of name: String, succeeded: Bool) {

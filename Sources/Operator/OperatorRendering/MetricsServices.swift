@@ -2,14 +2,13 @@ import KubernetesAPI
 
 /// The headless Services that Prometheus uses to discover metrics endpoints.
 ///
-/// On OpenShift, these Services are always rendered, because the Pods need serving certificates. An annotation on
-/// each Service makes OpenShift issue them.
+/// On OpenShift, the Services of the Pods that need serving certificates are always rendered. An annotation on
+/// each Service makes OpenShift issue the certificate.
 enum MetricsServices {
   static func render(_ input: RenderingInput) -> [Service] {
-    guard input.platform == .openshift || input.environment.monitors == .services else {
-      return []
-    }
-    return MetricsTarget.all(input).map { service($0, input) }
+    MetricsTarget.all(input)
+      .filter { $0.hasIssuedCertificate(input) || input.environment.monitors == .services }
+      .map { service($0, input) }
   }
 
   private static func service(_ target: MetricsTarget, _ input: RenderingInput) -> Service {
@@ -17,7 +16,7 @@ enum MetricsServices {
       "prometheus.io/scrape": "true", "prometheus.io/scheme": "https",
     ]
     if target == .frrK8s { annotations["prometheus.io/scheme"] = nil }
-    if input.platform == .openshift {
+    if target.hasIssuedCertificate(input) {
       annotations[OpenShiftAnnotation.servingCertificate] = target.certificateSecretName
     }
     var spec = Service.Spec()
@@ -36,14 +35,25 @@ enum MetricsServices {
 }
 
 /// A component whose Pods expose metrics.
-enum MetricsTarget: String, CaseIterable {
+enum MetricsTarget: String {
   case controller
   case speaker
   case frrK8s = "frr-k8s"
+  case `operator` = "metallb-operator"
+  case webhookServer = "metallb-webhook-server"
 
   static func all(_ input: RenderingInput) -> [MetricsTarget] {
-    guard input.runsSpeakers else { return [.controller] }
-    return input.backend == .frrK8s ? allCases : [.controller, .speaker]
+    let onNodes: [MetricsTarget] = input.backend == .frrK8s ? [.speaker, .frrK8s] : [.speaker]
+    return [.controller] + (input.runsSpeakers ? onNodes : []) + [.operator, .webhookServer]
+  }
+
+  /// Returns whether OpenShift issues the certificate. The operator and the webhook server start before their Services
+  /// exist, so their certificates are always self-signed.
+  func hasIssuedCertificate(_ input: RenderingInput) -> Bool {
+    switch self {
+    case .controller, .speaker, .frrK8s: input.platform == .openshift
+    case .operator, .webhookServer: false
+    }
   }
 
   var serviceName: String { "\(rawValue)-monitor-service" }
@@ -53,6 +63,8 @@ enum MetricsTarget: String, CaseIterable {
     switch self {
     case .controller, .speaker: ObjectLabels.pod(rawValue)
     case .frrK8s: ObjectLabels.frrK8sPod
+    case .operator: OperatorDeployment.podLabels
+    case .webhookServer: WebhookServerDeployment.labels
     }
   }
 
@@ -60,6 +72,7 @@ enum MetricsTarget: String, CaseIterable {
     switch self {
     case .controller, .speaker: ObjectLabels.object(rawValue)
     case .frrK8s: ObjectLabels.frrK8sObject
+    case .operator, .webhookServer: podLabels
     }
   }
 
@@ -74,6 +87,7 @@ enum MetricsTarget: String, CaseIterable {
     let ports = input.environment.ports
     switch self {
     case .controller: return [("metricshttps", ports.metrics)]
+    case .operator, .webhookServer: return [("metricshttps", OperatorDeployment.metricsPort)]
     case .speaker:
       return [("metricshttps", ports.metrics)]
         + (input.runsFRRInSpeaker ? [("frrmetricshttps", ports.frrMetrics)] : [])

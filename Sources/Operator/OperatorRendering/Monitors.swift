@@ -26,10 +26,12 @@ package enum Monitors {
     return objects
   }
 
-  /// Returns the Secret with the bearer token for PodMonitors. Kubernetes populates the Secret, and the installation
-  /// provides the service account.
+  /// Returns the Secret with a bearer token that can only read metrics. Kubernetes populates the Secret, and the
+  /// installation provides the service account.
   static func metricsTokenSecret(_ input: RenderingInput) -> Secret? {
-    guard input.environment.monitors == .pods else { return nil }
+    guard MetricsTarget.all(input).contains(where: { usesMetricsToken($0, input) }) else {
+      return nil
+    }
     return Secret(
       metadata: ObjectMeta(
         name: ObjectName.metricsTokenSecret, namespace: input.namespace,
@@ -40,6 +42,19 @@ package enum Monitors {
       type: "kubernetes.io/service-account-token")
   }
 
+  /// OpenShift's Prometheus has a privileged token, which it must not send to a server that it cannot verify.
+  private static func usesMetricsToken(_ target: MetricsTarget, _ input: RenderingInput) -> Bool {
+    switch input.environment.monitors {
+    case .none: false
+    case .pods: true
+    case .services: input.platform == .openshift && !target.hasIssuedCertificate(input)
+    }
+  }
+
+  private static let metricsTokenAuthorization: JSONValue = [
+    "credentials": ["name": .string(ObjectName.metricsTokenSecret), "key": "token"]
+  ]
+
   private static func serviceMonitor(
     _ target: MetricsTarget, _ input: RenderingInput
   ) -> RenderedObject {
@@ -47,7 +62,11 @@ package enum Monitors {
       var endpoint: JSONObject = [
         "port": .string(port.name), "honorLabels": true, "scheme": "https",
       ]
-      endpoint["bearerTokenFile"] = "/var/run/secrets/kubernetes.io/serviceaccount/token"
+      if usesMetricsToken(target, input) {
+        endpoint["authorization"] = metricsTokenAuthorization
+      } else {
+        endpoint["bearerTokenFile"] = "/var/run/secrets/kubernetes.io/serviceaccount/token"
+      }
       endpoint["tlsConfig"] = tlsConfig(target, input)
       if target == .frrK8s { endpoint["metricRelabelings"] = frrK8sRelabelings }
       return JSONValue.object(endpoint)
@@ -67,9 +86,7 @@ package enum Monitors {
         "honorLabels": true,
         "scheme": "https",
       ]
-      endpoint["authorization"] = [
-        "credentials": ["name": .string(ObjectName.metricsTokenSecret), "key": "token"]
-      ]
+      endpoint["authorization"] = metricsTokenAuthorization
       // A PodMonitor has no CA to verify the certificates against.
       endpoint["tlsConfig"] = ["insecureSkipVerify": true]
       if target == .frrK8s { endpoint["metricRelabelings"] = frrK8sRelabelings }
@@ -82,7 +99,7 @@ package enum Monitors {
 
   /// Returns the TLS settings for scraping. OpenShift issues the certificates, and its Prometheus has the CA bundle.
   private static func tlsConfig(_ target: MetricsTarget, _ input: RenderingInput) -> JSONValue {
-    guard input.platform == .openshift else { return ["insecureSkipVerify": true] }
+    guard target.hasIssuedCertificate(input) else { return ["insecureSkipVerify": true] }
     let client = "/etc/prometheus/secrets/metrics-client-certs"
     return [
       "caFile": "/etc/prometheus/configmaps/serving-certs-ca-bundle/service-ca.crt",

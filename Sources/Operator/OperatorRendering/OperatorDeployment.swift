@@ -44,7 +44,8 @@ package enum OperatorDeployment {
     return container
   }
 
-  private static let metricsPort = 9120
+  /// The metrics port of the operator and the webhook server.
+  static let metricsPort = 9120
 
   private static func arguments(_ installation: Installation) -> [String] {
     [

@@ -7,6 +7,7 @@ enum PrometheusRules {
     let options = OperatorEnvironment.AlertOptions()
     let rules =
       configurationRules + controllerRules(options, isUpstream: false) + speakerRules(options)
+      + componentRules(namespace: "")
     return rules.map(\.name)
   }
 
@@ -16,6 +17,7 @@ enum PrometheusRules {
       configurationRules
       + controllerRules(options, isUpstream: input.environment.images.areUpstreamImages)
       + (input.runsSpeakers ? speakerRules(options) : [])
+      + componentRules(namespace: input.namespace)
     let alerts = rules.filter { !options.disabled.contains($0.name) }
       .map { $0.render(runbooksURL: input.environment.runbooksURL) }
     let labels = ObjectLabels.object(ComponentName.controller)
@@ -77,7 +79,7 @@ enum PrometheusRules {
       summary: "{{ $labels.pod }} is using a stale configuration",
       description: """
         The latest configuration is invalid. To find the invalid object and the error, run: \
-        kubectl metallb status
+        metallb status
         """),
     // A standby controller loads no configuration.
     Rule(
@@ -86,7 +88,7 @@ enum PrometheusRules {
       summary: "{{ $labels.pod }} has not loaded its configuration",
       description: """
         The Pod cannot assign or announce addresses until it has loaded a configuration. For \
-        details, run: kubectl metallb status
+        details, run: metallb status
         """),
   ]
 
@@ -121,7 +123,7 @@ enum PrometheusRules {
         severity: "critical", summary: "Address pool {{ $labels.pool }} is exhausted",
         description: """
           New Services cannot get an address from this pool. To list the Services that use it, \
-          run: kubectl metallb status pools {{ $labels.pool }}
+          run: metallb status pools {{ $labels.pool }}
           """)
     ]
     let usage = poolUsage(excluding: options.usageExcludedPools, isUpstream: isUpstream)
@@ -136,7 +138,7 @@ enum PrometheusRules {
           summary: "Address pool {{ $labels.pool }} is more than \(percent)% full",
           description: """
             Add addresses to the pool before it is exhausted. To list the Services that use it, \
-            run: kubectl metallb status pools {{ $labels.pool }}
+            run: metallb status pools {{ $labels.pool }}
             """))
     }
     return rules
@@ -154,7 +156,7 @@ enum PrometheusRules {
         duration: "5m", summary: "{{ $value }} Services are waiting for an address",
         description: """
           The controller has not assigned an address to these Services. To list the Services and the \
-          causes, run: kubectl metallb status --problems
+          causes, run: metallb status --problems
           """),
       Rule(
         name: "MetalLBControllerAbsent", expression: "absent(\(controllerLoaded))",
@@ -162,7 +164,7 @@ enum PrometheusRules {
         summary: "The MetalLB controller is down or is not being scraped",
         description: """
           While the controller is down, new Services do not get an address. Existing Services \
-          keep working. For details, run: kubectl metallb status
+          keep working. For details, run: metallb status
           """),
     ]
   }
@@ -181,16 +183,70 @@ enum PrometheusRules {
         summary: "All MetalLB speakers are down or are not being scraped",
         description: """
           Without speakers, no node announces the addresses of Services. For details, run: \
-          kubectl metallb status
+          metallb status
           """),
       Rule(
         name: "MetalLBServiceNotAnnounced", expression: "max by (pool) (\(unannounced)) > 0",
-        duration: "5m", summary: "{{ $value }} Services are not announced by any node",
+        duration: "5m", summary: "{{ $value }} Services have an address that no node announces",
         description: """
           These Services have an address, but clients cannot reach it. To list the Services and the \
-          causes, run: kubectl metallb status --problems
+          causes, run: metallb status --problems
           """),
     ] + layer2Rules + bgpRules
+  }
+
+  /// Returns the alerts about the Pods of all components. A rolling update raises none, because it changes Pod names.
+  private static func componentRules(namespace: String) -> [Rule] {
+    // Other applications have the same metrics, and can share the namespace. A custom scrape job may omit its label.
+    func pods(_ pattern: String) -> String { #"{namespace=~"\#(namespace)|",pod=~"\#(pattern)"}"# }
+    let allPods = pods("(speaker|frr-k8s|controller-[^-]+)-[^-]+|.*metallb-operator-.+")
+    // If all scrapes fail, as they do without the API server, the alerts for the controller and the speakers suffice.
+    let whileScrapesWork = "and on () \(loaded)"
+    return [
+      Rule(
+        name: "MetalLBPodDown",
+        expression: "min by (pod) (up\(allPods)) == 0 \(whileScrapesWork)", duration: "5m",
+        summary: "{{ $labels.pod }} is down or cannot be scraped",
+        description: """
+          The Pod does not start, its node has failed, or it cannot reach the API server. For details, \
+          run: metallb status
+          """),
+      // The window is long because the kubelet waits up to five minutes between restarts.
+      Rule(
+        name: "MetalLBPodRestarting",
+        expression:
+          "max by (pod) (changes(process_start_time_seconds\(allPods)[30m])) >= 3 and on (pod) up\(allPods)",
+        summary: "{{ $labels.pod }} restarted {{ $value }} times in 30 minutes",
+        description: """
+          The Pod is crashing, running out of memory or failing its liveness probe. For details, \
+          run: metallb status
+          """),
+      Rule(
+        name: "MetalLBOperatorAbsent",
+        expression: "absent(metallb_operator_leader_bool == 1) \(whileScrapesWork)", duration: "5m",
+        summary: "The MetalLB operator is down or is not being scraped",
+        description: """
+          Changes to the MetalLB resource and to AddressPools are not applied. Existing Services keep \
+          working. For details, run: metallb status
+          """),
+      Rule(
+        name: "MetalLBWebhookServerAbsent",
+        expression: "absent(up\(pods(".*metallb-operator-webhook-.+"))) \(whileScrapesWork)",
+        duration: "5m", summary: "The MetalLB webhook server has no Pod or is not being scraped",
+        description: """
+          Changes to the configuration cannot be validated. Existing Services keep working. For \
+          details, run: metallb status
+          """),
+      Rule(
+        name: "MetalLBInstallationDegraded",
+        expression:
+          #"max(metallb_operator_degraded_bool) == 1 unless on () ALERTS{alertname=~"MetalLB(Controller|Speakers)Absent"}"#,
+        duration: "5m", summary: "The MetalLB resource is degraded",
+        description: """
+          The installation does not match the MetalLB resource. To see the reason, run: \
+          metallb status
+          """),
+    ]
   }
 
   private static let conflicts = #"metallb_layer2_conflicts_total{claimant="other"}"#
@@ -204,7 +260,7 @@ enum PrometheusRules {
       severity: "critical", summary: "{{ $value }} nodes are announcing {{ $labels.ip }}",
       description: """
         More than one node is announcing the same layer 2 address, which makes client \
-        connections unstable. To see the nodes, run: kubectl metallb explain {{ $labels.ip }}
+        connections unstable. To see the nodes, run: metallb explain {{ $labels.ip }}
         """
     ),
     // A conflict is harmless if the controller has assigned another address instead. A requested address stays
@@ -216,7 +272,7 @@ enum PrometheusRules {
       severity: "critical", summary: "Another host is using {{ $labels.ip }}",
       description: """
         A device outside the cluster is claiming this address. To find its MAC address, run: \
-        kubectl metallb explain {{ $labels.ip }}
+        metallb explain {{ $labels.ip }}
         """
     ),
     // Other moves are a normal result of drains and rollouts.
@@ -225,7 +281,7 @@ enum PrometheusRules {
       summary: "{{ $labels.ip }} failed over {{ $value | humanize }} times in 30 minutes",
       description: """
         Each move can reset open connections. To see when and why the address moved, run: \
-        kubectl metallb explain {{ $labels.ip }}
+        metallb explain {{ $labels.ip }}
         """
     ),
     Rule(
@@ -235,7 +291,7 @@ enum PrometheusRules {
       duration: "2m", summary: "Some speakers cannot reach each other",
       description: """
         Allow TCP and UDP traffic between nodes on the memberlist port (7946 by default). \
-        For details, run: kubectl metallb status nodes
+        For details, run: metallb status nodes
         """),
   ]
 
@@ -254,14 +310,19 @@ enum PrometheusRules {
       name: "MetalLBBGPSessionDown", expression: "metallb_bgp_session_up == 0",
       severity: "critical",
       summary: "BGP session between {{ $labels.pod }} and {{ $labels.peer }} is down",
-      description: "To see why the session is down, run: kubectl metallb peers"),
+      description: "To see why the session is down, run: metallb peers"),
     Rule(
       name: "MetalLBRouterLost", expression: "max by (peer) (metallb_bgp_session_up) == 0",
       severity: "critical", summary: "All BGP sessions with {{ $labels.peer }} are down",
-      description: "To see why the session is down on each node, run: kubectl metallb peers"),
+      description: "To see why the session is down on each node, run: metallb peers"),
+    Rule(
+      name: "MetalLBBGPRoutesNotSent", expression: "metallb_bgp_unsent_families > 0",
+      duration: "5m",
+      summary: "{{ $labels.pod }} cannot send its IPv4 or IPv6 routes to a peer",
+      description: "To see the peer and the cause, run: metallb status --problems"),
     Rule(
       name: "MetalLBBFDSessionDown", expression: "metallb_bfd_session_up == 0",
       summary: "BFD session between {{ $labels.pod }} and {{ $labels.peer }} is down",
-      description: "To see why the session is down, run: kubectl metallb peers"),
+      description: "To see why the session is down, run: metallb peers"),
   ]
 }

@@ -22,14 +22,18 @@ enum WebhookServerDeployment {
     container.command = ["/controller"]
     container.args =
       [
-        "--webhook-mode=onlywebhook", "--port=9120", "--health-probe-port=17472",
+        "--webhook-mode=onlywebhook", "--port=\(OperatorDeployment.metricsPort)",
+        "--health-probe-port=17472",
         "--log-level=info",
       ]
       + installation.certificateArguments
     container.env =
       [EnvVar(name: "METALLB_POD_NAME", fieldPath: "metadata.name"), .serviceAccount]
       + tlsVariables
-    container.ports = [.tcp("webhook", WebhookServerNames.port), .tcp("metricshttps", 9120)]
+    container.ports = [
+      .tcp("webhook", WebhookServerNames.port),
+      .tcp("metricshttps", OperatorDeployment.metricsPort),
+    ]
     container.setProbes(port: 17472)
     container.securityContext = .restricted()
     return container

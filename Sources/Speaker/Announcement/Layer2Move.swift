@@ -14,6 +14,8 @@ package struct Layer2Move: Sendable, Hashable {
   /// An upper bound for the outage, measured from when the previous owner was last seen. Nil if that node was
   /// never seen.
   package var outage: Duration?
+  /// The addresses that had not already moved here with another Service that shares them.
+  package var newAddresses: [IPAddress] = []
 
   /// Describes how a former member left.
   package struct Departure: Sendable, Hashable {
@@ -49,6 +51,8 @@ package struct Layer2MoveHistory: Sendable {
   /// The recent moves, oldest first.
   package private(set) var moves: [Layer2Move] = []
   private var latestByService: [NamespacedName: Layer2Move] = [:]
+  /// The addresses that have moved to this node and have not been withdrawn since.
+  private var movedAddresses: Set<IPAddress> = []
   /// The time of each Service's first announcement. Includes only Services that this node has announced since
   /// startup, and only while their previous owner is unknown.
   private var initialAnnouncementTimes: [NamespacedName: Timestamp] = [:]
@@ -70,6 +74,7 @@ package struct Layer2MoveHistory: Sendable {
     now: (instant: ContinuousClock.Instant, time: Timestamp),
     departure: (String) -> Layer2Move.Departure?, isDrained: (String) -> Bool
   ) -> Layer2Move? {
+    movedAddresses.subtract(change.previousAddresses.filter { !change.addresses.contains($0) })
     guard change.outcome.announcement != nil else {
       latestByService[service] = nil
       initialAnnouncementTimes[service] = nil
@@ -94,8 +99,7 @@ package struct Layer2MoveHistory: Sendable {
       service: service, addresses: change.addresses, previousOwner: previous, cause: cause,
       time: now.time,
       outage: outage)
-    add(move)
-    return move
+    return add(move)
   }
 
   /// Records which node announced a Service when this node started. Only the first call has an effect.
@@ -111,13 +115,16 @@ package struct Layer2MoveHistory: Sendable {
     let move = Layer2Move(
       service: service, addresses: addresses, previousOwner: previous, cause: .start, time: time,
       outage: .zero)
-    add(move)
-    return move
+    return add(move)
   }
 
-  private mutating func add(_ move: Layer2Move) {
+  private mutating func add(_ move: Layer2Move) -> Layer2Move {
+    var move = move
+    move.newAddresses = move.addresses.filter { !movedAddresses.contains($0) }
+    movedAddresses.formUnion(move.addresses)
     latestByService[move.service] = move
     moves.append(move)
     if moves.count > Self.capacity { moves.removeFirst() }
+    return move
   }
 }

@@ -211,7 +211,7 @@ package struct Layer2Policy: Sendable, Hashable {
   }
 
   /// Returns the union of the interfaces of all advertisements that select a node.
-  private func interfaces(
+  func interfaces(
     of advertisements: [ConfiguredL2Advertisement], node: String, _ cluster: ClusterView
   ) -> NameSelection {
     let labels = cluster.nodes[node]?.labels ?? [:]

@@ -6,7 +6,7 @@ package enum ServiceAnnouncementState: String, Sendable, Hashable, CaseIterable 
   case waiting
   /// No endpoint is ready, so no node announces the Service.
   case idle
-  /// The Service has an address, but no node may announce it.
+  /// The Service has an address that no node announces.
   case unannounced
 }
 

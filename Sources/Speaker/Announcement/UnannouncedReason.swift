@@ -5,6 +5,13 @@ package import ClusterConfiguration
 /// Each speaker normally decides only for its own node, so one speaker evaluates this for the whole cluster.
 package struct UnannouncedReason: Sendable, Hashable, CustomStringConvertible {
   package var description: String
+  /// Whether the Service's other addresses may be announced.
+  package private(set) var concernsOneAddress = false
+
+  init(ofOneAddress description: String) {
+    self.description = description
+    concernsOneAddress = true
+  }
 
   /// Determines why no node announces a Service.
   ///

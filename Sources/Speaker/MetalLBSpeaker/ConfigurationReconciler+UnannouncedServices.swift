@@ -9,6 +9,8 @@ import Timekeeping
 extension ConfigurationReconciler {
   /// The state of ``Key/deferredChecks(_:)``.
   struct DeferredCheckState {
+    /// The interfaces that were interrupted when the nodes last changed.
+    var interruptedInterfaces: [String: [String]] = [:]
     fileprivate var labelsByService: [NamespacedName: SpeakerMetrics.ServiceLabels] = [:]
     fileprivate var counts: [SpeakerMetrics.ServiceLabels: Int] = [:]
     /// The Services that no node announces, each with the reason and the time when its next report is due.
@@ -62,12 +64,13 @@ extension ConfigurationReconciler {
     if due <= now {
       due = now + Self.unannouncedReportInterval
       if let service = informers.services.store[key] {
+        let subject = reason.concernsOneAddress ? "an address of the Service" : "the Service"
         logger.warning(
-          "no node is announcing the Service",
+          "no node is announcing \(subject)",
           metadata: [LogKey.service: "\(key)", LogKey.reason: "\(reason)"])
         recorder.record(
           .warning, reason: EventReason.notAnnounced.rawValue,
-          "no node is announcing the Service: \(reason)", on: service)
+          "no node is announcing \(subject): \(reason)", on: service)
       }
     }
     deferredCheckState.unannouncedServices[key] = (reason, due)

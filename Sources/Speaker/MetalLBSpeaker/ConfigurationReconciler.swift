@@ -19,6 +19,8 @@ actor ConfigurationReconciler: Reconciler {
     case deferredChecks(NamespacedName)
     /// Queues the deferred checks of every Service.
     case allDeferredChecks
+    /// Queues ``allDeferredChecks`` if a link has failed or recovered without affecting any election.
+    case interruptedInterfaces
   }
 
   /// The delay before a Service's deferred checks. It gives the controller time to assign an address, and other nodes
@@ -58,6 +60,7 @@ actor ConfigurationReconciler: Reconciler {
     core.configurationChecks.subscribe { [queue] in queue.add(.configurationCheck) }
     core.serviceChanges.subscribe { [self] in scheduleDeferredChecks(for: $0) }
     core.nodeChanges.subscribe { [queue] affectsAllServices in
+      queue.add(.interruptedInterfaces)
       guard affectsAllServices else { return }
       queue.add(.allDeferredChecks, after: Self.deferredCheckDelay, priority: -1)
     }
@@ -83,6 +86,11 @@ actor ConfigurationReconciler: Reconciler {
     case .configuration: loadConfiguration()
     case .configurationCheck: checkConfiguration()
     case .deferredChecks(let service): performDeferredChecks(for: service)
+    case .interruptedInterfaces:
+      let current = core.read { $0.interruptedInterfaces }
+      if exchange(&deferredCheckState.interruptedInterfaces, with: current) != current {
+        queue.add(.allDeferredChecks, after: Self.deferredCheckDelay, priority: -1)
+      }
     case .allDeferredChecks:
       for service in informers.services.store.keys {
         scheduleDeferredChecks(for: service, after: .zero)

@@ -199,7 +199,9 @@ actor CoreReconciler: Reconciler {
     case .updateStatus(let service): layer2.statusWriter.schedule(service)
     case .nodeFailed(let name):
       layer2.events.recordNodeNotServing(name, informers.node(named: name))
-    case .conflict(let event, let services): layer2.events.record(event, on: services)
+    case .conflict(let event, let services):
+      layer2.events.record(event, on: services)
+      for service in services { core.serviceChanges.send(service) }
     case .interfacesOmitted: layer2.events.logOmittedInterfaces()
     case .shutdownBegan(let reason, let transferCount):
       logger.info("shutting down", metadata: [LogKey.reason: "\(reason)"])

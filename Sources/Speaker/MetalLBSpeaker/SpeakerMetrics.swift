@@ -57,6 +57,11 @@ struct SpeakerMetrics: Sendable {
     if count == 0, labels.pool != nil { gauge.destroy() } else { gauge.record(count) }
   }
 
+  /// Records the number of pairs of a peer and an IP family whose routes cannot be sent.
+  func recordUnsentFamilies(_ count: Int) {
+    Gauge(label: "metallb_bgp_unsent_families", factory: factory).record(count)
+  }
+
   /// Updates a Service's `metallb_speaker_announced` series for one protocol to match its new addresses.
   func updateAnnouncedGauges(
     _ service: NamespacedName, protocolName: String, from old: [IPAddress], to new: [IPAddress]

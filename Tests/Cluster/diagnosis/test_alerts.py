@@ -5,18 +5,20 @@ The marker's `panels` maps titles to a comparison that the panel must satisfy at
 
 import contextlib
 import json
+import pathlib
 import re
+import signal
 import time
 
 import pytest
 
-from harness import NAMESPACE
+from harness import NAMESPACE, faults
 from harness.api import metallb_object, new_object
 from harness.commands import run
 from harness.faults import address_on, changed, dropping, excluded, filtering, isolated
 from harness.installation import Installation, advertised_pool
-from harness.prometheus import Prometheus, panels, rules
-from harness.traffic import wait_until_serving
+from harness.prometheus import DASHBOARD, Prometheus, panels, rules
+from harness.traffic import fetch, wait_until_serving
 from harness.waiting import wait_until
 
 NO_NODE = {"rack": "none"}
@@ -41,8 +43,16 @@ def installation(lab):
 
 
 @pytest.fixture
-def check(request, lab, installation):
-    """Starts a new Prometheus server, and provides a function that compares its state with the test's marker."""
+def prometheus(lab, installation):
+    with Prometheus(lab, speedup=10) as prometheus:
+        prometheus.wait_until_silent()
+        prometheus.read_fired()
+        yield prometheus
+
+
+@pytest.fixture
+def check(request, prometheus):
+    """Provides a function that compares the state of a new Prometheus server with the test's marker."""
     marker = request.node.get_closest_marker("fires")
     expected = set(marker.args)
     fired = set()
@@ -60,10 +70,7 @@ def check(request, lab, installation):
         for title, comparison in marker.kwargs["panels"].items():
             assert prometheus.shows(title, comparison)
 
-    with Prometheus(lab, speedup=10) as prometheus:
-        prometheus.wait_until_silent()
-        prometheus.read_fired()
-        yield check
+    return check
 
 
 def service(name, pool, **spec):
@@ -71,8 +78,8 @@ def service(name, pool, **spec):
     return new_object("v1", "Service", name, annotations={"metallb.io/address-pool": pool}, spec=defaults | spec)
 
 
-def move_and_return(lab, fault, pause=0):
-    address = lab.address()
+def move_and_return(lab, fault, pause=0, address=None):
+    address = address or lab.address()
     node = lab.owner(address)
     with fault(lab, node):
         wait_until(lambda: lab.cached_owner(address) not in (node, None), "another node takes over")
@@ -88,6 +95,70 @@ def test_every_alert_and_panel_has_a_scenario():
     assert {title for marker in scenarios for title in marker.kwargs["panels"]} == set(panels())
 
 
+def color(title, value):
+    """Returns the color that a panel configures for a value, or for missing data if the value is None."""
+    [panel] = [panel for panel in json.loads(DASHBOARD.read_text())["panels"] if panel["title"] == title]
+    field = panel["fieldConfig"]["defaults"]
+    if panel["type"] == "heatmap":
+        return panel["options"]["color"]["scheme"]
+    for mapping in field.get("mappings", []):
+        if value is None and mapping["options"].get("match") == "null+nan":
+            return mapping["options"]["result"]["color"]
+        if str(value) in mapping["options"]:
+            return mapping["options"][str(value)]["color"]
+    if field["color"]["mode"] == "thresholds":
+        return [step["color"] for step in field["thresholds"]["steps"] if (step["value"] or 0) <= (value or 0)][-1]
+    return field["color"].get("fixedColor", field["color"]["mode"])
+
+
+@pytest.mark.ci
+def test_no_panel_leaves_its_colors_to_grafana():
+    """By default, Grafana shows low values and missing data in green."""
+    problems = [
+        "Unannounced Services",
+        "Pending Services",
+        "Split-brain addresses",
+        "BGP sessions down",
+        "Pods with stale configuration",
+    ]
+    expected = (
+        dict.fromkeys(panels(), ["palette-classic"] * 3)
+        | dict.fromkeys([*problems, "Pool usage"], ["gray", "green", "red"])
+        | dict.fromkeys(["Ready speakers", "Announced addresses", "BGP session state"], ["gray", "red", "green"])
+        | {
+            "Announcing node per address": ["gray", "gray", "blue"],
+            "Announcements by node": ["text"] * 3,
+            "Failover duration": ["Oranges"] * 3,
+        }
+    )
+    assert {title: [color(title, value) for value in (None, 0, 1)] for title in panels()} == expected
+
+
+def check_process_metrics(lab, prometheus, pod):
+    [pid] = lab.pod_processes(pod)
+    resident, virtual, cpu_seconds, age = map(int, run(f"ps -o rss=,vsz=,times=,etimes= -p {pid}").split())
+    expected = {
+        "cpu_seconds_total": (cpu_seconds, 2),
+        "start_time_seconds": (time.time() - age, 3),
+        "resident_memory_bytes": (resident * 1024, resident * 256),
+        "virtual_memory_bytes": (virtual * 1024, virtual * 256),
+        "virtual_memory_max_bytes": (float(2**64), 0),
+        "open_fds": (len(list(pathlib.Path(f"/proc/{pid}/fd").iterdir())), 3),
+        "max_fds": (int(re.search(r"open files +(\d+)", pathlib.Path(f"/proc/{pid}/limits").read_text())[1]), 0),
+    }
+    for name, (value, tolerance) in expected.items():
+        assert prometheus.query(f'abs(process_{name}{{pod="{pod["metadata"]["name"]}"}} - {value}) <= {tolerance}')
+    return True
+
+
+@pytest.mark.ci
+def test_every_component_exports_its_resource_usage(lab, prometheus):
+    for pod in lab.api.list("Pod", NAMESPACE):
+        wait_until(
+            lambda: check_process_metrics(lab, prometheus, pod), "the metrics agree with ps", 20, tolerating=(AssertionError,)
+        )
+
+
 @pytest.mark.ci
 def test_only_one_alert_remains_without_speakers(lab, installation):
     with Prometheus(lab, speedup=60) as prometheus:
@@ -98,7 +169,7 @@ def test_only_one_alert_remains_without_speakers(lab, installation):
 
 
 @fires(
-    panels={"Announced addresses": "> 4", "Advertised prefixes": "> 2", "UPDATE messages sent": "> 0"}
+    panels={"Ready speakers": "== 3", "Announced addresses": "> 4", "Advertised prefixes": "> 2", "UPDATE messages sent": "> 0"}
     | dict.fromkeys(["Announcements by node", "Announcing node per address", "Addresses per node", "ARP and NDP traffic"], "> 0")
 )
 def test_new_services(lab, check):
@@ -142,6 +213,22 @@ def test_one_failover(lab, check):
     check()
 
 
+@fires()
+def test_one_failover_of_a_shared_address(lab, installation, prometheus, check):
+    address = lab.address(-5)
+    services = [service(f"shared-{port}", "one", ports=[{"port": port, "targetPort": 8080}]) for port in range(80, 86)]
+    for item in services:
+        item["metadata"]["annotations"]["metallb.io/allow-shared-ip"] = "key"
+    with lab.api.applied(*advertised_pool("one", address), *services):
+        for item in services:
+            installation.announcing_node(item["metadata"]["name"])
+        move_and_return(lab, isolated, address=address)
+        check()
+        assert prometheus.query(f'sum(metallb_layer2_takeovers_total{{ip="{address}",cause="death"}}) == 1')
+        assert prometheus.query('sum(metallb_layer2_failover_seconds_count) == sum(metallb_layer2_takeovers_total{ip!~".*:.*"})')
+        assert prometheus.query('metallb_allocator_addresses_in_use_total{pool="one"} == 1')
+
+
 @fires("AddressFlapping")
 def test_repeated_failovers(lab, check):
     for _ in range(4):
@@ -180,6 +267,56 @@ def test_no_eligible_node(lab, check):
         check()
 
 
+def check_outage(prometheus, address, fault):
+    """Checks that the alert and all speakers agree with the client, during a fault and after it."""
+    wait_until_serving([address])
+    with fault:
+        wait_until(lambda: not fetch(address, as_new_client=True), "the client fails")
+        counts = 'count(metallb_speaker_services{state="unannounced"} == 1) == 3'
+        wait_until(lambda: prometheus.query(counts), "every speaker counts the Service as unannounced", 30)
+        prometheus.wait(lambda: prometheus.alerts("pending|firing") == {"MetalLBServiceNotAnnounced"}, "one alert is active")
+    wait_until_serving([address])
+    prometheus.wait_until_silent()
+
+
+@pytest.mark.parametrize(
+    ("name", "edited", "fields"),
+    [
+        pytest.param("web", "L2Advertisement/layer2", {"interfaces": ["eth9"]}, id="interface", marks=pytest.mark.ci),
+        pytest.param("routed", "BGPAdvertisement/bgp", {"peers": ["unknown"]}, id="peer"),
+        pytest.param("routed", "BGPPeer/router", {"nodeSelectors": [{"matchLabels": NO_NODE}]}, id="peer_selector"),
+        pytest.param("routed", "BGPPeer/router", {"dualStackAddressFamily": False}, id="peer_family"),
+    ],
+)
+@pytest.mark.release
+def test_eligible_nodes_that_cannot_announce(lab, prometheus, name, edited, fields):
+    _, ipv6 = lab.api.wait_for_addresses(name)
+    check_outage(prometheus, ipv6, lab.api.patched(*edited.split("/"), **fields))
+
+
+@pytest.mark.release
+def test_interfaces_without_ipv6(lab, prometheus):
+    @contextlib.contextmanager
+    def without_link_local_addresses():
+        with contextlib.ExitStack() as cleanup:
+            for node in lab.nodes:
+                address = re.search(r"fe80\S+", lab.on(node, "ip address show eth0"))[0]
+                lab.on(node, f"ip address delete {address} dev eth0")
+                cleanup.callback(lab.on, node, f"ip address add {address} dev eth0 nodad")
+            yield
+
+    check_outage(prometheus, lab.address(version=6), without_link_local_addresses())
+
+
+@pytest.mark.release
+def test_network_on_which_no_node_has_a_carrier(lab, prometheus):
+    def set_ports(state):
+        lab.on("switch", "; ".join(f"ip link set {node}-eth1 {state}" for node in lab.nodes))
+
+    with faults.second_network(lab), lab.api.applied(*advertised_pool("second", faults.SECOND_ADDRESS), service("new", "second")):
+        check_outage(prometheus, faults.SECOND_ADDRESS, changed(set_ports, "down", "up"))
+
+
 @fires("AddressConflict", panels={"Address conflicts": "> 0"})
 def test_address_claimed_by_another_host(lab, check):
     with address_on(lab, "router", f"{lab.address()}/32"):
@@ -187,7 +324,7 @@ def test_address_claimed_by_another_host(lab, check):
         check()
 
 
-@fires("AddressConflict")
+@fires("AddressConflict", "ServiceNotAnnounced")
 def test_requested_address_in_use(lab, check):
     address = lab.address(9)
     with address_on(lab, "router", f"{address}/32"), lab.api.applied(service("new", "layer2", loadBalancerIP=address)):
@@ -207,10 +344,79 @@ def test_blocked_bgp_session(lab, check):
         check()
 
 
-@fires("BGPSessionDown", "RouterLost")
+@fires("BGPSessionDown", "RouterLost", "ServiceNotAnnounced")
 def test_unreachable_router(lab, check):
     with isolated(lab, "router"):
         check()
+
+
+@fires("BGPRoutesNotSent")
+def test_router_that_does_not_negotiate_ipv6(lab, prometheus, check):
+    with faults.router_without_ipv6(lab):
+        check()
+    prometheus.wait_until_silent()
+
+
+@fires()
+def test_rolling_update_of_every_component(check):
+    run(f"kubectl -n {NAMESPACE} rollout restart deployment,daemonset")
+    run(f"kubectl -n {NAMESPACE} rollout status deployment,daemonset --timeout=3m")
+    check()
+
+
+def one_pod_per_component(lab):
+    pods = {pod["metadata"]["labels"]["component"]: pod["metadata"]["name"] for pod in lab.api.list("Pod", NAMESPACE)}
+    assert set(pods) == {"operator", "webhook-server", "controller", "speaker"}
+    return set(pods.values())
+
+
+def alerting_pods(prometheus, alert):
+    return {labels["pod"] for labels in prometheus.query(f'ALERTS{{alertname="MetalLB{alert}",alertstate="firing"}}')}
+
+
+@fires("PodRestarting")
+def test_crash_loop_of_every_component(lab, prometheus):
+    """Other alerts can also fire, because the kubelet's delays are not shortened like those of the rules."""
+    pods = one_pod_per_component(lab)
+    for count in 1, 2, 3:
+        assert alerting_pods(prometheus, "PodRestarting") == set()
+        for name in pods:
+            pids = wait_until(lambda: lab.pod_processes(lab.api.get("Pod", name, NAMESPACE)), f"{name} runs")
+            faults.send(signal.SIGKILL, pids)
+        restarted = f"changes(process_start_time_seconds[1h]) == {count}"
+        prometheus.wait(lambda: len(prometheus.query(restarted)) == len(pods), "the Pods are back")
+    prometheus.wait(lambda: alerting_pods(prometheus, "PodRestarting") == pods, "each Pod has an alert")
+    run(["kubectl", "-n", NAMESPACE, "delete", "pods", *pods])
+    prometheus.wait_until_silent()
+
+
+@fires("PodDown")
+def test_speaker_that_does_not_start(lab, installation, prometheus, check):
+    name = installation.speakers()[0]["metadata"]["name"]
+    run(f"kubectl -n {NAMESPACE} set image pod/{name} speaker=localhost/missing:1")
+    check()
+    assert alerting_pods(prometheus, "PodDown") == {name}
+    lab.api.delete("Pod", name, NAMESPACE)
+    prometheus.wait_until_silent()
+
+
+@fires("OperatorAbsent", "WebhookServerAbsent")
+def test_no_operator_and_no_webhook_server(prometheus, check):
+    deployments = "deployment -l 'component in (operator, webhook-server)'"
+    with changed(lambda count: run(f"kubectl -n {NAMESPACE} scale {deployments} --replicas={count}"), 0, 1):
+        check()
+    run(f"kubectl -n {NAMESPACE} rollout status {deployments} --timeout=3m")
+    prometheus.wait_until_silent()
+
+
+@fires("InstallationDegraded")
+def test_speaker_that_a_quota_rejects(lab, installation, prometheus, check):
+    """Prometheus has no target for a Pod that does not exist."""
+    with lab.api.applied(new_object("v1", "ResourceQuota", "full", NAMESPACE, spec={"hard": {"pods": "0"}})):
+        wait_until(lambda: lab.api.get("ResourceQuota", "full", NAMESPACE)["status"], "the quota is in effect")
+        installation.delete_speakers("node-1")
+        check()
+    prometheus.wait_until_silent()
 
 
 @fires("BFDSessionDown")
@@ -239,7 +445,7 @@ def test_no_controller(lab, check):
         check()
 
 
-@fires("SpeakersAbsent", panels={"Announced addresses": "== 0"})
+@fires("SpeakersAbsent", panels={"Ready speakers": "== 0", "Announced addresses": "== 0"})
 def test_no_speakers(lab, check):
     with lab.api.patched("MetalLB", "metallb", nodeSelector=NO_NODE):
         check()

@@ -9,7 +9,6 @@ Each Service is named after its pool. node-1 announces all layer 2 addresses, an
 import concurrent.futures
 import ipaddress
 import json
-import pathlib
 import re
 
 import pytest
@@ -17,7 +16,16 @@ import pytest
 from harness import ROOT
 from harness.api import metallb_object, new_object
 from harness.commands import run
-from harness.faults import SECOND_ADDRESS, changed, filtering, ip_entry, second_network, sysctl, unschedulable
+from harness.faults import (
+    SECOND_ADDRESS,
+    changed,
+    filtering,
+    ip_entry,
+    router_without_ipv6,
+    second_network,
+    sysctl,
+    unschedulable,
+)
 from harness.installation import Installation
 from harness.lab import ROUTED
 from harness.traffic import wait_until_serving
@@ -128,14 +136,8 @@ def test_status_accepts_address_that_other_software_announces(lab, installation)
 
 
 def test_finds_router_that_does_not_negotiate_ipv6(lab, installation, expect):
-    def configure(file):
-        lab.birdc(f'configure "{file}"')
-
-    root = pathlib.Path(f"/proc/{lab.processes('router', 'bird')[0]}/root")
-    start, template, rest = (root / "etc/bird/bird.conf").read_text().partition("template bgp")
-    (root / "run/bird/ipv4.conf").write_text(start + template + re.sub(r"(?m)^ *ipv6 .*$", "", rest))
     ipv4, ipv6 = lab.api.wait_for_addresses("bgp")
-    with changed(configure, "/run/bird/ipv4.conf", "/etc/bird/bird.conf"):
+    with router_without_ipv6(lab):
         lab.wait_for_routes([ipv6], 0)
         lab.wait_for_routes([ipv4])
         installation.cli.attempt("peers --wait 1m")

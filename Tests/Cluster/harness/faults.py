@@ -3,6 +3,7 @@
 import contextlib
 import itertools
 import os
+import pathlib
 import re
 import signal
 
@@ -118,6 +119,14 @@ def without_pod_routes(lab, node):
     blackholes = "\n".join(f"ip route replace blackhole {prefix}" for prefix, _ in routes)
     originals = "\n".join(f"ip route replace {prefix} {next_hop}" for prefix, next_hop in routes)
     return changed(lambda script: lab.on(node, script), blackholes, originals)
+
+
+def router_without_ipv6(lab):
+    """Makes the router negotiate only IPv4 routes."""
+    root = pathlib.Path(f"/proc/{lab.processes('router', 'bird')[0]}/root")
+    start, template, rest = (root / "etc/bird/bird.conf").read_text().partition("template bgp")
+    (root / "run/bird/ipv4.conf").write_text(start + template + re.sub(r"(?m)^ *ipv6 .*$", "", rest))
+    return changed(lambda file: lab.birdc(f'configure "{file}"'), "/run/bird/ipv4.conf", "/etc/bird/bird.conf")
 
 
 def network_unavailable(lab, node):

@@ -45,7 +45,7 @@ def panels():
 
 
 class Prometheus(contextlib.ExitStack):
-    """Scrapes the controller and the speakers from the control plane's host, which has routes to the Pods.
+    """Scrapes all components from the control plane's host, which has routes to the Pods.
 
     Prometheus waits five seconds before its first scrape. To save that time, start it before you create the Services.
     """
@@ -70,7 +70,9 @@ class Prometheus(contextlib.ExitStack):
     def _pods(self):
         """Returns the address of each Pod by name, or None if the Pod has no address yet."""
         path = self._api.path("Pod", namespace=NAMESPACE)
-        pods = self._api.request("GET", path, label_selector="component in (controller, speaker)", _request_timeout=2)
+        pods = self._api.request(
+            "GET", path, label_selector="component in (controller, speaker, operator, webhook-server)", _request_timeout=2
+        )
         return {pod["metadata"]["name"]: pod["status"].get("podIP") for pod in pods["items"]}
 
     def _discover(self):

@@ -151,6 +151,38 @@ def test_handover_is_not_reported_while_a_node_bypasses_netfilter(lab, services)
         wait_until(lambda: not is_covered("web") and held_connections(node) is None, "the reports change", 40, interval=3)
 
 
+@pytest.mark.parametrize(
+    ("interface", "lookup", "survives"),
+    [("eth0", "saddr . mark . iif", True), ("eth1", "saddr . mark", True), ("eth1", "saddr . mark . iif", False)],
+    ids=["one_network", "loose", "strict"],
+)
+def test_the_report_matches_the_effect_of_an_ipv6_reverse_path_filter(lab, services, interface, lookup, survives):
+    """Uses the rules of firewalld's `IPv6_rpfilter`. The client is its own router, so that it can choose the node."""
+    address = services.routed[1]
+    source = "2001:db8:113::2"
+    rules = ["icmpv6 type nd-neighbor-solicit accept", f"meta nfproto ipv6 fib {lookup} oif missing drop"]
+
+    def through_node(number):
+        return faults.ip_entry(
+            lab, "client", "route", f"{address} via fe80::a{number} dev {interface} src {source} metric {number}"
+        )
+
+    with faults.second_network(lab), faults.address_on(lab, "client", f"{source}/128 nodad"), contextlib.ExitStack() as stack:
+        for number, host in enumerate(["client", *lab.nodes]):
+            stack.enter_context(faults.ip_entry(lab, host, "address", f"fe80::a{number}/64 dev {interface} nodad"))
+        for node in lab.nodes:
+            stack.enter_context(faults.ip_entry(lab, node, "route", f"{source} via fe80::a0 dev {interface}"))
+            stack.enter_context(faults.filtering(lab.netns(node), "prerouting", *rules, priority=10))
+        with through_node(2), Streams([address]) as streams:
+            time.sleep(20)  # The speakers look up their clients every 15 s.
+            assert streams.broken() == {}
+            with through_node(1):
+                time.sleep(1)
+                assert streams.broken(patience=10) == ({} if survives else {address: 30})
+            wait_until(lambda: is_covered("routed") == survives, "explain agrees with the client", 30, interval=3)
+    wait_until(lambda: is_covered("routed"), "handover covers the Service again", interval=3)
+
+
 @in_both_proxy_modes
 def test_downloads_complete_over_a_path_with_a_smaller_mtu(lab, services, proxy):
     """The ICMP errors must come from beyond the ECMP router, so the client becomes the router of a remote network."""

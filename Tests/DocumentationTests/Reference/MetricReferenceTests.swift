@@ -20,6 +20,15 @@ import Testing
 
   private static let sections: [(title: String, introduction: String, metrics: [Metric])] = [
     (
+      "Process",
+      "The operator, the webhook server, the controller, the speakers and the `frr-metrics` container export these metrics.",
+      [Metric(name: "process_cpu_seconds_total", type: "counter", labels: [], note: "")]
+        + [
+          "start_time_seconds", "resident_memory_bytes", "virtual_memory_bytes",
+          "virtual_memory_max_bytes", "open_fds", "max_fds",
+        ].map { Metric(name: "process_\($0)", type: "gauge", labels: [], note: "") }
+    ),
+    (
       "Configuration", "The controller and the speakers export these metrics.",
       [
         gauge("k8s_client_config_loaded_bool"),
@@ -55,7 +64,7 @@ import Testing
         gauge(
           "speaker_services", "state", "pool",
           note:
-            "The state is `announced`, `waiting` (the Service has no address), `idle` (it has no ready endpoints), or `unannounced` (no node can announce it). The `pool` label is set only for unannounced Services. Every speaker counts all Services, so aggregate this metric with `max` instead of `sum`."
+            "The state is `announced`, `waiting` (the Service has no address), `idle` (it has no ready endpoints), or `unannounced` (one of its addresses has no eligible node, no working interface or no BGP session, or is used by another host). The `pool` label is set only for unannounced Services. Every speaker counts all Services, so aggregate this metric with `max` instead of `sum`."
         ),
       ]
     ),
@@ -68,7 +77,7 @@ import Testing
         counter(
           "layer2_takeovers_total", "ip", "cause",
           note:
-            "The cause is `death`, `shutdown`, `drain`, `configuration` (which includes rebalancing), or `start`."
+            "The cause is `death`, `shutdown`, `drain`, `configuration` (which includes rebalancing), or `start`. An address that several Services share counts once."
         ),
         Metric(name: "metallb_layer2_failover_seconds", type: "histogram", labels: [], note: ""),
         counter("layer2_conflicts_total", "ip", "claimant"),
@@ -113,6 +122,11 @@ import Testing
       [
         gauge("bgp_session_up", "peer"), gauge("bgp_announced_prefixes_total", "peer"),
         gauge(
+          "bgp_unsent_families",
+          note:
+            "Either the router did not negotiate the family, or the node has no next hop for it. Only the `native` backend detects this."
+        ),
+        gauge(
           "bgp_pending_prefixes_total", "peer",
           note:
             "This includes the prefixes that are already advertised. Only the `native` backend exports this metric."
@@ -147,6 +161,7 @@ import Testing
       "Operator", "The operator exports these metrics.",
       [
         gauge("operator_leader_bool"),
+        gauge("operator_degraded_bool", note: "The reason `NodesNotReady` is not counted."),
         counter(
           "operator_reconciles_total", "reconciler", "result",
           note:

@@ -24,8 +24,9 @@ import Testing
     _ onListening: @escaping @Sendable (Int) async -> Void
   ) -> MetricsEndpoint {
     MetricsEndpoint(
-      address: .loopback(port: 0), security: security, registry: registry, authorizer: authorizer,
-      logger: Logger(label: "test"), onListening: onListening)
+      address: .loopback(port: 0), security: security, authorizer: authorizer,
+      logger: Logger(label: "test"), onListening: onListening
+    ) { registry.render() }
   }
 
   static func clientConfiguration(trusting certificate: ServingCertificate) -> TLSConfiguration {

@@ -256,7 +256,7 @@ import Testing
     input.environment = try OperatorEnvironment(variables: variables)
     let labels = try Workloads.render(input).filter { Monitors.kinds.contains($0.resource) }
       .map { $0.value[path: ["metadata", "labels", "release"]]?.stringValue }
-    #expect(labels == ["monitors", "monitors", "rules"])
+    #expect(labels == ["monitors", "monitors", "monitors", "monitors", "rules"])
 
     variables["MONITOR_LABELS"] = "release"
     let error = OperatorEnvironmentError(

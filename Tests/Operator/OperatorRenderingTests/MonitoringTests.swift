@@ -106,11 +106,11 @@ import Testing
 
   @Test func `Alerts and the dashboard use only metrics that some process exports`() throws {
     let alerts = try Self.alerts()
-    #expect(alerts.count == 17)
+    #expect(alerts.count == 23)
     let expressions =
       try Self.dashboardExpressions() + alerts.compactMap { $0["expr"]?.stringValue }
     for expression in expressions {
-      for match in expression.matches(of: /\bmetallb_\w+/) {
+      for match in expression.matches(of: /\b(?:metallb|process)_\w+/) {
         let name = String(match.output).replacing(/_bucket$/, with: "")
         #expect(MetricHelp.texts[name] != nil, "\(name) in \(expression)")
       }
@@ -175,10 +175,10 @@ import Testing
     }
   }
 
-  @Test func `Every alert description includes a command for more information`() throws {
+  @Test func `Every alert description includes the command that the quick start installs`() throws {
     for alert in try Self.alerts() {
       let text = alert[path: ["annotations", "description"]]?.stringValue ?? ""
-      #expect(text.contains("kubectl metallb "), "\(text)")
+      #expect(text.contains("run: metallb "), "\(text)")
     }
   }
 

@@ -60,7 +60,24 @@ import Testing
     }
     input.environment.monitors = .services
     let names = try Workloads.render(input).map(\.name.name)
-    #expect(Set(names.filter { !$0.contains("controller") }) == [WriteRestrictions.name])
+    #expect(
+      Set(names.filter { !$0.contains(/controller|operator-monitor|webhook-server-monitor/) }) == [
+        WriteRestrictions.name, ObjectName.metricsTokenSecret,
+      ])
+  }
+
+  @Test func `OpenShift's Prometheus sends its own token only to verified servers`() throws {
+    var input = try WorkloadsTests.input(.openshift) { _ in }
+    input.environment.monitors = .services
+    let endpoints = try Workloads.render(input).flatMap {
+      $0.value[path: ["spec", "endpoints"]]?.arrayValue ?? []
+    }
+    try #require(!endpoints.isEmpty)
+    for endpoint in endpoints {
+      let isVerified = endpoint[path: ["tlsConfig", "insecureSkipVerify"]] == .bool(false)
+      #expect((endpoint["bearerTokenFile"] != nil) == isVerified)
+      #expect((endpoint["authorization"] == nil) == isVerified)
+    }
   }
 
   @Test func `Our speaker gets the gratuitous ARP interval as a flag`() throws {
@@ -360,18 +377,27 @@ import Testing
         "+Service controller-monitor-service", "+Service speaker-monitor-service",
         "+Service frr-k8s-monitor-service", "+ServiceMonitor controller-monitor",
         "+ServiceMonitor speaker-monitor", "+ServiceMonitor frr-k8s-monitor",
+        "+Service metallb-operator-monitor-service", "+ServiceMonitor metallb-operator-monitor",
+        "+Service metallb-webhook-server-monitor-service",
+        "+ServiceMonitor metallb-webhook-server-monitor",
       ]
     ) { $0.monitors = .services },
     environment(
       "DEPLOY_SERVICEMONITORS", .frrK8s, .openshift,
       changes: [
         "+ServiceMonitor controller-monitor", "+ServiceMonitor speaker-monitor",
-        "+ServiceMonitor frr-k8s-monitor",
+        "+ServiceMonitor frr-k8s-monitor", "+Secret metrics-token",
+        "+Service metallb-operator-monitor-service", "+ServiceMonitor metallb-operator-monitor",
+        "+Service metallb-webhook-server-monitor-service",
+        "+ServiceMonitor metallb-webhook-server-monitor",
       ]
     ) { $0.monitors = .services },
     environment(
       "DEPLOY_PODMONITORS",
-      changes: ["+Secret metrics-token", "+PodMonitor controller", "+PodMonitor speaker"]
+      changes: [
+        "+Secret metrics-token", "+PodMonitor controller", "+PodMonitor speaker",
+        "+PodMonitor metallb-operator", "+PodMonitor metallb-webhook-server",
+      ]
     ) { $0.monitors = .pods },
     environment("DEPLOY_PROMETHEUSRULES", changes: ["+PrometheusRule metallb"]) {
       $0.createsPrometheusRules = true

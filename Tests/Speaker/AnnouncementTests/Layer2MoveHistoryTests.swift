@@ -70,6 +70,22 @@ import Testing
     #expect(history.moves.count == 1)
   }
 
+  @Test func `Each move of a shared address counts once`() {
+    let ownedByOther = Layer2Ownership.Outcome.withheld(.ownedByOtherNode("worker-1"))
+    let arrival = ownershipChange(from: ownedByOther)
+    var withdrawal = ownershipChange(from: arrival.outcome, to: ownedByOther)
+    withdrawal.previousAddresses = [address]
+    var history = Layer2MoveHistory(startTime: wallClockTime)
+    for change in [arrival, withdrawal, arrival] {
+      let moves = ["web", "mail", "wiki"].compactMap { name in
+        history.record(
+          change, of: NamespacedName(namespace: "shop", name: name), now: (start, wallClockTime),
+          departure: { _ in nil }, isDrained: { _ in false })
+      }
+      #expect(moves.flatMap(\.newAddresses) == change.addresses)
+    }
+  }
+
   @Test func `The previous owner at startup is recorded only once`() {
     var history = Layer2MoveHistory(startTime: wallClockTime)
     #expect(record(&history, ownershipChange(from: nil)) == nil)

@@ -67,7 +67,12 @@ import Testing
         l2Advertisements: mode == .bgp ? [] : [advertisement],
         bgpAdvertisements: mode == .bgp ? [ConfiguredBGPAdvertisement(source: .testObject)] : [])
       pool.extensions.allowsLocalSharing = allowsLocalSharing
-      send(.configuration(ValidatedConfiguration(pools: [pool])))
+      let peer = BGPPeer(
+        metadata: ObjectMeta(name: "router", namespace: "metallb-system"),
+        spec: BGPPeer.Spec(myASN: 64_500, peerASN: 64_501, peerAddress: "198.51.100.1"))
+      var assembler = ConfigurationAssembler()
+      let peers = assembler.assemble(ConfigurationSources(bgpPeers: [peer])).configuration.peers
+      send(.configuration(ValidatedConfiguration(pools: [pool], peers: peers)))
     }
 
     /// Moves the Pods of a Service, or deletes the Service if `nodes` is nil.

@@ -281,6 +281,35 @@ struct HandoverTableTests {
     }
   }
 
+  @Test func `Only the strict reverse path filters of a firewall are detected`() async throws {
+    let nft = "nft add rule inet firewall prerouting"
+    let cases: [(command: String, families: Set<AddressFamily>)] = [
+      ("\(nft) fib saddr . iif oif missing drop", [.ipv4, .ipv6]),
+      ("\(nft) fib saddr . iif oif exists accept", [.ipv4, .ipv6]),
+      ("\(nft) meta nfproto ipv6 fib saddr . mark . iif oif missing drop", [.ipv6]),
+      ("\(nft) meta nfproto ipv6 fib saddr . mark oif missing drop", []),
+      ("\(nft) fib saddr . iif type local drop", []),
+      ("\(nft) meta mark 4 fib saddr . iif oif missing drop", []),
+      ("iptables-nft -t raw -A PREROUTING -m mark --mark 4/4 -m rpfilter --invert -j DROP", []),
+      ("iptables-nft -t raw -A PREROUTING -m rpfilter --invert -j DROP", [.ipv4]),
+      ("ip6tables-nft -t raw -A PREROUTING -m rpfilter --invert -j DROP", [.ipv6]),
+      ("ip6tables-nft -t raw -A PREROUTING -m rpfilter --loose --invert -j DROP", []),
+    ]
+    try await HandoverNetwork.with(.ipv4) { network in
+      for (command, expected) in cases {
+        try await network[1].run(
+          "nft",
+          "flush ruleset; table inet firewall { chain prerouting { type filter hook prerouting priority 10; }; }"
+        )
+        try await network[1].run("sh", "-c", command)
+        let families = try await NetworkThread.run(name: "rules", in: network[1].networkNamespace) {
+          try NetfilterSocket().reversePathFilterFamilies()
+        }
+        #expect(families == expected, "\(command)")
+      }
+    }
+  }
+
   @Test func `Strict reverse path filtering is detected if clients use another interface`()
     async throws
   {

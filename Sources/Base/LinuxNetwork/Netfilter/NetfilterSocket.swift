@@ -1,4 +1,5 @@
 import CLinuxNetwork
+package import NetworkAddresses
 
 /// A netlink socket for nftables. It belongs to the network namespace of the thread that opened it. Any thread
 /// may use the socket, but not concurrently.
@@ -85,10 +86,22 @@ package struct NetfilterSocket: ~Copyable, Sendable {
       writer.writeMessage(type, flags: NLM_F_DUMP, sequence: 1, family: 0)
       for message in try exchange(writer.bytes, operation: "list chains and rules", isDump: true) {
         switch message.body {
-        case .chain(let chain?), .rule(let chain?): found.append(chain)
+        case .chain(let chain?), .rule(let chain?, _): found.append(chain)
         default: continue
         }
       }
+    }
+    return found
+  }
+
+  /// Returns the families for which a rule in any table does strict reverse path filtering (RFC 3704 §2.2), with
+  /// `fib saddr . iif` or the `rpfilter` match of iptables. Conditions on interfaces and addresses are ignored.
+  package func reversePathFilterFamilies() throws(LinuxError) -> Set<AddressFamily> {
+    var writer = NetfilterWriter()
+    writer.writeMessage(NFT_MSG_GETRULE, flags: NLM_F_DUMP, sequence: 1, family: 0)
+    var found: Set<AddressFamily> = []
+    try exchange(writer.bytes, operation: "list rules", isDump: true) {
+      if case .rule(_, let families) = $0.body { found.formUnion(families) }
     }
     return found
   }

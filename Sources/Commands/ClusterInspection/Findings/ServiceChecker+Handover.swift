@@ -91,7 +91,7 @@ extension ServiceChecker {
       notCoveredCheck(
         "forwarded packets are not known to reach every node that can announce the Service",
         .nextStep(
-          "check that no service proxy, such as Cilium, bypasses netfilter, and set rp_filter to 2 on nodes with several interfaces"
+          "check that no service proxy, such as Cilium, bypasses netfilter, and on nodes with several interfaces, set rp_filter to 2 and make the firewall's reverse path filter loose"
         ))
     case .tooManyNodes:
       notCoveredCheck("too many nodes announce the Service", Self.limitNextHopsAdvice)

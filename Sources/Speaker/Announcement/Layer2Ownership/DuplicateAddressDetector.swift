@@ -108,6 +108,9 @@ package struct DuplicateAddressDetector: Sendable {
     return old?.macAddress != new.macAddress || old?.isAnnounced != new.isAnnounced
   }
 
+  /// Returns whether this node does not announce an address because another host used it first.
+  func isWithheld(_ address: IPAddress) -> Bool { conflicts[address]?.isAnnounced == false }
+
   package func conflict(of address: IPAddress, now: ContinuousClock.Instant) -> Conflict? {
     conflicts[address].flatMap { now - $0.lastSeen < Self.conflictLifetime ? $0 : nil }
   }

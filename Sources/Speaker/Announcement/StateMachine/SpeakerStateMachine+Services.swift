@@ -37,16 +37,6 @@ extension SpeakerStateMachine {
     if case .announced = bgp[key] { true } else { layer2[key]?.announcement != nil }
   }
 
-  /// Returns why no node announces a Service, or nil if one does or this installation does not handle it.
-  package func unannouncedReason(of key: NamespacedName) -> UnannouncedReason? {
-    if case .withheld(let reason) = layer2[key], reason.owner != nil { return nil }
-    guard !isAnnounced(key) else { return nil }
-    var cache = ElectionCache()
-    return UnannouncedReason(
-      snapshot(of: key), cluster: cluster,
-      ignoresExclusionLabel: settings.policy.ignoresExclusionLabel, cache: &cache)
-  }
-
   mutating func setService(
     _ key: NamespacedName, _ info: ServiceInfo?, _ endpoints: UsableEndpoints,
     now: ContinuousClock.Instant

@@ -31,6 +31,8 @@ final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
     case sessions
     /// The peers that have received the routes of some Services may have changed.
     case advertisedPeers
+    /// Counts the IP families whose routes an established session does not carry.
+    case unsentFamilies
   }
 
   struct State {
@@ -123,7 +125,14 @@ final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
     switch key {
 
     case .sessions: reconcileSessions()
-    case .advertisedPeers: await reconcileAdvertisedPeers()
+    case .advertisedPeers:
+      await reconcileAdvertisedPeers()
+      queue.add(.unsentFamilies, after: .seconds(2))
+    case .unsentFamilies:
+      let count = unsentRouteFindings(of: nil).count
+      events.announcementRecorder.metrics.recordUnsentFamilies(count)
+      // A session can gain a next hop without changing its state.
+      if count > 0 { return .requeue(after: .seconds(10)) }
     }
     return .done
   }

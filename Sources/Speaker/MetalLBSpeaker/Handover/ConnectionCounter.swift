@@ -45,19 +45,23 @@ struct ConnectionCounter {
   {
     let interfaces = try NetworkInterface.all()
     var filtered: [LinkAddress: AddressPair] = [:]
-    for link in links where link.address.family == .ipv4 {
-      guard let interface = interfaces.first(where: { $0.has(link) }),
-        ["all", interface.name].compactMap({
-          try? KernelParameter.readInteger("net/ipv4/conf/\($0)/rp_filter")
-        }).max() == 1
-      else { continue }
+    // The ruleset can be large, so it is read only if it matters. If that fails, the link is not known to work.
+    lazy var firewallFamilies = try? NetfilterSocket().reversePathFilterFamilies()
+    for link in links {
+      guard let interface = interfaces.first(where: { $0.has(link) }) else { continue }
       let pairs = (Array(previous.values) + countsByPair.keys).filter {
         links.link(for: $0.service) == link
       }
-      filtered[link] = pairs.prefix(Self.routeLookupLimit).first { pair in
+      let asymmetricPair = pairs.prefix(Self.routeLookupLimit).first { pair in
         guard let route = try? RouteLookup(to: pair.client) else { return false }
         return route.interfaceIndex != interface.index
           && !route.isInternal(interfaces, links: links)
+      }
+      guard let asymmetricPair else { continue }
+      let family = link.address.family
+      let isFilteredByKernel = family == .ipv4 && interface.hasStrictRPFilter
+      if isFilteredByKernel || firewallFamilies?.contains(family) != false {
+        filtered[link] = asymmetricPair
       }
     }
     return filtered
@@ -90,6 +94,13 @@ extension RouteLookup {
 }
 
 extension NetworkInterface {
+  fileprivate var hasStrictRPFilter: Bool {
+    let modes = ["all", name].compactMap {
+      try? KernelParameter.readInteger("net/ipv4/conf/\($0)/rp_filter")
+    }
+    return modes.max() == 1
+  }
+
   fileprivate func has(_ link: LinkAddress) -> Bool {
     addresses.contains { $0.address == link.address }
   }

@@ -99,9 +99,10 @@ struct Layer2EventRecorder: Sendable {
       on: services[key])
   }
 
-  /// Increments the move counter when a Service moves to this node.
+  /// Counts a move to this node. An address that several Services share counts only once.
   func recordMove(_ move: Layer2Move) {
-    for address in move.addresses {
+    guard !move.newAddresses.isEmpty else { return }
+    for address in move.newAddresses {
       incrementCounter(
         "metallb_layer2_takeovers_total",
         dimensions: [("ip", "\(address)"), ("cause", move.cause.metricLabel)])

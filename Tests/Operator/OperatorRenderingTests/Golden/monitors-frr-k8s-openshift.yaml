@@ -1,3 +1,21 @@
+apiVersion: v1
+kind: Secret
+metadata:
+  name: metrics-token
+  namespace: metallb-system
+  annotations:
+    kubernetes.io/service-account.name: metrics-reader
+  labels:
+    metallb.io/inventory: metallb-system
+  ownerReferences:
+  - apiVersion: metallb.io/v1beta1
+    kind: MetalLB
+    name: metallb
+    uid: 7bd84ab2-8ca8-4cf1-8d9d-8e3c5c0b1f5a
+    controller: true
+    blockOwnerDeletion: true
+type: kubernetes.io/service-account-token
+---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
@@ -150,6 +168,76 @@ spec:
   selector:
     matchLabels:
       name: frr-k8s-monitor-service
+---
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  name: metallb-operator-monitor
+  namespace: metallb-system
+  labels:
+    app: metallb
+    component: operator
+    metallb.io/inventory: metallb-system
+  ownerReferences:
+  - apiVersion: metallb.io/v1beta1
+    kind: MetalLB
+    name: metallb
+    uid: 7bd84ab2-8ca8-4cf1-8d9d-8e3c5c0b1f5a
+    controller: true
+    blockOwnerDeletion: true
+spec:
+  endpoints:
+  - port: metricshttps
+    honorLabels: true
+    scheme: https
+    authorization:
+      credentials:
+        name: metrics-token
+        key: token
+    tlsConfig:
+      insecureSkipVerify: true
+  jobLabel: app.kubernetes.io/name
+  namespaceSelector:
+    matchNames:
+    - metallb-system
+  selector:
+    matchLabels:
+      name: metallb-operator-monitor-service
+---
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  name: metallb-webhook-server-monitor
+  namespace: metallb-system
+  labels:
+    app: metallb
+    component: webhook-server
+    metallb.io/inventory: metallb-system
+  ownerReferences:
+  - apiVersion: metallb.io/v1beta1
+    kind: MetalLB
+    name: metallb
+    uid: 7bd84ab2-8ca8-4cf1-8d9d-8e3c5c0b1f5a
+    controller: true
+    blockOwnerDeletion: true
+spec:
+  endpoints:
+  - port: metricshttps
+    honorLabels: true
+    scheme: https
+    authorization:
+      credentials:
+        name: metrics-token
+        key: token
+    tlsConfig:
+      insecureSkipVerify: true
+  jobLabel: app.kubernetes.io/name
+  namespaceSelector:
+    matchNames:
+    - metallb-system
+  selector:
+    matchLabels:
+      name: metallb-webhook-server-monitor-service
 ---
 apiVersion: v1
 kind: Secret
@@ -324,3 +412,77 @@ spec:
     matchLabels:
       app: frr-k8s
       app.kubernetes.io/component: frr-k8s
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: metallb-operator
+  namespace: metallb-system
+  labels:
+    app: metallb
+    component: operator
+    metallb.io/inventory: metallb-system
+  ownerReferences:
+  - apiVersion: metallb.io/v1beta1
+    kind: MetalLB
+    name: metallb
+    uid: 7bd84ab2-8ca8-4cf1-8d9d-8e3c5c0b1f5a
+    controller: true
+    blockOwnerDeletion: true
+spec:
+  podMetricsEndpoints:
+  - port: metricshttps
+    path: /metrics
+    honorLabels: true
+    scheme: https
+    authorization:
+      credentials:
+        name: metrics-token
+        key: token
+    tlsConfig:
+      insecureSkipVerify: true
+  jobLabel: app.kubernetes.io/name
+  namespaceSelector:
+    matchNames:
+    - metallb-system
+  selector:
+    matchLabels:
+      app: metallb
+      component: operator
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: metallb-webhook-server
+  namespace: metallb-system
+  labels:
+    app: metallb
+    component: webhook-server
+    metallb.io/inventory: metallb-system
+  ownerReferences:
+  - apiVersion: metallb.io/v1beta1
+    kind: MetalLB
+    name: metallb
+    uid: 7bd84ab2-8ca8-4cf1-8d9d-8e3c5c0b1f5a
+    controller: true
+    blockOwnerDeletion: true
+spec:
+  podMetricsEndpoints:
+  - port: metricshttps
+    path: /metrics
+    honorLabels: true
+    scheme: https
+    authorization:
+      credentials:
+        name: metrics-token
+        key: token
+    tlsConfig:
+      insecureSkipVerify: true
+  jobLabel: app.kubernetes.io/name
+  namespaceSelector:
+    matchNames:
+    - metallb-system
+  selector:
+    matchLabels:
+      app: metallb
+      component: webhook-server

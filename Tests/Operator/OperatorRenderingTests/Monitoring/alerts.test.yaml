@@ -107,7 +107,7 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, pool: gold}
       exp_annotations:
-        summary: "2 Services are not announced by any node"
+        summary: "2 Services have an address that no node announces"
 - name: an address that goes back and forth
   interval: 1m
   input_series:
@@ -136,6 +136,9 @@ tests:
   input_series:
   - {series: 'metallb_k8s_client_config_loaded_bool{pod="controller-a"}', values: '1x20'}
   - {series: 'metallb_k8s_client_config_loaded_bool{pod="controller-b"}', values: '0x20'}
+  - {series: 'metallb_operator_leader_bool', values: '1x20'}
+  - {series: 'metallb_operator_degraded_bool', values: '1x20'}
+  - {series: 'up{pod="metallb-operator-webhook-server-5d-a"}', values: '1x20'}
   - {series: 'metallb_allocator_services_waiting{pod="controller-a"}', values: '1x20'}
   promql_expr_test:
   - expr: count by (alertname) (ALERTS{alertstate="firing"})
@@ -196,6 +199,7 @@ tests:
   input_series:
   - {series: 'metallb_k8s_client_config_loaded_bool{pod="controller-a"}', values: '1 stale'}
   - {series: 'metallb_k8s_client_config_loaded_bool{pod="speaker-a"}', values: '1 stale'}
+  - {series: 'up{pod="speaker-a"}', values: '1 0x15'}
   promql_expr_test:
   - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: []}
   - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 15m, exp_samples: [{labels: '{}', value: 2}]}
@@ -209,3 +213,43 @@ tests:
     eval_time: 2m
     exp_samples:
     - {labels: '{alertname="MetalLBConfigNotLoaded",pod="controller-a"}', value: 1}
+- name: the Pods of every component are watched, and those of other applications are not
+  interval: 1m
+  input_series:
+  - {series: 'metallb_k8s_client_config_loaded_bool{pod="speaker-b"}', values: '1x10'}
+  - {series: 'up{namespace="metallb-system",pod="speaker-a"}', values: '0x10'}
+  - {series: 'up{namespace="metallb-system",pod="frr-k8s-a"}', values: '0x10'}
+  - {series: 'up{namespace="metallb-system",pod="controller-5d-a"}', values: '0x10'}
+  - {series: 'up{namespace="metallb-system",pod="metallb-operator-5d-a"}', values: '0x10'}
+  - {series: 'up{namespace="metallb-system",pod="metallb-operator-controller-manager-5d-a"}', values: '0x10'}
+  - {series: 'up{namespace="metallb-system",pod="metallb-operator-webhook-server-5d-a"}', values: '0x10'}
+  - {series: 'up{namespace="metallb-system",pod="ingress-controller-5d-a"}', values: '0x10'}
+  - {series: 'up{namespace="metallb-system",pod="controller-manager-5d-a"}', values: '0x10'}
+  - {series: 'up{namespace="shop",pod="speaker-c"}', values: '0x10'}
+  promql_expr_test:
+  - {expr: 'ALERTS{alertname="MetalLBPodDown",alertstate="firing"}', eval_time: 4m, exp_samples: []}
+  - expr: count by (pod) (ALERTS{alertname="MetalLBPodDown",alertstate="firing"})
+    eval_time: 6m
+    exp_samples:
+    - {labels: '{pod="speaker-a"}', value: 1}
+    - {labels: '{pod="frr-k8s-a"}', value: 1}
+    - {labels: '{pod="controller-5d-a"}', value: 1}
+    - {labels: '{pod="metallb-operator-5d-a"}', value: 1}
+    - {labels: '{pod="metallb-operator-controller-manager-5d-a"}', value: 1}
+    - {labels: '{pod="metallb-operator-webhook-server-5d-a"}', value: 1}
+- name: a crash loop with the kubelet's longest delay, two restarts, and a Pod that was replaced
+  interval: 1m
+  input_series:
+  - {series: 'process_start_time_seconds{pod="speaker-a"}', values: '1 stale _x4 2 stale _x4 3 stale _x4 4 stale'}
+  - {series: 'up{pod="speaker-a"}', values: '1 0x4 1 0x4 1 0x4 1 0x4'}
+  - {series: 'process_start_time_seconds{pod="speaker-b"}', values: '1 2 3x20'}
+  - {series: 'up{pod="speaker-b"}', values: '1x22'}
+  - {series: 'process_start_time_seconds{pod="speaker-c"}', values: '1+1x5 stale'}
+  - {series: 'up{pod="speaker-c"}', values: '1x5 stale'}
+  alert_rule_test:
+  - alertname: MetalLBPodRestarting
+    eval_time: 22m
+    exp_alerts:
+    - exp_labels: {severity: warning, pod: speaker-a}
+      exp_annotations:
+        summary: "speaker-a restarted 3 times in 30 minutes"
