@@ -12,7 +12,7 @@ package import NetworkAddresses
 /// | 1 | ``capabilities`` (1 byte) and ``flags`` (1 byte) |
 /// | 2 | one entry of ``reports``: the node (4 bytes) and its classes of traffic (2 bytes each) |
 /// | 3 | ``handover`` |
-/// | 4 | one interface: flags (1: IPv4, 2: IPv6, 4: interrupted), MAC address, name, number of links, and each link's address and prefix length |
+/// | 4 | one interface: flags (1: IPv4, 2: IPv6, 4 and 8: that family is interrupted), MAC address, name, number of links, and each link's address and prefix length |
 /// | 5 | ``latestTakeover``: the address and the term (8 bytes) |
 /// | 6 | ``drainOn``: the index of each trigger (1 byte) |
 ///
@@ -69,8 +69,8 @@ package struct SpeakerMetadata: Sendable, Hashable {
     package var families: Set<AddressFamily>
     /// The node's address in each of the interface's subnets.
     package var links: [LinkAddress]
-    /// Whether the interface has failed, but ``families`` does not show that yet. This ranks no node.
-    package var isInterrupted = false
+    /// Those of ``families`` that have failed, but whose loss does not count yet. This ranks no node.
+    package var interruptedFamilies: Set<AddressFamily> = []
 
     package init(
       name: String, macAddress: MACAddress = .zero, families: Set<AddressFamily>,
@@ -82,7 +82,7 @@ package struct SpeakerMetadata: Sendable, Hashable {
       self.links = links
     }
 
-    var isWorking: Bool { !families.isEmpty && !isInterrupted }
+    var isWorking: Bool { !families.isSubset(of: interruptedFamilies) }
 
     func sharesSubnet(with other: Interface) -> Bool {
       links.contains { other.links.contains(where: $0.isNeighbor) }
@@ -131,18 +131,24 @@ package struct SpeakerMetadata: Sendable, Hashable {
   /// The interfaces that have a carrier.
   var usableInterfaces: [Interface] { interfaces.filter { !$0.families.isEmpty } }
 
-  /// Returns whether this node has a working link to the network of another node's interface. Networks are matched by
-  /// subnet, then by name, and finally by the lack of a subnet.
-  func hasWorkingCounterpart(of other: Interface) -> Bool {
+  /// Returns this node's interfaces on the network of another node's interface. Networks are matched by subnet, then by
+  /// name, and finally by the lack of a subnet.
+  func counterparts(of other: Interface) -> [Interface] {
     let matches = [
       interfaces.filter(other.sharesSubnet),
       interfaces.filter { $0.name == other.name },
       interfaces.filter { $0.links.isEmpty && other.links.isEmpty },
     ]
-    guard let best = matches.first(where: { !$0.isEmpty }) else {
-      return flags.contains(.unknownInterfaces)
-    }
-    return best.contains(where: \.isWorking) && !best.contains(where: \.isInterrupted)
+    return matches.first { !$0.isEmpty } ?? []
+  }
+
+  /// Returns whether a family that is interrupted on another node's interface works on this node.
+  func hasWorkingCounterpart(of other: Interface) -> Bool {
+    let matches = counterparts(of: other)
+    guard !matches.isEmpty else { return flags.contains(.unknownInterfaces) }
+    let working = Set(matches.flatMap(\.families)).subtracting(
+      matches.flatMap(\.interruptedFamilies))
+    return !working.isDisjoint(with: other.interruptedFamilies)
   }
 
   // MARK: Encoding
@@ -158,11 +164,8 @@ package struct SpeakerMetadata: Sendable, Hashable {
     // The state field takes four bytes.
     let capacity = Self.maximumSize - Self.magic.count - 4
     for interface in interfaces {
-      let (families, links) = (
-        interface.families, interface.links.prefix(Self.maximumLinksPerInterface)
-      )
-      var value: [UInt8] = [(families.contains(.ipv4) ? 1 : 0) | (families.contains(.ipv6) ? 2 : 0)]
-      if interface.isInterrupted { value[0] |= 4 }
+      let links = interface.links.prefix(Self.maximumLinksPerInterface)
+      var value = [interface.families.bits | interface.interruptedFamilies.bits << 2]
       value += interface.macAddress.bytes + Array(interface.name.utf8).lengthPrefixed
       value += [UInt8(links.count)] + links.flatMap(\.encoded)
       let encoded = field(.interface, value)
@@ -220,14 +223,21 @@ package struct SpeakerMetadata: Sendable, Hashable {
         else { return nil }
         var interface = Interface(
           name: String(decoding: name, as: UTF8.self), macAddress: macAddress,
-          families: Set(AddressFamily.allCases.filter { bits & ($0 == .ipv4 ? 1 : 2) != 0 }),
-          links: links)
-        interface.isInterrupted = bits & 4 != 0
+          families: Set(bits: bits), links: links)
+        interface.interruptedFamilies = Set(bits: bits >> 2)
         interfaces.append(interface)
       case nil: continue
       }
     }
   }
+}
+
+extension Set<AddressFamily> {
+  fileprivate init(bits: UInt8) {
+    self.init(AddressFamily.allCases.filter { bits & ($0 == .ipv4 ? 1 : 2) != 0 })
+  }
+
+  fileprivate var bits: UInt8 { (contains(.ipv4) ? 1 : 0) | (contains(.ipv6) ? 2 : 0) }
 }
 
 extension LinkAddress {

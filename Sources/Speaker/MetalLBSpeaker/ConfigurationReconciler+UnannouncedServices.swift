@@ -10,7 +10,7 @@ extension ConfigurationReconciler {
   /// The state of ``Key/deferredChecks(_:)``.
   struct DeferredCheckState {
     /// The interfaces that were interrupted when the nodes last changed.
-    var interruptedInterfaces: [String: [String]] = [:]
+    var interruptedInterfaces: [String: [SpeakerMetadata.Interface]] = [:]
     fileprivate var labelsByService: [NamespacedName: SpeakerMetrics.ServiceLabels] = [:]
     fileprivate var counts: [SpeakerMetrics.ServiceLabels: Int] = [:]
     /// The Services that no node announces, each with the reason and the time when its next report is due.

@@ -20,6 +20,7 @@ from harness.waiting import wait_until
 # the Local policy, and `second` is on a network that gossip does not use.
 STREAMS = {"layer2-cluster": 18, "layer2-local": 4, "bgp-cluster": 18, "bgp-local": 18, "ipv6": 4, "second": 4}
 SECOND_SUBNET = "198.18.0.0/24"
+SECOND_FAULT_DELAY = 7
 
 
 class Loss(typing.NamedTuple):
@@ -41,9 +42,20 @@ class Event:
     seconds: float
     # A method of Cluster that prepares the cluster before the measurement.
     setting: str = ""
+    # A second fault, which hits the owner once gossip has had time to notice the first. Both then last for `seconds`.
+    then: str = ""
+
+    @property
+    def stops_containers(self):
+        return self.fault in ("crash", "kill", "reboot", "shutdown")
+
+    @property
+    def stops_all_servers(self):
+        return self.scope == "all" and self.fault in ("taint", "drain", "kill", "reboot")
 
     def __str__(self):
-        return "-".join(filter(None, [f"{self.nodes}n", self.setting, self.fault, self.scope, f"{self.seconds}s"]))
+        parts = [f"{self.nodes}n", self.setting, self.fault, self.scope, self.then and f"then-{self.then}", f"{self.seconds}s"]
+        return "-".join(filter(None, parts))
 
 
 class Cluster:
@@ -103,14 +115,21 @@ class Cluster:
         nodes = self.lab.nodes
         for group in {"one": [[self.owner]], "turns": [[node] for node in nodes]}.get(event.scope, [nodes]):
             logging.info("%s on %s", event.fault, group)
+            speakers = {node: set(self.lab.processes(node, "speaker")) for node in group if event.stops_containers}
             with contextlib.ExitStack() as stack:
                 # The owner fails first and recovers last.
                 for node in reversed(group):
                     if event.scope == "staggered":
                         stack.callback(time.sleep, 1)
                     stack.enter_context(getattr(self, event.fault)(node))
+                if event.then:
+                    time.sleep(SECOND_FAULT_DELAY)
+                    stack.enter_context(getattr(self, event.then)(self.owner))
                 time.sleep(event.seconds)
             logging.info("%s has ended", event.fault)
+            # A Pod's status is out of date until its container has been restarted.
+            for node, old in speakers.items():
+                wait_until(lambda: set(self.lab.processes(node, "speaker")) - old, "a new speaker runs", interval=0.5)
             self.wait_for_pods()
             if event.scope == "turns":
                 time.sleep(2)
@@ -125,19 +144,28 @@ class Cluster:
                 stack.callback(self.settle)
                 stack.enter_context(getattr(self, event.setting)())
                 self.settle()
+            self.lab.forget_connections()
             with Streams([self.addresses[name] for name, count in STREAMS.items() for _ in range(count)], 1) as streams:
                 start = time.monotonic()
                 with Requests(self.addresses.values(), 5 * len(STREAMS), connects) as requests:
                     self.apply(event)
+                    # Without any server, the outage depends on how quickly the machine starts Pods.
+                    counts_from = time.monotonic() - start if event.stops_all_servers else 0
                     self.settle()
-                    interval = (time.monotonic() - start) * len(STREAMS) / requests.count
+                    duration = time.monotonic() - start
+                    interval = duration * len(STREAMS) / requests.count
                 # TCP's backoff can double an outage.
-                broken = streams.broken(patience=event.seconds + 10)
+                broken = streams.broken(patience=duration if event.then else event.seconds + 10)
         logging.info("failed connections: %s", requests.failures())
-        failed = [address for _, address in requests.failures()]
-        if event.fault in ("crash", "kill", "reboot", "shutdown"):
+        failed = [address for second, address in requests.failures() if second >= counts_from]
+        if event.fault in ("taint", "kill", "reboot") and event.scope != "one":
+            # The operator and the controller have crashed too, or may have moved to the owner.
+            with self.taint(self.owner, "NoSchedule"):
+                run(f"kubectl -n {NAMESPACE} delete pods --selector component!=speaker")
+                run(f"kubectl -n {NAMESPACE} rollout status deployment --timeout=3m")
+        if event.stops_containers:
             # The kubelets and the speakers count crashes, which would affect later events.
-            self.lab.api.delete("Pod", labels="app=web", field_selector=f"spec.nodeName={self.owner}")
+            self.lab.api.delete("Pod", labels="app=web")
             self.installation.replace_speakers()
             self.settle()
         return {name: Loss(broken[self.addresses[name]], failed.count(self.addresses[name]) * interval) for name in STREAMS}
@@ -221,27 +249,32 @@ class Cluster:
             yield
 
     @contextlib.contextmanager
-    def restarting_speaker(self, node, fault):
-        """Waits for a new speaker after the fault, because the Pod's status is out of date until then."""
-        old = set(self.lab.processes(node, "speaker"))
-        with fault:
-            yield
-        wait_until(lambda: set(self.lab.processes(node, "speaker")) - old, "a new speaker runs", interval=0.5)
+    def new_speaker(self, node):
+        self.installation.replace_speakers(node)
+        yield
+
+    def balanced(self, node):
+        """Upstream ignores this setting. It is a fault so that it ends before the address is expected back."""
+
+        def set_extensions(value):
+            self.lab.api.patch("L2Advertisement", "second", spec={"extensions": value})
+
+        return faults.changed(set_extensions, {"placement": "Balanced"}, None)
 
     @contextlib.contextmanager
     def crash(self, node):
-        with self.restarting_speaker(node, faults.paused(self.lab.processes(node, "kubelet"))):
+        with faults.paused(self.lab.processes(node, "kubelet")):
             faults.send(signal.SIGKILL, self.lab.processes(node, "speaker"))
             yield
 
     def shutdown(self, node):
-        return self.restarting_speaker(node, faults.shut_down(self.lab, node))
+        return faults.shut_down(self.lab, node)
 
     @contextlib.contextmanager
     def kill(self, node):
         """Kills Kubernetes and removes its rules, like k3s-killall.sh. The paused shells restart it afterward."""
         processes = self.lab.processes
-        with self.restarting_speaker(node, faults.paused(processes(node, "bash"))):
+        with faults.paused(processes(node, "bash")):
             pids = processes(node, "kubelet") + processes(node, "kube-proxy") + processes(node, cgroup="/kubepods")
             faults.send(signal.SIGKILL, pids)
             self.lab.on(node, "nft delete table ip kube-proxy; nft delete table ip6 kube-proxy")

@@ -25,6 +25,15 @@ REGRESSIONS = {
     Event(3, "restart", "one", 8, "renamed_vlan"): "interface_names_differ",
     Event(3, "lost_pod_routes", "one", 16, "host_backends"): "probes_miss_the_pod_network",
     Event(3, "lost_ipv6_address", "one", 0.2): "duplicate_address_detection",
+    Event(3, "balanced", "one", 8, "renamed_vlan", then="restart"): "recorded_owner_has_other_interface_names",
+}
+# A node fails while a move is postponed. The values are the additional seconds of failed connections.
+POSTPONED = {
+    Event(3, "restart", "one", 10, then="carrier"): 4,
+    Event(3, "blocked_gossip", "one", 10, then="carrier"): 4,
+    Event(3, "crash", "one", 22, then="kill"): 16,
+    # A probe can reach the node's own Pod. Two thirds of the connections then fail until 30 s after the first fault.
+    Event(3, "unavailable", "one", 40, then="lost_pod_routes"): 16,
 }
 # A busy machine prolongs a fault, which breaks no stream in these events. Their outages get a more generous limit.
 IN_CI = {"ports_return_one_by_one", "another_node_gains_an_address"}
@@ -46,8 +55,13 @@ MATRIX = [
     ([2], ["label"], ["all", "turns"], [2]),
     ([3], ["blocked_gossip", "kill"], ["one"], [10]),
     ([2], ["restart"], ["one"], [20, 33]),
+    ([2], ["taint", "drain", "kill", "reboot"], ["all", "turns"], [4]),
+    ([3], ["second_carrier"], ["staggered"], [4], [""], ["new_speaker"]),
+    ([3], ["taint", "reboot"], ["all", "turns"], [4]),
 ]
-EVENTS = list(dict.fromkeys([*REGRESSIONS, *(Event(*values) for line in MATRIX for values in itertools.product(*line))]))
+EVENTS = list(
+    dict.fromkeys([*REGRESSIONS, *POSTPONED, *(Event(*values) for line in MATRIX for values in itertools.product(*line))])
+)
 
 
 def case(event, tier):
@@ -79,13 +93,17 @@ def with_noise(service, loss):
 
 
 def limit(event, service, upstream):
-    """Returns the largest acceptable loss. The two exceptions are the trade-offs in docs/operations/failover.md."""
+    """Returns the largest acceptable loss. The three exceptions are the trade-offs in docs/operations/failover.md."""
     is_routed = service.startswith("bgp")
-    if is_routed and event.fault in ("kill", "reboot"):
-        # After an unannounced exit, the router sends the node its share of the traffic until the restart time expires.
+    fails_without_speaker = event in POSTPONED and event.fault in ("crash", "restart")
+    if is_routed and (event.fault in ("kill", "reboot") or fails_without_speaker):
+        # The router sends the node its share of the traffic until the restart time expires.
         # The restart time is 15 s, and the lab's router takes up to 18 s to remove the route.
-        return with_noise(service, Loss(upstream.streams, upstream.seconds + 18 / event.nodes))
+        share = 1 if event.scope == "turns" else 1 / event.nodes
+        return with_noise(service, Loss(upstream.streams, upstream.seconds + 18 * share))
     streams, seconds = with_noise(service, upstream)
+    if event in POSTPONED:
+        return Loss(streams, seconds + POSTPONED[event] / (event.nodes if is_routed else 1))
     loses_link = event.fault in ("carrier", "blocked_port") or (event.fault, service) == ("second_carrier", "second")
     if not is_routed and loses_link and event.scope == "one" and event.seconds > 3 and not upstream.streams:
         # An address leaves a single failed node or link after 3.5 s. That resets its streams, but must end the outage.

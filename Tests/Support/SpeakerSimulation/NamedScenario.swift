@@ -68,7 +68,9 @@ package enum NamedScenario: String, Sendable, CaseIterable {
   /// No node has an address on the announced network, and each in turn gets one for six seconds.
   case temporaryAddress
   /// No node has an address on the announced network, and a speaker restarts whose interface has another name.
-  case restartOnUnnumberedNetwork
+  case restartOnUnnumberedNetwork, balancedRestartOnUnnumberedNetwork
+  /// A speaker restarts while no node has a carrier on the announced network. Its link returns last.
+  case restartDuringSharedOutage, balancedRestartDuringSharedOutage
   /// A node shuts down while the API server hangs.
   case shutdownWithHangingAPIServer, bgpShutdownWithHangingAPIServer
   /// With `placement: Balanced`, the only node that cannot reach the API server is silent for six seconds.
@@ -336,7 +338,20 @@ private struct Run {
           try expectSilence(seconds: 6)
         }
       }
-    case .restartOnUnnumberedNetwork:
+    case .restartDuringSharedOutage, .balancedRestartDuringSharedOutage:
+      cluster.l2Advertisement.isBalanced = scenario == .balancedRestartDuringSharedOutage
+      cluster.additionalInterfaceCount = 1
+      try start()
+      for node in nodes { cluster.setLink(of: node, isUp: false) }
+      try restart(node, seconds: 5)
+      cluster.run(for: .seconds(5))
+      for other in nodes where other != node { cluster.setLink(of: other, isUp: true) }
+      cluster.run(for: .seconds(2))
+      cluster.setLink(of: node, isUp: true)
+      cluster.downtimes = [:]
+      try measure(seconds: 5, downtime: .milliseconds(500), resets: 0)
+    case .restartOnUnnumberedNetwork, .balancedRestartOnUnnumberedNetwork:
+      cluster.l2Advertisement.isBalanced = scenario == .balancedRestartOnUnnumberedNetwork
       cluster.additionalInterfaceCount = 1
       cluster.hasLinkAddresses = false
       cluster.nodesWithSwappedNames = [node]

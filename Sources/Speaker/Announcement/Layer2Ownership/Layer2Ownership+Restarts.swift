@@ -69,14 +69,20 @@ extension Layer2Ownership {
             && !interfaces.published.contains { $0.links.isEmpty && $0.name == remote.name }
         }
       let reachesAllClients = hasMACAddress && !hasUnmatchedNetwork
+      let mustMove = !reachesAllClients && speaker(owner) != .starting
+      if isRecorded, mustMove {
+        owners.acquire(group)
+        outcome = .applying(
+          policy.decide(snapshot, cluster: cluster, owners: owners, cachedElection: election),
+          pendingAddresses: snapshot.pendingAddresses, interfaces: interfaces)
+        continue
+      }
       let mustProbe = group.contains { duplicateDetector.isNew($0, now: now) }
       let previous = outcomes[snapshot.key]
       let hadOtherOwner =
         previous?.announcement != nil
         || previous?.otherOwners.contains { $0 != owner && !election.nodes.contains($0) } == true
-      if !isRecorded,
-        hadOtherOwner || mustProbe || !reachesAllClients && speaker(owner) != .starting
-      {
+      if !isRecorded, hadOtherOwner || mustProbe || mustMove {
         outcome = .applying(
           .announce(announcement), pendingAddresses: snapshot.pendingAddresses,
           interfaces: interfaces)

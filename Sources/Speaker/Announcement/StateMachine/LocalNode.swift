@@ -24,11 +24,14 @@ package struct LocalNode: Sendable {
     case subnet(CIDRBlock)
     case bgpSession
 
-    /// The interface with which the fact is published.
-    var publishedInterface: String? {
+    /// Returns whether the interruption of an interface explains the loss of this fact.
+    func isInterrupted(with interface: SpeakerMetadata.Interface) -> Bool {
       switch self {
-      case .carrier(let name, _), .address(let name, _): name
-      case .support, .subnet, .bgpSession: nil
+      case .carrier(let name, _): name == interface.name
+      case .address(let name, let link):
+        name == interface.name
+          && (!interface.isWorking || interface.interruptedFamilies.contains(link.address.family))
+      case .support, .subnet, .bgpSession: false
       }
     }
   }
@@ -76,8 +79,18 @@ package struct LocalNode: Sendable {
     metadata.handover = settings.usesConnectionHandover ? HandoverStatus() : nil
   }
 
-  mutating func start(awaitsProbes: Bool, now: ContinuousClock.Instant) {
+  mutating func start(awaitsProbes: Bool, nodes: [String: NodeState], now: ContinuousClock.Instant)
+  {
     startTime = now
+    // A carrier that is missing from the start counts immediately, unless a running speaker has lost it too.
+    let peers = nodes.filter { $0.key != name && $0.value.speaker == .running }.compactMap(
+      \.value.metadata)
+    for interface in interfaces.published where !interface.isWorking {
+      let counterparts = peers.flatMap { $0.counterparts(of: interface) }
+      let isShared = counterparts.contains { !$0.isWorking && !$0.interruptedFamilies.isEmpty }
+      if !isShared { facts.subtract(losses.filter { $0.isInterrupted(with: interface) }) }
+    }
+    hasNewInput = true
     metadata.flags.set([.awaitingProbes, .returning], to: awaitsProbes)
   }
 
@@ -140,15 +153,20 @@ package struct LocalNode: Sendable {
   ) {
     if exchange(&hasNewInput, with: false) {
       let current = currentFacts
-      losses = startTime == nil ? [] : facts.subtracting(current)
+      if startTime == nil {
+        // The previous speaker may have had any of the carriers.
+        facts = []
+        for case .support(let name, let family) in current { facts.insert(.carrier(name, family)) }
+      }
+      losses = facts.subtracting(current)
       facts = current.union(losses)
       lossTimes = lossTimes.filter { losses.contains($0.key) }
       updateInterfaces()
     }
     guard !losses.isEmpty else { return }
-    let shared = interfaces.published.filter { isInterruptedEverywhere($0, nodes) }.map(\.name)
+    let shared = interfaces.published.filter { isInterruptedEverywhere($0, nodes) }
     for loss in losses {
-      let isShared = loss.publishedInterface.map(shared.contains) == true
+      let isShared = shared.contains(where: loss.isInterrupted)
       lossTimes[loss] = isShared ? nil : lossTimes[loss] ?? now
     }
     let lasting = lossTimes.filter { $0.value + delay <= now }.keys
@@ -159,17 +177,31 @@ package struct LocalNode: Sendable {
     updateInterfaces()
   }
 
-  /// Returns whether an existing interface is interrupted, and no other node is known to have a link to its network.
+  /// Returns whether an existing interface is interrupted, and no other node is known to have what it has lost.
   private func isInterruptedEverywhere(
     _ interface: SpeakerMetadata.Interface, _ nodes: [String: NodeState]
   ) -> Bool {
-    guard interface.isInterrupted, currentInterfaces?.supportByName[interface.name] != nil else {
+    guard !interface.interruptedFamilies.isEmpty,
+      currentInterfaces?.supportByName[interface.name] != nil
+    else {
       return false
     }
+    if isCutOff(from: nodes) { return true }
     return !nodes.contains { other, node in
       other != name && node.gossip == .alive
         && node.metadata?.hasWorkingCounterpart(of: interface) == true
     }
+  }
+
+  /// Returns whether this node has lost the link that gossip uses. It then suspects one member after another, and its
+  /// metadata of the remaining members is out of date.
+  private func isCutOff(from nodes: [String: NodeState]) -> Bool {
+    let addresses = nodes[name]?.addresses ?? []
+    let failedLinks = interfaces.published.filter { !$0.isWorking }.flatMap(\.links)
+    let hasLostNodeNetwork = failedLinks.contains { link in
+      addresses.contains { link.subnet.contains($0) }
+    }
+    return hasLostNodeNetwork && nodes.values.contains { $0.gossip == .suspected }
   }
 
   /// Derives ``interfaces`` from what the kernel reports and the ``losses``.
@@ -186,14 +218,14 @@ package struct LocalNode: Sendable {
       }
     }
     var published = Dictionary(currentInterfaces.published.map { ($0.name, $0) }) { $1 }
-    for earlier in old.published {
+    for earlier in startTime == nil ? currentInterfaces.published : old.published {
       let name = earlier.name
-      let families = earlier.families.filter { losses.contains(.carrier(name, $0)) }
+      let families = AddressFamily.allCases.filter { losses.contains(.carrier(name, $0)) }
       let links = earlier.links.filter { losses.contains(.address(name, $0)) }
       guard !families.isEmpty || !links.isEmpty else { continue }
       var interface =
         published[name] ?? .init(name: name, macAddress: earlier.macAddress, families: [])
-      interface.isInterrupted = interface.families.isEmpty && !families.isEmpty
+      interface.interruptedFamilies = Set(families)
       interface.families.formUnion(families)
       interface.links = (interface.links + links).sorted { $0.address < $1.address }
       published[name] = interface

@@ -296,7 +296,7 @@ struct NodeTable: Sendable {
       node.metadata?.flags.formIntersection([.bgpSessionsDown, .unknownInterfaces])
       node.metadata?.reports = [:]
       for index in (state.metadata?.interfaces ?? []).indices {
-        node.metadata?.interfaces[index].isInterrupted = false
+        node.metadata?.interfaces[index].interruptedFamilies = []
       }
       node.metadata?.latestTakeover = nil
       node.metadata?.handover = state.metadata?.handover.map {

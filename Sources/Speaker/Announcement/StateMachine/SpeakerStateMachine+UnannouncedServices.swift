@@ -22,10 +22,12 @@ extension SpeakerStateMachine {
     return lackOfEligibleNodes ?? obstacle.map { UnannouncedReason(ofOneAddress: $0) }
   }
 
-  /// The names of each node's interfaces that have lost their link, but still count in elections.
-  package var interruptedInterfaces: [String: [String]] {
-    cluster.nodes.compactMapValues { $0.metadata?.interfaces.filter(\.isInterrupted).map(\.name) }
-      .filter { !$0.value.isEmpty }
+  /// Each node's interfaces that have lost their link, but still count in elections.
+  package var interruptedInterfaces: [String: [SpeakerMetadata.Interface]] {
+    cluster.nodes.compactMapValues {
+      $0.metadata?.interfaces.filter { !$0.interruptedFamilies.isEmpty }
+    }
+    .filter { !$0.value.isEmpty }
   }
 
   private func obstacle(
@@ -80,7 +82,9 @@ extension SpeakerStateMachine {
     let attached = selected.filter { $0.links.contains { $0.subnet.contains(address) } }
     if attached.isEmpty, metadata.flags.contains(.unknownInterfaces) { return true }
     let facing = attached.isEmpty ? selected : attached
-    return facing.contains { $0.isWorking && $0.families.contains(address.family) }
+    return facing.contains {
+      $0.families.subtracting($0.interruptedFamilies).contains(address.family)
+    }
   }
 
   private func bgpObstacle(

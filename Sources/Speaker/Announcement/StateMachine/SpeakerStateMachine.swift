@@ -292,7 +292,7 @@ package struct SpeakerStateMachine: Sendable {
   private mutating func start(now: ContinuousClock.Instant) {
     localNode.start(
       awaitsProbes: cluster.extensions.contains(.serviceProbes) && table.hasEstablishedPeer,
-      now: now)
+      nodes: cluster.nodes, now: now)
     publishMetadata(now: now)
     _ = table.takeChanges()
     for key in services.keys.sorted() { registerInitialService(key, now: now) }
