@@ -93,7 +93,8 @@ struct ControllerCommand: AsyncParsableCommand {
     }
     let endpoints = try process.endpoints(
       healthAddress: .wildcard(port: process.healthProbePort), readiness: readiness,
-      watchdog: controller.watchdog, registry: registry, client: client, logger: logger)
+      watchdog: controller.watchdog, registry: registry, client: client, logger: logger,
+      reportMetricsFailure: controller.reportMetricsFailure)
     let names = NameAffixes(
       account: environment("SERVICE_ACCOUNT_NAME"), original: ServiceAccountName.webhookServer)
     let admission = ConfigurationWebhooks(client: client, options: options, logger: logger)

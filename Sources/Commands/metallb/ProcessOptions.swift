@@ -98,9 +98,12 @@ struct ProcessOptions: ParsableArguments {
   }
 
   /// Returns the health endpoint and, unless metrics are disabled, the metrics endpoint.
+  ///
+  /// - Parameter reportMetricsFailure: Called with the reason why the metrics endpoint is closed, or nil once it listens.
   func endpoints(
     healthAddress: ListenAddress, readiness: Readiness, watchdog: Watchdog,
-    registry: PrometheusRegistry, client: APIClient, logger: Logger
+    registry: PrometheusRegistry,
+    client: APIClient, logger: Logger, reportMetricsFailure: @escaping @Sendable (String?) -> Void
   ) throws -> [any Service] {
     let tls = try parsedTLSSettings
     for problem in tls.ignored {
@@ -114,13 +117,13 @@ struct ProcessOptions: ParsableArguments {
       metricsCertDir.isEmpty
       ? .fixed(try .selfSigned(names: ["metallb"], at: Int64(time(nil))))
       : .directory(metricsCertDir)
-    return [
-      health,
-      MetricsEndpoint(
-        address: .wildcard(port: port), security: .tls(source, tls.options),
-        authorizer: MetricsAuthorizer(client: client), logger: logger
-      ) { registry.render() + ProcessMetrics.render() },
-    ]
+    var metrics = MetricsEndpoint(
+      address: .wildcard(port: port), security: .tls(source, tls.options),
+      authorizer: MetricsAuthorizer(client: client), logger: logger,
+      onListening: { _ in reportMetricsFailure(nil) },
+      renderMetrics: { registry.render() + ProcessMetrics.render() })
+    metrics.onFailure = reportMetricsFailure
+    return [health, metrics]
   }
 }
 

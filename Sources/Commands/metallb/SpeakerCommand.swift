@@ -119,7 +119,8 @@ struct SpeakerCommand: AsyncParsableCommand {
     ) { readiness.markReady($0.rawValue) }
     let endpoints = try process.endpoints(
       healthAddress: .loopback(port: process.healthProbePort), readiness: readiness,
-      watchdog: speaker.watchdog, registry: registry, client: client, logger: logger)
+      watchdog: speaker.watchdog, registry: registry, client: client, logger: logger,
+      reportMetricsFailure: speaker.reportMetricsFailure)
     try await runUntilSignaled(endpoints + [speaker], gracePeriod: .seconds(25), logger: logger)
   }
 

@@ -10,7 +10,7 @@ extension ConfigurationState.Status {
   /// transition time while its status is unchanged.
   init(
     _ assessment: ConfigurationAssessment?, by component: ConfigurationStateWriter.Component,
-    previous: Self?, now: Timestamp
+    metricsFailure: String?, previous: Self?, now: Timestamp
   ) {
     guard let assessment else {
       self.init(result: "Unknown")
@@ -57,6 +57,9 @@ extension ConfigurationState.Status {
       type: ConfigurationState.missingHostRulesCondition,
       reason: ConfigurationWarning.Reason.noHostRules.rawValue,
       messages: assessment.warnings.filter { $0.reason == .noHostRules }.map(\.message))
+    addCondition(
+      type: MetricsEndpointState.conditionType, reason: "EndpointClosed",
+      messages: metricsFailure.map { [$0] } ?? [])
     self.init(
       result: assessment.isValid ? .valid : .invalid,
       errorSummary: assessment.isValid ? nil : validity.message, conditions: conditions)

@@ -41,11 +41,12 @@ package final class ConfigurationStateWriter: Sendable {
   /// The retry interval while the CRD is not installed.
   private static let retryInterval = Duration.seconds(60)
 
-  /// Sends an event after each ``report(_:)``.
+  /// Sends an event after each ``report(_:)``, and when the metrics endpoint opens or closes.
   package let assessmentUpdates = EventSource<Void>()
   private let component: Component
   private let name: NamespacedName
   private let states: Store<ConfigurationState>
+  private let metricsEndpoint: MetricsEndpointState
   private let client: APIClient
   private let time: TimeSource
   private let owner: @Sendable () async throws -> OwnerReference?
@@ -58,7 +59,7 @@ package final class ConfigurationStateWriter: Sendable {
   ///   - owner: Returns a reference to this process's Pod, so that the object is deleted with the Pod.
   package init(
     _ component: Component, namespace: String, states: Store<ConfigurationState>,
-    client: APIClient, time: TimeSource, logger: Logger,
+    metricsEndpoint: MetricsEndpointState, client: APIClient, time: TimeSource, logger: Logger,
     owner: @escaping @Sendable () async throws -> OwnerReference?
   ) {
     self.component = component
@@ -71,6 +72,8 @@ package final class ConfigurationStateWriter: Sendable {
         "not permitted to write ConfigurationState resources; configuration errors are logged instead",
       time: time, logger: logger)
     self.owner = owner
+    self.metricsEndpoint = metricsEndpoint
+    metricsEndpoint.setObserver { [assessmentUpdates] in assessmentUpdates.send(()) }
   }
 
   /// Sets the assessment that the next ``reconcile()`` writes.
@@ -105,7 +108,8 @@ package final class ConfigurationStateWriter: Sendable {
       return
     }
     let status = ConfigurationState.Status(
-      assessment, by: component, previous: existing?.status, now: time.wallClock)
+      assessment, by: component, metricsFailure: metricsEndpoint.failure,
+      previous: existing?.status, now: time.wallClock)
     // Leave `extensions` out of the comparison, because other writers own those fields.
     var storedStatus = existing?.status
     storedStatus?.extensions = nil

@@ -45,7 +45,8 @@ final class ConfigurationStateReconciler: Reconciler {
 
   init(
     _ options: ControllerOptions, configurationStates: Informer<ConfigurationState>,
-    configuration: ConfigurationReconciler, client: APIClient, manager: Manager
+    configuration: ConfigurationReconciler, metricsEndpoint: MetricsEndpointState,
+    client: APIClient, manager: Manager
   ) {
     name = NamespacedName(
       namespace: options.namespace, name: ConfigurationStateWriter.Component.controller.name)
@@ -59,7 +60,8 @@ final class ConfigurationStateReconciler: Reconciler {
       time: manager.time, logger: manager.logger)
     let pod = CurrentPod(options.podName, namespace: options.namespace, client: client)
     writer = ConfigurationStateWriter(
-      .controller, namespace: options.namespace, states: configurationStates.store, client: client,
+      .controller, namespace: options.namespace, states: configurationStates.store,
+      metricsEndpoint: metricsEndpoint, client: client,
       time: time, logger: manager.logger, owner: { try await pod.reference() })
   }
 
@@ -67,6 +69,7 @@ final class ConfigurationStateReconciler: Reconciler {
     [
       Watch(configurationStates) { _ in .assessment },
       Watch(configurationStates) { _ in .allocation },
+      writer.assessmentUpdates.watch.compactMap { _ in .assessment },
       configuration.assessments.watch.compactMap { [writer] assessment in
         writer.report(assessment)
         return .assessment

@@ -26,7 +26,7 @@ extension MetalLBControllerService {
       trigger: manager.makeTrigger())
     let state = ConfigurationStateReconciler(
       options, configurationStates: informers.controllerState, configuration: configuration,
-      client: client, manager: manager)
+      metricsEndpoint: metricsEndpoint, client: client, manager: manager)
     let services = ServiceReconciler(
       options, informers: informers, configuration: configuration, stateReconciler: state,
       client: client, recorder: recorder, metrics: metrics, manager: manager)

@@ -1,4 +1,5 @@
 import ClusterConfiguration
+import ConfigurationWatch
 package import ControllerRuntime
 package import CoreMetrics
 import KubernetesAPI
@@ -30,6 +31,7 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
   private let leaseTiming: LeaseTiming
   let logger: Logger
   let metrics: ControllerMetrics
+  let metricsEndpoint = MetricsEndpointState()
   let onReadinessChange: @Sendable (_ failure: String?) -> Void
   /// Creates the client that calls floating IP hook endpoints.
   var makeFloatingIPClient: @Sendable () -> any FloatingIPClient = { HTTPFloatingIPClient() }
@@ -75,6 +77,9 @@ package struct MetalLBControllerService: ServiceLifecycle.Service {
     let election = ClosureService { try await runElection() }
     try await ServiceGroup(running: [manager, election], logger: logger).run()
   }
+
+  /// Publishes why the metrics endpoint is closed in the `ConfigurationState`. Pass nil once the endpoint listens.
+  package func reportMetricsFailure(_ failure: String?) { metricsEndpoint.report(failure: failure) }
 
   /// Takes part in leader election until graceful shutdown, and runs the reconcilers while this replica is the leader.
   private func runElection() async throws {

@@ -27,6 +27,8 @@ package struct MetricsEndpoint: Service {
   private let logger: Logger
   private let onListening: @Sendable (Int) async -> Void
   var limits = ConnectionLimits.monitoring
+  /// Called with the reason when the endpoint closes or cannot open.
+  package var onFailure: @Sendable (String) -> Void = { _ in }
   /// An optional liveness endpoint that requires no authentication. `check` returns the failure reason, or `nil` if
   /// the process is healthy.
   package var liveness: (path: String, check: @Sendable () async throws -> String?)?
@@ -64,9 +66,10 @@ package struct MetricsEndpoint: Service {
         try tlsConfiguration(source: source, options: options, logger: logger)
       }
     }
-    let server = RequestServer(
+    var server = RequestServer(
       address: address, serverBuilder: connections, limits: limits, logger: logger,
       onListening: onListening, respond: { request, _ in await respond(to: request) })
+    server.onFailure = onFailure
     try await server.runSupervised(name: "metrics", isRequired: liveness != nil)
   }
 

@@ -18,6 +18,8 @@ package struct RequestServer: ServiceLifecycle.Service {
   private let limits: ConnectionLimits
   private let logger: Logger
   private var onListening: @Sendable (Int) async -> Void
+  /// Called with the reason when a supervised server becomes unavailable.
+  var onFailure: @Sendable (String) -> Void = { _ in }
   private let respond: Responder
 
   /// Creates a server.
@@ -71,8 +73,9 @@ package struct RequestServer: ServiceLifecycle.Service {
     name: String, isRequired: Bool,
     _ serve: (RequestServer) async throws -> Void = { try await $0.run() }
   ) async throws {
-    try await ServerSupervisor(name: name, isRequired: isRequired, logger: logger).run {
-      didListen in
+    let supervisor = ServerSupervisor(
+      name: name, isRequired: isRequired, logger: logger, onFailure: onFailure)
+    try await supervisor.run { didListen in
       var server = self
       server.onListening = { port in
         didListen()

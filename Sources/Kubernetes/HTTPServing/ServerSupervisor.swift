@@ -14,6 +14,8 @@ struct ServerSupervisor: Sendable {
   /// retried. This is for servers that the kubelet probes, without which the Pod cannot run.
   let isRequired: Bool
   let logger: Logger
+  /// Called with the reason when the server becomes unavailable, and when the reason changes.
+  var onFailure: @Sendable (String) -> Void = { _ in }
 
   /// Runs until graceful shutdown or cancellation.
   ///
@@ -40,6 +42,7 @@ struct ServerSupervisor: Sendable {
       failures = listened.withLock { $0 } ? 1 : failures + 1
       if failures == 1 || reason != loggedReason {
         loggedReason = reason
+        onFailure(reason)
         logger.warning(
           "a server is unavailable; retrying periodically",
           metadata: ["server": "\(name)", "reason": "\(reason)"])

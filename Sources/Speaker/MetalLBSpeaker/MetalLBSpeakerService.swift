@@ -41,6 +41,7 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
   let metricsFactory: any MetricsFactory
   let metrics: SpeakerMetrics
   let backends: SpeakerBackends
+  private let metricsEndpoint = MetricsEndpointState()
   private let time: TimeSource
   private let logger: Logger
   private let onReady: @Sendable (ReadinessCheck) -> Void
@@ -80,6 +81,9 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     try await makeManager().run()
   }
 
+  /// Publishes why the metrics endpoint is closed in the `ConfigurationState`. Pass nil once the endpoint listens.
+  package func reportMetricsFailure(_ failure: String?) { metricsEndpoint.report(failure: failure) }
+
   /// Builds the components. They stop in reverse order, so each component is added after its dependencies.
   private func makeManager() -> Manager {
     let manager = Manager(time: time, logger: logger)
@@ -99,7 +103,8 @@ package struct MetalLBSpeakerService: ServiceLifecycle.Service {
     }
     let stateWriter = ConfigurationStateWriter(
       .speaker(node: options.nodeName), namespace: options.namespace,
-      states: informers.configurationStates.store, client: client, time: time, logger: logger,
+      states: informers.configurationStates.store, metricsEndpoint: metricsEndpoint, client: client,
+      time: time, logger: logger,
       owner: { try await pod.reference() })
     let workload = WorkloadReader(
       client: client, pod: pod, podName: options.podName, nodeName: options.nodeName,

@@ -142,6 +142,7 @@ def test_finds_router_that_does_not_negotiate_ipv6(lab, installation, expect):
         lab.wait_for_routes([ipv4])
         installation.cli.attempt("peers --wait 1m")
         expect("bgp", "broken", "peer", "FamilyNotCarried", ipv6, "did not negotiate IPv6")
+        assert not re.search(f"advertised .*{ipv6}", installation.cli.attempt("explain bgp --no-probe").stdout)
         installation.cli.wait_for_problem("FamilyNotCarried", ipv6)
     lab.wait_for_routes([ipv6, ipv4])
 

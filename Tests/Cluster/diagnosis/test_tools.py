@@ -159,8 +159,6 @@ def test_watch_shows_one_change_of_owner_in_a_failover(lab, installation, cli, o
 
 
 def test_explain_names_another_host_with_the_address(lab, cli):
-    # The owner may detect the conflict, which `status` then reports for ten minutes.
-    lab.stop_sharing()
     [link] = json.loads(run("ip -json link show eth0"))
     with address_on(lab, "client", f"{lab.address()}/32"):
         cli.expect(f"explain {lab.address()} -o json", '"OtherHost"', link["address"], status=2)

@@ -1,6 +1,7 @@
 """Faults, as context managers that undo them."""
 
 import contextlib
+import datetime
 import itertools
 import os
 import pathlib
@@ -8,6 +9,7 @@ import re
 import signal
 
 from harness.commands import run
+from harness.traffic import repeating
 
 EXCLUSION_LABEL = "node.kubernetes.io/exclude-from-external-load-balancers"
 # A free address on the network of `second_network`.
@@ -81,6 +83,16 @@ def shut_down(lab, node):
     with paused(lab.processes(node, "kubelet")):
         send(signal.SIGTERM, lab.processes(node, cgroup="/kubepods"))
         yield
+
+
+def hidden_from_kubernetes(lab, node):
+    """Renews the Lease of a node, so that Kubernetes does not notice its failure."""
+
+    def renew_lease():
+        now = datetime.datetime.now(datetime.UTC).strftime("%FT%T.%fZ")
+        lab.api.patch("Lease", node, "kube-node-lease", spec={"renewTime": now})
+
+    return repeating(renew_lease, 2)
 
 
 def partitioned(lab, host, other):

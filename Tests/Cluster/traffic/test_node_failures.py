@@ -1,7 +1,6 @@
 """Addresses leave a node that has failed, and stay on a node that is only briefly unreachable."""
 
 import contextlib
-import datetime
 import itertools
 import signal
 import time
@@ -11,7 +10,7 @@ import pytest
 from harness import NAMESPACE, faults
 from harness.api import condition
 from harness.commands import Background, run
-from harness.traffic import Requests, Streams, repeating, wait_until_serving
+from harness.traffic import Requests, Streams, wait_until_serving
 from harness.waiting import seconds_until, wait_until
 
 pytestmark = pytest.mark.release
@@ -102,12 +101,8 @@ def test_new_connections_avoid_the_pods_of_a_dead_node(lab, installation):
     node = services.owner
     assert len({pod["spec"]["nodeName"] for pod in lab.api.list("Pod", NAMESPACE, "component=controller")}) == 2
 
-    def renew_lease():
-        """Hides the failure from Kubernetes, so that only MetalLB can take the Pod out of the Service."""
-        now = datetime.datetime.now(datetime.UTC).strftime("%FT%T.%fZ")
-        lab.api.patch("Lease", node, "kube-node-lease", spec={"renewTime": now})
-
-    with repeating(renew_lease, 2), faults.link_down(lab, node), Requests([services.address]) as requests:
+    # Only MetalLB can take the Pod out of the Service.
+    with faults.hidden_from_kubernetes(lab, node), faults.link_down(lab, node), Requests([services.address]) as requests:
         wait_until(lambda: not is_pod_ready(lab, node), "the Pod is not ready")
         requests.wait_for_recovery()
         # By default, Kubernetes takes 40 to 50 s.

@@ -5,6 +5,7 @@ The Services of the Deployment `web` are the bystanders, which no event may affe
 
 import collections
 import contextlib
+import itertools
 import json
 import logging
 import os
@@ -21,6 +22,7 @@ from harness.commands import Background, run
 from harness.faults import SECOND_ADDRESS
 from harness.installation import advertised_pool
 from harness.lab import node_of
+from harness.oracle import Oracle
 from harness.traffic import Streams, fetch, ip_keyword, wait_until_serving
 from harness.waiting import wait_until
 
@@ -277,12 +279,18 @@ def test_random_events(lab, cluster, seconds, request):
     generator = random.Random(f"{request.config.option.seed} {len(lab.nodes)} {len(cluster.owners)}")
     halfway = time.monotonic() + seconds / 2
     samples = []
+    report_count = 0
+    explained = itertools.cycle(["web", "routed", "web-local", "routed-cluster"])
+    oracle = Oracle(cluster.installation, cluster.prometheus)
     rounds = random_rounds(cluster, generator, halfway)
     while time.monotonic() < halfway + seconds / 2 or len(samples) < 4:
         events, condition = next(rounds)
-        cluster.apply(*events, during=condition)
+        with oracle.harmless(next(explained)) as reports:
+            cluster.apply(*events, during=condition)
+        report_count += len(reports)
         if time.monotonic() > halfway:
             samples.append(resource_usage(lab))
+    assert report_count >= len(samples), "the oracle checked too few reports"
     assert samples[0].keys() == samples[-1].keys(), "a process exited"
     for process in samples[0]:
         memory, descriptors, threads = zip(*(sample[process] for sample in samples))

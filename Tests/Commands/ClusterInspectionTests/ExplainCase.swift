@@ -464,7 +464,7 @@ extension ExplainCase {
         $0.conflicts = [
           .init(
             address: "192.0.2.8", macAddress: "02:00:5e:10:00:01", interface: "eth0",
-            announced: true)
+            announced: false)
         ]
       },
       expectedCheck: "ARP/NDP", expectedReason: .otherHost,

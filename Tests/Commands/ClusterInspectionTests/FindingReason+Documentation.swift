@@ -102,7 +102,10 @@ extension FindingReason {
     case .webhookUnavailable: "A webhook has no ready Pod."
     case .webhookUnreachable: "The API server cannot reach a webhook that has ready Pods."
     case .rejectedByFRR: "FRR rejected the configuration."
-    case .nodeNotServing: "A node recently lost its addresses because it did not forward traffic."
+    case .componentUpdating: "A Pod is starting or stopping, as it does during an update."
+    case .componentRestarted:
+      "A Pod is ready, but a container restarted within the last ten minutes."
+    case .metricsUnavailable: "The metrics endpoint of the controller or a speaker is closed."
     case .speakersPartitioned: "Some speakers cannot reach each other through gossip."
     case .unevenShare: "A node announces more than its share of the addresses."
     case .platform: "The platform is unsupported or needs additional settings."

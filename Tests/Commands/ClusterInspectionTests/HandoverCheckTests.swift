@@ -8,12 +8,12 @@ import Testing
 @Suite struct HandoverCheckTests {
   /// Returns the handover check, given the coverage that each node's speaker reports.
   private func handoverCheck(
-    _ reports: [String: SpeakerResponse.Coverage], state: MetalLB.ConnectionPolicy? = .handover,
+    _ reports: [String: SpeakerResponse.Coverage],
     _ change: (inout ShopCluster) -> Void = { _ in }
   ) throws -> Check {
     var shop = ShopCluster(change)
     shop.metalLB = MetalLB(metadata: ObjectMeta(name: "metallb"), spec: MetalLB.Spec())
-    shop.metalLB?.spec?.extensions = .init(failover: .init(connections: state))
+    shop.metalLB?.spec?.extensions = .init(failover: .init(connections: .handover))
     let responses = reports.mapValues { coverage in
       var response = SpeakerResponse(id: "1")
       response.handover = .init(coverage: coverage)
@@ -27,8 +27,6 @@ import Testing
     let covered = try handoverCheck(["worker-2": .covered(chain: ["worker-2", "worker-3"])])
     #expect(covered.state == .ok && covered.message.mentions("worker-2", "worker-3"))
     #expect(try handoverCheck([:]).state == .unknown)
-    let disabled = try handoverCheck([:], state: nil)
-    #expect(disabled.state == .skipped && disabled.message.contains("failover.connections"))
   }
 
   @Test func `Each limitation has its own warning, which does not change the result`() throws {

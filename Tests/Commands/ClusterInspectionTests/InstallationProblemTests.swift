@@ -35,8 +35,11 @@ import Testing
     var report: StatusReport {
       var cluster = ShopCluster { $0.metalLB = ShopCluster.metalLB() }.snapshot
       injectProblem(&cluster)
-      return StatusReport(
-        cluster, inventory: ServiceInventory([ShopCluster().service], in: cluster))
+      let service = ShopCluster().service
+      var inventory = ServiceInventory([service], in: cluster)
+      inventory.applyEndpoints(
+        [service.namespacedName: UsableEndpoints(hasAny: true, nodes: ["worker-1"])], in: cluster)
+      return StatusReport(cluster, inventory: inventory)
     }
   }
 
@@ -133,18 +136,38 @@ import Testing
       $0.nodes = ShopCluster { $0.assignNodeAddresses("10.1.0") }.nodes
     },
     Scenario(
-      testDescription: "a node recently stopped serving", expectedReason: .nodeNotServing,
-      expectedResult: .works,
-      expectedSubstring: "worker-1"
+      testDescription: "all speakers run out of memory", expectedReason: .componentNotReady,
+      expectedSubstring: "OOMKilled"
     ) {
-      $0.nodeNotServingEvents = [("worker-1", -30), ("worker-2", -3600)].map { node, seconds in
-        var event = Event(
-          metadata: ObjectMeta(name: node),
-          involvedObject: ObjectReference(kind: "Node", name: node))
-        event.message = "other nodes take over the addresses of \(node)"
-        event.lastTimestamp = ShopCluster.now.advanced(by: .seconds(seconds))
-        return event
-      }
+      $0.pods = (1...3).map { ShopCluster.crashedSpeaker(on: "worker-\($0)") }
+      $0.layer2Statuses = .found([])
+    },
+    Scenario(
+      testDescription: "a speaker is ready between its crashes",
+      expectedReason: .componentRestarted,
+      expectedResult: .works, expectedSubstring: "restarted 4 times"
+    ) {
+      $0.pods?[0] = ShopCluster.crashedSpeaker(on: "worker-1", reason: "Error", isReady: true)
+      $0.pods?[1] = ShopCluster.crashedSpeaker(on: "worker-2", secondsAgo: 3600, isReady: true)
+      $0.pods?[2] = ShopCluster.crashedSpeaker(on: "worker-3", reason: "Unknown", isReady: true)
+    },
+    Scenario(
+      testDescription: "the owner's speaker is being replaced", expectedReason: .componentUpdating,
+      expectedResult: .unclear, expectedSubstring: "worker-2"
+    ) {
+      $0.pods?[1] = ShopCluster.speaker(on: "worker-2", isReady: false)
+      $0.pods?[1].metadata.creationTimestamp = ShopCluster.now
+      $0.layer2Statuses = .found([])
+    },
+    Scenario(
+      testDescription: "a node with two components is down", expectedReason: .componentNotReady,
+      expectedSubstring: "node worker-3"
+    ) {
+      let labels = ["app": "metallb", "component": "controller"]
+      $0.metalLB = ShopCluster.metalLB(("Degraded", "True", "NodesNotReady", "worker-3"))
+      $0.nodes?[2].status?.conditions = []
+      $0.pods?[2] = ShopCluster.speaker(on: "worker-3", isReady: false)
+      $0.pods?.append(ShopCluster.pod("controller", on: "worker-3", labels: labels, isReady: false))
     },
     Scenario(
       testDescription: "a kube-proxy Pod is not ready", expectedReason: .proxyNotReady,

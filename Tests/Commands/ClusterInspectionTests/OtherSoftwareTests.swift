@@ -67,7 +67,7 @@ struct OtherSoftwareTests {
     cluster.isPoolReachable = [target.pool.source: isReachable]
     inventory.applyExternalAnnouncements(in: cluster)
     let problems = StatusReport(cluster, inventory: inventory).problems
-    #expect(problems.map(\.reason) == (isReachable ? [] : [.noOwner, .likelyMistake]))
+    #expect(problems.map(\.reason) == (isReachable ? [] : [.noOwner]))
   }
 
   @Test func `A speaker reports its own sessions without BGPSessionState objects`() throws {

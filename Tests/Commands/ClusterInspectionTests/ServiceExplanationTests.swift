@@ -103,6 +103,45 @@ import Testing
     #expect(check?.state == .warning)
   }
 
+  @Test func `Features that are off have no lines`() {
+    let checks = ShopCluster { $0.metalLB = ShopCluster.metalLB() }.explain().checks
+    #expect(checks.allSatisfy { $0.state == .ok })
+  }
+
+  @Test(arguments: [false, true], [false, true])
+  func `The speaker on the node of the only Local Pod is the cause`(isBGP: Bool, isUpdate: Bool) {
+    var cluster = ShopCluster { if isBGP { $0.configureBGP() } }
+    cluster.service.spec?.externalTrafficPolicy = "Local"
+    cluster.endpoints.removeFirst()
+    cluster.speakers[1] = ShopCluster.crashedSpeaker(on: "worker-2")
+    if isUpdate {
+      cluster.speakers[1] = ShopCluster.speaker(on: "worker-2", isReady: false)
+      cluster.speakers[1].metadata.creationTimestamp = ShopCluster.now
+    }
+    let explanation = cluster.explain()
+    #expect(explanation.result == (isUpdate ? .unclear : .broken))
+    #expect(explanation.cause?.step == .speaker)
+    #expect(explanation.text().contains("OOMKilled") == !isUpdate)
+    #expect(explanation.checks.flatMap(\.advice).fixes.isEmpty)
+  }
+
+  @Test(arguments: [false, true])
+  func `An announcing speaker that does not respond is the cause`(isBGP: Bool) {
+    var cluster = ShopCluster { if isBGP { $0.configureBGP() } }
+    cluster.sessions = [ShopCluster.session(.established, on: "worker-2")]
+    var probes = ProbeReport(queryFailure: nil, unresponsiveNodes: ["worker-2"])
+    if !isBGP {
+      probes.responses["worker-3"] = response {
+        $0.neighbors = [.init(address: "192.0.2.8", interface: "eth0")]
+      }
+    }
+    let explanation = cluster.explain(probes)
+    #expect(explanation.result == (isBGP ? .unclear : .broken))
+    #expect(explanation.cause?.reason == .speakerUnresponsive)
+    #expect(explanation.checks.flatMap(\.advice) == explanation.cause?.advice)
+    #expect(!explanation.checks.contains { $0.step == .peer && $0.state == .ok })
+  }
+
   @Test func `The ping line shows the configuration and is never reported as a test result`() throws
   {
     func check(_ icmpReplies: FeatureState?, _ change: (inout ShopCluster) -> Void = { _ in })
@@ -115,9 +154,7 @@ import Testing
       change(&cluster)
       return cluster.explain().checks.first { $0.label == "ping" }
     }
-    #expect(check(nil)?.message.contains("spec.extensions.icmpReplies") == true)
-    #expect(check(nil)?.state == .skipped && check("Enabled")?.state == .skipped)
-    #expect(check("Enabled")?.message.contains("spec.extensions.icmpReplies") == false)
+    #expect(check("Enabled")?.state == .skipped)
     let restricted = check("Enabled") {
       $0.service.spec?.loadBalancerSourceRanges = ["192.0.2.0/24"]
     }

@@ -85,6 +85,21 @@ struct ShopCluster {
       isReady: isReady, waiting: waiting)
   }
 
+  /// Returns a speaker Pod that has restarted four times.
+  static func crashedSpeaker(
+    on node: String, reason: String = "OOMKilled", secondsAgo: Int = 40, isReady: Bool = false
+  ) -> Pod {
+    let time = now.advanced(by: .seconds(-secondsAgo)).rfc3339
+    var container = ContainerStatus(name: "speaker", image: "a", ready: isReady, restartCount: 4)
+    container.state = isReady ? ["running": [:]] : ["waiting": ["reason": "CrashLoopBackOff"]]
+    container.lastState = [
+      "terminated": ["reason": .string(reason), "exitCode": 137, "finishedAt": .string(time)]
+    ]
+    var pod = speaker(on: node, isReady: isReady)
+    pod.status?.containerStatuses = [container]
+    return pod
+  }
+
   static func pool(
     _ name: String, _ addresses: [String], _ change: (inout IPAddressPool.Spec) -> Void = { _ in }
   ) -> IPAddressPool {

@@ -455,6 +455,68 @@ import Testing
     #expect(report.problems.first?.message.mentions("worker-3", "4m", "CrashLoopBackOff") == true)
   }
 
+  @Test func `An interface that no node has is one problem for all nodes and Services`() {
+    var shop = ShopCluster()
+    shop.layer2Owners = []
+    shop.l2Advertisements = [ShopCluster.l2Advertisement("gold") { $0.interfaces = ["eth9"] }]
+    shop.speakers[0].status?.conditions?[0].lastTransitionTime = ShopCluster.now
+    let configuration = shop.snapshot.configuration
+    shop.configurationStates = shop.nodes.map(\.metadata.name).map { node in
+      let warnings = configuration.interfaceWarnings(node: node, labels: [:], interfaces: ["eth0"])
+      let condition = Condition(
+        type: "configReconcilerWarnings", status: "True", lastTransitionTime: ShopCluster.now,
+        reason: "LikelyMistakes", message: warnings.map(\.description).joined())
+      return ConfigurationState(
+        metadata: ObjectMeta(name: "speaker-\(node)", labels: [StatusLabel.nodeName: node]),
+        status: .init(conditions: [condition, ShopCluster.acceptsQueries]))
+    }
+    let services = [shop.service, ShopCluster.service("api", ["192.0.2.9"])]
+    let endpoints = services.map { ($0.namespacedName, UsableEndpoints(hasAny: true, nodes: [])) }
+    var inventory = ServiceInventory(services, in: shop.snapshot)
+    inventory.applyEndpoints(Dictionary(uniqueKeysWithValues: endpoints), in: shop.snapshot)
+    let problems = StatusReport(shop.snapshot, inventory: inventory).problems
+    #expect(problems.map(\.reason) == [.noOwner])
+    #expect(problems.first?.message.mentions("shop/api", "shop/web", "eth9") == true)
+    #expect(report(shop, []).problems.map(\.reason) == [.likelyMistake])
+  }
+
+  @Test(
+    arguments: [
+      ([], "was claimed"), (["02:00:5e:10:00:01"], "is also in use"), ([nil], nil),
+    ] as [([String?], String?)])
+  func `A recorded conflict ends when the other host no longer replies`(
+    replies: [String?], text: String?
+  ) {
+    var shop = ShopCluster()
+    shop.conflicts = [
+      .init(
+        address: "192.0.2.8", macAddress: "02:00:5e:10:00:01", interface: "eth0", announced: true)
+    ]
+    var response = SpeakerResponse(id: "1")
+    response.neighbors = replies.map { .init(address: "192.0.2.8", interface: "eth0", from: $0) }
+    let problems = StatusReport(shop.snapshot, inventory: nil, responses: ["worker-2": response])
+      .problems
+    #expect(problems.map { $0.message.contains(text ?? "") } == (text == nil ? [] : [true]))
+    #expect(problems.allSatisfy { $0.state == (replies.isEmpty ? .warning : .failed) })
+    #expect(shop.explain().result == .unclear)
+  }
+
+  @Test(arguments: ["native", "frr", "frr-k8s"])
+  func `Only the routes of FRR outlive a crashed speaker`(backend: String) {
+    var sidecar = ContainerStatus(name: "sidecar", image: "a", ready: true, restartCount: 0)
+    sidecar.state = ["running": [:]]
+    var shop = ShopCluster()
+    shop.speakers[1] = ShopCluster.crashedSpeaker(on: "worker-2")
+    shop.speakers[1].status?.containerStatuses?.append(sidecar)
+    shop.speakers[1].spec?.containers?[0].env = [EnvVar(name: "METALLB_BGP_TYPE", value: backend)]
+    let status = ServiceBGPStatus.Status(
+      node: "worker-2", serviceName: "web", serviceNamespace: "shop", peers: ["router-a"])
+    shop.bgpStatuses = [ServiceBGPStatus(metadata: ObjectMeta(name: "bgp"), status: status)]
+    let row = ServiceInventory([shop.service], in: shop.snapshot).rows[0]
+    #expect(row.layer2Owners.isEmpty)
+    #expect(row.bgpOwners == (backend == "native" ? [] : ["worker-2"]))
+  }
+
   @Test func `A configuration that FRR rejects is reported once for all nodes`() {
     let rejection = Condition(
       type: ConfigurationState.rejectedByFRRCondition, status: "True",

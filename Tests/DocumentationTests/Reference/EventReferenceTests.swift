@@ -56,7 +56,8 @@ import Testing
     for component in [ConfigurationStateWriter.Component.controller, .speaker(node: "a")] {
       for assessment in [ConfigurationAssessment(), worst] {
         let status = ConfigurationState.Status(
-          assessment, by: component, previous: nil, now: Timestamp(microseconds: 0))
+          assessment, by: component, metricsFailure: "closed", previous: nil,
+          now: Timestamp(microseconds: 0))
         for condition in status.conditions ?? [] {
           reasons[condition.type, default: []].insert(condition.reason)
         }

@@ -513,6 +513,10 @@ enum ReasonDescriptions {
       "Present only while FRR rejects the configuration of the speaker's node."
     ),
     (
+      "MetricsUnavailable", ["EndpointClosed"],
+      "Present only while the component cannot serve metrics, for example because the port is in use."
+    ),
+    (
       "WithoutHostRules", ["NoHostRules"],
       "Present only while `icmpReplies` is enabled but is not in effect on the speaker's node."
     ),

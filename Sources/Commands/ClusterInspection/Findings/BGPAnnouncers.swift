@@ -24,6 +24,11 @@ struct BGPAnnouncers {
     guard let eligible = try? snapshot.eligibility.get() else { return }
     let advertisements = eligible.pool.bgpAdvertisements(selecting: service)
     guard !advertisements.isEmpty else { return }
+    if eligible.info.hasLocalTrafficPolicy {
+      for node in snapshot.endpoints.nodes.subtracting(view.members) {
+        withholdReasons[node] = .node(.noSpeaker)
+      }
+    }
     for node in view.members {
       let policy = BGPAnnouncementPolicy(
         node: node, ignoresExclusionLabel: cluster.layer2Policy.ignoresExclusionLabel)

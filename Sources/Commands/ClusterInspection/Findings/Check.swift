@@ -16,7 +16,7 @@ package struct Check: Sendable, Hashable {
   /// The steps of the diagnosis. The raw values appear in JSON output.
   package enum Step: String, Sendable, Hashable, CaseIterable {
     case installation, gateway, serviceClass, annotations, status, address, pool
-    case endpoints, ports, advertised, nodes, owner, moved
+    case endpoints, ports, advertised, speaker, nodes, owner, moved
     case interface, dataPlane, traffic, flows, neighborResolution, forwarding, pods, reply
     case connection, localConnection, handover, ping, peer, router
   }
@@ -194,6 +194,11 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case notInstalled = "NotInstalled"
   case imageNotPulled = "ImageNotPulled"
   case componentNotReady = "ComponentNotReady"
+  /// A Pod is starting or stopping, as it does during an update.
+  case componentUpdating = "ComponentUpdating"
+  /// A Pod is ready, but one of its containers has recently restarted.
+  case componentRestarted = "ComponentRestarted"
+  case metricsUnavailable = "MetricsUnavailable"
   /// Cluster-scoped objects refer to an installation in another namespace.
   case conflictingInstallation = "ConflictingInstallation"
   /// An object of the installation was deleted or overwritten.
@@ -213,8 +218,6 @@ package enum FindingReason: String, Sendable, Hashable, CaseIterable {
   case webhookUnreachable = "WebhookUnreachable"
   /// FRR rejected the configuration, so changes do not reach the routers.
   case rejectedByFRR = "RejectedByFRR"
-  /// A node recently lost its addresses because it was up but did not forward traffic.
-  case nodeNotServing = "NodeNotServing"
   case speakersPartitioned = "SpeakersPartitioned"
   case unevenShare = "UnevenShare"
   case platform = "Platform"

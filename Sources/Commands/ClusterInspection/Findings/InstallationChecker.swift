@@ -2,6 +2,7 @@ import Announcement
 import ClusterConfiguration
 import KubernetesAPI
 import MetalLBAPI
+import OperatorRendering
 
 /// Finds problems with the MetalLB resource, the workloads and their Pods.
 struct InstallationChecker {
@@ -28,7 +29,7 @@ struct InstallationChecker {
     let isOperatorReady = (cluster.components?["operator"]?.readyCount ?? 0) > 0
     problems +=
       isOperatorReady ? missingWorkloadProblems() + pods : pods + missingWorkloadProblems()
-    return problems + speakerCoverageProblems() + exclusionProblems()
+    return problems + restartProblems() + speakerCoverageProblems() + exclusionProblems()
   }
 
   /// Returns the unmet prerequisite that keeps all Pods of a component from running, or nil if there is none.
@@ -98,6 +99,7 @@ struct InstallationChecker {
     var messages: Set<String> = []
     let images = podsWithoutImage.flatMap(\.containersWithoutImage).map(\.image)
     let pullErrorTerms = images.isEmpty ? [] : ContainerStatus.pullErrorReasons.union(images)
+    let crashingPods = componentPods.filter { !$0.isReady && $0.lastRestart != nil }
     let isRejectedByFRR = !ConfigurationState.frrRejections(in: cluster.configurationStates.items)
       .isEmpty
     return (cluster.metalLB?.status?.conditions ?? []).filter { condition in
@@ -106,6 +108,8 @@ struct InstallationChecker {
         // Configurations that FRR rejects are reported separately, per node.
         && !(isRejectedByFRR && condition.metalLBReason == .rejectedByFRR)
         && !pullErrorTerms.contains { condition.message.contains($0) }
+        && !crashingPods.contains { condition.message.contains($0.metadata.name) }
+        && !(condition.metalLBReason == .nodesNotReady && !podsOnFailedNodes.isEmpty)
         && messages.insert(condition.message).inserted
     }.map { condition in
       guard condition.metalLBReason != .outdatedCRDs else {
@@ -225,20 +229,77 @@ struct InstallationChecker {
     let explained = Set((stalePods + podsWithoutImage).map(\.metadata.name))
     // The Pods of a deleted workload are about to be deleted, too.
     let deleted = cluster.components?.missingComponents ?? []
-    return componentPods.filter {
+    let pods = componentPods.filter {
       !$0.isReady && !explained.contains($0.metadata.name) && !deleted.contains($0.componentName)
     }.sortedByName()
-      .map { pod in
-        let node = pod.componentName == "speaker" ? pod.spec?.nodeName : nil
-        let state = (pod.readinessTransitionTime ?? pod.metadata.creationTimestamp).map {
-          "has not been ready for \(cluster.now.duration(since: $0).ageText)"
-        }
-        return Problem(
-          .failed, .componentNotReady, "Pod \(pod.metadata.name)",
-          "\(pod.componentName)\(node.map { " on \($0)" } ?? "") \(state ?? "is not ready")\(pod.notReadyReasonSuffix)"
-            + (pod.terminationMessage.map { "; last error: \($0)" } ?? ""),
-          advice: [commands.inspectAdvice(for: pod)], nodes: node.map { [$0] } ?? [])
+    let stranded = Set(podsOnFailedNodes.map(\.metadata.name))
+    let groups = pods.groups { pod -> UnreadyCause in
+      if let node = pod.spec?.nodeName, stranded.contains(pod.metadata.name) { return .node(node) }
+      if pod.isStartingOrStopping(now: cluster.now) { return .update }
+      return .error(
+        component: pod.componentName, reason: pod.lastRestart?.cause ?? pod.notReadyReason,
+        message: pod.terminationMessage)
+    }
+    return groups.map { problem(of: $1, cause: $0) }
+  }
+
+  /// The unready Pods on nodes that are not ready. Each such node is reported as one problem.
+  var podsOnFailedNodes: [Pod] {
+    let nodes = Set((cluster.nodes ?? []).filter { !$0.isReady }.map(\.metadata.name))
+    return componentPods.filter { !$0.isReady && nodes.contains($0.spec?.nodeName ?? "") }
+  }
+
+  private enum UnreadyCause: Hashable {
+    /// The Pod's node is not ready.
+    case node(String)
+    case update
+    case error(component: String, reason: String, message: String?)
+  }
+
+  private func problem(of pods: [Pod], cause: UnreadyCause) -> Problem {
+    let pod = pods[0]
+    let object = "Pod \(pod.metadata.name)"
+    let nodes = pods.compactMap(\.speakerNode)
+    switch cause {
+    case .node(let node):
+      return Problem(
+        .failed, .componentNotReady, "node \(node)",
+        "node \(node) is not ready, which affects its \(pods.map(\.componentName).formattedList())",
+        advice: [commands.inspectAdvice(node: node)], nodes: [node])
+    case .update:
+      return Problem(
+        .warning, .componentUpdating, object,
+        "\(pods.count.counted("Pod is", "Pods are")) starting or stopping: \(pods.map(\.displayName).formattedList(limit: 3))",
+        advice: [.nextStep("wait for the Pods", command: commands.metallb("status --wait 5m"))],
+        nodes: nodes)
+    case .error:
+      let state = (pod.readinessTransitionTime ?? pod.metadata.creationTimestamp).map {
+        "has not been ready for \(cluster.now.duration(since: $0).ageText)"
       }
+      return Problem(
+        .failed, .componentNotReady, object,
+        "\(pod.displayName) \(state ?? "is not ready")\(pod.failureSuffix(now: cluster.now))\(pods.othersSuffix)",
+        advice: commands.repairAdvice(for: pod), nodes: nodes)
+    }
+  }
+
+  /// How long a container must run before the kubelet stops treating it as crash-looping.
+  private static let crashLoopWindow = Duration.seconds(600)
+
+  /// Reports recent restarts of ready Pods, because a Pod in a crash loop can be ready between its crashes.
+  private func restartProblems() -> [Problem] {
+    let restarted = componentPods.filter { pod in
+      guard pod.isReady, let restart = pod.lastRestart else { return false }
+      return cluster.now.duration(since: restart.exitTime) < Self.crashLoopWindow
+    }.sortedByName()
+    return restarted.groups { [$0.componentName, $0.lastRestart?.cause] }.compactMap { _, pods in
+      pods[0].lastRestart.map { restart in
+        Problem(
+          .warning, .componentRestarted, "Pod \(pods[0].metadata.name)",
+          "\(pods[0].displayName) has \(restart.text(now: cluster.now))\(pods.othersSuffix)",
+          advice: commands.repairAdvice(for: pods[0]), nodes: pods.compactMap(\.speakerNode))
+      }
+    }
   }
 
   /// Reports workloads that have fewer Pods than they should. Pods that exist but are not ready are reported by
@@ -323,7 +384,10 @@ struct InstallationChecker {
 
   /// The Pods of MetalLB's components. The namespace may contain other workloads.
   var componentPods: [Pod] {
-    (cluster.pods ?? []).filter { $0.isMetalLBComponent && $0.status?.phase != .succeeded }
+    (cluster.pods ?? []).filter { pod in
+      let isFinished = pod.status?.phase == .succeeded && pod.metadata.deletionTimestamp == nil
+      return pod.isMetalLBComponent && !isFinished
+    }
   }
 
   /// The nodes without a speaker Pod, sorted by name. Empty if the Pods cannot be read.
@@ -374,6 +438,11 @@ extension Pod {
       ?? metadata.name
   }
 
+  fileprivate var speakerNode: String? { componentName == "speaker" ? daemonNode : nil }
+
+  /// The name in messages, such as `controller` or `speaker on worker-1`.
+  fileprivate var displayName: String { componentName + (speakerNode.map { " on \($0)" } ?? "") }
+
   fileprivate var isMetalLBComponent: Bool {
     let labels = metadata.labels
     return ["metallb", "frr-k8s"].contains(labels["app"] ?? labels["app.kubernetes.io/name"] ?? "")
@@ -387,4 +456,11 @@ extension Pod {
 
   /// The version of the component's image.
   var imageVersion: String? { spec?.containers?.componentVersion }
+}
+
+extension [Pod] {
+  /// The end of a message about the first Pod, which lists the nodes or names of the other Pods.
+  fileprivate var othersSuffix: String {
+    map { $0.speakerNode ?? $0.metadata.name }.alsoAffectedSuffix
+  }
 }

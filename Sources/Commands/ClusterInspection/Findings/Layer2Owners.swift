@@ -84,6 +84,18 @@ extension ClusterSnapshot {
     return owners
   }
 
+  /// The conflicts in the status objects, with one entry for each address. A speaker remembers them for ten minutes.
+  var recordedConflicts:
+    [(conflict: ServiceL2Status.Conflict, node: String, service: NamespacedName?)]
+  {
+    let all = layer2Statuses.items.flatMap { object in
+      (object.status?.extensions?.conflicts ?? []).map {
+        (conflict: $0, node: object.status?.node ?? "", service: object.service)
+      }
+    }
+    return all.groups(by: \.conflict.address).sorted { $0.cause < $1.cause }.map { $0.members[0] }
+  }
+
   /// Ranks all nodes for a Service according to the speakers' rules.
   ///
   /// - Throws: The reason why no node is eligible to announce the Service.

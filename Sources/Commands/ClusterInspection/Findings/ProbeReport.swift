@@ -80,6 +80,8 @@ package struct ProbeReport: Sendable, Hashable {
   package var connectionAttempts: [ConnectionAttempt] = []
   /// Whether every node that announces the Service has traced the connections from this machine.
   package var isTraceComplete = false
+  /// The nodes that announce the Service or are expected to, and whose speaker did not respond in time.
+  package var unresponsiveNodes: Set<String> = []
 
   package static let none = ProbeReport(queryFailure: .disabled)
 

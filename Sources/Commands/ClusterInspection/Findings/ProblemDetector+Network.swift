@@ -6,53 +6,66 @@ import NetworkAddresses
 
 /// Finds address conflicts, failed BGP sessions, gossip partitions and problems with the platform.
 extension ProblemDetector {
-  func addressConflictProblems() -> [Problem] {
-    var problems: [Problem] = []
+  func multipleOwnerProblems() -> [Problem] {
     let statuses = Dictionary(grouping: cluster.layer2Statuses.items) { $0.service }
-    let unlabeled = NamespacedName(name: "")
-    for (service, statuses) in statuses.sorted(by: { $0.key ?? unlabeled < $1.key ?? unlabeled }) {
-      let owners = cluster.owners(from: statuses)
-      if owners.isContested, let service {
-        problems.append(
-          Problem(
-            .failed, .multipleOwners, "service \(service)",
-            "Service \(service) is announced by more than one node: \(owners.nodes.map(\.name).sorted().formattedList())",
-            advice: [explainAdvice(for: service)]))
-      }
-      for conflict in statuses.flatMap({ $0.status?.extensions?.conflicts ?? [] }) {
-        let pool = IPAddress(conflict.address)
-          .flatMap { cluster.configuration.pool(containing: $0)?.name }
-        problems.append(
-          Problem(
-            .failed, .otherHost, conflict.address,
-            "\(conflict.address) is also in use by another host with MAC address \(conflict.macAddress)\(conflict.interface.map { " on \($0)" } ?? "")",
-            advice: [Self.conflictAdvice(pool: pool)]))
-      }
+    let owners = statuses.mapValues { cluster.owners(from: $0) }.filter(\.value.isContested)
+    let groups = owners.keys.compactMap(\.self).sorted().groups {
+      (owners[$0]?.nodes ?? []).map(\.name).sorted()
     }
-    return problems
+    return groups.map { nodes, services in
+      Problem(
+        .failed, .multipleOwners, "service \(services[0])",
+        "Service \(services[0]) is announced by more than one node: \(nodes.formattedList())"
+          + services.map { "\($0)" }.alsoAffectedSuffix,
+        advice: [explainAdvice(for: services[0])])
+    }
   }
 
-  func bgpSessionProblems() -> [Problem] {
-    // A rejected BGPPeer is reported as a configuration error.
-    sessionReport.sessions.filter { !$0.isRejected }.compactMap { session in
-      let subject = "the BGP session from \(session.node) to \(session.address)"
-      let advice = [
-        session.nextStep.map { Advice.nextStep($0) } ?? commands.inspectAdvice(peer: session.peer)
-      ]
-      if session.isDown {
-        let state = session.age.map { "has been down for \($0.ageText)" } ?? "is down"
-        return Problem(
-          .failed, .sessionDown, "node \(session.node)",
-          "\(subject) \(state)\(session.lastError.map { ": \($0)" } ?? "")", advice: advice,
-          nodes: [session.node])
+  /// Reports the recorded conflicts, unless a probe shows that the other host has left.
+  func addressConflictProblems() -> [Problem] {
+    cluster.recordedConflicts.compactMap { conflict, node, _ in
+      let probes = (speakerResponses[node]?.neighbors ?? []).filter {
+        $0.address == conflict.address
       }
-      guard session.isEstablished || session.isAdministrativelyDown, let error = session.lastError
-      else {
+      let reply = probes.first { $0.from != nil && $0.node == nil }
+      // A speaker keeps probing an address that it has not announced, so that record is current.
+      let isCurrent = reply != nil || !conflict.announced
+      guard isCurrent || !probes.contains(where: { $0.interface == conflict.interface }) else {
         return nil
       }
+      let state = isCurrent ? "is also in use" : "was claimed within the last ten minutes"
+      let link = (reply?.interface ?? conflict.interface).map { " on \($0)" } ?? ""
+      let pool = IPAddress(conflict.address).flatMap { cluster.configuration.pool(containing: $0) }
       return Problem(
-        .warning, .sessionImpaired, "node \(session.node)", "\(subject) needs attention: \(error)",
-        advice: advice, nodes: [session.node])
+        isCurrent ? .failed : .warning, .otherHost, conflict.address,
+        "\(conflict.address) \(state) by another host with MAC address \(reply?.from ?? conflict.macAddress)\(link)",
+        advice: [Self.conflictAdvice(pool: pool?.name)])
+    }
+  }
+
+  /// Reports the sessions that are down or need attention, with one problem for each peer and error.
+  func bgpSessionProblems() -> [Problem] {
+    // A rejected BGPPeer is reported as a configuration error.
+    let sessions = sessionReport.sessions.filter { !$0.isRejected }
+    let impaired = sessions.filter {
+      ($0.isEstablished || $0.isAdministrativelyDown) && $0.lastError != nil
+    }
+    let groups = [sessions.filter(\.isDown), impaired].flatMap { sessions in
+      sessions.groups { [$0.peer, $0.lastError] }.map(\.members)
+    }
+    return groups.map { sessions in
+      let session = sessions[0]
+      let nodes = sessions.map(\.node)
+      let downtime = session.age.map { "has been down for \($0.ageText)" } ?? "is down"
+      let state = session.isDown ? downtime : "needs attention"
+      let error = session.lastError.map { ": \($0)" } ?? ""
+      return Problem(
+        session.isDown ? .failed : .warning, session.isDown ? .sessionDown : .sessionImpaired,
+        "node \(session.node)",
+        "the BGP session from \(session.node) to \(session.address) \(state)\(error)\(nodes.alsoAffectedSuffix)",
+        advice: [
+          session.nextStep.map { Advice.nextStep($0) } ?? commands.inspectAdvice(peer: session.peer)
+        ], nodes: nodes)
     }
   }
 
@@ -66,40 +79,37 @@ extension ProblemDetector {
         + (pool.map { ", or remove the address from pool \($0)" } ?? ""))
   }
 
-  /// Reports the nodes that stopped serving traffic within the last ten minutes.
-  func nodeNotServingProblems() -> [Problem] {
-    let events = Dictionary(grouping: cluster.nodeNotServingEvents) { $0.involvedObject.name ?? "" }
-    return events.sorted { $0.key < $1.key }.compactMap { node, events in
-      guard let last = events.max(by: { $0.time < $1.time }) else { return nil }
-      let age = cluster.now.duration(since: last.time)
-      guard age < .seconds(600) else { return nil }
-      return Problem(
-        .warning, .nodeNotServing, "node \(node)", "\(age.ageText) ago: \(last.message ?? "")",
-        advice: [commands.inspectAdvice(node: node)], nodes: [node])
-    }
-  }
-
   /// Reports the problems that the queried speakers have already detected on the path of Service traffic.
   func pathProblems() -> [Problem] {
-    var messages: Set<String> = []
-    return speakerResponses.sorted { $0.key < $1.key }.flatMap { node, response in
-      (response.path?.findings ?? []).filter { messages.insert($0.message).inserted }.map {
-        Problem(.warning, $0.reason, $0.address ?? "node \(node)", $0.message, advice: $0.advice)
-      }
+    let findings = speakerResponses.sorted { $0.key < $1.key }.flatMap { node, response in
+      (response.path?.findings ?? []).map { (node: node, finding: $0) }
+    }
+    return findings.groups { $0.finding.message.trimmingPrefix($0.node) }.map { _, reports in
+      let (node, finding) = reports[0]
+      return Problem(
+        .warning, finding.reason, finding.address ?? "node \(node)",
+        finding.message + reports.map(\.node).alsoAffectedSuffix, advice: finding.advice)
     }
   }
 
-  /// The grace period for a newly ready speaker to join the gossip cluster.
-  private static let joinGracePeriod = Duration.seconds(10)
+  /// Reports ready speakers that neither respond to queries nor take part in gossip. Kubernetes keeps reporting a Pod
+  /// as ready for up to a minute after it hangs or its node fails.
+  func lostSpeakerProblems() -> [Problem] {
+    let missing = Set(speakerResponses.values.flatMap { $0.state?.missingNodes ?? [] })
+      .subtracting(cluster.restartingSpeakerNodes)
+    return unresponsiveNodes.filter(missing.contains).map { node in
+      Problem(
+        .failed, .speakerUnresponsive, "node \(node)",
+        "the speaker on \(node) does not respond to queries or to the other speakers",
+        advice: commands.unresponsiveSpeakerAdvice(on: node, in: cluster), nodes: [node])
+    }
+  }
 
   /// Reports ready speakers that cannot reach each other. Failures are grouped by node, starting with the node that
   /// is cut off from the most speakers.
   func gossipPartitionProblems() -> [Problem] {
-    let starting = (cluster.speakers ?? []).filter { pod in
-      pod.readinessTransitionTime.map { cluster.now.duration(since: $0) < Self.joinGracePeriod }
-        ?? false
-    }
-    let speakers = cluster.liveSpeakerNodes.subtracting(starting.compactMap(\.spec?.nodeName))
+    let speakers = cluster.liveSpeakerNodes.subtracting(cluster.restartingSpeakerNodes)
+      .subtracting(unresponsiveNodes)
     let responses = speakerResponses.filter { speakers.contains($0.key) }
     // Layer 2 failover depends on gossip, whereas BGP speakers announce independently of each other.
     let state: CheckState =
@@ -128,8 +138,7 @@ extension ProblemDetector {
       pairs[node] = nil
       for other in others { pairs[other]?.remove(node) }
       let list = others.sorted()
-      // A ready speaker that did not respond may be on a failed node. Kubernetes keeps reporting Pods as ready for up
-      // to a minute after their node fails.
+      // A speaker that was not queried may be on a failed node.
       let suspects = ([node] + list).filter { responses[$0]?.state == nil }.prefix(1).map { name in
         Advice.nextStep(
           "check that \(name) is up", command: commands.kubectl("describe node \(name)"))

@@ -6,13 +6,17 @@ import OperatorRendering
 extension ProblemDetector {
   /// Reports webhooks that have no ready endpoints or that the API server cannot reach.
   func webhookProblems() -> [Problem] {
-    // Components that are missing entirely or lack their image are reported as a separate problem.
+    // Components that are missing entirely, lack their image or are on a failed node are reported as a separate problem.
     let lacksServer = (cluster.drift?.differences ?? []).contains {
       [Deployment.resource, Service.resource].contains($0.kind) && $0.isFailure
     }
     let isPartial = lacksServer || cluster.components?.missingComponents.isEmpty == false
     let unexplained = cluster.unavailableWebhooks.filter { webhook in
       guard let deployment = webhook.deployment else { return !isPartial }
+      let isOnFailedNode = installation.podsOnFailedNodes.contains {
+        $0.metadata.name.hasPrefix("\(deployment)-") && $0.metadata.deletionTimestamp == nil
+      }
+      guard !isOnFailedNode else { return false }
       return webhook.isUnreachable || !installation.lacksImage(workload: deployment)
     }
     return unexplained.map {

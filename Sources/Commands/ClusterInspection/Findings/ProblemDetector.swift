@@ -1,5 +1,6 @@
 import Announcement
 import ClusterConfiguration
+import ConfigurationWatch
 import IPAllocation
 import KubernetesAPI
 import LegacyConfiguration
@@ -14,6 +15,8 @@ struct ProblemDetector {
   let pools: [StatusReport.Pool]
   let sessionReport: SessionReport
   let speakerResponses: [String: SpeakerResponse]
+  /// The nodes whose speaker Pod is ready but did not respond to a query.
+  let unresponsiveNodes: [String]
   let commands: CommandBuilder
 
   var namespace: String { cluster.location.namespace }
@@ -28,9 +31,12 @@ struct ProblemDetector {
     all +=
       cluster.proxyProblems(commands: commands) + annotationProblems() + unhandledClassProblems()
     all += nearlyFullPoolProblems() + serviceProblems() + proxyNameLabelProblems()
-    all +=
-      addressConflictProblems() + bgpSessionProblems() + gossipPartitionProblems()
-      + nodeNotServingProblems() + pathProblems() + platformProblems()
+    let gossip = lostSpeakerProblems() + gossipPartitionProblems()
+    // Speakers that cannot reach each other elect different owners.
+    all += gossip.isEmpty ? multipleOwnerProblems() : gossip
+    all += addressConflictProblems() + bgpSessionProblems() + pathProblems()
+    addUnannouncedServices(to: &all)
+    all += metricsProblems() + platformProblems()
     // Leave out the consequences of an unmet prerequisite, and the steps that come after it.
     if installation.cause(ofStopped: "controller") != nil { all.removeAll { $0.reason == .noPool } }
     if installation.cause(ofStopped: "speaker") != nil {
@@ -61,13 +67,20 @@ struct ProblemDetector {
     // Most warnings are about missing references, so they may be false positives if some kinds could not be read.
     let isComplete = cluster.canRead(
       IPAddressPool.resource, L2Advertisement.resource, BGPAdvertisement.resource, BGPPeer.resource)
+    let unannounced = unannouncedObjects
     for warning in cluster.assessment.warnings
     where warning.reason != .duplicateDefinition
       && (isComplete || warning.reason == .noNodeSelected)
     {
       let predictsFailure = [.poolNotAdvertised, .outsideSubnet].contains(warning.reason)
       if predictsFailure, cluster.isPoolReachable[warning.object] == true { continue }
-      problems.append(Problem(warning, commands: commands))
+      if warning.predictsNoAnnouncement, unannounced.contains(warning.object) { continue }
+      var problem = Problem(warning, commands: commands)
+      if warning.reason == .familyNotCarried, hasUncarriedAddress(in: warning.object) {
+        problem.state = .failed
+        problem.reason = .familyNotCarried
+      }
+      problems.append(problem)
     }
     for pool in cluster.configuration.pools
     where cluster.sources.occupiedAddresses.rangesOutsideSubnets(of: pool).isEmpty {
@@ -94,17 +107,24 @@ struct ProblemDetector {
       + cluster.assessment.warnings.flatMap { ["\($0)", "\($0.asRendered)"] }
     var reporters: [String: [ConfigurationState]] = [:]
     var errors: Set<String> = []
+    let unannounced = unannouncedObjects
     for state in cluster.configurationStates.items.sortedByName() {
-      let warnings = (state.status?.conditions ?? [])
-        .filter { $0.type.hasSuffix("Warnings") && $0.status == .true }
-        .flatMap { $0.message.split(separator: "\n").map(String.init) }
+      let warnings = state.warnings.filter { line in
+        !unannounced.contains { $0.isInterfaceWarning(line) }
+      }
       errors.formUnion(state.errors)
       for line in state.errors + warnings
       where !known.contains(where: line.hasPrefix) && state.frrRejection?.contains(line) != true {
         reporters[line, default: []].append(state)
       }
     }
-    return reporters.sorted { $0.key < $1.key }.map { line, states in
+    // Combine the messages that differ only in the name of the reporting node.
+    let groups = reporters.sorted { $0.key < $1.key }.groups { line, states in
+      line.replacing("node \(states[0].speakerNode ?? "") ", with: "")
+    }
+    return groups.map { _, reports in
+      let line = reports[0].key
+      let states = reports.flatMap(\.value)
       let names = states.map(\.metadata.name)
       let (first, isError) = (names[0], errors.contains(line))
       return Problem(
@@ -115,6 +135,21 @@ struct ProblemDetector {
             "read the component's full report",
             command: commands.kubectl("describe configurationstate \(first)", in: namespace))
         ], nodes: states.compactMap(\.speakerNode))
+    }
+  }
+
+  /// Reports closed metrics endpoints, which leave the alerts without data.
+  private func metricsProblems() -> [Problem] {
+    let groups = cluster.configurationStates.items.sortedByName().groups { state in
+      state.status?.conditions?.first { $0.type == MetricsEndpointState.conditionType }?.message
+    }
+    return groups.compactMap { failure, states in
+      guard let failure else { return nil }
+      let names = states.map(\.metadata.name)
+      return Problem(
+        .warning, .metricsUnavailable, "ConfigurationState \(names[0])",
+        "the metrics endpoint of \(names.formattedList(limit: 3)) is closed: \(failure)",
+        nodes: states.compactMap(\.speakerNode))
     }
   }
 
@@ -152,20 +187,9 @@ struct ProblemDetector {
         ])
     }
     return duplicates + pendingServiceProblems(in: inventory)
-      + inventory.rows.filter {
-        // The announcement of a new Service may not have begun yet.
-        $0.state == .notAnnounced
-          && !isYounger($0.service, than: ServiceChecker.convergenceTime)
-      }.map { row in
-        let list = row.addresses.map(\.description).formattedList()
-        return Problem(
-          .failed, .noOwner, "service \(row.name)",
-          "no node is announcing \(list) for Service \(row.name)\(unannouncedReasonSuffix(for: row))",
-          advice: [explainAdvice(for: row.name)])
-      }
   }
 
-  private func isYounger(_ service: Service, than age: Duration) -> Bool {
+  func isYounger(_ service: Service, than age: Duration) -> Bool {
     service.metadata.creationTimestamp.map { cluster.now.duration(since: $0) < age } ?? false
   }
 
@@ -220,12 +244,6 @@ struct ProblemDetector {
         "the default service proxy ignores \(names.map { "\($0)" }.formattedList()) because of the label \(label)",
         advice: [explainAdvice(for: first)])
     ]
-  }
-
-  private func unannouncedReasonSuffix(for row: ServiceInventory.Row) -> String {
-    let isReadable = cluster.canRead(L2Advertisement.resource, BGPAdvertisement.resource)
-    let missing = row.configuredPool.flatMap(UnannouncedReason.missingAdvertisementMessage)
-    return (row.unannouncedReason ?? (isReadable ? missing : nil)).map { ": \($0)" } ?? ""
   }
 
   /// Reports pending Services. Services that are pending for the same reason are combined into one problem.
@@ -305,7 +323,7 @@ extension ServiceDecision.Failure {
 
 extension [ServiceInventory.Row] {
   /// The Services as text, for example `Services shop/api and shop/web`.
-  fileprivate var subject: String {
+  var subject: String {
     (count == 1 ? "Service " : "Services ") + map { "\($0.name)" }.formattedList(limit: 3)
   }
 }

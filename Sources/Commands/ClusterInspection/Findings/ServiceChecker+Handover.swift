@@ -4,15 +4,9 @@ import MetalLBAPI
 
 /// Reports whether the open connections of the Service survive when its traffic moves to another node.
 extension ServiceChecker {
-  /// Checks connection handover. Returns nil if handover is disabled and there is no readable MetalLB object.
+  /// Checks connection handover. Returns nil if handover is disabled.
   func handoverCheck() -> Check? {
-    guard cluster.hasConnectionHandover else {
-      guard cluster.metalLB != nil else { return nil }
-      return Check(
-        .handover, .skipped,
-        "disabled; open connections survive a move only if spec.extensions.failover.connections is Handover"
-      )
-    }
+    guard cluster.hasConnectionHandover else { return nil }
     if !cluster.speakerIdentities.upstreamNodes.isEmpty {
       return handoverLimitationCheck(for: .upstreamSpeakers, on: "")
     }

@@ -83,6 +83,12 @@ extension ServiceChecker {
     }) {
       return [.nextStep(NodeRejection.podAffinityAdvice)]
     }
+    // With the policy Local, a fault of a node that has a Pod matters more than the nodes that have none.
+    let faultyNode = service.usableEndpoints?.nodes.filter { reasons[$0]?.remedy == .repairNode }
+      .min()
+    if service.service.spec?.externalTrafficPolicy == .local, let faultyNode {
+      return [commands.inspectAdvice(node: faultyNode)]
+    }
     let groups = Dictionary(grouping: reasons.keys.sorted()) { reasons[$0]?.code ?? "" }
     guard
       let nodes = groups.max(by: { ($0.value.count, $0.key) < ($1.value.count, $1.key) })?.value,

@@ -102,6 +102,15 @@ extension ServiceChecker {
       ].compactMap(\.self)
       let prefixes = announcers.prefixes(announcedTo: name)
       let sent = prefixes.isEmpty ? carried.map { "\($0)" } : prefixes
+      // A status object lists a peer that receives any of the Service's routes.
+      let mayLackFamily = Set(carried.map(\.family)).count > 1
+      let mayBeOutdated = !probeReport.unresponsiveNodes.isDisjoint(with: up)
+      if traced.isEmpty, mayLackFamily || mayBeOutdated {
+        return Check(
+          .peer, .unknown, .routeUnverified,
+          "session last reported as established from \(up.commaSeparatedNodes), but no speaker confirmed that it carries \(sent.formattedList())"
+        )
+      }
       let suffix = details.isEmpty ? "" : "; \(details.joined(separator: ", "))"
       return Check(
         .peer, .ok, "advertised \(sent.formattedList()) from \(up.commaSeparatedNodes)\(suffix)")
@@ -144,7 +153,7 @@ extension ServiceChecker {
           && status.status?.serviceNamespace == service.name.namespace
           && status.status?.peers?.contains(peer.name) == true
       }
-      return Set(matching.compactMap { $0.status?.node })
+      return Set(matching.compactMap { $0.status?.node }).subtracting(cluster.nodesWithStoppedBGP)
     }
   }
 

@@ -4,15 +4,9 @@ import MetalLBAPI
 
 /// Reports whether the address is configured to reply to ping. No ping is sent, because that requires privileges.
 extension ServiceChecker {
-  /// Checks the ping configuration. Returns nil if there is no readable MetalLB object.
+  /// Checks the ping configuration. Returns nil unless `icmpReplies` is enabled.
   func pingCheck() -> Check? {
-    guard let metalLB = cluster.metalLB else { return nil }
-    guard metalLB.spec?.extensions?.icmpReplies == .enabled else {
-      return Check(
-        .ping, .skipped,
-        "not tested; addresses reply to ping only if spec.extensions.icmpReplies is Enabled in the MetalLB resource"
-      )
-    }
+    guard cluster.metalLB?.spec?.extensions?.icmpReplies == .enabled else { return nil }
     guard !exceedsHostRuleLimits else {
       return Check(
         .ping, .warning, .withoutHostRules,

@@ -18,7 +18,8 @@ extension ServiceChecker {
   func interfaceCheck(owners: Layer2Owners) -> Check? {
     guard let owner = owners.nodes.first?.name else { return nil }
     let failure = service.layer2Events.last { $0.node == owner && $0.failure != nil }?.event
-    if let failure, (owners.nodes.first?.since).map({ failure.time >= $0 }) ?? true {
+    if let failure, !isReachable(), (owners.nodes.first?.since).map({ failure.time >= $0 }) ?? true
+    {
       return Check(
         .interface, .warning, .interfaceMissing, failure.message ?? "",
         advice: addressChecker.pool?.l2Advertisements.prefix(1)
@@ -71,10 +72,16 @@ extension ServiceChecker {
     guard !probingNodes.isEmpty else {
       // Speakers remember a conflicting host for ten minutes. Use that record if no node can probe the current state.
       let conflict = addressChecker.addresses.lazy.compactMap { owners.conflict(for: $0) }.first
-      let check = conflict.map {
-        addressConflictCheck(macAddress: $0.macAddress, on: $0.interface, address: $0.address)
+      guard let conflict else { return [notProbedCheck()].compactMap(\.self) }
+      var check = addressConflictCheck(
+        macAddress: conflict.macAddress, on: conflict.interface, address: conflict.address)
+      if conflict.announced {
+        check.state = .warning
+        check.message =
+          "MAC address \(conflict.macAddress) claimed \(conflict.address) within the last ten minutes"
+        check.headline = "another host may still be using \(conflict.address)"
       }
-      return [check ?? notProbedCheck()].compactMap(\.self)
+      return [check]
     }
     let probed = Set(probingNodes.values.flatMap { ($0.neighbors ?? []).map(\.address) })
     let addresses = addressChecker.addresses.filter { probed.contains($0.description) }

@@ -243,8 +243,8 @@ extension [String: String] {
 }
 
 extension Pod {
-  /// The reason the Pod is not ready, taken from a container's state. Falls back to the scheduling condition.
-  package var notReadyReason: String {
+  /// The reason why a container is not running, such as `CrashLoopBackOff`. Nil during a normal start or exit.
+  var containerError: String? {
     for status in (status?.initContainerStatuses ?? []) + (status?.containerStatuses ?? [])
     where !status.ready {
       for state in ["waiting", "terminated"] {
@@ -254,6 +254,12 @@ extension Pod {
         return reason
       }
     }
+    return nil
+  }
+
+  /// The reason the Pod is not ready, taken from a container's state. Falls back to the scheduling condition.
+  package var notReadyReason: String {
+    if let containerError { return containerError }
     if metadata.deletionTimestamp != nil { return "terminating" }
     let scheduled = status?.conditions?.first { $0.type == "PodScheduled" && $0.status == .false }
     if let scheduled { return scheduled.message ?? scheduled.reason ?? "not scheduled" }
@@ -267,8 +273,8 @@ extension Pod {
   /// The last line of an unready container's termination message, with control characters removed.
   var terminationMessage: String? {
     for status in status?.containerStatuses ?? [] where !status.ready {
-      let exit = status.state?["terminated"] ?? status.lastState?["terminated"]
-      guard let line = exit?["message"]?.stringValue?.split(whereSeparator: \.isNewline).last
+      guard
+        let line = status.lastExit?["message"]?.stringValue?.split(whereSeparator: \.isNewline).last
       else { continue }
       let printable = line.unicodeScalars.filter { $0.properties.generalCategory != .control }
       return String(String(String.UnicodeScalarView(printable)).prefix(300))

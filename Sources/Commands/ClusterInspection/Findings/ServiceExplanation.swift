@@ -11,7 +11,8 @@ package import NetworkAddresses
 ///                                from here ◀─ connection ◀─ reply ◀─ pods ◀─ forwarding ◀───────────────┘
 /// ```
 ///
-/// An unmet prerequisite of the installation replaces the whole chain.
+/// An unmet prerequisite of the installation replaces the whole chain. A line for the speaker follows `advertised` only
+/// if a speaker that the Service depends on does not work.
 /// A failed check ends the chain, with two exceptions: the advertisements are checked even without endpoints, and
 /// connections from this machine are reported whenever they were tried. All checks use the rules of the controller and
 /// the speakers.
@@ -143,6 +144,7 @@ struct ServiceChecker {
   private mutating func networkChecks() -> [Check] {
     var checks = addressChecker.pool == nil || !l2Advertisements.isEmpty ? layer2Checks() : []
     checks += bgpChecks()
+    checks = addingSpeakerCheck(to: checks)
     // In an address conflict, the connection may have reached the other host.
     checks = checks.map { $0.reason == .otherHost ? $0 : weighed($0) }
     // The nodes' observations explain a failed connection, so they replace that check.

@@ -18,7 +18,7 @@ package struct ServiceInventory: Sendable {
     case assigned
     /// MetalLB does not handle the Service's class, and no other controller appears to.
     case otherClass
-    /// The objects that identify the announcing nodes cannot be read.
+    /// The objects that identify the announcing nodes cannot be read, or their speaker is restarting.
     case unknown
 
     /// The name in text output.
@@ -37,15 +37,20 @@ package struct ServiceInventory: Sendable {
     package var addresses: [IPAddress]
     /// The pool that the Service's addresses belong to.
     var configuredPool: ConfiguredPool?
-    /// The nodes that announce the Service.
-    package var owners: [String]
     package var announcedSince: Timestamp?
     var announcementAge: Duration?
-    package var usesBGP = false
+    /// The owners that announce the Service on layer 2.
+    var layer2Owners: [String] = []
+    /// The owners that announce the Service over BGP.
+    var bgpOwners: [String] = []
     package var state: State
     /// The reason the Service is not announced, if it can be determined from the API objects.
     var unannouncedReason: String?
+    /// The nodes that could announce an unannounced Service if all speakers were ready.
+    var candidates: Set<String> = []
 
+    /// The nodes that announce the Service.
+    package var owners: [String] { Set(layer2Owners + bgpOwners).sorted() }
     package var name: NamespacedName { service.namespacedName }
     package var pool: String? { configuredPool?.name }
   }
@@ -83,14 +88,15 @@ package struct ServiceInventory: Sendable {
       return Row(
         service: service, addresses: addresses,
         configuredPool: addresses.first.flatMap { cluster.configuration.pool(containing: $0) },
-        owners: announcement?.nodes.sorted() ?? [], announcedSince: announcement?.since,
+        announcedSince: announcement?.since,
         announcementAge: announcement?.since.map { cluster.now.duration(since: $0) },
-        usesBGP: announcement?.isBGP ?? false,
+        layer2Owners: announcement?.layer2Nodes.sorted() ?? [],
+        bgpOwners: announcement?.bgpNodes.sorted() ?? [],
         state: addresses.isEmpty ? .waiting : announcement == nil ? unannounced : .announced)
     }
     guard cluster.loadBalancerClass != nil else { return }
     unhandledRows = services.filter { $0.isUnclaimedLoadBalancer && !convergence.isManaged($0) }
-      .map { Row(service: $0, addresses: [], owners: [], state: .otherClass) }
+      .map { Row(service: $0, addresses: [], state: .otherClass) }
       .sorted { $0.name < $1.name }
   }
 
@@ -141,6 +147,10 @@ package struct ServiceInventory: Sendable {
     _ endpoints: [NamespacedName: UsableEndpoints], in cluster: ClusterSnapshot
   ) {
     let view = cluster.view
+    let fullView = cluster.viewWithAllSpeakers
+    let restartingNodes = cluster.restartingSpeakerNodes
+    let settledNodes = cluster.liveSpeakerNodes.subtracting(restartingNodes)
+    let warningsByNode = cluster.queryableSpeakers.mapValues(\.warnings)
     let downPeers = cluster.bgpStatuses.value == nil ? SessionReport(cluster).downPeersByNode : [:]
     let canExplain = cluster.canRead(
       Node.resource, Pod.resource, EndpointSlice.resource, L2Advertisement.resource,
@@ -156,15 +166,30 @@ package struct ServiceInventory: Sendable {
       if cluster.layer2Statuses.value == nil,
         let expected = (try? cluster.eligibility(of: service, endpoints: usable))?.order.first
       {
-        rows[index].owners = [expected]
+        rows[index].layer2Owners = [expected]
       } else if cluster.bgpStatuses.value == nil {
         let announcers = BGPAnnouncers(of: service, usable, in: cluster, view).peersByNode
           .filter { node, peers in !peers.isSubset(of: downPeers[node] ?? []) }
-        rows[index].owners = announcers.keys.sorted()
-        rows[index].usesBGP = true
+        rows[index].bgpOwners = announcers.keys.sorted()
       }
-      if !rows[index].owners.isEmpty {
+      guard rows[index].owners.isEmpty else {
         rows[index].state = .announced
+        continue
+      }
+      let candidates = cluster.candidates(for: service, endpoints: usable, in: fullView)
+      rows[index].candidates = candidates
+      let layer2 = rows[index].configuredPool?.l2Advertisements(selecting: service) ?? []
+      // Any candidate can be the layer 2 owner, whereas every BGP candidate has its own status object.
+      let awaitsSpeaker =
+        !candidates.isDisjoint(with: restartingNodes)
+        && (!layer2.isEmpty || candidates.isDisjoint(with: settledNodes))
+      // The node whose speaker restarts may be the only one that has the interface.
+      let warnings = candidates.filter { warningsByNode[$0] != nil || restartingNodes.contains($0) }
+        .map { warningsByNode[$0] ?? [] }
+      if let message = layer2.unusableInterfacesMessage(warningsOfNodes: warnings) {
+        rows[index].unannouncedReason = message
+      } else if awaitsSpeaker {
+        rows[index].state = .unknown
       } else if canExplain {
         rows[index].unannouncedReason =
           service.spec?.externalTrafficPolicy == .local && usable.nodes.isEmpty
@@ -275,7 +300,9 @@ extension ServiceInventory.Row: ReportRow {
 
   /// The owners as text. With BGP every node announces the Service, so only the number of nodes is shown.
   var ownerText: String {
-    usesBGP && owners.count > 1 ? owners.count.counted("node") : owners.cell
+    guard !bgpOwners.isEmpty else { return layer2Owners.cell }
+    let routed = bgpOwners.count > 1 ? bgpOwners.count.counted("node") : bgpOwners.cell
+    return layer2Owners.isEmpty ? routed : "\(layer2Owners.cell) (BGP: \(routed))"
   }
 
   private var advertisementNames: [String] {
@@ -287,26 +314,29 @@ extension ServiceInventory.Row: ReportRow {
 
 /// The announcement of one Service, as reported by the status objects of all nodes.
 private struct ReportedAnnouncement {
-  var nodes: Set<String> = []
+  var layer2Nodes: Set<String> = []
+  var bgpNodes: Set<String> = []
   var since: Timestamp?
-  var isBGP = false
 
   static func byService(in cluster: ClusterSnapshot) -> [NamespacedName: Self] {
     var announcements: [NamespacedName: Self] = [:]
+    let withoutLayer2 = cluster.nodesWithStoppedLayer2
+    let withoutBGP = cluster.nodesWithStoppedBGP
     for status in cluster.layer2Statuses.items.effective {
-      guard let name = status.service, let node = status.status?.node ?? status.node else {
+      guard let name = status.service, let node = status.status?.node ?? status.node,
+        !withoutLayer2.contains(node)
+      else {
         continue
       }
-      announcements[name, default: Self()].nodes.insert(node)
+      announcements[name, default: Self()].layer2Nodes.insert(node)
       announcements[name]?.since = status.metadata.creationTimestamp
     }
     for status in cluster.bgpStatuses.items {
       guard let name = status.status?.serviceName, let node = status.status?.node,
-        status.status?.peers?.isEmpty == false
+        status.status?.peers?.isEmpty == false, !withoutBGP.contains(node)
       else { continue }
       let key = NamespacedName(namespace: status.status?.serviceNamespace ?? "", name: name)
-      announcements[key, default: Self()].nodes.insert(node)
-      announcements[key]?.isBGP = true
+      announcements[key, default: Self()].bgpNodes.insert(node)
       let since = announcements[key]?.since ?? status.metadata.creationTimestamp
       announcements[key]?.since = since
     }
@@ -320,6 +350,20 @@ extension Service {
   fileprivate var isUnclaimedLoadBalancer: Bool {
     spec?.type == .loadBalancer && (status?.loadBalancer?.ingress ?? []).isEmpty
       && metadata.finalizers.isEmpty
+  }
+}
+
+extension [ConfiguredL2Advertisement] {
+  /// Returns a message if each node's warnings show that the node has no interface for any of the advertisements.
+  fileprivate func unusableInterfacesMessage(warningsOfNodes: [[String]]) -> String? {
+    let areUnusable = allSatisfy { advertisement in
+      warningsOfNodes.allSatisfy { $0.contains(where: advertisement.source.isInterfaceWarning) }
+    }
+    guard areUnusable, !isEmpty, !warningsOfNodes.isEmpty else { return nil }
+    let names = map {
+      "\($0.source.reference.kindAndName) (\($0.interfaces.sorted().formattedList()))"
+    }
+    return "no eligible node can use the interfaces of \(names.formattedList())"
   }
 }
 

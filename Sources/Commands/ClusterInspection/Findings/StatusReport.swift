@@ -98,7 +98,7 @@ package struct StatusReport: Sendable {
     }
     problems = ProblemDetector(
       cluster: cluster, inventory: inventory, pools: pools, sessionReport: sessions,
-      speakerResponses: responses,
+      speakerResponses: responses, unresponsiveNodes: unresponsiveNodes,
       commands: commands
     ).detectProblems()
     if let plan, let problem = imbalanceProblem(for: plan, commands: commands) {
@@ -116,8 +116,15 @@ package struct StatusReport: Sendable {
         BGPAdvertisement.resource,
         BGPPeer.resource, ConfigurationState.resource)
     else { return .unclear }
-    guard unresponsiveNodes.isEmpty else { return .unclear }
+    guard unresponsiveNodes.isEmpty, !isUpdating else { return .unclear }
     return nodes.contains { $0.establishedSessionCount == nil } ? .looksHealthy : .works
+  }
+
+  /// Whether Pods are being replaced, or new speakers have not reported their announcements yet.
+  var isUpdating: Bool {
+    let awaitsSpeakers =
+      (inventory?.count(.unknown) ?? 0) > 0 && !cluster.restartingSpeakerNodes.isEmpty
+    return awaitsSpeakers || problems.contains { $0.reason == .componentUpdating }
   }
 
   /// Reports an uneven address distribution. The message names the node that would lose the most addresses in a
@@ -173,8 +180,8 @@ package struct StatusReport: Sendable {
     sessions report: SessionReport, responses: [String: SpeakerResponse], plan: RebalancePlan?
   ) -> [Node] {
     var addresses: [String: Set<IPAddress>] = [:]
-    for row in inventory?.rows ?? [] where !row.usesBGP {
-      for owner in row.owners { addresses[owner, default: []].formUnion(row.addresses) }
+    for row in inventory?.rows ?? [] {
+      for owner in row.layer2Owners { addresses[owner, default: []].formUnion(row.addresses) }
     }
     let sessions = Dictionary(grouping: report.sessions, by: \.node)
     let view = cluster.view

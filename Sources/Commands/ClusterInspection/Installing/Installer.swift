@@ -188,7 +188,7 @@ package struct Installer: Sendable {
       let isSettled = report.problems.allSatisfy {
         $0.state != .failed || [.noPool, .noNode].contains($0.reason)
       }
-      if isSettled || ContinuousClock.now >= deadline { return report }
+      if isSettled && !report.isUpdating || ContinuousClock.now >= deadline { return report }
       try await Task.sleep(for: .seconds(2))
     }
   }

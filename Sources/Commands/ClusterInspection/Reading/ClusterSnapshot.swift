@@ -6,6 +6,7 @@ import KubernetesClient
 import KubernetesYAML
 package import MetalLBAPI
 import NetworkAddresses
+import OperatorRendering
 
 /// A snapshot of the cluster objects that affect address assignment and announcement. It contains only objects that
 /// the user has permission to read. ``ServiceObjects`` holds the additional objects for a single Service.
@@ -48,8 +49,6 @@ package struct ClusterSnapshot: Sendable {
   package var kubeProxyPods: [Pod] = []
   /// The `FailedCreate` events in MetalLB's namespace, which report rejected Pods. Empty if they were not looked up.
   package var failedCreateEvents: [Event] = []
-  /// The events about nodes that stopped serving traffic. Empty if events were not fetched.
-  package var nodeNotServingEvents: [Event] = []
   /// Whether kube-proxy runs in IPVS mode without `strictARP`. In that configuration, every node replies to ARP
   /// requests for every Service address.
   package var isStrictARPMissing = false
@@ -273,7 +272,7 @@ package struct ClusterSnapshot: Sendable {
 
   /// The speaker's Pod on a node.
   package func speaker(on node: String) -> Pod? {
-    speakers?.filter { $0.spec?.nodeName == node }.max {
+    speakers?.filter { $0.daemonNode == node }.max {
       $0.metadata.creationMicroseconds < $1.metadata.creationMicroseconds
     }
   }
@@ -292,6 +291,12 @@ extension ClusterReader {
 }
 
 extension ConfigurationState {
+  /// The lines of the component's warnings.
+  var warnings: [String] {
+    (status?.conditions ?? []).filter { $0.type.hasSuffix("Warnings") && $0.status == .true }
+      .flatMap { $0.message.split(separator: "\n").map(String.init) }
+  }
+
   /// The lines of the error summary. Empty unless the component rejected the configuration.
   var errors: [String] {
     guard status?.result == .invalid else { return [] }

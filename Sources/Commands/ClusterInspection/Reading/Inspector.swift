@@ -206,6 +206,7 @@ package struct Inspector: Sendable {
 
   private static let maximumProbedPorts = 8
   private static let maximumProbedPools = 32
+  private static let maximumProbedConflicts = 4
   private static let maximumTracedNodes = 5
 
   /// Starts traces on the announcing nodes, sends test connections through them, and collects the traces.
@@ -228,6 +229,7 @@ package struct Inspector: Sendable {
     }
     let states = try await send(topics)
     var report = ProbeReport(responses: states?.responses ?? [:])
+    report.unresponsiveNodes = Set((states?.queryFailures ?? [:]).filter { $1 == .timedOut }.keys)
     // Without link probes, only these connections can reach several nodes and endpoints.
     let repeated = repeatElement(service.tcpPorts.prefix(1), count: probers.isEmpty ? 7 : 0)
     let ports = Array(service.tcpPorts.prefix(Self.maximumProbedPorts)) + repeated.joined()
@@ -341,11 +343,6 @@ package struct Inspector: Sendable {
   ) async throws -> StatusReport {
     let reader = ClusterReader(client: client, time: time)
     async let found = reader.loadBalancerServices(fallbackNamespace: namespace ?? self.namespace)
-    // Events about Nodes are stored in the default namespace.
-    async let servingFailures = reader.list(
-      Event.self, in: "default",
-      options: ListOptions(fieldSelector: "reason=\(EventReason.nodeNotServing.rawValue)"),
-      reportsFailure: false)
     var cluster = try await readSnapshot(using: reader)
     let installation = cluster.location.namespace
     async let webhooks = reader.unavailableWebhooks(probingIn: sendsProbes ? installation : nil)
@@ -353,6 +350,7 @@ package struct Inspector: Sendable {
     async let accounts = reader.list(ServiceAccount.self, in: installation, reportsFailure: false)
     let (services, isPartial) = try await found
     var inventory: ServiceInventory?
+    var endpoints: [NamespacedName: UsableEndpoints] = [:]
     if let services = services.value {
       try await reader.rankSharedAddresses(of: services, in: &cluster)
       inventory = ServiceInventory(services, in: cluster)
@@ -363,8 +361,7 @@ package struct Inspector: Sendable {
       {
         inventory = ServiceInventory(all, in: cluster)
       }
-      let undecided = inventory?.servicesNeedingEndpoints ?? []
-      inventory?.applyEndpoints(try await reader.endpoints(of: undecided), in: cluster)
+      endpoints = try await reader.endpoints(of: inventory?.servicesNeedingEndpoints ?? [])
     }
     // Copy the read failures before awaiting the webhooks. A failure to read the webhooks does not make the rest of
     // the report incomplete.
@@ -373,13 +370,6 @@ package struct Inspector: Sendable {
     cluster.sharedObjectNamespaces = try await sharedObjects
     cluster.drift = try await reader.installationDrift(in: cluster)
     cluster.serviceAccounts = try await accounts.items
-    cluster.nodeNotServingEvents = try await servingFailures.items
-    inventory?.markUnknownStates(in: cluster, isPartial: isPartial)
-    if sendsProbes, let current = inventory {
-      cluster.isPoolReachable = await Self.probePools(
-        of: current, in: cluster)
-      inventory?.applyExternalAnnouncements(in: cluster)
-    }
     if cluster.components?.all.contains(where: { $0.readyCount < max($0.desiredCount, 1) }) == true
     {
       cluster.failedCreateEvents = try await reader.list(
@@ -389,12 +379,20 @@ package struct Inspector: Sendable {
     }
     var results = SpeakerQueryResults()
     if sendsProbes, queriesSpeakers {
-      results = try await query([.state, .path], in: cluster, reader)
+      results = try await queryHealth(of: nil, in: cluster, reader)
     } else if sendsProbes {
       results = try await responseCache.results(now: time.now) {
         let nodes = Set(cluster.liveSpeakerNodes.shuffled().prefix(SpeakerResponseCache.sampleSize))
-        return try await query([.state, .path], of: nodes, in: cluster, reader)
+        return try await queryHealth(of: nodes, in: cluster, reader)
       }
+    }
+    if sendsProbes { try await refreshPods(in: &cluster, reader) }
+    inventory?.applyEndpoints(endpoints, in: cluster)
+    inventory?.markUnknownStates(in: cluster, isPartial: isPartial)
+    if sendsProbes, let current = inventory {
+      cluster.isPoolReachable = await Self.probePools(
+        of: current, in: cluster)
+      inventory?.applyExternalAnnouncements(in: cluster)
     }
     var plan: RebalancePlan?
     var localEndpoints: [NamespacedName: UsableEndpoints] = [:]
@@ -412,6 +410,41 @@ package struct Inspector: Sendable {
       report.localEndpoints = localEndpoints
     }
     return report
+  }
+
+  /// Queries the state of speakers, and asks the nodes that have recorded a conflict whether the other host still replies.
+  ///
+  /// - Parameter nodes: The nodes of the speakers, or nil for all speakers.
+  private func queryHealth(
+    of nodes: Set<String>?, in cluster: ClusterSnapshot, _ reader: ClusterReader
+  ) async throws -> SpeakerQueryResults {
+    var results = try await query([.state, .path], of: nodes, in: cluster, reader)
+    let conflicts = cluster.recordedConflicts.filter {
+      $0.conflict.announced && results.queryFailures[$0.node] == nil
+    }
+    for (_, node, service) in conflicts.prefix(Self.maximumProbedConflicts) {
+      guard let speaker = cluster.queryableSpeakers[node] else { continue }
+      let probe = try await queryClient(for: cluster).send(
+        [(speaker, [.neighbors])], about: service)
+      guard let response = probe?.responses[node] else { continue }
+      let earlier = results.responses[node]?.neighbors ?? []
+      results.responses[node, default: response].neighbors = earlier + (response.neighbors ?? [])
+    }
+    return results
+  }
+
+  /// Reads the Pods again, because a speaker that began to shut down during the queries would look like a failed one.
+  /// Also waits briefly for the replacement of a deleted speaker Pod.
+  private func refreshPods(in cluster: inout ClusterSnapshot, _ reader: ClusterReader) async throws
+  {
+    guard cluster.pods != nil, cluster.distribution != nil else { return }
+    for delay in [Duration.zero, .seconds(1), .seconds(2)] {
+      if delay > .zero { try await time.sleep(for: delay) }
+      let pods = try await reader.list(
+        Pod.self, in: cluster.location.namespace, reportsFailure: false)
+      cluster.pods = pods.value ?? cluster.pods
+      guard cluster.lacksSpeakerPods, cluster.failedCreateEvents.isEmpty else { return }
+    }
   }
 
   /// Connects to one Service of each pool that looks unreachable, and returns whether clients can reach the pool.

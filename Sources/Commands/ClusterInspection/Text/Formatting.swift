@@ -9,6 +9,11 @@ extension BidirectionalCollection where Element == String {
     return "\(prefix(limit).joined(separator: ", ")) and \(count - limit) more"
   }
 
+  /// The end of a message about the first element, which lists the other elements. Empty if there are none.
+  var alsoAffectedSuffix: String {
+    count > 1 ? "; this also affects \(dropFirst().formattedList(limit: 3))" : ""
+  }
+
   /// The node names for use within a sentence. Long lists are replaced by a count, such as `7 nodes`.
   package var nodeSummary: String { count <= 6 ? formattedList() : "\(count) nodes" }
 

@@ -81,6 +81,8 @@ extension StatusReport {
       let reason =
         if !unresponsiveNodes.isEmpty {
           "no response from the speaker on \(unresponsiveNodes.formattedList())"
+        } else if isUpdating {
+          "some Pods are starting or stopping"
         } else if cluster.failedKinds.isEmpty {
           "some resources could not be read"
         } else {
