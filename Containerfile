@@ -2,14 +2,14 @@
 #
 #   podman build -t localhost/metallb:v1.0.0 .
 #
-# The stage `development` is the image of hack/in-container and .devcontainer.
+# The stage `development` is the image of hack/in-container and .devcontainer. The stage `symbols` has the symbol file for crash reports.
 
 # Any image with Debian 12 or Ubuntu 24.04 or later, and Swift 6.3
 ARG BASE=swift:6.3.1-bookworm
 
 FROM $BASE AS toolchain
 COPY hack/lib/install-packages hack/lib/versions /opt/metallb/
-RUN /opt/metallb/install-packages --static ca-certificates libicu-dev python3
+RUN /opt/metallb/install-packages --static ca-certificates python3
 
 FROM toolchain AS development
 RUN /opt/metallb/install-packages --tests git
@@ -20,7 +20,12 @@ WORKDIR /src/metallb
 FROM toolchain AS build
 WORKDIR /src/metallb
 COPY . .
-RUN --mount=type=cache,target=/src/metallb/.build binary=$(hack/build) && hack/lib/image-root "$binary" /image
+# This step follows the sources, because a cached layer would keep outdated libraries.
+RUN hack/lib/install-packages --static --upgrade ca-certificates
+RUN --mount=type=cache,target=/src/metallb/.build binary=$(hack/build) && hack/lib/image-root "$binary" /image && cp "$binary.debug" /
+
+FROM scratch AS symbols
+COPY --from=build /metallb.debug /
 
 FROM scratch
 COPY --from=build /image/ /

@@ -13,7 +13,7 @@ needs_amd64 = pytest.mark.skipif(platform.machine() != "x86_64", reason="needs a
 # Replacements for the start of a function.
 BLOCK_FOREVER = bytes.fromhex("b822000000 0f05 ebf7")  # Call pause(2) in a loop.
 RECURSE_FOREVER = bytes.fromhex("e8fbffffff")
-READ_NULL = bytes.fromhex("31c0 8b00")
+READ_NULL = bytes.fromhex("8b042500000000")
 
 
 def functions(file, pattern):

@@ -9,6 +9,7 @@ import pytest
 from diagnosis import machine_code
 from harness import BINARIES, NAMESPACE
 from harness.commands import Background, attempt, run
+from harness.network import Network
 from harness.traffic import wait_until_serving
 from harness.waiting import wait_until
 
@@ -33,14 +34,18 @@ def test_no_module_that_the_host_configures_is_loaded(isolation, command, tmp_pa
         "nsswitch.conf": "".join(f"{database}: planted files\n" for database in ("hosts", "services", "passwd", "group")),
         "openssl.cnf": "openssl_conf = main\n[main]\nproviders = all\n[all]\nplanted = provider\n[provider]\nactivate = 1\n",
         "config": """{current-context: a, contexts: [{name: a, context: {cluster: a}}],
-            clusters: [{name: a, cluster: {server: 'https://localhost:1'}}]}""",
+            clusters: [{name: a, cluster: {server: 'https://localhost'}}]}""",
     }
     for name, text in files.items():
         (tmp_path / name).write_text(text)
-    script = f"ip link set lo up; mount --bind nsswitch.conf /etc/nsswitch.conf; LD_DEBUG=files {command}; exec sleep 300"
+    run("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=test -keyout server.pem -out server.pem", cwd=tmp_path)
+    script = f"mount --bind nsswitch.conf /etc/nsswitch.conf; LD_DEBUG=files {command}; exec sleep 300"
     variables = {"KUBECONFIG": "config", "OPENSSL_CONF": "openssl.cnf"}
-    with Background(["unshare", "--mount", "--net", "sh", "-c", script], env=variables, cwd=tmp_path) as process:
-        process.wait_for_output("connection refused")
+    with Network(), Background("openssl s_server -www -port 443", cwd=tmp_path) as server:
+        server.wait_for_output("ACCEPT")
+        with Background(["unshare", "--mount", "sh", "-c", script], env=variables, cwd=tmp_path) as process:
+            # The explanation of this error uses OpenSSL.
+            process.wait_for_output("certificate")
     assert "file=libc.so" in process.output
     assert not re.findall(r"file=\S*planted\S*", process.output)
 

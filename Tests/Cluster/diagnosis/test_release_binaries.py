@@ -9,7 +9,7 @@ import pytest
 
 from diagnosis import machine_code
 from harness import NAMESPACE, RELEASE_BINARIES, ROOT, guide
-from harness.api import metallb_object, new_object
+from harness.api import condition, metallb_object, new_object
 from harness.commands import Background, attempt, run
 from harness.network import Network
 from harness.traffic import wait_until_serving
@@ -79,7 +79,6 @@ def test_the_guide_leads_from_a_crash_to_its_source_line(lab, installation, bug,
     (tmp_path / "metallb-linux-amd64.debug").symlink_to(SYMBOLS)
     command = guide.commands("docs/operations/troubleshooting.md", "A component crashes")
     backtrace = run(command.replace("speaker-abcde", name), cwd=tmp_path)
-    print(message, backtrace)
     assert "Watchdog" in backtrace
     if bug == "trap":
         assert "arithmetic overflow" in backtrace
@@ -88,6 +87,7 @@ def test_the_guide_leads_from_a_crash_to_its_source_line(lab, installation, bug,
 
 
 @on_release_lab
+@pytest.mark.timeout(1200)
 def test_neither_a_slow_api_server_nor_the_lowest_cpu_limit_fails_the_liveness_probe(lab, installation):
     def restarts():
         pods = lab.api.list("Pod", NAMESPACE)
@@ -128,7 +128,7 @@ def test_neither_a_slow_api_server_nor_the_lowest_cpu_limit_fails_the_liveness_p
                 installation.create_service(f"web-{index}", f"pool-{index % 30}")
             # The watchdog's timeout is two minutes.
             time.sleep(180)
-            assert not all(pool.get("status") for pool in lab.api.list("AddressPool")), "the reconcile was too short"
+            assert not all(condition(pool, "Ready") for pool in lab.api.list("AddressPool")), "the reconcile was too short"
     wait_until_serving(installation.expose("web", "layer2"))
     assert restarts() == before
     for pod in lab.api.list("Pod", NAMESPACE):

@@ -96,11 +96,13 @@ def checkout(empty_lab, tmp_path, monkeypatch):
     clone = clone_working_tree(tmp_path / "clone")
     # The guide's commands do not run the plugin, and compressing its debug build is slow.
     run("install /dev/stdin ~/plugin", input=f"#!/bin/sh\necho {VERSION}\n")
-    binaries = {"METALLB_BINARY": BINARIES / "metallb", "METALLB_PLUGIN_BINARY": tmp_path / "plugin"}
+    run(f"ln -s {BINARIES}/metallb ~/metallb; for name in metallb plugin; do echo $name >~/$name.debug; done")
+    binaries = {"METALLB_BINARY": tmp_path / "metallb", "METALLB_PLUGIN_BINARY": tmp_path / "plugin"}
     with registry_on_localhost(empty_lab, configure_registry(tmp_path / "registry", 5077)):
         # Releasing twice checks reproducibility, because the second release is rejected if any digest differs.
         for options in "--parts ~/first", "--parts ~/second --key ~/cosign.key":
             run(f"hack/release {VERSION} --registry $REGISTRY --output $RELEASE {options}", cwd=clone, env=binaries)
+        run("cmp ~/metallb.debug $RELEASE/metallb-linux-*.debug; cmp ~/plugin.debug $RELEASE/kubectl-metallb-linux-*.debug")
         run("mkdir ~/checkout; cp -r samples bundle ~/checkout/; cp $RELEASE/metallb-operator.yaml ~/checkout/bundle/")
         yield tmp_path / "checkout"
 

@@ -1,5 +1,6 @@
 """Checks that a release is either complete or absent. The images are empty, and the registries run on this machine."""
 
+import itertools
 import platform
 import resource
 
@@ -21,6 +22,7 @@ BUILD_PARTS = f"""
     umoci gc --layout "$layout"
     for name in metallb must-gather; do tar -C "$layout" -cf "$PARTS/$name-linux-$ARCH.tar" .; done
     tar -czf "$PARTS/kubectl-metallb-linux-$ARCH.tar.gz" LICENSE
+    for name in metallb kubectl-metallb; do echo $name $ARCH >"$PARTS/$name-linux-$ARCH.debug"; done
     echo {{}} >"$PARTS/contents-linux-$ARCH.spdx.json" """
 
 
@@ -91,6 +93,10 @@ def test_release_is_complete_and_can_be_repeated_but_not_changed(tmp_path):
         files = release.files()
         assert "linux-amd64, linux-arm64. This release is not signed." in files["NOTES.md"]
         assert OTHER_ARCHITECTURE in release.manifests()
+        for name, architecture in itertools.product(["metallb", "kubectl-metallb"], ["amd64", "arm64"]):
+            symbols = f"{name}-linux-{architecture}.debug"
+            assert files[symbols].split() == [name, architecture]
+            assert symbols in files["SHA256SUMS"].split()
         digests = dict(line.split() for line in files["digests.txt"].splitlines())
         assert sorted(release.tags().values()) == sorted(digests.values())
         bundle = f"{release.registry}/metallb-bundle"
@@ -130,6 +136,14 @@ def test_failed_push_publishes_nothing(release, fault):
             resource.prlimit(registry.pid, resource.RLIMIT_FSIZE, (8192, 8192))
         release.assert_rejected("no tags were set")
     assert not release.output.exists()
+
+
+@pytest.mark.parametrize("part", ["metallb-*.debug", "kubectl-*.debug", "kubectl-*.tar.gz", "contents-*.spdx.json"])
+def test_missing_part_publishes_nothing(release, part):
+    release.build_parts()
+    [file] = release.parts.glob(part.replace("*", f"*{OTHER_ARCHITECTURE}"))
+    file.unlink()
+    release.assert_rejected(f"lacks {file.name}")
 
 
 def test_unreachable_registry_publishes_nothing(release):

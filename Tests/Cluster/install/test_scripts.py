@@ -4,7 +4,6 @@ import hashlib
 import json
 import os
 import pathlib
-import platform
 import re
 import shutil
 import sys
@@ -18,6 +17,21 @@ from harness.commands import CommandError, attempt, run
 pytestmark = pytest.mark.ci
 
 WORKFLOWS = sorted(ROOT.glob(".github/workflows/*.yml"))
+PRIVATE_APT = r"""
+    mkdir -p repository etc/apt/{apt.conf,preferences,sources.list}.d var/{lib/apt/lists,cache/apt/archives}/partial var/log/apt
+    echo "deb [trusted=yes] copy:$PWD/repository ./" >etc/apt/sources.list
+    printf '%s "%s";\n' Dir "$PWD" Dir::State::status "$PWD/status" Dir::Bin::dpkg "$PWD/dpkg" \
+        DPkg::Install::Recursive false Acquire::Retries 0 APT::Sandbox::User root >apt.conf
+    echo >repository/empty.deb
+    sum=$(sha256sum <repository/empty.deb)
+    architecture=$(dpkg --print-architecture)
+    other_compilers=$(dpkg-query --show --showformat '${Package}\n' 'libgcc-*-dev' 'libstdc++-*-dev')
+    for name in $(printf '%s\n' $PACKAGES $other_compilers g++ libzstd-dev zlib1g-dev | sort -u); do
+        fields="\nPackage: $name\nArchitecture: $architecture"
+        echo -e "$fields\nVersion: 1\nStatus: install ok installed" >>status
+        echo -e "$fields\nVersion: 2\nFilename: $name.deb\nSize: 1\nSHA256: ${sum%% *}" >>repository/Packages
+        cp repository/empty.deb repository/$name.deb
+    done"""
 
 
 @pytest.fixture
@@ -99,7 +113,7 @@ def test_lab_prints_the_compiler_output_only_if_the_build_fails(workstation):
 
 def test_release_build_fails_above_its_size_budget(workstation, tmp_path):
     workstation.fake({"hack/lib/install-packages": "true", "swift": "pwd", "./metallb": "true"})
-    workstation.fake({"llvm-objcopy": 'shift $(($# - 2)); cp "$@"'})
+    workstation.fake({"llvm-objcopy": 'shift $(($# - 2)); /bin/cp "$@"'})
     os.truncate(tmp_path / "metallb", 45_000_000)
     workstation.run("hack/build")
     os.truncate(tmp_path / "metallb", 50_000_000)
@@ -112,29 +126,57 @@ def test_foundation_essentials_is_the_only_linked_part_of_foundation(binary):
     assert re.findall(r"(\S*Foundation\S*) =>", run(["ldd", BINARIES / binary])) == ["libFoundationEssentials.so"]
 
 
-def test_image_has_the_license_of_every_linked_package(tmp_path):
-    run(["hack/lib/image-root", BINARIES / "metallb", tmp_path])
-    licenses = (tmp_path / "licenses/THIRD_PARTY_LICENSES").read_text()
-    for name in "swift-nio", "boringssl", "llhttp", "swift-runtime", "icu", "openssl", "libyaml", "glibc":
-        assert f"===== {name} =====" in licenses.splitlines()
-    # A release links these libraries statically.
-    libraries = set(re.findall(r"NEEDED.*\[(.*)]", run(["readelf", "-d", BINARIES / "metallb"])))
-    toolchain = json.loads(run("swiftc -print-target-info"))["paths"]["runtimeResourcePath"]
-    patterns = [f"*/{platform.machine()}-linux-gnu/{name}" for name in libraries - set(os.listdir(f"{toolchain}/linux"))]
-    for package in {line.split(":")[0] for line in run(["dpkg", "--search", *patterns]).splitlines()}:
-        is_included = pathlib.Path("/usr/share/doc", package, "copyright").read_text().strip() in licenses
-        assert is_included, f"add {package} to hack/lib/contents"
+@pytest.mark.parametrize("builder", ["Containerfile", "hack/image", "hack/image --must-gather gather.tar", "hack/plugin"])
+def test_every_package_of_an_artifact_is_upgraded_before_the_build(workstation, tmp_path, builder):
+    """The real apt has a private state, in which version 1 of each package is installed. dpkg only logs its arguments."""
+    run(["hack/lib/contents", "must-gather" if "gather" in builder else "image", BINARIES / "metallb", tmp_path / "image"])
+    expected = set(os.listdir(tmp_path / "image/var/lib/dpkg/status.d"))
+    if builder == "hack/plugin":
+        expected.remove("ca-certificates")
+    run(PRIVATE_APT, cwd=tmp_path, env={"PACKAGES": " ".join(expected)})
+    workstation.fake({"id": "echo 1000", "sudo": '[ "$1" != env ] || exec "$@"'})
+    workstation.fake({"./dpkg": 'echo "$@" >>"$0.log"', "hack/build": "cp dpkg.log before-build; exit 1"})
+    if builder == "Containerfile":
+        # The steps before the sources are copied can come from the cache.
+        steps = (ROOT / builder).read_text().partition("COPY . .")[2]
+        builder = "\n".join(re.findall(r"(?m)^RUN (?:--\S+ )*(.*)", steps))
+
+    def build():
+        return attempt(f"export PATH=$PWD/bin:$PATH APT_CONFIG=$PWD/apt.conf; {builder}", cwd=tmp_path).stderr
+
+    errors = build()
+    assert (tmp_path / "before-build").exists(), errors
+    assert set(re.findall(r"([^/]+)_2_\w+\.deb", (tmp_path / "before-build").read_text())) >= expected
+    (tmp_path / "etc/apt/sources.list.d/unreachable.list").write_text("deb http://127.0.0.1:1/ ./")
+    assert "check the network" in build()
+
+
+@pytest.mark.release
+def test_release_build_links_a_modified_glibc(isolation, workstation, tmp_path):
+    """Library upgrades and the instructions in NOTICE depend on this. SwiftPM does not notice that a library has changed."""
+    package = 'let package = Package(name: "metallb", targets: [.executableTarget(name: "metallb")])'
+    (tmp_path / "Package.swift").write_text(f"// swift-tools-version:6.0\nimport PackageDescription\n{package}")
+    source = """import Glibc
+        @_cdecl("__wrap_pthread_create") public func requiredByTheLinkerFlags() {}
+        puts(strerror(ENOENT))"""
+    run("install -D /dev/stdin Sources/metallb/main.swift", input=source, cwd=tmp_path)
+    assert run('"$(hack/build)"', cwd=tmp_path) == "No such file or directory\n"
+    library = pathlib.Path(run("clang -print-file-name=libc.a").strip())
+    (tmp_path / "modified.a").write_bytes(library.read_bytes().replace(b"No such file", b"NO SUCH FILE"))
+    relink = f'mount --bind modified.a {library}; "$(hack/build)"'
+    assert run(["unshare", "--mount", "sh", "-ec", relink], cwd=tmp_path) == "NO SUCH FILE or directory\n"
 
 
 def test_package_without_a_license_is_an_error(workstation, tmp_path):
     build = tmp_path / ".build/scripts"
     (build / "checkouts/swift-log").mkdir(parents=True)
     shutil.copy(ROOT / ".build/scripts/workspace-state.json", build)
+    (build / "debug").symlink_to(ROOT / ".build/scripts/debug")
     for checkout in ROOT.glob(".build/scripts/checkouts/*"):
         if checkout.name != "swift-log":
             (build / "checkouts" / checkout.name).symlink_to(checkout)
     with pytest.raises(CommandError, match="no license text for swift-log"):
-        run("hack/lib/contents --licenses", cwd=tmp_path)
+        run(["hack/lib/contents", "image", BINARIES / "metallb", "image"], cwd=tmp_path)
 
 
 def test_krew_manifest_lists_each_archive_with_its_checksum_and_binary(workstation, tmp_path):
@@ -150,7 +192,7 @@ def test_krew_manifest_lists_each_archive_with_its_checksum_and_binary(workstati
         assert entry["sha256"] == hashlib.sha256(archive.read_bytes()).hexdigest()
         assert entry["bin"] == "kubectl-metallb"
     files = run(["tar", "-tf", own_archive]).split()
-    assert files == ["LICENSE", "THIRD_PARTY_LICENSES", "kubectl-metallb", "kubectl_complete-metallb"]
+    assert files == ["LICENSE", "NOTICE", "THIRD_PARTY_LICENSES", "kubectl-metallb", "kubectl_complete-metallb"]
 
 
 @pytest.mark.parametrize("swift", ["5.10", "6.3"])

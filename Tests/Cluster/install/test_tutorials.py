@@ -55,12 +55,19 @@ def follow_quick_start(lab):
     wait_until_serving([lab.address()])
 
 
+def explain_in_the_documented_pod():
+    result = attempt(guide.commands("docs/operations/cli-tools.md", "Run the command in the cluster"))
+    run(f"kubectl -n {NAMESPACE} delete --ignore-not-found serviceaccount,rolebinding,clusterrolebinding metallb-tools")
+    assert "refuses connections to port 80" in result.stdout, result
+    return result.stdout
+
+
 @pytest.mark.release
 def test_the_quick_start_works_on_an_empty_cluster(empty_lab):
     follow_quick_start(empty_lab)
 
 
-def test_the_quick_start_removes_an_installation_and_installs_again(lab, installation, subtests):
+def test_the_quick_start_removes_an_installation_and_installs_again(lab, installation, subtests, tmp_path):
     run("kubectl apply -f samples/service.yaml")
     run(guide.commands(QUICK_START, "5. Clean up"), input="y\n")
     wait_until(lambda: not lab.api.list("Pod", NAMESPACE), "no Pod remains")
@@ -78,9 +85,14 @@ def test_the_quick_start_removes_an_installation_and_installs_again(lab, install
         lines = re.findall(r"(?m)^(?:endpoints|ARP/NDP|forwarding|pods|  fix:) .*\n", attempt("metallb explain web").stdout)
         return guide.with_example_address("".join(lines), lab.address())
 
-    with subtests.test("explain finds the fault that the README shows, and its fix works"):
+    with subtests.test("explain finds the fault that the README shows, also from a Pod, and its fix works"):
         lab.api.patch("Service", "web", strategy="strategic-merge", spec={"ports": [{"port": 80, "targetPort": 80}]})
         wait_until(lambda: not fetch(lab.address()), "the Service is broken")
         output = guide.wait_for_readme_output("Find a fault", diagnosis)
+        assert re.search("fix: .*", output)[0] in explain_in_the_documented_pod()
         run(re.search("fix: (.*)", output)[1])
         wait_until_serving([lab.address()])
+
+    with subtests.test("the issue template collects an archive of a type that GitHub accepts"):
+        run(guide.commands(".github/ISSUE_TEMPLATE/bug_report.md", "Support archive"), cwd=tmp_path)
+        assert "web" in run("tar -xzOf metallb-support.tar.gz --wildcards '*/services.json'", cwd=tmp_path)
