@@ -36,6 +36,7 @@ let nioHTTP2 = Target.Dependency.product(name: "NIOHTTP2", package: "swift-nio-h
 let nioHTTPCompression = Target.Dependency.product(
   name: "NIOHTTPCompression", package: "swift-nio-extras")
 let nioPosix = Target.Dependency.product(name: "NIOPosix", package: "swift-nio")
+let nioSOCKS = Target.Dependency.product(name: "NIOSOCKS", package: "swift-nio-extras")
 let nioSSL = Target.Dependency.product(name: "NIOSSL", package: "swift-nio-ssl")
 let orderedCollections = Target.Dependency.product(
   name: "OrderedCollections", package: "swift-collections")
@@ -132,7 +133,7 @@ let groups: [[Target]] = [
         [
           "Timekeeping", "ErrorText", "KubernetesAPI", "KubernetesYAML", "NetworkAddresses",
           asyncHTTPClient, nioCore, nioHTTP1, nioHTTP2, nioHTTPCompression, nioPosix, nioSSL,
-          subprocess,
+          nioSOCKS, subprocess, "Cryptography",
         ]),
       shell(
         "ControllerRuntime",
@@ -163,7 +164,7 @@ let groups: [[Target]] = [
         [
           "ErrorText", "Timekeeping", "KubernetesAPI", "Cryptography", "KubernetesTesting",
           "LabCluster", "ManualTime", asyncHTTPClient, nioCore, nioEmbedded, nioHTTP1, nioHTTP2,
-          nioPosix, nioSSL, logging,
+          nioPosix, nioSSL, logging, "TestEnvironment",
         ]),
       tests(
         "ControllerRuntime",

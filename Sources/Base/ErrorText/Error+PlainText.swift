@@ -128,7 +128,16 @@ extension NIOConnectionError {
       if !reasons.contains(reason) { reasons.append(reason) }
     }
     guard reasons.isEmpty else { return reasons.joined(separator: ", ") }
-    return "cannot resolve host \(host)"
+    guard let error = (dnsAError ?? dnsAAAAError) as? SocketAddressError.UnknownHost else {
+      return "cannot resolve host \(host)"
+    }
+    let reason =
+      switch error.errorCode {
+      case Int(EAI_NONAME): "no such host"
+      case Int(EAI_AGAIN): "the DNS server failed or did not respond"
+      default: error.errorDescription.lowercasedFirst
+      }
+    return "cannot resolve host \(host): \(reason)"
   }
 }
 

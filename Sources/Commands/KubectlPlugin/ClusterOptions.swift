@@ -103,19 +103,20 @@ package struct ClusterOptions: ParsableArguments {
     do {
       return try await body()
     } catch {
-      writeToStandardError("error: \(errorMessage(for: error))")
+      writeToStandardError("error: \(await errorMessage(for: error))")
       throw ExitCode.failure
     }
   }
 
   /// Describes an error. If the server does not respond, the text starts with the server's address, because a wrong
   /// address is the most likely cause.
-  private func errorMessage(for error: any Error) -> String {
+  private func errorMessage(for error: any Error) async -> String {
     guard let failure = error as? KubernetesError,
       [.connection, .timeout].contains(failure.failure),
       let configuration = try? configuration()
     else { return error.plainText }
-    return "\(configuration.destination): \(error.plainText)"
+    let stall = failure.isTimeout ? await ConnectionProbe(configuration)?.describeStall() : nil
+    return "\(configuration.destination): \(error.plainText)" + (stall.map { " (\($0))" } ?? "")
   }
 
   /// Returns the MetalLB namespace that the user specified. Falls back to detecting the namespace in the cluster.

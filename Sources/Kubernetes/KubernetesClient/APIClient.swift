@@ -157,11 +157,22 @@ package struct APIClient: Sendable {
     _ request: APIRequest, _ body: (Alarm) async throws -> Value
   ) async throws -> Value {
     Watchdog.recordProgress()
-    guard let response = try await transport.time.withAlarm(after: requestTimeout, body) else {
-      throw KubernetesError(
-        .timeout, request: request.summary, detail: "no response within \(requestTimeout)")
+    var connecting: StillConnectingError?
+    let response = try await transport.time.withAlarm(after: requestTimeout) { alarm -> Value in
+      do {
+        return try await body(alarm)
+      } catch let error as KubernetesError {
+        connecting = error.cause as? StillConnectingError
+        throw error
+      }
     }
-    return response
+    if let response { return response }
+    var detail = "no response within \(requestTimeout)"
+    // A command prints the destination and the stalled step itself.
+    if let connecting, !transport.configuration.isAttended {
+      detail += " while connecting to \(connecting.destination)"
+    }
+    throw KubernetesError(.timeout, request: request.summary, detail: detail)
   }
 
   private func sendWithRetries(
@@ -216,7 +227,9 @@ package struct APIClient: Sendable {
     let body = try? EncodedObject(parsing: Array(buffer: response.body))
     var status = try? body?.status()
     if case .json(let text) = body, text["kind"]?.stringValue != "Status" { status = nil }
-    return KubernetesError(
+    var error = KubernetesError(
       status, code: response.code, retryAfter: response.retryAfter, request: request.summary)
+    if status == nil { error.detail = response.gatewayMessage ?? "" }
+    return error
   }
 }

@@ -88,9 +88,6 @@ actor CredentialProvider {
       return try await renew()
     } catch let error as ClientConfigurationError {
       throw KubernetesError(.credentials, detail: "\(error.plainText)", cause: error)
-    } catch let error as NIOSSLError {
-      throw KubernetesError(
-        .credentials, detail: "invalid certificate or key: \(error.plainText)", cause: error)
     }
   }
 
@@ -173,11 +170,24 @@ actor CredentialProvider {
   }
 
   private static func parseCertificateChain(_ pem: [UInt8]) throws -> [NIOSSLCertificateSource] {
-    try NIOSSLCertificate.fromPEMBytes(pem).map { .certificate($0) }
+    try parse(pem, as: "client certificate", NIOSSLCertificate.fromPEMBytes).map {
+      .certificate($0)
+    }
   }
 
   private static func parsePrivateKey(_ pem: [UInt8]) throws -> NIOSSLPrivateKeySource {
-    .privateKey(try NIOSSLPrivateKey(bytes: pem, format: .pem))
+    .privateKey(try parse(pem, as: "client key") { try NIOSSLPrivateKey(bytes: $0, format: .pem) })
+  }
+
+  private static func parse<Value>(
+    _ pem: [UInt8], as name: String, _ decode: ([UInt8]) throws -> Value
+  ) throws -> Value {
+    do {
+      return try decode(pem)
+    } catch {
+      throw KubernetesError(
+        .credentials, detail: "invalid \(name): cannot parse the PEM data", cause: error)
+    }
   }
 
   private func makeTLSConfiguration(
@@ -189,7 +199,9 @@ actor CredentialProvider {
     // Do not wait long for the server's TLS close_notify.
     tls.shutdownTimeout = .milliseconds(500)
     if let authority = configuration.tls.certificateAuthority {
-      tls.trustRoots = .certificates(try NIOSSLCertificate.fromPEMBytes(authority.read()))
+      tls.trustRoots = .certificates(
+        try Self.parse(
+          authority.read(), as: "certificate authority", NIOSSLCertificate.fromPEMBytes))
     } else {
       tls.additionalTrustRoots = configuration.tls.additionalSystemRoots.compactMap { path in
         try? .certificates(NIOSSLCertificate.fromPEMBytes(readFile(path)))

@@ -63,6 +63,7 @@ extension ExecPlugin {
         output: .string(limit: Self.maximumOutputSize), error: errorOutput)
       switch result.terminationStatus {
       case .exited(0): return try parse(result.standardOutput)
+      case .exited(126): throw credentialsError("the command is not executable")
       case .exited(127):
         throw credentialsError("command not found" + (installHint.map { "\n\($0)" } ?? ""))
       case .exited(let code): throw credentialsError("exited with status \(code)")

@@ -1,7 +1,8 @@
 package import KubernetesAPI
+internal import NIOHTTP1
 
 /// A failed request to the API server. The description includes the request and the server's message, but never
-/// credentials, headers or bodies.
+/// credentials, headers or objects.
 package struct KubernetesError: Error, Sendable {
   /// The category of a failure, which determines how it is handled.
   package enum Failure: Sendable, Hashable {
@@ -82,11 +83,18 @@ package struct KubernetesError: Error, Sendable {
   package var isConflict: Bool { failure == .conflict }
   package var isAlreadyExists: Bool { failure == .alreadyExists }
   package var isForbidden: Bool { failure == .forbidden }
-  /// Whether RBAC denied the request. This is `false` for 403 responses caused by webhooks or quotas, because
-  /// granting permissions would not fix them.
+  /// Whether the user lacks a permission. This is `false` for 403 responses from admission control, such as webhooks,
+  /// quotas, LimitRanges and Pod Security, because granting permissions would not fix them.
   package var isRBACDenied: Bool {
-    let others = ["denied the request", "denied request", "exceeded quota", "is being terminated"]
-    return isForbidden && !others.contains { message.contains($0) }
+    // A webhook or a policy can quote an RBAC error.
+    let isFromPolicy = message.contains("denied the request") || message.contains("denied request")
+    guard isForbidden, !isFromPolicy else { return false }
+    // Admission control never sees reads, and always gives a reason. An authorizing proxy may not give one.
+    if request.hasPrefix("GET ") || message.isEmpty { return true }
+    let isFromAuthorizer = message.contains("User \"") && message.contains("\" cannot ")
+    let isEscalation = message.contains("is attempting to grant RBAC permissions")
+    let isOwnerReferenceDenied = message.contains("a resource you can't")
+    return isFromAuthorizer || isEscalation || isOwnerReferenceDenied
   }
   package var isGone: Bool { failure == .gone }
   package var isTimeout: Bool { failure == .timeout }
@@ -130,6 +138,13 @@ extension KubernetesError: Hashable {
 extension KubernetesError: CustomStringConvertible {
   package var description: String {
     var text = request.isEmpty ? "" : "\(request): "
+    if code == 401, ["", "Unauthorized"].contains(message) {
+      return text + "401 Unauthorized: the credentials are missing, invalid or expired"
+    }
+    if let code, code >= 300, status == nil {
+      return text + "\(HTTPResponseStatus(statusCode: code))"
+        + (detail.isEmpty ? "" : ": \(detail)")
+    }
     if let code { text += "\(code) " }
     if let reason = status?.reason, !reason.isEmpty { text += "\(reason): " }
     return text + (message.isEmpty ? "\(failure)" : message)

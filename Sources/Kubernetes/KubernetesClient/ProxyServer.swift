@@ -8,6 +8,8 @@ struct ProxyServer: Sendable, CustomStringConvertible {
   /// The proxy's address and the setting that selected it, without credentials.
   let description: String
 
+  var isSOCKS: Bool { settings == .socksServer(host: settings.host, port: settings.port) }
+
   /// - Parameter source: The kubeconfig field or environment variable that contains `url`, for error messages.
   init(url: String, source: String) throws(ClientConfigurationError) {
     guard let parts = URLComponents(string: url.contains("://") ? url : "http://\(url)"),

@@ -22,6 +22,16 @@ struct APIResponse: Sendable {
   /// The `Retry-After` delay. Only a number of seconds is supported, because API servers never send a date.
   var retryAfter: Duration?
   var body: ByteBuffer
+
+  /// A short explanation in the body, such as `no healthy upstream`. The rejection of a request could quote its
+  /// credentials, so the only client error that counts is an HTTP request to an HTTPS port.
+  var gatewayMessage: String? {
+    guard body.readableBytes <= 200 else { return nil }
+    let text = trimmedText(Array(buffer: body))
+    let isPlainLine = text == text.printable && text.first?.isLetter == true
+    let isWrongScheme = code == 400 && text.contains("HTTPS")
+    return isPlainLine && (code >= 500 || isWrongScheme) ? text : nil
+  }
 }
 
 /// A pool of connections that share a TLS configuration. The connections close when the pool is released.
@@ -29,11 +39,28 @@ struct APIResponse: Sendable {
 /// The TLS configuration is set per pool, because the HTTP client would otherwise encode and hash the certificates for
 /// every request.
 final class ConnectionPool: Sendable {
+  fileprivate final class History: Sendable {
+    let hasConnected = Atomic(false)
+  }
+
+  fileprivate let history = History()
   fileprivate let httpClient: HTTPClient
+  fileprivate let tls: TLSConfiguration?
 
   fileprivate init(_ options: HTTPClient.Configuration, tls: TLSConfiguration?) {
+    self.tls = tls
     var options = options
     options.tlsConfiguration = tls
+    options.http1_1ConnectionDebugInitializer = { [history] channel in
+      history.hasConnected.store(true, ordering: .relaxed)
+      return Transport.enableKeepalive(channel).flatMapThrowing {
+        try RequestHeadCoalescer.add(to: channel)
+      }
+    }
+    options.http2ConnectionDebugInitializer = { [history] channel in
+      history.hasConnected.store(true, ordering: .relaxed)
+      return channel.eventLoop.makeCompletedFuture { try ConnectionHealthCheck.add(to: channel) }
+    }
     httpClient = HTTPClient(
       eventLoopGroup: EventLoopTaskExecutor.shared.loop, configuration: options)
   }
@@ -53,6 +80,7 @@ final class Transport: Sendable {
   let credentials: CredentialProvider
   let time: TimeSource
   private let authenticationState = Mutex(AuthenticationState())
+  private let lastStallProbe = Mutex<ContinuousClock.Instant?>(nil)
   private let userAgent: String
   private let hostHeader: String?
   private let httpClientConfiguration: HTTPClient.Configuration
@@ -75,15 +103,9 @@ final class Transport: Sendable {
     options.decompression = .enabled(limit: .size(Self.maximumDecompressedSize))
     // Disable tracing. Spans are never collected, and creating a span costs as much as writing a request.
     options.tracing.tracer = nil
-    options.http1_1ConnectionDebugInitializer = { channel in
-      Self.enableKeepalive(channel).flatMapThrowing { try RequestHeadCoalescer.add(to: channel) }
-    }
-    options.http2ConnectionDebugInitializer = { channel in
-      channel.eventLoop.makeCompletedFuture { try ConnectionHealthCheck.add(to: channel) }
-    }
     options.proxy = configuration.proxy?.settings
     if let address = ServerAddress(parsing: configuration.server),
-      let name = Self.serverName(of: address, configuration)
+      let name = Self.serverName(of: address.host, configuration)
     {
       // Use this name for SNI and certificate verification, but connect to the server's host.
       options.dnsOverride = [name: address.host]
@@ -97,13 +119,11 @@ final class Transport: Sendable {
   }
 
   /// Returns the name to verify in the server's certificate, or `nil` to verify the host of its URL.
-  private static func serverName(
-    of address: ServerAddress, _ configuration: ClientConfiguration
-  ) -> String? {
+  static func serverName(of host: String, _ configuration: ClientConfiguration) -> String? {
     if let name = configuration.tls.serverName { return name }
     // NIOSSL compares a certificate's IP addresses only with the socket's peer, and AsyncHTTPClient has no verification
     // callback. If the peer is a proxy, verify the name of the API server's Service instead.
-    let isProxiedAddress = configuration.proxy != nil && IPAddress(address.host) != nil
+    let isProxiedAddress = configuration.proxy != nil && IPAddress(host) != nil
     return isProxiedAddress ? "kubernetes.default.svc" : nil
   }
 
@@ -115,7 +135,7 @@ final class Transport: Sendable {
 
   /// Enables TCP keepalive. The kernel then detects a dead connection within 30 seconds, so a watch on that
   /// connection fails instead of hanging.
-  private static func enableKeepalive(_ channel: any Channel) -> EventLoopFuture<Void> {
+  fileprivate static func enableKeepalive(_ channel: any Channel) -> EventLoopFuture<Void> {
     #if canImport(Darwin)
       let idleTime = TCP_KEEPALIVE
     #else
@@ -160,8 +180,7 @@ final class Transport: Sendable {
         .malformedResponse, request: request.summary,
         detail: "the response is larger than \(Self.maximumBodySize) bytes", cause: error)
     } catch {
-      if alarm.hasFired { stopUsing(pool) }
-      throw try Self.connectionError(error, request)
+      throw try await handleFailure(error, of: request, in: pool, until: alarm)
     }
   }
 
@@ -179,8 +198,7 @@ final class Transport: Sendable {
       recordAuthenticationResult(response.status)
       return (response, pool)
     } catch {
-      if alarm.hasFired { stopUsing(pool) }
-      throw try Self.connectionError(error, request)
+      throw try await handleFailure(error, of: request, in: pool, until: alarm)
     }
   }
 
@@ -232,6 +250,41 @@ final class Transport: Sendable {
     currentPools.withLock { pools in pools = pools.filter { $0.value.pool !== pool } }
   }
 
+  /// Returns the error for a request that got no response.
+  private func handleFailure(
+    _ error: any Error, of request: APIRequest, in pool: ConnectionPool, until alarm: Alarm
+  ) async throws -> KubernetesError {
+    if alarm.hasFired { stopUsing(pool) }
+    var failure = try Self.connectionError(error, request)
+    guard let probe = ConnectionProbe(configuration) else { return failure }
+    let destination = probe.authority + (configuration.proxy.map { " (through proxy \($0))" } ?? "")
+    if alarm.hasFired {
+      let hasConnected = pool.history.hasConnected.load(ordering: .relaxed)
+      if !hasConnected { failure.cause = StillConnectingError(destination: destination) }
+      return failure
+    }
+    // Finish well before the deadline, at which a timeout would replace the error.
+    let limit = (alarm.deadline - time.now) / 2
+    if error as? HTTPClientError != .connectTimeout {
+      failure.detail = await probe.describe(error, tls: pool.tls, within: limit)
+    } else if configuration.isAttended || claimStallProbe() {
+      failure.detail = await probe.describeStall(within: limit) ?? failure.detail
+    }
+    try Task.checkCancellation()
+    // A command prints the destination itself.
+    if !configuration.isAttended { failure.detail = "\(destination): \(failure.detail)" }
+    return failure
+  }
+
+  /// Returns `true` once a minute. Probing a timeout delays the retry, and the server may already be overloaded.
+  private func claimStallProbe() -> Bool {
+    lastStallProbe.withLock { last in
+      if let last, time.now < last + .seconds(60) { return false }
+      last = time.now
+      return true
+    }
+  }
+
   /// Wraps a transport-level error. Throws `CancellationError` instead if the calling task was canceled.
   ///
   /// The HTTP client also throws `CancellationError` when a timeout interrupts a request. That error is wrapped,
@@ -240,10 +293,14 @@ final class Transport: Sendable {
     _ error: any Error, _ request: APIRequest
   ) throws -> KubernetesError {
     try Task.checkCancellation()
-    let isTimeout = error as? HTTPClientError == .connectTimeout
-    let detail = isTimeout ? "could not connect within 10s" : error.plainText
-    return KubernetesError(.connection, request: request.summary, detail: detail, cause: error)
+    return KubernetesError(
+      .connection, request: request.summary, detail: error.plainText, cause: error)
   }
+}
+
+/// The cause of a request that reached its deadline before a connection was established.
+struct StillConnectingError: Error {
+  var destination: String
 }
 
 extension KubernetesError {

@@ -119,5 +119,6 @@ class Proxy(contextlib.ExitStack):
 
 
 def _rejection(code):
-    body = json.dumps({"kind": "Status", "apiVersion": "v1", "status": "Failure", "code": code, "message": "injected fault"})
+    message = 'User "test" cannot access this resource: injected fault' if code == 403 else "injected fault"
+    body = json.dumps({"kind": "Status", "apiVersion": "v1", "status": "Failure", "code": code, "message": message})
     return f"HTTP/1.1 {code} Fault\r\nContent-Type: application/json\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode()

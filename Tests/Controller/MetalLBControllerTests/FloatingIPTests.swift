@@ -291,10 +291,9 @@ private final class RecordingEndpoint: FloatingIPClient {
     target.headers = [:]
     #expect(await endpoint.send(call, to: target) == .failed(status: 401))
     target.caBundle = nil
-    guard case .failed = await endpoint.send(call, to: target) else {
-      Issue.record("a certificate that nobody knows was trusted")
-      return
-    }
+    let cause =
+      #"the server's certificate "localhost" is signed by an unknown authority, "localhost""#
+    #expect(await endpoint.send(call, to: target) == .failed(cause))
     let moves = try String(contentsOf: directory.appending(path: "moves"), encoding: .utf8)
     #expect(moves == "\(Self.address) a cloud://1\n\(Self.address) b cloud://1 a\n")
   }

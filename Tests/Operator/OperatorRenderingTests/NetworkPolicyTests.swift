@@ -142,6 +142,7 @@ import Testing
   /// add a client, list its file here and add a case to `EgressDestination`.
   private static let clientSourceFiles = [
     "Controller/MetalLBController/FloatingIPs/HTTPFloatingIPClient.swift": "a floatingIPHook",
+    "Kubernetes/KubernetesClient/ConnectionProbe.swift": "the API server by its Service",
     "Kubernetes/KubernetesClient/Transport.swift": "the API server by its Service",
   ]
 

@@ -66,8 +66,8 @@ extension Installer {
     } catch let error as KubernetesError
       where [.forbidden, .invalid, .badRequest].contains(error.failure)
     {
-      // Admission plugins also answer 403. A user who may not create Pods can still install.
-      return error.message.contains("cannot create resource") ? nil : error.message
+      // A user who may not create Pods can still install.
+      return error.isRBACDenied ? nil : error.message
     }
   }
 }

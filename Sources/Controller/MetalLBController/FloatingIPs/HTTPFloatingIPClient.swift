@@ -2,6 +2,7 @@ import AsyncHTTPClient
 import ErrorText
 import FoundationEssentials
 import KubernetesAPI
+import KubernetesClient
 import NIOCore
 import NIOHTTP1
 import NIOPosix
@@ -66,8 +67,8 @@ final class HTTPFloatingIPClient: FloatingIPClient {
   deinit { _ = httpClient.shutdown() }
 
   func send(_ call: FloatingIPRequest, to target: FloatingIPTarget) async -> FloatingIPResponse {
+    var request = HTTPClientRequest(url: target.url)
     do {
-      var request = HTTPClientRequest(url: target.url)
       request.method = .POST
       request.headers.add(name: "Content-Type", value: "application/json")
       for (name, value) in target.headers.sorted(by: { $0.key < $1.key }) {
@@ -84,7 +85,9 @@ final class HTTPFloatingIPClient: FloatingIPClient {
       let body = try await response.body.collect(upTo: Self.maximumBodySize)
       return Self.parseResponse(statusCode: Int(response.status.code), body: Array(buffer: body))
     } catch {
-      return .failed(error.plainText)
+      let cause = await ConnectionProbe(url: target.url)?.describe(
+        error, tls: request.tlsConfiguration)
+      return .failed(cause ?? error.plainText)
     }
   }
 

@@ -183,7 +183,7 @@ package final class FaultProxy: Sendable {
     let (reason, message) =
       switch code {
       case 401: ("Unauthorized", "Unauthorized")
-      case 403: ("Forbidden", "forbidden")
+      case 403: ("Forbidden", #"forbidden: User "test" cannot access this resource"#)
       case 404: ("NotFound", "the server could not find the requested resource")
       case 409:
         (

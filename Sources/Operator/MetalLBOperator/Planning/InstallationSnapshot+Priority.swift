@@ -43,7 +43,7 @@ extension InstallationSnapshot {
     guard fallbacks.contains(where: { samplePod(for: $0("")) != pod }),
       let error = try rejection(of: .renderedPodAdmission(pod, attempt: 1))
     else { return best }
-    guard !error.isPodCreationForbidden else { return current }
+    guard !error.isRBACDenied else { return current }
     for fallback in fallbacks where !error.isTransient {
       let reduced = samplePod(for: fallback(""))
       guard reduced != pod else { continue }

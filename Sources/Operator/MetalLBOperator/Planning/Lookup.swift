@@ -85,8 +85,3 @@ extension InstallationSnapshot {
     }
   }
 }
-
-extension KubernetesError {
-  /// Whether RBAC denied the request to create a Pod. Such a request never reaches admission control.
-  var isPodCreationForbidden: Bool { isForbidden && message.contains("cannot create resource") }
-}

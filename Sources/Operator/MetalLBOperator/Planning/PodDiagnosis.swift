@@ -137,7 +137,7 @@ struct PodDiagnosis: Sendable {
     stall.wasRejected = error != nil
     // Treat server errors as rejections too, because an unavailable admission webhook causes a server error.
     let rejections: [KubernetesError.Failure] = [.forbidden, .invalid, .badRequest, .serverError]
-    guard let error, rejections.contains(error.failure), !error.isPodCreationForbidden else {
+    guard let error, rejections.contains(error.failure), !error.isRBACDenied else {
       return workload.podCreationFailure
     }
     return workload.podCreationFailure ?? error.message
