@@ -69,7 +69,8 @@ ovn)
   database ovnnb_db ovn/ovn-nb
   database ovnsb_db ovn/ovn-sb
   daemon ovn-northd ovn-northd
-  daemon ovn-controller ovn-controller
+  # ovn-controller 23.03 can crash while it starts. On a real node, the kubelet would restart it.
+  daemon ovn-controller ovn-controller --monitor
   # The router shares the host's MAC and IP address.
   nb lr-add gateway -- set logical_router gateway options:{chassis=node,always_learn_from_arp_request=false}
   attach lan "$mac" "$network"
