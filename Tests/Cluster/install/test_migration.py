@@ -3,6 +3,7 @@
 import concurrent.futures
 import json
 import random
+import time
 
 import pytest
 import yaml
@@ -56,6 +57,8 @@ def announced(lab, installation):
 def assert_unchanged(lab, announced):
     """Asserts that each address is reachable, and that only its original node replies to ARP."""
     wait_until(lambda: announcements(lab.api) == announced, "the Services have their original addresses and nodes")
+    # After a move, the previous owner replies until it receives the next announcement, for at most three seconds.
+    time.sleep(3)
     owners = {address: {node} for _, [address], node in announced}
     with concurrent.futures.ThreadPoolExecutor(len(owners)) as pool:
         for _ in range(5):
