@@ -68,6 +68,7 @@ nav:
   - installation/upgrade.md
   - installation/uninstall.md
   - installation/migration.md
+  - installation/return.md
 - Configuration:
   - configuration/metallb.md
   - configuration/pools.md

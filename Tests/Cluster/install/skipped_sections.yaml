@@ -52,6 +52,14 @@ migration:
   Keep custom settings: needs upstream's workloads
   Create the MetalLB resource: needs upstream's workloads
   Remove unused objects: needs upstream's manifest
-  Upgrade the release: needs a release of upstream's chart
+  Upgrade the release: test_chart_round_trip.py runs it
+  Resume an interrupted migration: test_chart_round_trip.py runs it
   Convert a vendor pack: the chart tests convert the sample packs
   Convert a legacy ConfigMap: needs a legacy ConfigMap
+return:
+  Download upstream's chart: test_chart_round_trip.py runs it
+  Remove the Helm release: test_chart_round_trip.py runs it
+  Restart the chart's speakers with frr-k8s: test_chart_round_trip.py runs it
+  Return to upstream's chart: test_chart_round_trip.py runs it
+  Finish the return: test_chart_round_trip.py runs it
+  Remove the operator's CRD: test_chart_round_trip.py runs it

@@ -112,6 +112,8 @@ def test_the_documented_commands_verify_install_migrate_and_remove_a_release(lab
     def run_section(section):
         script = "".join(block for block in BLOCKS[section] if not block.startswith("podman build"))
         script = re.sub(r"(?m)^export (REGISTRY|RELEASE)=.*\n", "", script).replace(EXAMPLE_RANGE, lab.ranges[4])
+        # This project's release stands in for upstream's.
+        script = script.replace("name: metallb-controller$", "name: controller$")
         # Bash would not stop at an error on the left of `&&`.
         return run(HELM + script.replace(" &&\n", "\n"), cwd=checkout)
 

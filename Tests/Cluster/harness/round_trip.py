@@ -1,0 +1,175 @@
+"""Follows the guide from an installation of upstream to this project and back, and checks that the user gets back what they had."""
+
+import contextlib
+import json
+import logging
+import pathlib
+import re
+import time
+
+from harness import NAMESPACE, ROOT, guide
+from harness.api import condition
+from harness.commands import Background, attempt, run
+from harness.installation import CONFIGURATION_KINDS, Installation
+from harness.installers import CLUSTER_KINDS, NAMESPACED_KINDS, objects
+from harness.traffic import Requests, repeating, wait_until_serving
+from harness.waiting import wait_until, wait_until_empty
+
+# A failing liveness probe restarts a container about once a minute.
+STABLE_SECONDS = 180
+_REQUESTS_PER_SECOND = 2
+_CONFIGURATION_KINDS = [kind for kind in CONFIGURATION_KINDS if kind != "AddressPool"]
+_KINDS = [*CLUSTER_KINDS, *NAMESPACED_KINDS, *_CONFIGURATION_KINDS]
+_KINDS += ["CustomResourceDefinition", "ServiceAccount", "ConfigMap", "Job", "PodDisruptionBudget"]
+# The fields that also differ between two runs of the same installer.
+_VOLATILE = re.compile(
+    r"""^Secret/sh\.helm\.release
+    | \ \.status\b
+    | \ \.metadata\.(uid|resourceVersion|generation|creationTimestamp|managedFields|ownerReferences\.\d+\.uid)
+    | \ \.metadata\.annotations\.(deployment\.kubernetes\.io/revision|deprecated\.daemonset|kubectl\.kubernetes\.io/last-applied)
+    | \ \.spec\.clusterIP""",
+    re.VERBOSE,
+)
+_GENERATED = re.compile(r"^Secret/\S*(-cert|memberlist) \.data\.|\.caBundle$")
+
+
+def _fields(path, value):
+    if value and isinstance(value, (dict, list)):
+        for key, child in value.items() if isinstance(value, dict) else enumerate(value):
+            yield from _fields(f"{path}.{key}", child)
+    elif not _VOLATILE.search(path):
+        yield path, "(generated)" if _GENERATED.search(path) else value
+
+
+def _differences(before, after):
+    yield from (f"{name} is missing" for name in before.keys() - after.keys())
+    yield from (f"{name} is new" for name in after.keys() - before.keys())
+    for name in before.keys() & after.keys():
+        for path in before[name].keys() | after[name].keys():
+            if before[name].get(path) != after[name].get(path):
+                yield f"{path}: {before[name].get(path)!r:.80} became {after[name].get(path)!r:.80}"
+
+
+def _assert_one_implementation_assigns_addresses():
+    """Inspects the processes, because the status of a Pod lags behind. The size of a binary identifies its implementation."""
+    controllers = {}
+    for process in pathlib.Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):
+            command = (process / "cmdline").read_bytes()
+            if command.startswith(b"/controller\0") and b"onlywebhook" not in command:
+                controllers[(process / "exe").stat().st_size] = command
+    assert len(controllers) <= 1, "upstream's controller and ours ran at the same time"
+
+
+class RoundTrip(Installation):
+    """A user who runs the installers in `directory`, which stands for the checkout.
+
+    `substitutions` maps regular expressions in the guide's commands, such as the URL of a chart, to their replacements.
+    """
+
+    def __init__(self, lab, directory, substitutions=None):
+        self.lab = lab
+        self.api = lab.api
+        # The configuration must be valid for both implementations.
+        self.implementation = "upstream"
+        self.directory = directory
+        self.substitutions = substitutions or {}
+        for name in "bundle", "samples":
+            (directory / name).symlink_to(ROOT / name)
+
+    def substituted(self, script):
+        for pattern, replacement in self.substitutions.items():
+            script = re.sub(pattern, replacement, script)
+        return script
+
+    def run(self, script):
+        logging.info("running %s", script)
+        return run(self.substituted(script), cwd=self.directory, timeout=900)
+
+    def follow(self, page, *headings, interrupted=False):
+        """Runs sections of a page in docs/installation. If `interrupted`, a section starts over after each of its commands."""
+        for heading in headings:
+            # Bash would not stop at an error on the left of `&&`.
+            script = guide.commands(f"docs/installation/{page}.md", heading).replace(" &&\n", "\n")
+            ends = [match.end() for match in re.finditer(r"(?<![\\|])\n", script)]
+            for end in ends[:-1] if interrupted else []:
+                is_between_commands = attempt(["bash", "-n", "-c", script[:end]]).returncode == 0
+                if is_between_commands:
+                    self.run(script[:end])
+            self.run(script)
+
+    def wait_for_pods(self):
+        run(f"kubectl -n {NAMESPACE} rollout status deployment,daemonset --timeout=4m")
+
+    def record(self):
+        """Returns the fields of all objects that an installation or its configuration can consist of."""
+        kinds = _KINDS + (["MetalLB"] if self.api.find("CustomResourceDefinition", "metallbs.metallb.io") else [])
+        recorded = {name: dict(_fields(f"{name} ", item)) for name, item in objects(self.api, kinds).items()}
+        return {name: fields for name, fields in recorded.items() if fields}
+
+    def assert_restored(self, recorded, except_for=()):
+        """Compares the cluster with a result of `record`. `except_for` has regular expressions for documented differences."""
+
+        def unexpected():
+            lines = _differences(recorded, self.record())
+            return [line for line in lines if not any(re.search(pattern, line) for pattern in except_for)]
+
+        wait_until_empty(unexpected, "the objects are as they were", timeout=30)
+
+    @contextlib.contextmanager
+    def guarded(self):
+        """Asserts that no address changes even briefly, that the configuration survives, and that controllers never compete."""
+
+        def configuration():
+            items = objects(self.api, _CONFIGURATION_KINDS)
+            return {name: (item["metadata"]["uid"], item.get("spec")) for name, item in items.items()}
+
+        before = configuration()
+        template = r'{.metadata.name} {.status.loadBalancer.ingress[*].ip}{"\n"}'
+        command = ["kubectl", "get", "services", "-o", f"jsonpath={template}"]
+        with Background([*command, "--watch"]) as watch, repeating(_assert_one_implementation_assigns_addresses, 0.5):
+            count = len(self.api.list("Service"))
+            wait_until(lambda: watch.output.count("\n") >= count, "the watch has listed the Services")
+            addresses = set(watch.read())
+            yield
+            assert set(watch.read()) <= addresses
+        assert configuration() == before
+
+    @contextlib.contextmanager
+    def outage(self, services, at_most):
+        """Asserts for how many seconds new clients cannot reach each Service. A cached MAC address would hide a layer 2 outage."""
+        with contextlib.ExitStack() as stack:
+            stack.enter_context(repeating(lambda: run(["ip", "neighbour", "flush", "to", services.address]), 0.7))
+            # The timeout allows for a second SYN, because flushing a neighbor entry can drop the first.
+            clients = {
+                mode: stack.enter_context(Requests([address], _REQUESTS_PER_SECOND, connect_timeout=1.9))
+                for mode, address in (("layer 2", services.address), ("BGP", services.routed[0]))
+            }
+            yield
+            wait_until(lambda: "graceful restart active" not in self.lab.birdc("show protocols all"), "no route is stale", 180, 1)
+            self.lab.wait_for_routes(services.routed)
+            for requests in clients.values():
+                requests.wait_for_recovery(successes=6)
+        seconds = {mode: len(requests.failures()) / _REQUESTS_PER_SECOND for mode, requests in clients.items()}
+        print(f"outage in seconds: {json.dumps(seconds)}")
+        assert max(seconds.values()) <= at_most, seconds
+
+    def assert_stable(self, services):
+        """Asserts that no container restarts for three minutes, and that the Services then work."""
+
+        def restarts():
+            pods = [pod for pod in self.api.list("Pod", NAMESPACE) if "deletionTimestamp" not in pod["metadata"]]
+            assert [pod["metadata"]["name"] for pod in pods if condition(pod, "Ready").get("status") != "True"] == []
+            return {
+                pod["metadata"]["name"]: [item["restartCount"] for item in pod["status"]["containerStatuses"]] for pod in pods
+            }
+
+        before = wait_until(restarts, "all Pods are ready", interval=1, tolerating=AssertionError)
+        time.sleep(STABLE_SECONDS)
+        assert restarts() == before
+        self.assert_serving(services)
+
+    def assert_serving(self, services):
+        """Asserts that a new client reaches the Services, and that new Services also work."""
+        run("ip neighbour flush all")
+        wait_until_serving(services.addresses + self.expose("new-web", "layer2") + self.expose("new-routed", "bgp"))
