@@ -133,12 +133,17 @@ def without_pod_routes(lab, node):
     return changed(lambda script: lab.on(node, script), blackholes, originals)
 
 
-def router_without_ipv6(lab):
-    """Makes the router negotiate only IPv4 routes."""
+def router_edited(lab, pattern, replacement):
+    """Replaces a regular expression in the BGP settings of the router."""
     root = pathlib.Path(f"/proc/{lab.processes('router', 'bird')[0]}/root")
     start, template, rest = (root / "etc/bird/bird.conf").read_text().partition("template bgp")
-    (root / "run/bird/ipv4.conf").write_text(start + template + re.sub(r"(?m)^ *ipv6 .*$", "", rest))
-    return changed(lambda file: lab.birdc(f'configure "{file}"'), "/run/bird/ipv4.conf", "/etc/bird/bird.conf")
+    (root / "run/bird/edited.conf").write_text(start + template + re.sub(pattern, replacement, rest))
+    return changed(lambda file: lab.birdc(f'configure "{file}"'), "/run/bird/edited.conf", "/etc/bird/bird.conf")
+
+
+def router_without_ipv6(lab):
+    """Makes the router negotiate only IPv4 routes."""
+    return router_edited(lab, r"(?m)^ *ipv6 .*$", "")
 
 
 def network_unavailable(lab, node):
