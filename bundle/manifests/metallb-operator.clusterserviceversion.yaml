@@ -2619,10 +2619,11 @@ spec:
                     - ALL
                   readOnlyRootFilesystem: true
           revisionHistoryLimit: 3
-      - name: metallb-operator
+      - name: metallb-operator-controller
         label:
           app: metallb
           component: operator
+          control-plane: controller-manager
         spec:
           replicas: 1
           selector:
@@ -2634,6 +2635,7 @@ spec:
               labels:
                 app: metallb
                 component: operator
+                control-plane: controller-manager
             spec:
               serviceAccountName: manager-account
               terminationGracePeriodSeconds: 10
@@ -2729,7 +2731,7 @@ spec:
                   readOnlyRootFilesystem: true
   webhookdefinitions:
   - generateName: metallbvalidationwebhook.metallb.io
-    deploymentName: metallb-operator
+    deploymentName: metallb-operator-controller
     containerPort: 443
     targetPort: 9443
     webhookPath: /validate-metallb-io-v1beta1-metallb
@@ -2751,7 +2753,7 @@ spec:
       - metallbs
       scope: '*'
   - generateName: addresspoolvalidationwebhook.metallb.io
-    deploymentName: metallb-operator
+    deploymentName: metallb-operator-controller
     containerPort: 443
     targetPort: 9443
     webhookPath: /validate-metallb-io-v1beta1-addresspool
@@ -2771,7 +2773,7 @@ spec:
       - addresspools
       scope: '*'
   - generateName: addresspoolcreationwebhook.metallb.io
-    deploymentName: metallb-operator
+    deploymentName: metallb-operator-controller
     containerPort: 443
     targetPort: 9443
     webhookPath: /validate-metallb-io-v1beta1-addresspool

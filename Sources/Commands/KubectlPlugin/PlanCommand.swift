@@ -31,7 +31,8 @@ package struct PlanCommand: AsyncParsableCommand {
       Run --migrate before you migrate from upstream MetalLB. It reports Services that would get a different address or \
       layer 2 node, objects that would be rejected, and stored fields that this version's CRDs would prune. If the \
       running workloads have settings that would be lost, it lists them and prints a MetalLB resource that keeps them. \
-      Any difference counts as disruptive.
+      It also lists the monitors, alerting rules and other objects that select a name, a label or a port that would \
+      change. Any difference counts as disruptive.
 
       Examples:
         # Preview the effect of a changed pool
@@ -128,6 +129,7 @@ package struct PlanCommand: AsyncParsableCommand {
     let text = report.text(.standardOutput())
     print(try output.render(text: text, json: report.json), terminator: "")
     if report.hasDifferences { throw ExitCode(.problemFound) }
+    if !report.readFailures.isEmpty { throw ExitCode(.error) }
   }
 
   private func showDrainPlan(of node: String) async throws {

@@ -47,8 +47,23 @@ extension Installation {
     // A chart that wraps upstream's chart may contain the passwords of its peers.
     let isPassword = kind == "Secret" && object["type"] == "kubernetes.io/basic-auth"
     // PodSecurityPolicies are skipped, because the kind no longer exists in any supported Kubernetes version.
-    return group.hasSuffix(metalLBGroup) || kind.isEmpty || isPassword
+    return group.hasSuffix(metalLBGroup) || kind.isEmpty || isPassword || isUsedByPrometheus(object)
       || ["CustomResourceDefinition", "Namespace", "PodSecurityPolicy"].contains(kind)
+  }
+
+  /// Returns whether the object grants permissions to Prometheus, or is one of the monitors and metrics Services in
+  /// upstream's manifests. Unlike those of the chart, they also select the new Pods.
+  private static func isUsedByPrometheus(_ object: JSONValue) -> Bool {
+    let name = object.namespacedName.name
+    let targets = [MetricsTarget.controller, .speaker]
+    switch object["kind"]?.stringValue {
+    case "Role", "RoleBinding":
+      return name.hasSuffix("prometheus") || name.hasSuffix("prometheus-k8s")
+    case "ClusterRole": return name.hasSuffix("metrics-reader")
+    case "Service": return targets.contains { $0.serviceName == name }
+    case "ServiceMonitor": return targets.contains { $0.monitorName == name }
+    default: return false
+    }
   }
 
   private func reference(to object: JSONValue) -> JSONValue {

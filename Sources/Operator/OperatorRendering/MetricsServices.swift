@@ -26,10 +26,14 @@ enum MetricsServices {
       .init(name: name, protocol: .tcp, port: port, targetPort: .string(name))
     }
     let name = target.serviceName
+    var labels = target.serviceLabels
+    labels["name"] = name
+    // A ServiceMonitor takes the name of its job from a label of the Service.
+    labels[Monitors.jobLabel] = input.environment.monitorLabels[Monitors.jobLabel]
     return Service(
       metadata: ObjectMeta(
         name: name, namespace: input.namespace,
-        labels: target.serviceLabels.merging(["name": name]) { $1 }, annotations: annotations),
+        labels: labels, annotations: annotations),
       spec: spec)
   }
 }

@@ -7,6 +7,8 @@ package enum Monitors {
   package static let podMonitor = resource(kind: "PodMonitor", plural: "podmonitors")
   package static let prometheusRule = resource(kind: "PrometheusRule", plural: "prometheusrules")
   package static let group = "monitoring.coreos.com"
+  /// The label of a Service or a Pod that becomes the `job` label of its series.
+  package static let jobLabel = "app.kubernetes.io/name"
 
   /// The Prometheus Operator kinds, in apply order.
   package static let kinds = [podMonitor, serviceMonitor, prometheusRule]
@@ -136,7 +138,7 @@ package enum Monitors {
         ],
         "spec": [
           endpoints.field: .array(endpoints.values),
-          "jobLabel": "app.kubernetes.io/name",
+          "jobLabel": .string(jobLabel),
           "namespaceSelector": ["matchNames": [.string(input.namespace)]],
           "selector": ["matchLabels": .strings(selector)],
         ],

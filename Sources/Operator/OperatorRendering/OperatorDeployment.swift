@@ -9,21 +9,23 @@ import MetalLBAPI
 ///
 /// The Operator Lifecycle Manager (OLM) copies the Deployment's selector into the webhook Service. The bundle's
 /// Deployment therefore needs a more specific selector, which in turn requires a different name. OLM deletes the
-/// previous Deployment after an upgrade.
+/// previous Deployment after an upgrade. OpenStack's installers wait for a Pod that has upstream's label and a name that
+/// contains `metallb-operator-controller`, so the bundle keeps both.
 package enum OperatorDeployment {
   package static let name = "metallb-operator-controller-manager"
-  package static let bundleDeploymentName = "metallb-operator"
+  package static let bundleDeploymentName = "metallb-operator-controller"
   /// The labels that identify the operator's Pods. They are the selector in the bundle, and must never change.
   package static let podLabels = ObjectLabels.pod("operator")
+  private static let upstreamLabels = ["control-plane": "controller-manager"]
 
   static func render(_ installation: Installation) -> Deployment {
     let (name, selector) =
       switch installation.packaging {
-      case .manifest: (Self.name, ["control-plane": "controller-manager"])
+      case .manifest: (Self.name, upstreamLabels)
       case .lifecycleManager: (bundleDeploymentName, podLabels)
       }
     return installation.deployment(
-      name, selector: selector, labels: podLabels.merging(selector) { $1 },
+      name, selector: selector, labels: podLabels.merging(upstreamLabels) { $1 },
       account: ServiceAccountName.operator, container: container(installation))
   }
 

@@ -43,7 +43,10 @@ def schemaless_crd(api_version, kind, scope="Namespaced"):
     schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
     versions = [{"name": version, "served": True, "storage": True, "schema": schema}]
     spec = {"group": group, "scope": scope, "names": {"kind": kind, "plural": plural(kind)}, "versions": versions}
-    return new_object("apiextensions.k8s.io/v1", "CustomResourceDefinition", f"{plural(kind)}.{group}", spec=spec)
+    approval = {"api-approved.kubernetes.io": "unapproved"} if group.endswith(".k8s.io") else None
+    return new_object(
+        "apiextensions.k8s.io/v1", "CustomResourceDefinition", f"{plural(kind)}.{group}", annotations=approval, spec=spec
+    )
 
 
 def metallb_object(kind, name, **spec):

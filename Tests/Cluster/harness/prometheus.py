@@ -1,4 +1,4 @@
-"""Runs Prometheus next to a lab, with the operator's alerting rules."""
+"""Runs Prometheus next to a lab."""
 
 import contextlib
 import json
@@ -12,7 +12,7 @@ import urllib.parse
 import urllib.request
 
 from harness import NAMESPACE, ROOT
-from harness.api import API_ERRORS
+from harness.api import API_ERRORS, new_object
 from harness.commands import Background, network_namespace
 from harness.traffic import repeating
 from harness.waiting import wait_until
@@ -20,6 +20,14 @@ from harness.waiting import wait_until
 # A unit test keeps this file equal to the operator's output.
 RENDERED_OBJECTS = ROOT / "Tests/Operator/OperatorRenderingTests/Golden/monitors-frr-kubernetes.yaml"
 DASHBOARD = ROOT / "Sources/Operator/OperatorRendering/Resources/dashboard.json"
+MONITORING_API = "monitoring.coreos.com/v1"
+MONITORING_KINDS = ["PodMonitor", "ServiceMonitor", "PrometheusRule"]
+# The settings with which a monitor's endpoint can scrape the components.
+HTTPS = {
+    "scheme": "https",
+    "tlsConfig": {"insecureSkipVerify": True},
+    "authorization": {"credentials": {"name": "token", "key": "token"}},
+}
 CONFIGURATION = """
 global: {scrape_interval: 2s, evaluation_interval: 2s}
 rule_files: [rules.yaml]
@@ -44,27 +52,68 @@ def panels():
     return {panel["title"]: [target["expr"] for target in panel["targets"]] for panel in entries if "targets" in panel}
 
 
-class Prometheus(contextlib.ExitStack):
-    """Scrapes all components from the control plane's host, which has routes to the Pods.
+def _monitor(kind, labels, namespace, **spec):
+    spec |= {"selector": {"matchLabels": labels}, "namespaceSelector": {"matchNames": [namespace]}}
+    return new_object(MONITORING_API, kind, None, spec=spec)
+
+
+def pod_monitor(labels, namespace=NAMESPACE, **endpoint):
+    return _monitor("PodMonitor", labels, namespace, podMetricsEndpoints=[endpoint])
+
+
+def service_monitor(labels, **endpoint):
+    return _monitor("ServiceMonitor", labels, NAMESPACE, endpoints=[endpoint], jobLabel="app.kubernetes.io/name")
+
+
+def alert(expression):
+    group = {"name": "custom", "rules": [{"alert": "Custom", "expr": expression}]}
+    return new_object(MONITORING_API, "PrometheusRule", None, spec={"groups": [group]})
+
+
+class _Server(contextlib.ExitStack):
+    """Runs on the control plane's host, which has routes to the Pods. The file `token` belongs to a ServiceAccount."""
+
+    def __init__(self, lab, namespace, account):
+        super().__init__()
+        self._api = lab.api
+        self._netns = lab.netns("control")
+        self._directory = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory()))
+        path = self._api.path("ServiceAccount", account, namespace)
+        token = self._api.request("POST", f"{path}/token", {"spec": {"expirationSeconds": 7 * 86400}})["status"]["token"]
+        (self._directory / "token").write_text(token)
+
+    def _start(self, binary, configuration):
+        (self._directory / "prometheus.yml").write_text(configuration)
+        command = [binary, "--config.file=prometheus.yml", "--storage.tsdb.path=data"]
+        self._server = Background(command, netns=self._netns, cwd=self._directory)
+        self.callback(self._server.stop, signal.SIGKILL)
+
+    def _request(self, path, **parameters):
+        self._server.require_running()
+        if "Server is ready" not in self._server.output:
+            self._server.wait_for_output("Server is ready")
+        url = f"http://127.0.0.1:9090/api/v1/{path}?{urllib.parse.urlencode(parameters)}"
+        with network_namespace(self._netns), urllib.request.urlopen(url, timeout=60) as response:
+            return json.load(response)["data"]
+
+    def query(self, expression, **parameters):
+        """Returns the labels of each series in the result."""
+        return [series["metric"] for series in self._request("query", query=expression, **parameters)["result"]]
+
+
+class Prometheus(_Server):
+    """Scrapes all components, and evaluates the operator's alerting rules.
 
     Prometheus waits five seconds before its first scrape. To save that time, start it before you create the Services.
     """
 
     def __init__(self, lab, speedup=1):
-        super().__init__()
-        self._api = lab.api
-        self._netns = lab.netns("control")
+        super().__init__(lab, NAMESPACE, "metrics-reader")
         self._start_time = time.time()
         self._last_read = self._start_time
-        self._directory = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory()))
-        account = self._api.path("ServiceAccount", "metrics-reader", NAMESPACE)
-        token = self._api.request("POST", f"{account}/token", {"spec": {"expirationSeconds": 7 * 86400}})["status"]["token"]
-        for name, text in {"token": token, "rules.yaml": rules(speedup), "prometheus.yml": CONFIGURATION}.items():
-            (self._directory / name).write_text(text)
+        (self._directory / "rules.yaml").write_text(rules(speedup))
         self._discover()
-        command = ["prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=data"]
-        self._server = Background(command, netns=self._netns, cwd=self._directory)
-        self.callback(self._server.stop, signal.SIGKILL)
+        self._start("prometheus", CONFIGURATION)
         self.enter_context(repeating(self._discover, 3))
 
     def _pods(self):
@@ -83,18 +132,6 @@ class Prometheus(contextlib.ExitStack):
             ]
             (self._directory / "targets").write_text(json.dumps(targets))
             (self._directory / "targets").replace(self._directory / "targets.json")
-
-    def _request(self, path, **parameters):
-        self._server.require_running()
-        if "Server is ready" not in self._server.output:
-            self._server.wait_for_output("Server is ready")
-        url = f"http://127.0.0.1:9090/api/v1/{path}?{urllib.parse.urlencode(parameters)}"
-        with network_namespace(self._netns), urllib.request.urlopen(url, timeout=60) as response:
-            return json.load(response)["data"]
-
-    def query(self, expression, **parameters):
-        """Returns the labels of each series in the result."""
-        return [series["metric"] for series in self._request("query", query=expression, **parameters)["result"]]
 
     def alerts(self, states="firing"):
         return {labels["alertname"] for labels in self.query(f'ALERTS{{alertstate=~"{states}"}}')}
@@ -130,3 +167,78 @@ class Prometheus(contextlib.ExitStack):
         period = {"start": self._start_time, "end": time.time(), "step": 2}
         queries = [f"({query.replace('$__rate_interval', '8s')}) {comparison}" for query in panels()[title]]
         return all(self._request("query_range", query=query, **period)["result"] for query in queries)
+
+
+def _relabeling(source, **rule):
+    return {"source_labels": ["__meta_kubernetes_" + re.sub(r"\W", "_", source)]} | rule
+
+
+def _keep(source, value):
+    return _relabeling(source, action="keep", regex=value)
+
+
+def _copy(source, label):
+    return _relabeling(source, regex="(.+)", target_label=label)
+
+
+class DiscoveringPrometheus(_Server):
+    """Discovers its targets through the API server, as the ServiceAccount NAMESPACE:NAME.
+
+    This class translates the existing monitors into scrape jobs, in place of the Prometheus Operator. The label `monitor` has
+    the name of a target's monitor, or `annotations` for the job that follows the Pods' scrape annotations.
+    """
+
+    def __init__(self, lab, account):
+        super().__init__(lab, *account.split(":"))
+        address = {
+            "source_labels": ["__meta_kubernetes_pod_ip", "__meta_kubernetes_pod_annotation_prometheus_io_port"],
+            "separator": ":",
+            "target_label": "__address__",
+        }
+        jobs = [self._job("annotations", "pod", HTTPS, [_keep("pod_annotation_prometheus.io/scrape", "true"), address])]
+        jobs += map(self._monitor_job, self._api.list("PodMonitor", "") + self._api.list("ServiceMonitor", ""))
+        self._start("prometheus2", json.dumps({"global": {"scrape_interval": "5s"}, "scrape_configs": jobs}))
+
+    def _monitor_job(self, monitor):
+        spec = monitor["spec"]
+        subject = monitor["kind"].removesuffix("Monitor").lower()
+        [endpoint] = spec["podMetricsEndpoints" if subject == "pod" else "endpoints"]
+        steps = [
+            *(_keep(f"{subject}_label_{key}", value) for key, value in spec["selector"]["matchLabels"].items()),
+            _keep("pod_container_port_name" if subject == "pod" else "endpoint_port_name", endpoint["port"]),
+            _copy("service_name", "job"),
+            _copy(f"{subject}_label_{spec.get('jobLabel', '')}", "job"),
+            *(
+                {"target_label": rule["targetLabel"], "replacement": rule["replacement"]}
+                for rule in endpoint.get("relabelings", [])
+            ),
+        ]
+        return self._job(monitor["metadata"]["name"], "pod" if subject == "pod" else "endpoints", endpoint, steps)
+
+    def _job(self, name, role, endpoint, steps):
+        client = {"authorization": {"credentials_file": "token"}, "tls_config": {"insecure_skip_verify": True}}
+        discovery = {"role": role, "api_server": self._api.client.configuration.host, "namespaces": {"names": [NAMESPACE]}}
+        labels = [
+            _copy("pod_name", "pod"),
+            _copy("pod_container_name", "container"),
+            {"target_label": "monitor", "replacement": name},
+        ]
+        return client | {
+            "job_name": name,
+            "scheme": endpoint.get("scheme", "http"),
+            "kubernetes_sd_configs": [client | discovery],
+            "relabel_configs": [_keep("pod_phase", "Running"), *steps, *labels],
+        }
+
+    def wait_until_scraped(self):
+        """Waits until Pods and Endpoints have been discovered, and all targets are up."""
+
+        def is_scraped():
+            targets = self._request("targets")["activeTargets"]
+            assert {"__meta_kubernetes_service_name" in target["discoveredLabels"] for target in targets} == {False, True}, (
+                self._server.output
+            )
+            assert [(target["labels"], target["lastError"]) for target in targets if target["health"] != "up"] == []
+            return len(self.query("up == 1")) == len(targets)
+
+        wait_until(is_scraped, "all targets are up", 90, interval=1, tolerating=AssertionError)

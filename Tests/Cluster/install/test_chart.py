@@ -73,7 +73,7 @@ def test_helm_installs_upgrades_rolls_back_and_uninstalls_the_chart(api, helm, s
         assert environment(operator)["IMAGE_ARCHITECTURES"] == "arm64"
 
     with subtests.test("an upgrade changes the monitors' labels and the failure policy"):
-        assert environment(operator)["MONITOR_LABELS"] == "release=monitoring"
+        assert environment(operator)["MONITOR_LABELS"] == "app.kubernetes.io/name=metallb,release=monitoring"
         webhooks = api.get("ValidatingWebhookConfiguration", "metallb-webhook-configuration")["webhooks"]
         assert {webhook["failurePolicy"] for webhook in webhooks} == {"Ignore"}
 

@@ -21,6 +21,7 @@ IMAGE = f"localhost/metallb:v{VERSION}"
 IGNORED = {path: row["default"] for path, row in KNOWN.items() if "reason" in row}
 
 LABELS = {"team": "network"}
+SCRAPE_ANNOTATIONS = {"prometheus.io/scrape": "true", "prometheus.io/port": "9120", "prometheus.io/scheme": "https"}
 RESOURCES = {"limits": {"cpu": 1, "memory": "100Mi"}}
 TOLERATIONS = [{"key": "edge", "operator": "Exists"}]
 CIPHER = "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"
@@ -71,6 +72,7 @@ SUPPORTED = {
     "controller.tlsCipherSuites": ("", "env.TLS_CIPHER_SUITES", same(CIPHER)),
     "controller.tlsMinVersion": ("VersionTLS12", "env.TLS_MIN_VERSION", same("VersionTLS13")),
     "prometheus.metricsPort": (9120, "env.METRICS_PORT", PORT),
+    "prometheus.scrapeAnnotations": (False, "spec.speakerConfig.annotations", [(True, SCRAPE_ANNOTATIONS), (False, None)]),
     "prometheus.podMonitor.enabled": (False, "env.DEPLOY_PODMONITORS", FLAG),
     "prometheus.serviceMonitor.enabled": (False, "env.DEPLOY_SERVICEMONITORS", FLAG),
     "prometheus.prometheusRule.enabled": (False, "env.DEPLOY_PROMETHEUSRULES", FLAG),

@@ -34,7 +34,7 @@ OTHER_INSTALLATIONS = [
     ("migration.md", "helm", workload("DaemonSet", "metallb-speaker", CHART_LABELS)),
     ("migration.md", "kubectl", workload("Deployment", OPERATOR, {"control-plane": "controller-manager"})),
     ("helm.md", "helm", workload("Deployment", OPERATOR, OUR_LABELS, annotations={"meta.helm.sh/release-name": "metallb"})),
-    ("olm.md", "olm", workload("Deployment", "metallb-operator", OUR_LABELS | {"olm.owner": "metallb-operator"})),
+    ("olm.md", "olm", workload("Deployment", "metallb-operator-controller", OUR_LABELS | {"olm.owner": "metallb-operator"})),
     ("gitops.md", "argocd-controller", workload("Deployment", OPERATOR, OUR_LABELS)),
     ("cli.md", "kubectl", workload("Deployment", OPERATOR, OUR_LABELS, "kube-system")),
 ]

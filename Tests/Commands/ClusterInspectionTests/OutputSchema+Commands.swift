@@ -182,6 +182,11 @@ extension OutputSchema {
       ),
       ("lostSettings", .list(.string), "The settings of the running workloads that would be lost."),
       (
+        "brokenReferences", .list(.string),
+        "The objects that refer to a name, a label, an annotation or a port that would change."
+      ),
+      ("unreadable", .list(.string), "The kinds that could not be checked for such references."),
+      (
         "prunedFields", .list(.object(prunedField)),
         "The stored fields that this version's CRDs would prune."
       ),

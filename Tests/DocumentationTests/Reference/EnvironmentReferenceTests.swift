@@ -87,7 +87,7 @@ import Testing
           ),
           (
             "MONITOR_LABELS", nil,
-            "Additional labels for the ServiceMonitors or PodMonitors, in the format `key=value,key=value`. Set the labels by which your Prometheus selects monitors."
+            "Additional labels for the ServiceMonitors or PodMonitors, in the format `key=value,key=value`. Set the labels by which your Prometheus selects monitors. With ServiceMonitors, the label `app.kubernetes.io/name` also sets the `job` label of the metrics."
           ),
           (
             "PROMETHEUSRULE_LABELS", nil,

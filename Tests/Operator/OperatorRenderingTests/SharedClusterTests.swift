@@ -117,17 +117,24 @@ import Testing
     for (name, deployment) in try BundleFixture().deployments {
       let spec = try #require(deployment.spec)
       #expect(try !Self.selectsOtherPods(.strings(spec.selector.matchLabels ?? [:])), "\(name)")
-      for old in previous {
-        let selector = try #require(try old.value.decode(Deployment.self).spec?.selector)
-        if old.name.name == name {
-          #expect(selector == spec.selector, "\(name)")
-        } else {
-          // The previous Service must not select the new Pods. It exists until the upgrade has succeeded and has a
-          // different certificate.
-          #expect(!selector.matches(spec.template.metadata.labels), "\(name)")
-        }
+      for old in previous where old.name.name == name {
+        #expect(try old.value.decode(Deployment.self).spec?.selector == spec.selector, "\(name)")
       }
     }
+  }
+
+  @Test(arguments: [
+    ("metallb-operator-controller", ["control-plane": "controller-manager"]),
+    ("metallb-operator-webhook", ["component": "webhook-server"]),
+  ])
+  func `The bundle has the Pods that OpenStack's installers wait for`(
+    name: String, labels: [String: String]
+  ) throws {
+    let selector = LabelSelector(matchLabels: labels)
+    let matches = try BundleFixture().deployments.filter {
+      $0.0.contains(name) && selector.matches($0.1.spec?.template.metadata.labels ?? [:])
+    }
+    #expect(matches.count == 1)
   }
 
   @Test(arguments: Platform.allCases)

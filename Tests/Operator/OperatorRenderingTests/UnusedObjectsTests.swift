@@ -21,6 +21,19 @@ import Testing
     #expect(try Self.obsoleteObjects(secret) == [])
   }
 
+  @Test(arguments: [
+    ("Role", "release-prometheus", 0), ("RoleBinding", "release-prometheus", 0),
+    ("RoleBinding", "prometheus-k8s", 0), ("ClusterRole", "frr-k8s-metrics-reader", 0),
+    ("Service", "speaker-monitor-service", 0), ("ServiceMonitor", "controller-monitor", 0),
+    ("Service", "release-speaker-monitor-service", 1),
+    ("ServiceMonitor", "release-speaker-monitor", 1),
+  ])
+  func `Objects that Prometheus still uses are not listed`(kind: String, name: String, count: Int)
+    throws
+  {
+    #expect(try Self.obsoleteObjects("{kind: \(kind), metadata: {name: \(name)}}").count == count)
+  }
+
   /// The input is a Helm release that has prefixed names, omits most namespaces, and includes a CRD and a pool.
   @Test func `Lists unused objects, with webhooks first`() throws {
     let release = """

@@ -2660,10 +2660,11 @@ spec:
                     - ALL
                   readOnlyRootFilesystem: true
           revisionHistoryLimit: 3
-      - name: metallb-operator
+      - name: metallb-operator-controller
         label:
           app: metallb
           component: operator
+          control-plane: controller-manager
         spec:
           replicas: 1
           selector:
@@ -2675,6 +2676,7 @@ spec:
               labels:
                 app: metallb
                 component: operator
+                control-plane: controller-manager
               annotations:
                 openshift.io/required-scc: restricted-v2
             spec:
@@ -2778,7 +2780,7 @@ spec:
                   readOnlyRootFilesystem: true
   webhookdefinitions:
   - generateName: metallbvalidationwebhook.metallb.io
-    deploymentName: metallb-operator
+    deploymentName: metallb-operator-controller
     containerPort: 443
     targetPort: 9443
     webhookPath: /validate-metallb-io-v1beta1-metallb
@@ -2800,7 +2802,7 @@ spec:
       - metallbs
       scope: '*'
   - generateName: addresspoolvalidationwebhook.metallb.io
-    deploymentName: metallb-operator
+    deploymentName: metallb-operator-controller
     containerPort: 443
     targetPort: 9443
     webhookPath: /validate-metallb-io-v1beta1-addresspool
@@ -2820,7 +2822,7 @@ spec:
       - addresspools
       scope: '*'
   - generateName: addresspoolcreationwebhook.metallb.io
-    deploymentName: metallb-operator
+    deploymentName: metallb-operator-controller
     containerPort: 443
     targetPort: 9443
     webhookPath: /validate-metallb-io-v1beta1-addresspool

@@ -8,6 +8,10 @@ import OperatorRendering
 /// The workloads that the operator would run in place of the existing workloads.
 struct MigrationPreview: Sendable {
   let takeover: WorkloadTakeover
+  private(set) var brokenReferences: [BrokenReference] = []
+  /// A message for each kind that could not be checked for references.
+  private(set) var readFailures: [String] = []
+  private var suggestedSpec: MetalLB.Spec
   private let renderingInput: RenderingInput
   private let existingSpeakerPodSpec: PodSpec?
   /// Whether the migration removes a node affinity from another installation's speakers.
@@ -40,17 +44,18 @@ struct MigrationPreview: Sendable {
     takeover.recordImageDowngrades(in: try daemonSets.map { try $0.decode(DaemonSet.self) })
     if let controller, daemonSet == nil { takeover.recordMissingSpeakers(of: controller) }
     self.takeover = takeover
+    suggestedSpec = takeover.suggestedSpec
   }
 
   /// A MetalLB resource that preserves settings that the migration would otherwise drop. Nil if no such setting can
   /// be preserved.
   var suggestedResource: JSONValue? {
-    guard takeover.suggestedSpec != (renderingInput.metalLB.spec ?? MetalLB.Spec()) else {
+    guard suggestedSpec != (renderingInput.metalLB.spec ?? MetalLB.Spec()) else {
       return nil
     }
     let metadata = ObjectMeta(
       name: MetalLB.singletonName, namespace: renderingInput.environment.namespace)
-    return try? MetalLB(metadata: metadata, spec: takeover.suggestedSpec).jsonValue()
+    return try? MetalLB(metadata: metadata, spec: suggestedSpec).jsonValue()
   }
 
   /// Returns the cluster snapshot with its post-migration settings and speakers.
@@ -123,7 +128,7 @@ struct MigrationPreview: Sendable {
 }
 
 extension MigrationPreview {
-  /// Reads the workloads from the cluster.
+  /// Reads the workloads from the cluster, and the objects that can refer to them.
   ///
   /// - Parameter proposed: The MetalLB resource to preview. The default is the cluster's resource, or an empty one.
   /// - Throws: ``InspectionError`` if the user may not read the workloads.
@@ -145,14 +150,52 @@ extension MigrationPreview {
     {
       configMap = try await reader.client.find(ConfigMap.self, name, namespace: namespace)
     }
-    let groups = try await reader.client.getJSON("/apis")["groups"]?.arrayValue ?? []
+    let groups = try await reader.client.getJSON("/apis").elements("groups").compactMap {
+      $0["name"]?.stringValue
+    }
     var metalLB =
       proposed ?? cluster.metalLB ?? MetalLB(metadata: ObjectMeta(name: MetalLB.singletonName))
     metalLB.metadata.namespace = namespace
     try self.init(
       metalLB: metalLB,
-      platform: Platform(apiGroups: groups.compactMap { $0["name"]?.stringValue }),
+      platform: Platform(apiGroups: groups),
       deployments: deployments, daemonSets: daemonSets, excludedInterfaces: configMap)
+    let running = [
+      Self.workload(ComponentName.controller, in: deployments),
+      Self.workload(ComponentName.speaker, in: daemonSets),
+    ]
+    guard running.contains(where: { $0?.isManaged == false }) else { return }
+    let workloads =
+      deployments.map { RenderedObject(resource: Deployment.resource, value: $0) }
+      + daemonSets.map { RenderedObject(resource: DaemonSet.resource, value: $0) }
+    try await checkReferences(to: workloads, reader: reader, apiGroups: groups)
+  }
+
+  private mutating func checkReferences(
+    to workloads: [RenderedObject], reader: ClusterReader, apiGroups: [String]
+  ) async throws {
+    let namespace = renderingInput.environment.namespace
+    let labels = try await reader.client.find(Namespace.self, namespace, namespace: nil)?.metadata
+      .labels
+    var objects = workloads
+    for kind in ReferenceChecker.localKinds + ReferenceChecker.clusterWideKinds {
+      // The API server checks permissions first, so it forbids even a kind that it does not serve.
+      guard kind.group.isEmpty || apiGroups.contains(kind.group) else { continue }
+      let scope = ReferenceChecker.localKinds.contains(kind) ? namespace : nil
+      let result = try await reader.read(kind, in: scope) {
+        try await reader.client.list(kind, namespace: scope).items
+      }
+      switch result {
+      case .found(let items): objects += items.map { RenderedObject(resource: kind, value: $0) }
+      case .notServed: break
+      case .forbidden: readFailures.append(ReadFailure.forbidden.message(kind.plural))
+      case .failed: readFailures.append(ReadFailure.failed.message(kind.plural))
+      }
+    }
+    let checker = try ReferenceChecker(
+      objects, namespaceLabels: labels ?? [:], input: renderingInput)
+    brokenReferences = checker.brokenReferences
+    checker.keepScrapeAnnotations(in: &suggestedSpec)
   }
 }
 

@@ -30,6 +30,9 @@ package struct MigrationReport: Sendable {
   package private(set) var unhandledServices: [NamespacedName] = []
   /// The workload settings that would be lost when the operator takes over.
   private(set) var lostSettings: [WorkloadTakeover.LostSetting] = []
+  private(set) var brokenReferences: [BrokenReference] = []
+  /// A message for each kind that could not be checked for references.
+  package private(set) var readFailures: [String] = []
   /// The stored fields that this version's CRDs would prune.
   fileprivate(set) var prunedFields: [PrunedField] = []
   /// A MetalLB resource that preserves the settings in ``lostSettings`` where possible.
@@ -83,13 +86,15 @@ package struct MigrationReport: Sendable {
     self.init(
       services, endpoints: endpoints, in: cluster, migrated: try preview.applied(to: cluster))
     lostSettings = preview.takeover.lostSettings
+    brokenReferences = preview.brokenReferences
+    readFailures = preview.readFailures
     suggestedResource = preview.suggestedResource
   }
 
   package var hasDifferences: Bool {
     !addressChanges.isEmpty || !moves.isEmpty || !rejectionMessages.isEmpty
       || !unhandledServices.isEmpty
-      || !lostSettings.isEmpty || !prunedFields.isEmpty
+      || !lostSettings.isEmpty || !prunedFields.isEmpty || !brokenReferences.isEmpty
   }
 
   package func text(_ style: TerminalStyle) -> String {
@@ -123,6 +128,14 @@ package struct MigrationReport: Sendable {
         "\(lostSettings.count.counted("setting")) of the running workloads would be lost:")
       lines += lostSettings.map { "  \($0)" }
     }
+    if !brokenReferences.isEmpty {
+      lines.append("\(brokenReferences.count.counted("reference")) to MetalLB would stop working:")
+      lines += brokenReferences.map { "  \($0)" }
+    }
+    if !readFailures.isEmpty {
+      lines.append("Some objects were not checked for references to MetalLB:")
+      lines += readFailures.map { "  \($0)" }
+    }
     let manifest = try? suggestedResource?.yamlText()
     if manifest != nil {
       lines.append("To keep the settings that have a field, use this resource:")
@@ -136,6 +149,8 @@ package struct MigrationReport: Sendable {
       "addressChanges": addressChanges.json, "rejections": .strings(rejectionMessages),
       "unhandledServices": .strings(unhandledServices.map(\.description)),
       "lostSettings": .strings(lostSettings.map(\.description)),
+      "brokenReferences": .strings(brokenReferences.map(\.description)),
+      "unreadable": .strings(readFailures),
       "prunedFields": prunedFields.json,
       "suggestedResource": suggestedResource ?? .null,
       "moves": .array(
@@ -169,7 +184,8 @@ extension Inspector {
     try cluster.requireReadable(
       Service.resource, Node.resource, Namespace.resource, EndpointSlice.resource,
       IPAddressPool.resource, L2Advertisement.resource, ServiceL2Status.resource)
-    let preview = try await MigrationPreview(reader, cluster: cluster, proposed: proposed)
+    let preview = try await MigrationPreview(
+      ClusterReader(client: client), cluster: cluster, proposed: proposed)
     var report = try MigrationReport(services, endpoints: endpoints, in: cluster, preview: preview)
     report.prunedFields = try await ClusterReader(client: client).prunedFields(
       in: cluster.location.namespace)

@@ -88,6 +88,7 @@ extension HelmChart {
       path.contains("Rule") ? "`environment.PROMETHEUSRULE_LABELS`" : "`environment.MONITOR_LABELS`"
     case "validationFailurePolicy":
       "the failure policy of the validating webhooks for both new and changed resources (`Fail` or `Ignore`)"
+    case "scrapeAnnotations": "the `prometheus.io` annotations of the controller and speaker Pods"
     case "configInline": "the ConfigMap `config`"
     default: "no setting; the default always applies"
     }

@@ -99,7 +99,7 @@ extension HelmChart {
       return variable.hasPrefix("TLS_") ? stringListSchema : booleanSchema
     }
     switch path.split(separator: ".").last {
-    case "enabled", "external": return booleanSchema
+    case "enabled", "external", "scrapeAnnotations": return booleanSchema
     case "repository", "tag": return stringSchema
     case "logLevel": return fieldSchema(for: "logLevel", in: object)
     case "configInline": return ["type": ["object", "null"]]

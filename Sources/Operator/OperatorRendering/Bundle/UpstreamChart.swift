@@ -52,9 +52,7 @@ enum UpstreamChart {
 
   private static let monitoringValues: [Value] =
     [
-      .ignored(
-        "prometheus.scrapeAnnotations", default: false,
-        "use prometheus.serviceMonitor.enabled instead"),
+      .supported("prometheus.scrapeAnnotations"),
       .ignored(
         "prometheus.secureMetricsPort", default: 9120,
         "metrics are always served over HTTPS on prometheus.metricsPort"),

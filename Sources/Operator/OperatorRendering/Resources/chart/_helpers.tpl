@@ -71,7 +71,12 @@ it is in the values of every release of upstream's chart. Arguments: root contex
 {{- end -}}
 {{- $monitors := list "serviceMonitor" "serviceMonitor.controller" "serviceMonitor.speaker" -}}
 {{- if hasKey $variables "DEPLOY_PODMONITORS" -}}{{- $monitors = list "podMonitor" "podMonitor.controller" "podMonitor.speaker" -}}{{- end -}}
-{{- $_ := set $variables "MONITOR_LABELS" (include "metallb.labels" (list $values $monitors)) -}}
+{{- $monitorLabels := include "metallb.labels" (list $values $monitors) -}}
+{{- /* As with upstream's chart, this label names the job of a ServiceMonitor. */ -}}
+{{- if and $variables.DEPLOY_SERVICEMONITORS (not (contains "app.kubernetes.io/name=" $monitorLabels)) -}}
+  {{- $monitorLabels = list "app.kubernetes.io/name=metallb" $monitorLabels | compact | join "," -}}
+{{- end -}}
+{{- $_ := set $variables "MONITOR_LABELS" $monitorLabels -}}
 {{- $_ := set $variables "PROMETHEUSRULE_LABELS" (include "metallb.labels" (list $values (list "prometheusRule"))) -}}
 {{- $disabled := list -}}
 {{- range $key, $alerts := dict
@@ -116,6 +121,13 @@ it is in the values of every release of upstream's chart. Arguments: root contex
     {{- $parts := splitList "." $field -}}
     {{- if eq (len $parts) 1 -}}{{- $_ := set $spec $field $value -}}
     {{- else -}}{{- $_ := set $spec (first $parts) (merge (dict (last $parts) $value) (get $spec (first $parts) | default dict)) -}}{{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- if ($values.prometheus).scrapeAnnotations -}}
+  {{- $port := ($values.environment).METRICS_PORT | default $values.prometheus.metricsPort | default 9120 | toString -}}
+  {{- range list "controllerConfig" "speakerConfig" -}}
+    {{- $annotations := dict "prometheus.io/scrape" "true" "prometheus.io/port" $port "prometheus.io/scheme" "https" -}}
+    {{- $_ := merge $spec (dict . (dict "annotations" $annotations)) -}}
   {{- end -}}
 {{- end -}}
 {{- $levels := list (include "metallb.at" (list $values "controller.logLevel")) (include "metallb.at" (list $values "speaker.logLevel")) -}}

@@ -1,0 +1,239 @@
+"""`plan --migrate` reports the objects that select a name, a label, an annotation or a port that a migration changes."""
+
+import json
+
+import pytest
+import yaml
+
+from harness import NAMESPACE, UPSTREAM
+from harness.api import metallb_object, new_object
+from harness.commands import attempt, run
+from harness.installers import pod_spec, workload
+from harness.prometheus import HTTPS, MONITORING_API, MONITORING_KINDS, alert, pod_monitor, service_monitor
+from harness.waiting import wait_until
+
+pytestmark = pytest.mark.ci
+RBAC = "rbac.authorization.k8s.io"
+CHART = {"helm.sh/chart": "metallb-0.15.3"}
+KEPT = {"app.kubernetes.io/name": "metallb", "app.kubernetes.io/component": "controller"}
+LOST = KEPT | {"app.kubernetes.io/instance": "lb"}
+ANNOTATIONS = {"prometheus.io/scrape": "true", "prometheus.io/port": "7472"}
+
+
+def controller(name, labels, annotations=None, port="monitoring"):
+    """By default, the controller serves plain HTTP, as upstream did before 0.16."""
+    item = workload("Deployment", name, labels, NAMESPACE, account=name, ports=[{"name": port, "containerPort": 7472}])
+    item["spec"]["template"]["metadata"]["annotations"] = annotations
+    pod_spec(item)["containers"][0]["name"] = "controller"
+    return item
+
+
+def service(selector, port, labels=None, annotations=None):
+    spec = {"selector": selector, "ports": [{"name": "metrics", "port": 80, "targetPort": port}]}
+    return new_object("v1", "Service", None, NAMESPACE, labels, annotations, spec=spec)
+
+
+def budget(labels, namespace=NAMESPACE):
+    return new_object("policy/v1", "PodDisruptionBudget", None, namespace, spec={"selector": {"matchLabels": labels}})
+
+
+def autoscaler(name):
+    spec = {"targetRef": {"kind": "Deployment", "name": name}}
+    return new_object("autoscaling.k8s.io/v1", "VerticalPodAutoscaler", None, NAMESPACE, spec=spec)
+
+
+def policy(labels, port):
+    spec = {"podSelector": {"matchLabels": labels}, "ingress": [{"ports": [{"port": port}]}]}
+    return new_object("networking.k8s.io/v1", "NetworkPolicy", None, NAMESPACE, spec=spec)
+
+
+def egress_policy(labels, namespace=NAMESPACE, **port):
+    peer = {
+        "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": namespace}},
+        "podSelector": {"matchLabels": labels},
+    }
+    return new_object("networking.k8s.io/v1", "NetworkPolicy", None, spec={"egress": [{"to": [peer], "ports": [port]}]})
+
+
+def binding(kind, *accounts, namespace=NAMESPACE, role="view"):
+    subjects = [{"kind": "ServiceAccount", "name": name, "namespace": namespace} for name in accounts]
+    return new_object(
+        f"{RBAC}/v1", kind, None, roleRef={"apiGroup": RBAC, "kind": "ClusterRole", "name": role}, subjects=subjects
+    )
+
+
+def named(name, item, **metadata):
+    return item | {"metadata": item["metadata"] | {"name": name} | metadata}
+
+
+OLD_SERVICE = "lb-controller-monitor-service"
+INSTALLATIONS = {
+    "chart": [
+        named("lb-controller", controller("lb-controller", LOST), labels=CHART),
+        named(OLD_SERVICE, service(LOST, 7472, {"name": OLD_SERVICE, "app.kubernetes.io/name": "metallb"})),
+        named("lb-controller-monitor", service_monitor({"name": OLD_SERVICE}, port="metrics"), namespace=NAMESPACE, labels=CHART),
+        named("lb-controller", binding("ClusterRoleBinding", "lb-controller"), labels=CHART),
+    ],
+    "manifest": [controller("controller", KEPT)],
+    "https": [controller("controller", KEPT, port="metricshttps")],
+}
+# For each origin: a part of the expected advice, an object that would break, and similar objects that would not.
+CASES = {
+    "chart": [
+        ("select app.kubernetes.io/name=metallb", service(LOST, 7472), service(KEPT, 7472), service(None, 7472)),
+        ("metricshttps/7472", service(KEPT, "monitoring"), service({"app": "other"}, "monitoring")),
+        ("HTTPS and a bearer token", service(KEPT, 7472, annotations=ANNOTATIONS)),
+        ("no longer select", budget(LOST), budget(KEPT), budget(LOST, "default")),
+        ("use the name controller", autoscaler("lb-controller"), autoscaler("other")),
+        ("no longer select", policy(LOST, 7472), policy(KEPT, 7472), policy({}, 22)),
+        ("metricshttps/7472", policy(KEPT, "monitoring")),
+        ("no longer select", egress_policy(LOST), egress_policy(KEPT), egress_policy(LOST, "other")),
+        (
+            "ServiceAccount controller",
+            binding("RoleBinding", "lb-controller"),
+            binding("RoleBinding", "lb-controller", "controller"),
+        ),
+        (
+            "ServiceAccount controller",
+            binding("ClusterRoleBinding", "lb-controller"),
+            binding("ClusterRoleBinding", "lb-controller", namespace="other"),
+        ),
+        ("no longer select", pod_monitor(LOST, portNumber=7472), pod_monitor(LOST, "other", portNumber=7472)),
+        ("HTTPS and a bearer token", pod_monitor(KEPT, portNumber=7472), pod_monitor(KEPT, port="metricshttps", **HTTPS)),
+        ("select name=controller-monitor-service", service_monitor({"name": OLD_SERVICE}, port="metrics")),
+        ("match controller-monitor-service", alert(f'up{{service="{OLD_SERVICE}"}}'), alert('up{job=~".*metallb.*"} == 0')),
+        ("match metricshttps", alert("up{job='metallb', endpoint='metrics'}"), alert('up{job="other",endpoint="metrics"}')),
+        ("such as controller-", alert(r'a{b="}"} + c{pod=~"lb-\\w{10}-.*"}'), alert('c{namespace="other",pod=~"lb-.*"}')),
+        (
+            "match controller",
+            alert("a{deployment=`lb-controller`}"),
+            alert('a{deployment=~"(lb-)?controller"}'),
+            alert('a{pod=~"("}'),
+        ),
+    ],
+    "manifest": [
+        ("metricshttps/9120", service(KEPT, 7472, {"team": "network"}), service(KEPT, 9120)),
+        ("update that Service", service_monitor({"team": "network"}, port="metrics"), service_monitor({"team": "other"})),
+        ("metricshttps/9120", pod_monitor(KEPT, port="monitoring"), pod_monitor(KEPT, port="other")),
+        ("metricshttps/9120", egress_policy(KEPT, port=7472), egress_policy(KEPT, port=7000, endPort=9999), policy(KEPT, 7472)),
+    ],
+    "https": [
+        ("self-signed", pod_monitor(KEPT, port="metricshttps", scheme="https"), pod_monitor(KEPT, port="metricshttps", **HTTPS))
+    ],
+}
+
+
+@pytest.fixture(scope="module")
+def kinds(shared_control_plane):
+    shared_control_plane.install_crds()
+    shared_control_plane.define("autoscaling.k8s.io/v1", "VerticalPodAutoscaler")
+    for kind in MONITORING_KINDS:
+        shared_control_plane.define(MONITORING_API, kind)
+
+
+@pytest.fixture
+def api(kinds, control_plane):
+    return control_plane.api
+
+
+def plan(resource=None, *options):
+    """Returns the exit status and the report. By default, the resource has no speakers, like the installations above."""
+    resource = resource or metallb_object("MetalLB", "metallb", extensions={"speakers": "Disabled"})
+    command = [
+        "metallb",
+        "plan",
+        "--migrate",
+        "--metallb-namespace",
+        NAMESPACE,
+        "-o",
+        "json",
+        "-f",
+        "-",
+        "--request-timeout=1m",
+        *options,
+    ]
+    result = attempt(command, input=json.dumps(resource))
+    assert result.stdout, result.stderr
+    return result.returncode, json.loads(result.stdout)
+
+
+@pytest.mark.parametrize("origin", CASES)
+def test_only_the_objects_that_would_stop_matching_are_reported(api, origin):
+    cases = CASES[origin]
+    working = [named(f"works-{row}-{column}", item) for row, case in enumerate(cases) for column, item in enumerate(case[2:])]
+    broken = [named(f"breaks-{row}", case[1]) for row, case in enumerate(cases)]
+    with api.applied(*INSTALLATIONS[origin], *working):
+        status, report = plan()
+        assert status == 0, report
+        with api.applied(*broken):
+            status, report = plan()
+    assert status == 2
+    for row, (advice, *_) in enumerate(cases):
+        assert advice in " ".join(line for line in report["brokenReferences"] if f"breaks-{row} " in line), cases[row]
+    assert [line for line in report["brokenReferences"] if "breaks-" not in line.split()[1]] == []
+
+
+def test_annotations_for_plain_http_are_reported_until_they_are_turned_off(api):
+    with api.applied(controller("controller", KEPT, ANNOTATIONS)):
+        status, report = plan()
+        assert status == 2
+        resource = report["suggestedResource"]
+        annotations = resource["spec"]["controllerConfig"]["annotations"]
+        assert annotations == ANNOTATIONS | {"prometheus.io/port": "9120", "prometheus.io/scheme": "https"}
+        [problem] = plan(resource)[1]["brokenReferences"]
+        assert "HTTPS on port 9120" in problem
+        annotations |= ANNOTATIONS
+        assert "would not listen on port 7472" in plan(resource)[1]["brokenReferences"][0]
+        annotations["prometheus.io/scrape"] = "false"
+        assert plan(resource)[0] == 0
+
+
+def test_a_kind_that_cannot_be_read_makes_the_result_inconclusive(api, control_plane):
+    groups = ["", "apps", "policy", "metallb.io", "discovery.k8s.io", "networking.k8s.io", "autoscaling.k8s.io", RBAC]
+    role = new_object(
+        f"{RBAC}/v1", "ClusterRole", "user", rules=[{"apiGroups": groups, "resources": ["*"], "verbs": ["get", "list"]}]
+    )
+    account = new_object("v1", "ServiceAccount", "user", NAMESPACE)
+    with api.applied(
+        *INSTALLATIONS["manifest"], role, account, named("user", binding("ClusterRoleBinding", "user", role="user"))
+    ):
+        kubeconfig = control_plane.write_kubeconfig("user", account="user")
+        wait_until(
+            lambda: attempt(f"kubectl --kubeconfig {kubeconfig} get --raw /api/v1/nodes").returncode == 0, "the role applies"
+        )
+        status, report = plan(None, "--kubeconfig", kubeconfig)
+    assert status == 1
+    assert report["unreadable"] == [f"cannot read {kind.lower()}s: permission denied" for kind in MONITORING_KINDS]
+
+
+@pytest.mark.upstream
+@pytest.mark.parametrize(
+    "installer",
+    [
+        *(
+            f"cat manifests/metallb-{name}.yaml"
+            for name in ("native", "frr", "frr-k8s", "native-prometheus", "frr-prometheus", "frr-k8s-prometheus")
+        ),
+        *(
+            f"helm template lb chart -n {NAMESPACE} --set prometheus.serviceAccount=a,prometheus.namespace=b,{values}"
+            for values in (
+                "networkpolicies.enabled=true,prometheus.scrapeAnnotations=true",
+                "prometheus.serviceMonitor.enabled=true,prometheus.prometheusRule.enabled=true,frr-k8s.prometheus.serviceMonitor.enabled=true",
+                "prometheus.podMonitor.enabled=true,frrk8s.enabled=false,speaker.frr.enabled=true",
+            )
+        ),
+    ],
+)
+def test_the_objects_of_upstreams_installers_are_not_reported(api, installer):
+    skipped = ("CustomResourceDefinition", "Namespace", "ValidatingWebhookConfiguration")
+    items = [
+        item for item in yaml.load_all(run(installer, cwd=UPSTREAM), yaml.CSafeLoader) if item and item["kind"] not in skipped
+    ]
+    for item in items:
+        item["metadata"]["namespace"] = NAMESPACE
+    resource = metallb_object("MetalLB", "metallb")
+    with api.applied(*items):
+        resource = plan(resource)[1].get("suggestedResource") or resource
+        advice = [line.rpartition("(")[2] for line in plan(resource)[1]["brokenReferences"]]
+    # Only the manifest's monitor for frr-k8s has no successor.
+    assert advice == (["enable the operator's monitors)"] if "frr-k8s-prometheus" in installer else [])
