@@ -1,16 +1,13 @@
-"""What scale.py and rest.py share: a control plane without kubelets, and a table that compares several builds."""
+"""What the benchmarks share: a control plane without kubelets, and a table that compares several builds."""
 
 import os
-import pathlib
-import re
 import statistics
 import sys
 import time
 import warnings
 
-from harness import NAMESPACE
-from harness.api import metallb_object, new_object
-from harness.control_plane import ControlPlane, gossip_environment
+from harness.control_plane import ControlPlane
+from harness.speakers import create_configuration, process_status
 
 
 def start_control_plane(addresses):
@@ -18,28 +15,8 @@ def start_control_plane(addresses):
     warnings.filterwarnings("ignore", "Unverified HTTPS request")
     # The CPU time of the API server is one of the results, so it keeps Go's default settings.
     plane = ControlPlane(lan="198.51.100.1/24", gogc=100)
-    plane.install_crds()
-    plane.api.apply(metallb_object("IPAddressPool", "pool", addresses=[addresses]), metallb_object("L2Advertisement", "pool"))
-    plane.api.apply(new_object("v1", "Secret", "memberlist", NAMESPACE, stringData={"secretkey": "k" * 32}))
+    create_configuration(plane, addresses)
     return plane
-
-
-def component_command(path, component):
-    """Returns the command of a component, for a `metallb` binary or a directory with upstream's binaries."""
-    return [f"{path}/{component}"] if os.path.isdir(path) else [path, component]
-
-
-def component_environment(pod, address, has_gossip):
-    environment = {
-        "METALLB_NAMESPACE": NAMESPACE,
-        "METALLB_BGP_TYPE": "native",
-        "METALLB_HOST": address,
-        "METALLB_POD_NAME": pod,
-        "METALLB_DEPLOYMENT": "controller",
-        "METALLB_ML_SECRET_NAME": "memberlist",
-        "METALLB_ML_LABELS": "app=metallb,component=speaker",
-    }
-    return environment | (gossip_environment(address) if has_gossip else {})
 
 
 def cpu_seconds(*processes):
@@ -48,7 +25,7 @@ def cpu_seconds(*processes):
 
 
 def memory_mebibytes(process, field):
-    return int(re.search(rf"{field}:\s+(\d+)", pathlib.Path(f"/proc/{process.pid}/status").read_text())[1]) / 1024
+    return process_status(process, field) / 1024
 
 
 def private_mebibytes(process):

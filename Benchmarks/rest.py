@@ -1,7 +1,6 @@
 """Measures what MetalLB costs at rest, while Pods come and go, and when another speaker restarts or crashes.
 
-Each speaker runs in its own network namespace, and all of them gossip on one bridge. There are no kubelets, and one rule stands in for
-kube-proxy. The results are averages per speaker, and the table shows the median of all rounds.
+The results are averages per speaker, and the table shows the median of all rounds.
 Run it as root, with hack/bench rest.
 """
 
@@ -11,99 +10,28 @@ import itertools
 import json
 import os
 import pathlib
-import socket
 import sys
 import time
 
-from comparison import Comparison, component_command, component_environment, cpu_seconds, memory_mebibytes, start_control_plane
+from comparison import Comparison, cpu_seconds, memory_mebibytes, start_control_plane
 from harness import NAMESPACE
-from harness.api import API_ERRORS, metallb_object, new_object
-from harness.commands import CommandError, network_namespace, run
-from harness.network import arp_responders, on
-from harness.waiting import wait_until
+from harness.api import API_ERRORS, metallb_object
+from harness.commands import run
+from harness.speakers import POOL, SpeakerNetwork, component_environment, find_owners, node_address, service_address
 
-CLIENT_ADDRESS = "198.18.0.1"
-# Upstream's default list.
-EXCLUDED_INTERFACES = [
-    f"^{name}.*" for name in "docker cbr dummy virbr lxcbr veth cali tunl flannel kube-ipvs cni nodelocaldns lxc".split()
-] + ["^lo$"]
 SETTLE_TIMEOUT, SETTLE_WINDOW, FAILOVER_TIMEOUT = 240, 5, 60
 PARTS = ["few", "many", "others"]
-BACKEND_PORT = 8000  # The operator listens on 8080.
 
 
 class NotSettled(Exception):
     pass
 
 
-def node_address(node):
-    return f"198.18.1.{node}"
-
-
 def service_addresses():
-    return [f"198.18.{16 + i // 250}.{i % 250 + 1}" for i in range(options.services)]
-
-
-# The cluster
-
-
-def create_network():
-    """Adds the client, and gives the speakers their list of excluded interfaces without changing this machine's /etc."""
-    run(f"""ip address add {CLIENT_ADDRESS}/16 dev lan
-        cd {plane.directory}
-        mkdir overlay
-        mount -t tmpfs tmpfs overlay
-        mkdir overlay/upper overlay/work
-        mount -t overlay -o lowerdir=/etc,upperdir=overlay/upper,workdir=overlay/work overlay /etc
-        umount --lazy overlay
-        mkdir -p /etc/metallb""")
-    pathlib.Path("/etc/metallb/excludel2.yaml").write_text(json.dumps({"announcedInterfacesToExclude": EXCLUDED_INTERFACES}))
-
-
-def create_nodes(nodes):
-    """Creates a network namespace, a Node and a speaker Pod for each number. The number is the last byte of the MAC address."""
-    for node in nodes:
-        name = f"n{node}"
-        address = node_address(node)
-        plane.network.add_host(name)
-        plane.network.connect(name, f"{address}/16", mac=f"02:00:00:00:00:{node:02x}")
-        on(name, f"ip route add default via {CLIENT_ADDRESS}")
-        if not options.unanswered_probes:
-            # Speakers probe each other's nodes with SYNs, and never complete a connection.
-            with network_namespace(f"/run/netns/{name}"):
-                plane.enter_context(socket.create_server(("", BACKEND_PORT)))
-                run(f"""nft 'add table ip proxy; add chain ip proxy in {{ type nat hook prerouting priority dstnat; }}
-                    add rule ip proxy in ip daddr 198.18.16.0/20 tcp dport 80 redirect to :{BACKEND_PORT}'""")
-        plane.create_node(name, address)
-        plane.create_pod(f"speaker-{node}", name, address)
-
-
-def create_services():
-    spec = {"type": "LoadBalancer", "allocateLoadBalancerNodePorts": False, "ports": [{"port": 80}]}
-    for i, address in enumerate(service_addresses()):
-        name = f"s{i}"
-        plane.api.apply(new_object("v1", "Service", name, annotations={"metallb.io/ip-allocated-from-pool": "pool"}, spec=spec))
-        plane.api.patch("Service", name, status={"loadBalancer": {"ingress": [{"ip": address}]}})
-        plane.create_endpoint(name, f"10.64.{i // 250}.{i % 250 + 1}", "n1")
-
-
-def find_owners(addresses, wait=1.0):
-    """Sends an ARP request for each address, and returns the numbers of the nodes that the replies name."""
-    return {address: {mac[-1] for mac in macs} for address, macs in arp_responders(addresses, CLIENT_ADDRESS, wait).items()}
+    return [service_address(number) for number in range(options.services)]
 
 
 # Processes
-
-
-def start(path, component, node, arguments=(), environment=None):
-    return plane.start(f"n{node}", [*component_command(path, component), *arguments], environment, host=f"n{node}")
-
-
-def start_speaker(path, node):
-    environment = component_environment(f"speaker-{node}", node_address(node), has_gossip=True) | {
-        "METALLB_NODE_NAME": f"n{node}"
-    }
-    return start(path, "speaker", node, ["--port", "7472"], environment)
 
 
 @contextlib.contextmanager
@@ -230,13 +158,8 @@ def replace_pods(speakers, prefix, description):
 
 
 def idle_with_bgp_peer(speakers):
-    configuration = f"""router id {CLIENT_ADDRESS}; protocol device {{}}
-        protocol bgp {{ local as 64501; neighbor {node_address(1)} as 64500; passive; ipv4 {{ import all; export none; }}; }}"""
-    selectors = [{"matchLabels": {"kubernetes.io/hostname": "n1"}}]
-    peer = metallb_object("BGPPeer", "router", myASN=64500, peerASN=64501, peerAddress=CLIENT_ADDRESS, nodeSelectors=selectors)
-    with plane.api.applied(peer, metallb_object("BGPAdvertisement", "pool")), plane.start_bird(configuration):
-        wait_until(lambda: plane.birdc("show status"), "BIRD runs", tolerating=CommandError)
-        settle(speakers, lambda: f" {options.services} imported" in plane.birdc("show protocols all"))
+    with network.router():
+        settle(speakers, lambda: network.has_routes(options.services))
         return Usage([speakers[1]]).rows(f"Speaker with one BGP peer, {options.seconds} idle seconds", options.seconds)
 
 
@@ -245,7 +168,7 @@ def restart(path, speakers):
     usage = Usage(speakers[node] for node in speakers if node != victim)
     speakers[victim].stop()
     time.sleep(3)  # A kubelet takes about this long to replace a Pod.
-    speakers[victim] = start_speaker(path, victim)
+    speakers[victim] = network.start_speaker(path, victim)
     return usage.rows(f"{len(speakers)} speakers, {seconds:g} s in which another speaker restarts", seconds)
 
 
@@ -274,7 +197,7 @@ def measure_speakers(path, count, phases):
     rows = {}
     with stopping({}) as speakers:
         for node in range(1, count + 1):
-            speakers[node] = start_speaker(path, node)
+            speakers[node] = network.start_speaker(path, node)
             time.sleep(0.5)  # The speakers share this machine's cores.
         try:
             settle_speakers(speakers)
@@ -305,7 +228,7 @@ def measure_in_lockstep(path):
         print(json.dumps(rows), flush=True)
         input()
 
-    with stopping({node: start_speaker(path, node) for node in range(1, 4)}) as speakers:
+    with stopping({node: network.start_speaker(path, node) for node in range(1, 4)}) as speakers:
         time.sleep(options.seconds / 4)
         settle_speakers(speakers)
         finish_step({})
@@ -334,13 +257,13 @@ def measure_others(path):
     environment = component_environment("controller", node_address(1), has_gossip=False)
     with stopping(
         {
-            1: start(path, "controller", 1, ["--webhook-mode", "disabled"], environment),
-            2: start(path, "controller", 2, ["--webhook-mode", "onlywebhook", *certificate], environment),
+            1: network.start(path, "controller", 1, ["--webhook-mode", "disabled"], environment),
+            2: network.start(path, "controller", 2, ["--webhook-mode", "onlywebhook", *certificate], environment),
         }
     ) as processes:
         is_upstream = os.path.isdir(path)
         if not is_upstream:
-            processes[3] = start(
+            processes[3] = network.start(
                 path,
                 "operator",
                 3,
@@ -398,9 +321,8 @@ def parse_options():
 
 def main():
     comparison = Comparison(options.builds)
-    create_network()
-    create_services()
-    create_nodes(range(1, 4))
+    network.create_services(range(options.services))
+    network.create_nodes(range(1, 4), answers_probes=not options.unanswered_probes)
     if options.lockstep:
         [path] = comparison.paths.values()
         measure_in_lockstep(path)
@@ -408,7 +330,7 @@ def main():
     if "few" in options.parts:
         comparison.alternate(measure_few, options.rounds)
     if "many" in options.parts:
-        create_nodes(range(4, options.speakers + 1))
+        network.create_nodes(range(4, options.speakers + 1), answers_probes=not options.unanswered_probes)
         comparison.alternate(measure_many, options.rounds)
     if "others" in options.parts:
         plane.create_pod("controller", "n1", node_address(1), "controller")
@@ -418,5 +340,6 @@ def main():
 
 
 options = parse_options()
-with start_control_plane("198.18.16.0/20") as plane:
+with start_control_plane(POOL) as plane:
+    network = SpeakerNetwork(plane)
     main()

@@ -18,10 +18,11 @@ import sys
 import time
 import uuid
 
-from comparison import Comparison, component_command, component_environment, cpu_seconds, private_mebibytes, start_control_plane
+from comparison import Comparison, cpu_seconds, private_mebibytes, start_control_plane
 from harness.api import new_object
 from harness.commands import run
 from harness.network import ETHERTYPE_ARP
+from harness.speakers import component_command, component_environment
 
 NODE_ADDRESS = "198.51.100.2"
 SERVICES, LOAD_BALANCERS, NODES, SPEAKERS = 10_000, 100, 2_000, 50

@@ -1,0 +1,163 @@
+"""Speakers that run as processes, each in its own network namespace, and gossip on the switch of a control plane.
+
+There are no kubelets, and one rule stands in for kube-proxy. Nodes are numbers, which are also the last byte of their MAC address.
+"""
+
+import contextlib
+import json
+import os
+import pathlib
+import re
+import socket
+
+from harness import NAMESPACE
+from harness.api import metallb_object, new_object
+from harness.commands import CommandError, network_namespace, run
+from harness.control_plane import gossip_environment
+from harness.network import arp_responders, on
+from harness.waiting import wait_until
+
+# The address of both the client and the router.
+CLIENT_ADDRESS = "198.18.0.1"
+POOL = "198.18.32.0/19"
+METRICS_PORT = 7472
+_BACKEND_PORT = 8000  # The operator listens on 8080.
+# Upstream's default list.
+_EXCLUDED_INTERFACES = [
+    f"^{name}.*" for name in "docker cbr dummy virbr lxcbr veth cali tunl flannel kube-ipvs cni nodelocaldns lxc".split()
+] + ["^lo$"]
+
+
+def node_address(node):
+    return f"198.18.1.{node}"
+
+
+def service_address(number):
+    return f"198.18.{32 + number // 250}.{number % 250 + 1}"
+
+
+def find_owners(addresses, wait=1.0):
+    """Sends an ARP request for each address, and returns the nodes that the replies name."""
+    return {address: {mac[-1] for mac in macs} for address, macs in arp_responders(addresses, CLIENT_ADDRESS, wait).items()}
+
+
+def process_status(process, field):
+    """Returns a number from /proc/PID/status, where memory is in KiB."""
+    return int(re.search(rf"{field}:\s+(\d+)", pathlib.Path(f"/proc/{process.pid}/status").read_text())[1])
+
+
+def create_configuration(plane, addresses=POOL):
+    """Creates the CRDs, the gossip key, and a pool named "pool" that is advertised in layer 2."""
+    plane.install_crds()
+    plane.api.apply(metallb_object("IPAddressPool", "pool", addresses=[addresses]), metallb_object("L2Advertisement", "pool"))
+    plane.api.apply(new_object("v1", "Secret", "memberlist", NAMESPACE, stringData={"secretkey": "k" * 32}))
+
+
+def component_command(path, component):
+    """Returns the command of a component, for a `metallb` binary or a directory with upstream's binaries."""
+    return [f"{path}/{component}"] if os.path.isdir(path) else [path, component]
+
+
+def component_environment(pod, address, has_gossip):
+    environment = {
+        "METALLB_NAMESPACE": NAMESPACE,
+        "METALLB_BGP_TYPE": "native",
+        "METALLB_HOST": address,
+        "METALLB_POD_NAME": pod,
+        "METALLB_DEPLOYMENT": "controller",
+        "METALLB_ML_SECRET_NAME": "memberlist",
+        "METALLB_ML_LABELS": "app=metallb,component=speaker",
+    }
+    return environment | (gossip_environment(address) if has_gossip else {})
+
+
+class SpeakerNetwork:
+    """Adds a client to a control plane that has a `lan` and the objects of `create_configuration`."""
+
+    def __init__(self, plane):
+        self.plane = plane
+        self.api = plane.api
+        run(f"ip address add {CLIENT_ADDRESS}/16 dev lan")
+        plane.write("etc/metallb/excludel2.yaml", json.dumps({"announcedInterfacesToExclude": _EXCLUDED_INTERFACES}))
+
+    def create_nodes(self, nodes, answers_probes=True):
+        """Creates a network namespace, a Node and a speaker Pod for each node."""
+        plane = self.plane
+        for node in nodes:
+            name = f"n{node}"
+            address = node_address(node)
+            plane.network.add_host(name)
+            plane.network.connect(name, f"{address}/16", mac=f"02:00:00:00:00:{node:02x}")
+            on(name, f"ip route add default via {CLIENT_ADDRESS}")
+            if answers_probes:
+                # Speakers probe each other's nodes with SYNs, and never complete a connection.
+                with network_namespace(f"/run/netns/{name}"):
+                    plane.enter_context(socket.create_server(("", _BACKEND_PORT)))
+                    run(f"""nft 'add table ip proxy; add chain ip proxy in {{ type nat hook prerouting priority dstnat; }}
+                        add rule ip proxy in ip daddr {POOL} tcp dport 80 redirect to :{_BACKEND_PORT}'""")
+            plane.create_node(name, address)
+            plane.create_pod(f"speaker-{node}", name, address)
+
+    def create_services(self, numbers):
+        """Creates load balancers named s0, s1 and so on, each with one endpoint. Returns their addresses."""
+        spec = {"type": "LoadBalancer", "allocateLoadBalancerNodePorts": False, "ports": [{"port": 80}]}
+        for number in numbers:
+            name = f"s{number}"
+            self.api.apply(
+                new_object("v1", "Service", name, annotations={"metallb.io/ip-allocated-from-pool": "pool"}, spec=spec)
+            )
+            self.api.patch("Service", name, status={"loadBalancer": {"ingress": [{"ip": service_address(number)}]}})
+            self.plane.create_endpoint(name, f"10.64.{number // 250}.{number % 250 + 1}", "n1")
+        return [service_address(number) for number in numbers]
+
+    def delete_services(self, numbers):
+        for number in numbers:
+            self.api.delete("Service", f"s{number}")
+            self.api.delete("EndpointSlice", f"s{number}-ipv4")
+
+    def start(self, path, component, node, arguments=(), environment=None, wrapper=()):
+        """Starts a component on a node. `wrapper` is a command that executes its arguments."""
+        # The process has its own mount namespace, so this machine's /etc does not change.
+        mount = ["sh", "-ec", 'mount -t overlay -o lowerdir=etc:/etc overlay /etc; exec "$@"', "sh"]
+        command = [*mount, *wrapper, *component_command(path, component), *arguments]
+        return self.plane.start(f"n{node}", command, environment, host=f"n{node}")
+
+    def start_speaker(self, path, node, arguments=(), wrapper=()):
+        environment = component_environment(f"speaker-{node}", node_address(node), has_gossip=True)
+        environment["METALLB_NODE_NAME"] = f"n{node}"
+        return self.start(path, "speaker", node, ["--port", METRICS_PORT, *arguments], environment, wrapper)
+
+    def metrics(self, node):
+        url = f"https://{node_address(node)}:{METRICS_PORT}/metrics"
+        return run(["curl", "-fsSk", "--compressed", "--max-time", 10, "--header", "Authorization: Bearer admin", url])
+
+    def probe(self, node, path):
+        """Requests /healthz or /readyz with the kubelet's default timeout. Raises CommandError if that fails."""
+        return on(f"n{node}", f"curl -fsS --max-time 1 --write-out %{{http_code}} http://127.0.0.1:17472{path}")
+
+    @contextlib.contextmanager
+    def router(self, bfd_interval=None):
+        """Runs BIRD as the BGP peer of node 1, and yields its process. `bfd_interval` is in milliseconds."""
+        selectors = [{"matchLabels": {"kubernetes.io/hostname": "n1"}}]
+        peer = metallb_object(
+            "BGPPeer", "router", myASN=64500, peerASN=64501, peerAddress=CLIENT_ADDRESS, nodeSelectors=selectors
+        )
+        objects = [peer, metallb_object("BGPAdvertisement", "pool")]
+        configuration = f"""log stderr all; router id {CLIENT_ADDRESS}; protocol device {{}}
+            protocol bgp {{
+                local as 64501; neighbor {node_address(1)} as 64500; passive; error wait time 1, 1;
+                bfd {"on" if bfd_interval else "off"}; ipv4 {{ import all; export none; }};
+            }}"""
+        if bfd_interval:
+            peer["spec"]["bfdProfile"] = "router"
+            objects.insert(0, metallb_object("BFDProfile", "router", receiveInterval=bfd_interval, transmitInterval=bfd_interval))
+            configuration += f'protocol bfd {{ debug {{ events }}; interface "*" {{ interval {bfd_interval} ms; }}; }}'
+        with self.api.applied(*objects), self.plane.start_bird(configuration) as bird:
+            wait_until(lambda: self.plane.birdc("show status"), "BIRD runs", tolerating=CommandError)
+            yield bird
+
+    def has_routes(self, count):
+        return f" {count} imported" in self.plane.birdc("show protocols all")
+
+    def is_bfd_up(self):
+        return " Up " in self.plane.birdc("show bfd sessions")
