@@ -35,6 +35,10 @@ enum ControllerDeployment {
         annotations: configuration?.annotations ?? [:], spec: pod,
         scc: SecurityContextConstraints.restricted, on: input.platform))
     spec.strategy = ["type": "RollingUpdate"]
+    if input.takesOverController {
+      // Server-side apply cannot switch to `Recreate`, because it does not remove the defaults under `rollingUpdate`.
+      spec.strategy?["rollingUpdate"] = ["maxSurge": 0, "maxUnavailable": "100%"]
+    }
     if input.usesFastNodeFailure { spec.replicas = 2 }
     let name = ComponentName.controller
     let metadata = input.metadata(name, component: name, annotations: priority.annotations)

@@ -25,6 +25,9 @@ package struct RenderingInput: Sendable, Hashable {
   package var supportsAdmissionPolicies = true
   /// Whether to pull the speaker image onto the nodes before the speakers restart.
   package var prepullsSpeakerImage = false
+  /// Whether another installation's controller may still be running. Upstream's controller has no leader election, so it must
+  /// stop before the new controller starts.
+  package var takesOverController = false
   /// Whether any L2Advertisement has a `floatingIPHook`, which network policies must allow the controller to call.
   package var hasFloatingIPHooks = false
   /// The number of Pods that hold up a rollout because their nodes are down, keyed by the name of the DaemonSet.

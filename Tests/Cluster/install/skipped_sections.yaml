@@ -48,10 +48,11 @@ uninstall:
   OLM: needs OLM
   If the namespace is stuck in Terminating: needs a broken installation
 migration:
-  List the unused objects: needs upstream's manifest
-  Keep custom settings: needs upstream's workloads
-  Create the MetalLB resource: needs upstream's workloads
-  Remove unused objects: needs upstream's manifest
+  List the unused objects: test_manifest_round_trip.py runs it
+  Keep custom settings: test_manifest_round_trip.py saves the resource
+  Create the MetalLB resource: test_manifest_round_trip.py runs it
+  If the dry run rejects a probe: test_manifest_round_trip.py runs it if upstream has such a probe
+  Remove unused objects: test_manifest_round_trip.py runs it
   Upgrade the release: test_chart_round_trip.py runs it
   Resume an interrupted migration: test_chart_round_trip.py runs it
   Convert a vendor pack: the chart tests convert the sample packs
@@ -63,3 +64,9 @@ return:
   Return to upstream's chart: test_chart_round_trip.py runs it
   Finish the return: test_chart_round_trip.py runs it
   Remove the operator's CRD: test_chart_round_trip.py runs it
+  Save the MetalLB resource: test_manifest_round_trip.py runs it
+  Remove the manifest: test_manifest_round_trip.py runs it
+  Abandon an incomplete migration: test_manifest_round_trip.py runs it
+  Return to upstream's manifest: test_manifest_round_trip.py runs it
+  Restart the speakers with frr-k8s: test_manifest_round_trip.py runs it
+  Return to upstream's operator: test_manifest_round_trip.py runs it

@@ -64,6 +64,7 @@ extension InstallationPlan {
       backend: backend, apiServerPorts: cluster.apiServerPorts,
       clusterScopedOwner: history.clusterOwner ?? cluster.clusterOwner)
     input.hasFloatingIPHooks = snapshot.hasFloatingIPHooks
+    input.takesOverController = try isTakingOverController()
     input.supportsAdmissionPolicies = snapshot.unservedKinds.isDisjoint(with: [
       NodeFailure.policy, NodeFailure.policyBinding,
     ])

@@ -41,6 +41,15 @@ extension InstallationPlan {
         """)
   }
 
+  /// Returns whether the controller belongs to another installation, or the rollout that replaces its Pods is incomplete.
+  func isTakingOverController() throws -> Bool {
+    guard let controller = snapshot.deployments[ComponentName.controller] else {
+      return try snapshot.unmanagedObject(Deployment.resource, ComponentName.controller) != nil
+    }
+    let stopsOldPodsFirst = controller.spec?.strategy?[path: ["rollingUpdate", "maxSurge"]] == 0
+    return stopsOldPodsFirst && !LiveWorkload(controller).isRolledOut
+  }
+
   private func unmanagedWorkload(_ kind: ResourceKind, _ name: String) throws -> ExistingWorkload? {
     try snapshot.unmanagedObject(kind, name).flatMap { ExistingWorkload(name, $0.value) }
   }

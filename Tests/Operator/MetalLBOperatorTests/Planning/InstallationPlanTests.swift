@@ -18,6 +18,28 @@ import Testing
     #expect(fixture.events == ["Available"])
   }
 
+  @Test func `Another installation's controller stops before the new controller starts`() throws {
+    func maxSurge() -> JSONValue? {
+      fixture[Deployment.resource, "controller"]?
+        .value[path: ["spec", "strategy", "rollingUpdate", "maxSurge"]]
+    }
+    let labels = ["app": "metallb", "component": "controller"]
+    let template = PodTemplateSpec(metadata: ObjectMeta(labels: labels), spec: PodSpec())
+    try fixture.add(
+      Deployment(
+        metadata: ObjectMeta(name: "controller"),
+        spec: .init(selector: LabelSelector(matchLabels: labels), template: template)))
+    try fixture.reconcile()
+    #expect(maxSurge() == 0)
+    // The strategy outlasts a restart of the operator, until the old Pod has been replaced.
+    fixture.restart()
+    try fixture.setStatus(of: "controller", ["updatedReplicas": 0])
+    try fixture.reconcile()
+    #expect(maxSurge() == 0)
+    try fixture.reportReady()
+    #expect(maxSurge() == nil)
+  }
+
   @Test(arguments: [false, true])
   func `The gossip Secret is created before the workloads, unless it exists`(exists: Bool) throws {
     let secret = ObjectName.memberlistSecret
