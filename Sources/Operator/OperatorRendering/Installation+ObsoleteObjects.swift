@@ -21,17 +21,19 @@ extension Installation {
     return references.sorted { Self.deletionOrder(of: $0) < Self.deletionOrder(of: $1) }
   }
 
-  /// Returns the keys of all objects in use: the installation's objects, the objects rendered for a MetalLB resource,
-  /// and the Secret and ConfigMaps that the components read.
+  /// Returns the keys of all objects that may be in use: the installation's objects, the objects rendered for any
+  /// backend, and the Secret and ConfigMaps that the components read.
   private func usedObjectKeys() throws -> Set<String> {
     let metalLB = MetalLB(metadata: ObjectMeta(name: MetalLB.singletonName, namespace: namespace))
-    let workloads = try Workloads.render(
-      RenderingInput(
-        metalLB: metalLB, environment: OperatorEnvironment(namespace: namespace, images: images),
-        platform: platform))
+    let environment = OperatorEnvironment(namespace: namespace, images: images)
+    let workloads = try BGPBackend.allCases.flatMap { backend in
+      try Workloads.render(
+        RenderingInput(
+          metalLB: metalLB, environment: environment, platform: platform, backend: backend))
+    }
     let read: [JSONValue] = [
       ("Secret", ObjectName.memberlistSecret), ("ConfigMap", ObjectName.memberlistConfigMap),
-      ("ConfigMap", LegacyDocument.configMapName),
+      ("ConfigMap", LegacyDocument.configMapName), ("ConfigMap", "bgpextras"),
     ].map { kind, name in
       [
         "kind": .string(kind),
@@ -83,6 +85,7 @@ extension Installation {
   private static let clusterScopedKinds: Set = [
     "ClusterRole", "ClusterRoleBinding", "MutatingWebhookConfiguration",
     "ValidatingWebhookConfiguration", "PriorityClass", "SecurityContextConstraints",
+    "ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding",
   ]
 
   private static func key(for object: JSONValue) -> String {

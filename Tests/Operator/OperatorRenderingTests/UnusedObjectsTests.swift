@@ -1,6 +1,7 @@
 import Foundation
 import KubernetesAPI
 import KubernetesYAML
+import MetalLBAPI
 import OperatorRendering
 import Testing
 
@@ -32,6 +33,24 @@ import Testing
     throws
   {
     #expect(try Self.obsoleteObjects("{kind: \(kind), metadata: {name: \(name)}}").count == count)
+  }
+
+  @Test(arguments: ["config", "bgpextras", "metallb-memberlist-config"])
+  func `A ConfigMap that the components read is never listed`(name: String) throws {
+    #expect(
+      try Self.obsoleteObjects("{apiVersion: v1, kind: ConfigMap, metadata: {name: \(name)}}") == []
+    )
+  }
+
+  @Test(arguments: BGPBackend.allCases)
+  func `The objects of a backend are never listed`(backend: BGPBackend) throws {
+    let installation = Installation(
+      platform: .kubernetes, image: try ImageReference(Installation.defaultImage))
+    let input = RenderingInput(
+      metalLB: MetalLB(metadata: ObjectMeta(name: MetalLB.singletonName)),
+      environment: try OperatorEnvironment(variables: installation.operatorVariables),
+      platform: .kubernetes, backend: backend)
+    #expect(try installation.obsoleteObjects(in: Workloads.render(input).map(\.value)) == [])
   }
 
   /// The input is a Helm release that has prefixed names, omits most namespaces, and includes a CRD and a pool.
@@ -68,7 +87,7 @@ import Testing
       ---
       apiVersion: admissionregistration.k8s.io/v1
       kind: ValidatingWebhookConfiguration
-      metadata: {name: frr-k8s-validating-webhook-configuration}
+      metadata: {name: release-webhook-configuration}
       ---
       apiVersion: admissionregistration.k8s.io/v1
       kind: ValidatingWebhookConfiguration
@@ -76,7 +95,7 @@ import Testing
       """
     #expect(
       try Self.obsoleteObjects(release) == [
-        "ValidatingWebhookConfiguration frr-k8s-validating-webhook-configuration",
+        "ValidatingWebhookConfiguration release-webhook-configuration",
         "DaemonSet metallb-system release-speaker",
         "ServiceAccount metallb-system release-speaker",
         "ConfigMap metallb-system release-frr-startup", "ClusterRole release:speaker",
