@@ -12,6 +12,9 @@ package enum BGPBackend: String, Sendable, Hashable, CaseIterable {
   /// frr-k8s, installed separately.
   case frrK8sExternal = "frr-k8s-external"
 
+  /// Whether the speakers configure frr-k8s instead of running the sessions in their own Pods.
+  package var usesFRRConfigurations: Bool { self == .frrK8s || self == .frrK8sExternal }
+
   /// The value of `METALLB_BGP_TYPE`, or `nil` for the native backend.
   var environmentValue: String? {
     switch self {

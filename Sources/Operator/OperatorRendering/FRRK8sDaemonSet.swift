@@ -82,14 +82,15 @@ enum FRRK8sDaemonSet {
     return prefixes.isEmpty ? [] : ["--always-block=\(prefixes.joined(separator: ","))"]
   }
 
-  /// Returns the container that publishes session state as API objects.
+  /// Returns the container that publishes session state as API objects. The speakers have no other source for that
+  /// state, so with the default poll interval, they would report a lost session as established for two minutes.
   private static func statusContainer(_ input: RenderingInput) -> Container {
     var container = Container(
       name: "frr-status", image: input.environment.images.effectiveFRRImage)
     container.command = ["/etc/frr_status/frr-status"]
     container.args = [
       "--node-name=$(NODE_NAME)", "--namespace=$(NAMESPACE)", "--pod-name=$(POD_NAME)",
-      "--log-level=\(input.logLevel)", "--poll-interval=2m",
+      "--log-level=\(input.logLevel)", "--poll-interval=10s",
     ]
     container.env = [
       EnvVar(name: "NODE_NAME", fieldPath: "spec.nodeName"),

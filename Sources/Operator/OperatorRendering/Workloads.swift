@@ -34,13 +34,13 @@ package enum Workloads {
     }
     objects += try services(input).map { try RenderedObject($0) }
     if input.backend == .frrK8s {
-      objects.append(try RenderedObject(FRRK8sDaemonSet.render(input)))
+      objects.append(try paced(FRRK8sDaemonSet.render(input), input))
       objects.append(try RenderedObject(StatusCleaner.deployment(input)))
     }
     if input.prepullsSpeakerImage {
       objects.append(try RenderedObject(SpeakerImagePull.render(input)))
     }
-    if input.runsSpeakers { objects.append(try RenderedObject(SpeakerDaemonSet.render(input))) }
+    if input.runsSpeakers { objects.append(try paced(SpeakerDaemonSet.render(input), input)) }
     objects.append(try RenderedObject(ControllerDeployment.render(input)))
     objects += Monitors.render(input)
     if input.backend == .frrK8s { objects.append(FRRK8sWebhook.render(input)) }
@@ -56,6 +56,16 @@ package enum Workloads {
       }
       return object
     }
+  }
+
+  /// Makes a rollout pause after each node if the backend uses frr-k8s. Pods are ready several seconds before frr-k8s
+  /// has configured FRR, so the next node would otherwise lose its routes before the previous node has them again.
+  private static func paced(_ daemonSet: DaemonSet, _ input: RenderingInput) throws
+    -> RenderedObject
+  {
+    var value = try RenderedObject(daemonSet).value
+    if input.backend.usesFRRConfigurations { value[path: ["spec", "minReadySeconds"]] = 15 }
+    return RenderedObject(resource: DaemonSet.resource, value: value)
   }
 
   private static func secrets(_ input: RenderingInput) -> [Secret] {

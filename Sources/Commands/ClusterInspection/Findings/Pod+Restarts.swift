@@ -38,6 +38,11 @@ extension Pod {
       let reason = exit["reason"]?.stringValue ?? "Error"
       // The container runtime reports this reason after a reboot of the node.
       guard reason != "Unknown" else { return nil }
+      // frr-k8s's status cleaner exits once on purpose, after it has issued its webhook certificate.
+      let isIntended =
+        container.name == "frr-k8s-statuscleaner" && reason == "Completed"
+        && container.restartCount == 1
+      guard !isIntended else { return nil }
       let isGeneric = ["Error", "Completed"].contains(reason)
       let cause = isGeneric ? "exit code \(exit["exitCode"]?.integerValue ?? 0)" : reason
       return Restart(

@@ -137,7 +137,3 @@ extension InstallationPlan {
     return container?.args?.first { $0.hasPrefix(flag) }.map { String($0.dropFirst(flag.count)) }
   }
 }
-
-extension BGPBackend {
-  fileprivate var usesFRRConfigurations: Bool { self == .frrK8s || self == .frrK8sExternal }
-}

@@ -174,7 +174,9 @@ extension FRRNodeState {
       return conversion.replacing("failed: ", with: "")
     }
     if let reload = status?.lastReloadResult, !reload.isEmpty, reload != "success" {
-      return FRRReloadError(output: reload).description
+      // The result can lack the error, and contain only the lines that frr-k8s tried to apply.
+      return
+        "the reload failed (see the log of its reloader container): \(FRRReloadError(output: reload))"
     }
     return nil
   }

@@ -469,6 +469,7 @@ spec:
           optional: true
   updateStrategy:
     type: RollingUpdate
+  minReadySeconds: 15
 ---
 apiVersion: apps/v1
 kind: Deployment

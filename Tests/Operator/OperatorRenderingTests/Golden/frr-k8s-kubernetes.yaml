@@ -551,7 +551,7 @@ spec:
         - --namespace=$(NAMESPACE)
         - --pod-name=$(POD_NAME)
         - --log-level=info
-        - --poll-interval=2m
+        - --poll-interval=10s
         env:
         - name: NODE_NAME
           valueFrom:
@@ -599,6 +599,7 @@ spec:
         emptyDir: {}
   updateStrategy:
     type: RollingUpdate
+  minReadySeconds: 15
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -865,6 +866,7 @@ spec:
           optional: true
   updateStrategy:
     type: RollingUpdate
+  minReadySeconds: 15
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -696,7 +696,7 @@ spec:
         - --namespace=$(NAMESPACE)
         - --pod-name=$(POD_NAME)
         - --log-level=info
-        - --poll-interval=2m
+        - --poll-interval=10s
         env:
         - name: NODE_NAME
           valueFrom:
@@ -748,6 +748,7 @@ spec:
           optional: true
   updateStrategy:
     type: RollingUpdate
+  minReadySeconds: 15
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -1019,6 +1020,7 @@ spec:
           optional: true
   updateStrategy:
     type: RollingUpdate
+  minReadySeconds: 15
 ---
 apiVersion: apps/v1
 kind: Deployment
