@@ -1,4 +1,3 @@
-import FoundationEssentials
 import NetworkAddresses
 
 /// The TCP connections of all processes on this node, read from `/proc/net/tcp` and `/proc/net/tcp6`.
@@ -17,21 +16,23 @@ struct KernelConnections: Sendable, Hashable {
 
   init(_ tables: String...) {
     for table in tables {
-      for line in table.split(separator: "\n").dropFirst() {
-        let columns = line.split(separator: " ")
-        guard columns.count > 3 else { continue }
-        // State 0A is TCP_LISTEN, and state 01 is TCP_ESTABLISHED.
-        if columns[3] == "0A", let port = columns[1].split(separator: ":").last {
-          listeningPorts.formUnion([UInt16(port, radix: 16)].compactMap(\.self))
-        }
-        guard columns[3] == "01" else { continue }
-        let parts = columns[2].split(separator: ":")
-        guard parts.count == 2, let port = UInt16(parts[1], radix: 16),
-          let address = Self.parseAddress(parts[0])
-        else { continue }
-        remotePorts[address, default: []].insert(port)
-      }
+      for line in table.split(separator: "\n").dropFirst() { add(line) }
     }
+  }
+
+  private mutating func add(_ line: Substring) {
+    let columns = line.split(separator: " ")
+    guard columns.count > 3 else { return }
+    // State 0A is TCP_LISTEN, and state 01 is TCP_ESTABLISHED.
+    if columns[3] == "0A", let port = columns[1].split(separator: ":").last {
+      listeningPorts.formUnion([UInt16(port, radix: 16)].compactMap(\.self))
+    }
+    guard columns[3] == "01" else { return }
+    let parts = columns[2].split(separator: ":")
+    guard parts.count == 2, let port = UInt16(parts[1], radix: 16),
+      let address = Self.parseAddress(parts[0])
+    else { return }
+    remotePorts[address, default: []].insert(port)
   }
 
   private static func parseAddress(_ text: Substring) -> IPAddress? {
@@ -48,9 +49,8 @@ struct KernelConnections: Sendable, Hashable {
 
   /// The current connections.
   static var current: Self {
-    let tables = ["tcp", "tcp6"].map { name in
-      (try? String(contentsOf: URL(filePath: "/proc/net/\(name)"), encoding: .utf8)) ?? ""
-    }
-    return Self(tables[0], tables[1])
+    var connections = Self()
+    for name in ["tcp", "tcp6"] { KernelTable.forEachRow(of: name) { connections.add($0[...]) } }
+    return connections
   }
 }

@@ -93,8 +93,8 @@ final class PathTracer: Sendable {
 
   /// The kernel's counter `IPReversePathFilter`. The file has pairs of lines, with the names and then the values.
   private static var reversePathDropCount: Substring? {
-    let text = try? String(contentsOf: URL(filePath: "/proc/net/netstat"), encoding: .utf8)
-    let rows = (text ?? "").split(separator: "\n").prefix(2).map { $0.split(separator: " ") }
+    var rows: [[Substring]] = []
+    KernelTable.forEachRow(of: "netstat", limit: 2) { rows.append($0.split(separator: " ")) }
     return zip(rows.first ?? [], rows.last ?? []).first { $0.0 == "IPReversePathFilter" }?.1
   }
 

@@ -45,6 +45,8 @@ struct SpeakerLifecycle: ServiceLifecycle.Service {
   private func waitForConfiguration() async throws {
     try await configuration.completed.wait()
     await coreReconciler.completeConfiguration()
+    // The next node must keep its sessions in frr-k8s until this node has replaced its own.
+    try await bgp?.takeoverFinished.wait()
     onReady(.caches)
   }
 

@@ -1,4 +1,3 @@
-import FoundationEssentials
 import MetalLBAPI
 import NetworkAddresses
 
@@ -15,6 +14,8 @@ import NetworkAddresses
 enum UntranslatedFlows {
   /// The maximum number of flows to report.
   private static let maximumFlows = 10
+  /// The maximum number of entries to examine, which bounds the duration of a query on a busy node.
+  private static let maximumEntries = 20_000
 
   struct Flow: Hashable {
     var from: String
@@ -24,8 +25,11 @@ enum UntranslatedFlows {
   }
 
   static func find(to addresses: [IPAddress], on node: String) -> SpeakerResponse.Finding? {
-    let table = try? Data(contentsOf: URL(filePath: "/proc/net/nf_conntrack"))
-    return finding(for: flows(to: addresses, in: table ?? Data()), on: node)
+    var found: [Flow] = []
+    KernelTable.forEachRow(of: "nf_conntrack", limit: maximumEntries) { row in
+      if found.count < maximumFlows { found += flows(to: addresses, in: row.utf8) }
+    }
+    return finding(for: found, on: node)
   }
 
   static func finding(for flows: [Flow], on node: String) -> SpeakerResponse.Finding? {

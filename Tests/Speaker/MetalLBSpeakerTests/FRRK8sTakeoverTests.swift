@@ -1,4 +1,5 @@
 import BGP
+import Glibc
 import KubernetesAPI
 import KubernetesClient
 import KubernetesTesting
@@ -40,16 +41,25 @@ import Testing
       try await fixture.withSpeaker(
         on: node, announcer: FakeLayer2Daemon(),
         bgp: routers, connections: { KernelConnections(table.withLock { $0 }) }
-      ) { _ in
+      ) { speaker in
         try await fixture.cluster.waitForDeletion(FRRConfiguration.self, "metallb-\(node)")
         try await routers.eventually { $0.hasAllRoutes }
         #expect(routers.current.peers.isEmpty)
+        #expect(!speaker.readinessChecks.all.contains(.caches))
         table.withLock { $0 = Self.tableWithoutSession }
         try await routers.eventually { $0.peers.map(\.name) == ["router"] }
+        await speaker.readinessChecks.wait(for: .caches)
       }
       _ = try await fixture.client.get(
         FRRConfiguration.self, "metallb-other", namespace: fixture.namespace)
     }
+  }
+
+  @Test func `A table that is longer than a page is read completely`() throws {
+    let sockets = (0..<100).map { _ in socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0) }
+    defer { for descriptor in sockets { close(descriptor) } }
+    for descriptor in sockets { try #require(listen(descriptor, 1) == 0) }
+    #expect(KernelConnections.current.listeningPorts.count >= sockets.count)
   }
 
   @Test func `Parses remote addresses and ports from the kernel's TCP tables`() throws {

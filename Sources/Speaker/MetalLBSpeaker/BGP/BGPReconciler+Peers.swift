@@ -37,16 +37,14 @@ extension BGPReconciler {
 
   /// Starts the BGP sessions. Call this only after all other processes have closed their sessions for this node.
   func startSessions() {
-    state.withLock { state in
-      state.canStartSessions = true
-      passPeersToBackend(state)
-    }
+    takeoverFinished.open()
+    state.withLock { passPeersToBackend($0) }
   }
 
   /// Passes the peers to the backend once sessions may start. Call this with the lock held, so that concurrent updates
   /// reach the backend in order.
   private func passPeersToBackend(_ state: State) {
-    guard state.canStartSessions, let identifier = state.routerID else { return }
+    guard takeoverFinished.isOpen, let identifier = state.routerID else { return }
     backend.setPeers(state.peers, identifier: identifier)
   }
 

@@ -40,8 +40,6 @@ final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
     var peers: [ConfiguredPeer] = []
     /// The BGP identifier. It is chosen only once, because changing it would reset every session.
     var routerID: IPv4Address?
-    /// Whether ``FRRK8sTakeover`` has finished.
-    var canStartSessions = false
     var sessionHistory = BGPSessionHistory()
 
     /// The Services whose `nodeAssigned` event is delayed until a peer has been sent one of their routes.
@@ -77,6 +75,8 @@ final class BGPReconciler: Reconciler, ServiceLifecycle.Service {
   private let statusInformers: [any ServiceLifecycle.Service]
   private let frrK8sTakeover: FRRK8sTakeover
   let peersLoaded = Latch()
+  /// Opens when ``FRRK8sTakeover`` has finished, so that sessions may start.
+  let takeoverFinished = Latch()
 
   /// - Parameter connections: Returns this node's TCP connections.
   init(

@@ -17,7 +17,7 @@ import Timekeeping
 struct FRRK8sTakeover: Sendable {
   /// The time to wait for frr-k8s, which takes 3 to 5 seconds to apply changes to its objects.
   private static let timeout = Duration.seconds(20)
-  private static let pollInterval = Duration.milliseconds(100)
+  private static let pollInterval = Duration.milliseconds(500)
   /// The timeout for the API requests. Delaying the sessions any longer would be worse than overlapping with frr-k8s.
   private static let requestTimeout = Duration.seconds(5)
 
