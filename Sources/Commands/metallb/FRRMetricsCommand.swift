@@ -1,6 +1,5 @@
 import ArgumentParser
 import FRRControl
-import Glibc
 import HTTPServing
 import KubernetesClient
 import Logging
@@ -72,12 +71,12 @@ struct FRRMetricsCommand: AsyncParsableCommand {
     ignoredFlags.logWarnings(to: logger)
     let client = try makeClient(component: "frr-metrics", kubeconfig: kubeconfig)
     let exporter = FRRExporter(shell: VTYShell(baseCommand: vtysh))
-    let selfSigned = try ServingCertificate.selfSigned(names: ["metallb"], at: Int64(time(nil)))
+    let selfSigned = SelfSignedCertificate(name: "metallb")
     let configured: CertificateSource =
       tlsCertFile.isEmpty
-      ? .fixed(selfSigned) : .files(certificate: tlsCertFile, key: tlsPrivateKeyFile)
+      ? .selfSigned(selfSigned) : .files(certificate: tlsCertFile, key: tlsPrivateKeyFile)
     // The kubelet kills FRR unless /livez responds, and does not verify the certificate.
-    let source = CertificateSource.provider { (try? configured.load()) ?? selfSigned }
+    let source = CertificateSource.provider { try (try? configured.load()) ?? selfSigned.current() }
     let tlsOptions = try ServerTLSOptions(
       minimumVersion: tlsMinVersion, cipherSuites: tlsCipherSuites,
       curvePreferences: tlsCurvePreferences)

@@ -1,5 +1,4 @@
 import ArgumentParser
-import Glibc
 import KubernetesClient
 import Logging
 import HTTPServing
@@ -30,13 +29,12 @@ enum MetricsAddress: ExpressibleByArgument {
   /// metrics.
   func makeEndpoints(
     registry: PrometheusRegistry, tlsOptions: ServerTLSOptions, client: APIClient, logger: Logger
-  ) throws -> [any Service] {
+  ) -> [any Service] {
     guard case .at(let address) = self else { return [] }
-    let certificate = try ServingCertificate.selfSigned(
-      names: ["metallb-operator"], at: Int64(time(nil)))
+    let certificate = SelfSignedCertificate(name: "metallb-operator")
     return [
       MetricsEndpoint(
-        address: address, security: .tls(.fixed(certificate), tlsOptions),
+        address: address, security: .tls(.selfSigned(certificate), tlsOptions),
         authorizer: MetricsAuthorizer(client: client), logger: logger
       ) { registry.render() + ProcessMetrics.render() }
     ]

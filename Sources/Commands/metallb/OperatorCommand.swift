@@ -86,7 +86,7 @@ struct OperatorCommand: AsyncParsableCommand {
       let tlsOptions = try ServerTLSOptions(
         minimumVersion: tls.minVersion, cipherSuites: tls.cipherSuites,
         curvePreferences: tls.curvePreferences)
-      let metrics = try metricsAddress.makeEndpoints(
+      let metrics = metricsAddress.makeEndpoints(
         registry: registry, tlsOptions: tlsOptions, client: client, logger: logger)
       let webhookServer = WebhookService(
         options: webhooks.options(

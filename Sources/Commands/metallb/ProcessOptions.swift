@@ -115,7 +115,7 @@ struct ProcessOptions: ParsableArguments {
     guard port != 0 else { return [health] }
     let source: CertificateSource =
       metricsCertDir.isEmpty
-      ? .fixed(try .selfSigned(names: ["metallb"], at: Int64(time(nil))))
+      ? .selfSigned(SelfSignedCertificate(name: "metallb"))
       : .directory(metricsCertDir)
     var metrics = MetricsEndpoint(
       address: .wildcard(port: port), security: .tls(source, tls.options),

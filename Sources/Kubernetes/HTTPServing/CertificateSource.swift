@@ -1,4 +1,3 @@
-import Cryptography
 import ErrorText
 package import Logging
 import NIOCore
@@ -8,8 +7,8 @@ import Synchronization
 
 /// The source of a server's certificate and private key.
 package enum CertificateSource: Sendable {
-  /// An in-memory certificate and key.
-  case fixed(ServingCertificate)
+  /// A certificate that this process generates and renews.
+  case selfSigned(SelfSignedCertificate)
   /// A directory with `tls.crt` and `tls.key`, such as a mounted Secret.
   case directory(String)
   /// The paths of a certificate file and a key file.
@@ -20,7 +19,7 @@ package enum CertificateSource: Sendable {
   /// Loads the current certificate. This may block on file I/O.
   package func load() throws(CertificateError) -> ServingCertificate {
     switch self {
-    case .fixed(let certificate): return certificate
+    case .selfSigned(let certificate): return try Self.provider(certificate.current).load()
     case .directory(let path):
       return try Self.load(
         certificatePath: path + "/tls.crt", keyPath: path + "/tls.key", location: path)
@@ -82,29 +81,6 @@ package struct ServingCertificate: Sendable {
     configuration.trustRoots = .certificates([])
     return configuration
   }
-
-  /// Creates a self-signed certificate for `names`. As with upstream MetalLB, metrics scrapers are expected to skip
-  /// certificate verification.
-  ///
-  /// - Parameter seconds: The current Unix time.
-  package static func selfSigned(names: [String], at seconds: Int64) throws -> ServingCertificate {
-    let (certificate, key) = try selfSignedPEM(names: names, at: seconds)
-    return ServingCertificate(
-      chain: try NIOSSLCertificate.fromPEMBytes(Array(certificate.utf8)),
-      key: try NIOSSLPrivateKey(bytes: Array(key.utf8), format: .pem))
-  }
-
-  static func selfSignedPEM(
-    names: [String], at seconds: Int64
-  ) throws -> (certificate: String, key: String) {
-    let key = try PrivateKey.generateP256()
-    // Create a CA certificate, so that a metrics scraper can use it as a trust root.
-    let certificate = try CertificateTemplate(
-      .authority, CertificateSubject(commonName: names.first ?? "metallb"), dnsNames: names,
-      validity: seconds - 3600..<seconds + 365 * 86_400
-    ).selfSigned(with: key)
-    return (certificate.pem, key.pem)
-  }
 }
 
 /// Holds the most recently loaded certificate. That certificate stays in use if a reload fails, for example while the
@@ -147,16 +123,21 @@ package func tlsConfiguration(
   // shutdown.
   configuration.shutdownTimeout = .milliseconds(100)
   options.apply(to: &configuration)
-  if case .fixed = source { return configuration }
+  @Sendable func reload() -> NIOSSLContextConfigurationOverride {
+    let current = latest.reload()
+    var change = NIOSSLContextConfigurationOverride()
+    change.certificateChain = current.chain.map { .certificate($0) }
+    change.privateKey = .privateKey(current.key)
+    return change
+  }
   configuration.sslContextCallback = { _, promise in
-    let loaded = NIOThreadPool.singleton.runIfActive(eventLoop: promise.futureResult.eventLoop) {
-      let current = latest.reload()
-      var change = NIOSSLContextConfigurationOverride()
-      change.certificateChain = current.chain.map { .certificate($0) }
-      change.privateKey = .privateKey(current.key)
-      return change
+    let eventLoop = promise.futureResult.eventLoop
+    switch source {
+    // This source reads no files, so the process does not need to start the thread pool.
+    case .selfSigned: eventLoop.submit(reload).cascade(to: promise)
+    case .directory, .files, .provider:
+      NIOThreadPool.singleton.runIfActive(eventLoop: eventLoop, reload).cascade(to: promise)
     }
-    loaded.cascade(to: promise)
   }
   return configuration
 }

@@ -46,8 +46,8 @@ package struct ElectionCache: Sendable {
   /// The maximum number of candidates for an exact election. With more candidates, any node that ranks ahead of
   /// this node is provisionally treated as the leader.
   private static let approximationThreshold = 100
-  /// The maximum number of cached leaders. The cache is cleared when it reaches this limit.
-  private static let maximumCachedLeaders = 100_000
+  /// The number of groups that ``limitGroups(serviceCount:)`` allows in addition to two for each Service.
+  private static let spareGroupCount = 16
 
   private var viewGeneration = 0
   private var groups: [PlacementConstraints: CandidateGroup] = [:]
@@ -85,10 +85,17 @@ package struct ElectionCache: Sendable {
   /// Marks the candidates as outdated. Call this whenever the view changes in a way that can affect them.
   package mutating func invalidate() {
     viewGeneration += 1
-    // Evict unused groups. With externalTrafficPolicy: Local, new groups accumulate as Pods move between nodes.
-    if groups.count > Self.maximumCachedLeaders / 10 {
-      groups = groups.filter { $0.value.viewGeneration >= viewGeneration - 2 }
-    }
+    groups = groups.filter { $0.value.viewGeneration >= viewGeneration - 2 }
+  }
+
+  mutating func removeLeader(of address: IPAddress) { leaders[address] = nil }
+
+  /// Evicts the groups without a cached leader if most groups are unused. With `externalTrafficPolicy: Local`, groups
+  /// accumulate as Pods move between nodes, even if the view never changes.
+  mutating func limitGroups(serviceCount: Int) {
+    guard groups.count > 2 * max(serviceCount, leaders.count) + Self.spareGroupCount else { return }
+    let usedIDs = Set(leaders.values.map(\.groupID))
+    groups = groups.filter { usedIDs.contains($0.value.id) }
   }
 
   private mutating func group(
@@ -148,7 +155,6 @@ package struct ElectionCache: Sendable {
       comparisonCount += contenders.count
       leader.name = Layer2Election.leader(of: address, among: contenders.map { .init(node: $0) })
     }
-    if leaders.count >= Self.maximumCachedLeaders { leaders = [:] }
     leaders[address] = leader
     return leader.name
   }

@@ -28,8 +28,8 @@ struct EchoSockets {
   }
 
   private var links: [Key: Link] = [:]
-  /// The link that each session used last.
-  private var keysBySession: [UInt32: Key] = [:]
+  /// The link that each session used last, and its peer.
+  private var pathsBySession: [UInt32: (key: Key, peer: IPAddress)] = [:]
 
   /// Sends an echo packet and returns whether it was sent. This fails until a Control packet supplies the peer's MAC.
   mutating func send(
@@ -38,7 +38,7 @@ struct EchoSockets {
     let key = Key(interfaceIndex: interface, family: peer.family)
     do throws(LinuxError) {
       let link = if let link = links[key] { link } else { try open(key, poller) }
-      keysBySession[session] = key
+      pathsBySession[session] = (key, peer)
       guard let lastControlFrame = link.lastControlFrames[peer] else {
         link.lastControlFrames[peer] = .some(nil)
         return false
@@ -92,11 +92,13 @@ struct EchoSockets {
     } while received.isFull
   }
 
-  /// Closes the sockets that no session uses anymore.
+  /// Closes the sockets and forgets the peers that no session uses anymore.
   mutating func closeUnused(_ poller: borrowing Poller, isSendingEchoes: (UInt32) -> Bool) {
-    keysBySession = keysBySession.filter { isSendingEchoes($0.key) }
-    let usedKeys = Set(keysBySession.values)
-    for (key, link) in links where !usedKeys.contains(key) {
+    pathsBySession = pathsBySession.filter { isSendingEchoes($0.key) }
+    for (key, link) in links {
+      let peers = Set(pathsBySession.values.filter { $0.key == key }.map(\.peer))
+      link.lastControlFrames = link.lastControlFrames.filter { peers.contains($0.key) }
+      guard peers.isEmpty else { continue }
       poller.remove(link.socket.descriptor)
       links[key] = nil
     }

@@ -130,6 +130,9 @@ package struct Layer2Responder: Sendable {
 
   package func owns(_ address: IPAddress) -> Bool { entries[address]?.isOwned ?? false }
 
+  /// Returns whether the responder may still send any frame for an address.
+  package func handles(_ address: IPAddress) -> Bool { entries[address] != nil }
+
   /// Returns the events since the last call, in order.
   package mutating func takeEvents() -> [AddressEvent] { exchange(&pendingEvents, with: []) }
 

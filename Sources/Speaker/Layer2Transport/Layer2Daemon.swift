@@ -32,6 +32,8 @@ package final class Layer2Daemon: Sendable {
     var responder: Layer2Responder
     var kernelAddresses = KernelAddresses()
     var namedInterfaces: Set<String> = []
+    /// The addresses whose counters the event loop thread has yet to remove.
+    var releasedAddresses: Set<IPAddress> = []
   }
 
   /// The state shared with the event loop thread, which holds this lock while it sends frames.
@@ -89,7 +91,11 @@ package final class Layer2Daemon: Sendable {
   package func announce(
     _ address: IPAddress, interfaces: NameSelection, options: AddressOptions = .init()
   ) {
-    updateResponder { $0.announce(address, on: interfaces, options: options, now: .now) }
+    state.withLock { state in
+      state.releasedAddresses.remove(address)
+      state.responder.announce(address, on: interfaces, options: options, now: .now)
+    }
+    signal.wake()
   }
 
   /// Stops replying for an address. No further frame for it is sent after this method returns.
@@ -158,9 +164,15 @@ package final class Layer2Daemon: Sendable {
     }
   }
 
-  /// Returns the number of frames sent for the addresses since startup.
+  /// Returns the number of frames sent for the addresses.
   package func sentFrameCount(for addresses: [IPAddress]) -> SentFrameCount {
     frameCounters.total(for: addresses)
+  }
+
+  /// Removes the frame counts and metrics of an address as soon as the daemon no longer replies for it.
+  package func removeCounters(of address: IPAddress) {
+    state.withLock { _ = $0.releasedAddresses.insert(address) }
+    signal.wake()
   }
 
   private func updateResponder(_ body: (inout Layer2Responder) -> Void) {

@@ -71,6 +71,7 @@ final class Layer2EventLoop {
       sendGratuitousRounds(&buffers)
       sendProbes(&buffers)
       deliverEvents()
+      removeReleasedCounters()
       let next = advanceLinkProbes(&buffers)
       try poller.wait(timeout: pollTimeout(additionalDeadline: next), into: &tokens)
       for token in tokens {
@@ -377,6 +378,17 @@ final class Layer2EventLoop {
         metrics.countIgnoredFrame(reason)
       }
     }
+  }
+
+  private func removeReleasedCounters() {
+    let finished = daemon.state.withLock { state -> Set<IPAddress> in
+      let released = state.releasedAddresses
+      guard !released.isEmpty else { return [] }
+      // A transfer can outlast its Service, and the next reply would create the counters again.
+      state.releasedAddresses = released.filter { state.responder.handles($0) }
+      return released.subtracting(state.releasedAddresses)
+    }
+    for address in finished { metrics.removeCounters(of: address) }
   }
 
   private func log(_ outcomes: [Layer2Responder.Outcome], on box: SocketBox) {

@@ -67,6 +67,14 @@ struct Layer2Metrics {
     ignoredFrameCounters[reason] = counter
   }
 
+  mutating func removeCounters(of address: IPAddress) {
+    guard let removed = counters.removeValue(forKey: address) else { return }
+    removed.requestsReceived?.destroy()
+    removed.responsesSent?.destroy()
+    removed.gratuitousSent?.destroy()
+    sentFrameCounters.removeTally(for: address)
+  }
+
   private mutating func updateCounters(for address: IPAddress, _ body: (inout Counters) -> Void) {
     let sent = sentFrameCounters
     body(&counters[address, default: Counters(frameTally: sent.tally(for: address))])

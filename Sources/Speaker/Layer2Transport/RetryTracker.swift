@@ -6,27 +6,27 @@ import Timekeeping
 struct RetryTracker {
   private let backoff = Backoff(initial: .milliseconds(100), cap: .seconds(60))
   private var generator = SystemRandomNumberGenerator()
-  /// The failures that have been logged since the last fully successful attempt.
+  /// The failures that have been logged and have occurred in every attempt since.
   private var loggedFailures: Set<String> = []
   private var failedAttempts = 0
-  private var hasCurrentAttemptFailed = false
+  private var currentFailures: Set<String> = []
 
   /// Records a failure. Returns whether it still needs to be logged, and when to retry.
   mutating func recordFailure(
     _ failure: String, now: ContinuousClock.Instant
   ) -> (isNew: Bool, next: ContinuousClock.Instant) {
-    if !hasCurrentAttemptFailed { failedAttempts += 1 }
-    hasCurrentAttemptFailed = true
+    if currentFailures.isEmpty { failedAttempts += 1 }
+    currentFailures.insert(failure)
     let delay = backoff.delay(afterFailures: failedAttempts, using: &generator)
     return (loggedFailures.insert(failure).inserted, now + delay)
   }
 
   /// Marks the start of an attempt to retry all operations.
-  mutating func beginAttempt() { hasCurrentAttemptFailed = false }
+  mutating func beginAttempt() { currentFailures = [] }
 
   /// Ends the attempt, and resets the backoff if no operation failed.
   mutating func endAttempt() {
-    guard !hasCurrentAttemptFailed else { return }
-    (loggedFailures, failedAttempts) = ([], 0)
+    loggedFailures = currentFailures
+    if currentFailures.isEmpty { failedAttempts = 0 }
   }
 }

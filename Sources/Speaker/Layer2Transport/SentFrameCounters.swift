@@ -1,8 +1,7 @@
 import NetworkAddresses
 import Synchronization
 
-/// The number of frames sent for each address since startup. One thread updates the counts, and other threads read
-/// them.
+/// The number of frames sent for each address. One thread updates the counts, and other threads read them.
 final class SentFrameCounters: Sendable {
   final class Tally: Sendable {
     let replies = Atomic(0)
@@ -21,6 +20,8 @@ final class SentFrameCounters: Sendable {
     }
   }
 
+  func removeTally(for address: IPAddress) { tallies.withLock { $0[address] = nil } }
+
   func total(for addresses: [IPAddress]) -> SentFrameCount {
     tallies.withLock { tallies in
       addresses.compactMap { tallies[$0] }.reduce(into: SentFrameCount()) { count, tally in
@@ -31,7 +32,7 @@ final class SentFrameCounters: Sendable {
   }
 }
 
-/// The number of frames sent for a set of addresses since startup.
+/// The number of frames sent for a set of addresses.
 package struct SentFrameCount: Sendable, Hashable {
   /// Replies to ARP requests and neighbor solicitations.
   package var replies = 0

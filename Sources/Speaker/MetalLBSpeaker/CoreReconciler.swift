@@ -202,6 +202,9 @@ actor CoreReconciler: Reconciler {
     case .conflict(let event, let services):
       layer2.events.record(event, on: services)
       for service in services { core.serviceChanges.send(service) }
+    case .addressReleased(let address):
+      layer2.backend.removeCounters(of: address)
+      layer2.events.addressCounters.remove(address)
     case .interfacesOmitted: layer2.events.logOmittedInterfaces()
     case .shutdownBegan(let reason, let transferCount):
       logger.info("shutting down", metadata: [LogKey.reason: "\(reason)"])

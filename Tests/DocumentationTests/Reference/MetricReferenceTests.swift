@@ -70,7 +70,7 @@ import Testing
     ),
     (
       "Layer 2",
-      "Each speaker exports these metrics. A series with an `ip` label appears when its first event is counted.",
+      "Each speaker exports these metrics. A series with an `ip` label appears when its first event is counted, and is removed when no Service has the address anymore.",
       [
         counter("layer2_requests_received", "ip"), counter("layer2_responses_sent", "ip"),
         counter("layer2_gratuitous_sent", "ip"),

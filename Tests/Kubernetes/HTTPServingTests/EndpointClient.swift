@@ -21,9 +21,11 @@ struct EndpointClient {
   /// Sends a GET request on a new connection, so that each request performs a new handshake. The connection is closed
   /// afterward unless `keepsConnection` is set.
   func get(
-    _ path: String, authorization: String? = nil, keepsConnection: Bool = false
+    _ path: String, authorization: String? = nil, keepsConnection: Bool = false,
+    tls: TLSConfiguration? = nil
   ) async throws -> Response {
     var request = HTTPClientRequest(url: baseURL + path)
+    request.tlsConfiguration = tls
     if !keepsConnection { request.headers.add(name: "connection", value: "close") }
     if let authorization { request.headers.add(name: "authorization", value: authorization) }
     let response = try await client.execute(request, timeout: .seconds(10))

@@ -6,6 +6,7 @@ import NIOSSL
 import PrometheusMetrics
 import Synchronization
 import Testing
+import Timekeeping
 
 @testable import HTTPServing
 
@@ -65,29 +66,53 @@ import Testing
   }
 
   @Test func `Serves the registry over HTTPS with a self-signed certificate`() async throws {
-    let certificate = try ServingCertificate.selfSigned(names: ["speaker"], at: currentUnixTime())
+    let certificate = SelfSignedCertificate(name: "speaker")
     try await withService(
-      { makeEndpoint(.tls(.fixed(certificate), ServerTLSOptions()), nil, $0) },
-      tls: Self.clientConfiguration(trusting: certificate)
+      { makeEndpoint(.tls(.selfSigned(certificate), ServerTLSOptions()), nil, $0) },
+      tls: Self.clientConfiguration(trusting: try certificate.current())
     ) { (server: EndpointClient) async throws in
       #expect(try await server.get("/metrics") == expectedResponse)
     }
   }
 
+  @Test(arguments: [(-1, true), (0, false), (334, false), (336, true), (400, true)])
+  func `A running server renews its self-signed certificate`(ageInDays: Int, isRenewed: Bool)
+    async throws
+  {
+    let age = Mutex(Duration.seconds(ageInDays * 86_400))
+    let time = TimeSource(clock: ContinuousClock()) {
+      TimeSource.systemTime() - age.withLock { $0 }
+    }
+    let certificate = SelfSignedCertificate(name: "speaker", time: time)
+    let first = try certificate.current()
+    try await withService(
+      { makeEndpoint(.tls(.selfSigned(certificate), ServerTLSOptions()), nil, $0) },
+      tls: Self.clientConfiguration(trusting: first)
+    ) { (server: EndpointClient) async throws in
+      age.withLock { $0 = .zero }
+      let current = try certificate.current()
+      #expect((current.chain != first.chain) == isRenewed)
+      // The client also checks the validity period.
+      let tls = Self.clientConfiguration(trusting: current)
+      #expect(try await server.get("/metrics", tls: tls) == expectedResponse)
+    }
+  }
+
   @Test func `Rejects TLS versions below the minimum`() async throws {
-    let certificate = try ServingCertificate.selfSigned(names: ["speaker"], at: currentUnixTime())
-    var client = Self.clientConfiguration(trusting: certificate)
+    let certificate = SelfSignedCertificate(name: "speaker")
+    var client = Self.clientConfiguration(trusting: try certificate.current())
     client.maximumTLSVersion = .tlsv12
     let limits = try ServerTLSOptions(
       minimumVersion: "VersionTLS12", cipherSuites: "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
       curvePreferences: "29")
-    try await withService({ makeEndpoint(.tls(.fixed(certificate), limits), nil, $0) }, tls: client)
-    {
+    try await withService(
+      { makeEndpoint(.tls(.selfSigned(certificate), limits), nil, $0) }, tls: client
+    ) {
       (server: EndpointClient) async throws in
       #expect(try await server.get("/metrics") == expectedResponse)
     }
     try await withService(
-      { makeEndpoint(.tls(.fixed(certificate), ServerTLSOptions()), nil, $0) }, tls: client
+      { makeEndpoint(.tls(.selfSigned(certificate), ServerTLSOptions()), nil, $0) }, tls: client
     ) { (server: EndpointClient) async throws in
       await #expect(throws: (any Error).self) { try await server.get("/metrics") }
     }
@@ -119,13 +144,13 @@ import Testing
   }
 
   @Test func `Shutdown does not wait for idle TLS connections to close`() async throws {
-    let certificate = try ServingCertificate.selfSigned(names: ["speaker"], at: currentUnixTime())
+    let certificate = SelfSignedCertificate(name: "speaker")
     let configuration = try tlsConfiguration(
-      source: .fixed(certificate), options: ServerTLSOptions(), logger: Logger(label: "test"))
+      source: .selfSigned(certificate), options: ServerTLSOptions(), logger: Logger(label: "test"))
     #expect(configuration.shutdownTimeout <= .milliseconds(100))
     try await withService(
-      { makeEndpoint(.tls(.fixed(certificate), ServerTLSOptions()), nil, $0) },
-      tls: Self.clientConfiguration(trusting: certificate)
+      { makeEndpoint(.tls(.selfSigned(certificate), ServerTLSOptions()), nil, $0) },
+      tls: Self.clientConfiguration(trusting: try certificate.current())
     ) { (server: EndpointClient) async throws in
       // Leave a connection open in the client's pool. The service must stop anyway.
       #expect(try await server.get("/metrics", keepsConnection: true) == expectedResponse)

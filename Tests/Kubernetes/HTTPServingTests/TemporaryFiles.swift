@@ -36,7 +36,7 @@ struct PEMPair {
   var key: String
 
   init(name: String) throws {
-    (certificate, key) = try ServingCertificate.selfSignedPEM(names: [name], at: currentUnixTime())
+    (certificate, key) = try SelfSignedCertificate.generatePEM(name: name, at: currentUnixTime())
   }
 
   func write(to directory: String) throws {

@@ -174,6 +174,8 @@ final class FakeLayer2Daemon: Layer2Backend {
     SentFrameCount(replies: 7, gratuitousFrames: 10)
   }
 
+  func removeCounters(of address: IPAddress) {}
+
   func run() async throws {
     for await _ in shutdownSignal.stream {}
     interfaceContinuation.finish()

@@ -186,7 +186,7 @@ extension SpeakerSimulation {
     case .nodeFailed: nodeWarningCount += 1
     case .shutdown(let step): perform(step, at: index)
     case .conflict(.splitBrain, _), .layer2Changed, .bgpChanged, .nodesChanged, .interfacesOmitted,
-      .shutdownBegan, .stopped:
+      .addressReleased, .shutdownBegan, .stopped:
       break
     }
   }

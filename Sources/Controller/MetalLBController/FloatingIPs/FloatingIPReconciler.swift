@@ -83,6 +83,7 @@ final class FloatingIPReconciler: Reconciler {
       .handling(informers.services) { [weak self] change in
         self?.recordNewAddresses(change)
         self?.enqueueAddresses(of: change.key)
+        self?.forgetReleasedAddresses(change)
       },
       .handling(informers.layer2Statuses) { [weak self] change in
         guard let service = change.new?.announcedService ?? change.old?.announcedService else {
@@ -121,7 +122,19 @@ final class FloatingIPReconciler: Reconciler {
     }
   }
 
-  /// Queues the addresses of a Service after the Service or its owning node changes.
+  /// Stops treating the addresses that a Service has released as new, unless another Service uses them with a hook.
+  private func forgetReleasedAddresses(_ change: Change<Service>) {
+    state.withLock { state in
+      guard !state.newlyAssignedAddresses.isEmpty, let old = change.old else { return }
+      let released = Set(old.ingressIPs).subtracting(change.new?.ingressIPs ?? [])
+      for address in released.compactMap({ IPAddress($0) }) where state.assignments[address] == nil
+      {
+        state.newlyAssignedAddresses.remove(address)
+      }
+    }
+  }
+
+  /// Queues the current and former addresses of a Service after the Service or its owning node changes.
   private func enqueueAddresses(of name: NamespacedName) {
     let service = informers.services.store[name]
     let isOwnClass = service?.hasClass(loadBalancerClass) ?? false
@@ -157,7 +170,7 @@ final class FloatingIPReconciler: Reconciler {
       }
       state.assignments.merge(found) { _, new in new }
       state.addressesByService[name] = found.isEmpty ? nil : Set(found.keys)
-      return Set(found.keys)
+      return old.union(found.keys)
     }
     for address in addresses { queue.add(address) }
     // A shared address is tracked under only one Service. If this Service released it, another Service takes over.
@@ -167,7 +180,14 @@ final class FloatingIPReconciler: Reconciler {
   // MARK: Calls
 
   func reconcile(_ address: IPAddress) async throws -> ReconcileResult {
-    guard let assignment = state.withLock({ $0.assignments[address] }) else { return .done }
+    guard let assignment = state.withLock({ $0.assignments[address] }) else {
+      // Only the worker for an address can remove these entries, because a call in flight would add them again.
+      state.withLock { state in
+        state.lastWrittenStatuses[address] = nil
+        state.failureCounts[address] = nil
+      }
+      return .done
+    }
     let text = "\(address)"
     let stored = informers.configuration.customResources.l2Advertisements.store[
       assignment.advertisement]?

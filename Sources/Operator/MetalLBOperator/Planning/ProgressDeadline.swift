@@ -3,6 +3,9 @@
 /// A DaemonSet has no progress deadline of its own, and the operator holds back some steps until a rollout has
 /// finished. One Pod that never becomes ready would otherwise delay those steps indefinitely without a warning.
 struct ProgressDeadline: Sendable {
+  /// Limits the memory for a rollout that never completes while nodes keep joining and leaving.
+  private static let maximumStateCount = 1000
+
   private let timeout: Duration
   private var generation: Int64?
   /// The states that the current rollout has been in. Returning to an earlier state, as happens when a Pod crashes,
@@ -20,6 +23,7 @@ struct ProgressDeadline: Sendable {
     self.generation = generation
     guard case .waiting(let state) = rolloutState else { return false }
     if seenStates.insert(state).inserted { lastProgressTime = now }
+    if seenStates.count > Self.maximumStateCount { seenStates = [state] }
     return (lastProgressTime ?? now).duration(to: now) >= timeout
   }
 }

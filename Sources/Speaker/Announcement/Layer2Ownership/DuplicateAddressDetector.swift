@@ -108,6 +108,8 @@ package struct DuplicateAddressDetector: Sendable {
     return old?.macAddress != new.macAddress || old?.isAnnounced != new.isAnnounced
   }
 
+  mutating func removeConflict(of address: IPAddress) { conflicts[address] = nil }
+
   /// Returns whether this node does not announce an address because another host used it first.
   func isWithheld(_ address: IPAddress) -> Bool { conflicts[address]?.isAnnounced == false }
 

@@ -101,6 +101,13 @@ package struct Layer2Ownership: Sendable {
       of: after.subtracting(before), isRecent: old != nil, now: now)
   }
 
+  /// Discards the election result and the claims for an address that no Service has anymore.
+  mutating func forget(_ address: IPAddress) {
+    electionCache.removeLeader(of: address)
+    splitBrainResolver.removeObservations(of: address)
+    duplicateDetector.removeConflict(of: address)
+  }
+
   /// Decides whether this node announces a Service, and returns the commands that apply the decision. Returns nil once
   /// shutdown has begun.
   ///
@@ -112,6 +119,7 @@ package struct Layer2Ownership: Sendable {
     guard !isShuttingDown else { return nil }
     let key = snapshot.key
     owners.update(snapshot, cluster: cluster)
+    electionCache.limitGroups(serviceCount: outcomes.count)
     let previous = outcomes[key]
     let election = (try? snapshot.eligibility.get()).map {
       electionCache.result(

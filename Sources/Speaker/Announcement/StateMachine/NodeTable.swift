@@ -35,6 +35,11 @@ struct NodeTable: Sendable {
     var verdicts: [TrafficClass: Bool] = [:]
 
     var isServing: Bool { verdicts.values.contains(true) }
+
+    /// Whether Kubernetes or gossip still lists the speaker, which can outlast its Node.
+    var hasPodOrMember: Bool {
+      isPodReady != nil || memberlistState != nil || status?.isConnected == true
+    }
   }
 
   let localNode: String
@@ -217,7 +222,11 @@ struct NodeTable: Sendable {
   }
 
   private mutating func update(_ name: String) {
-    if let old = view.nodes[name] { update(name, from: old) }
+    if let old = view.nodes[name] {
+      update(name, from: old)
+    } else if records[name]?.hasPodOrMember == false {
+      records[name] = nil
+    }
   }
 
   private mutating func update(_ name: String, from old: NodeState?) {

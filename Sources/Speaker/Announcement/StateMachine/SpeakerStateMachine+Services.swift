@@ -1,7 +1,7 @@
 import ClusterConfiguration
 package import KubernetesAPI
 import Layer2
-import NetworkAddresses
+package import NetworkAddresses
 
 /// Keeps the Services, and reconciles them for both protocols.
 extension SpeakerStateMachine {
@@ -37,6 +37,9 @@ extension SpeakerStateMachine {
     if case .announced = bgp[key] { true } else { layer2[key]?.announcement != nil }
   }
 
+  /// Returns whether any Service has an address.
+  package func isAssigned(_ address: IPAddress) -> Bool { servicesByAddress[address] != nil }
+
   mutating func setService(
     _ key: NamespacedName, _ info: ServiceInfo?, _ endpoints: UsableEndpoints,
     now: ContinuousClock.Instant
@@ -63,6 +66,10 @@ extension SpeakerStateMachine {
       from: hasStarted ? handledAddresses(old?.info) : handledAddresses(old?.info).nilIfEmpty,
       to: handledAddresses(info), now: now)
     guard hasStarted else { return }
+    for address in old?.info.addresses ?? [] where !isAssigned(address) {
+      layer2.forget(address)
+      effects.append(.addressReleased(address))
+    }
     dirtyServices.insert(key)
     // A Service of another class is announced only while no other Service has its address.
     for address in (old?.info.addresses ?? []) + (info?.addresses ?? []) {
@@ -150,6 +157,8 @@ extension SpeakerStateMachine {
   }
 
   mutating func handle(_ event: AddressEvent, now: ContinuousClock.Instant) {
+    // The address may have been released while the event was queued, and nothing would remove a record of the claim.
+    if case .claimed(let claim) = event, !isAssigned(claim.address) { return }
     let reaction = layer2.handle(event, now: now)
     effects += reaction.commands.map(Effect.layer2) + reaction.services.map(Effect.updateStatus)
     if let event = reaction.event { effects.append(.conflict(event, services: reaction.services)) }

@@ -103,6 +103,8 @@ package struct SpeakerStateMachine: Sendable {
     /// This speaker's probes show that a node whose speaker is down does not serve traffic.
     case nodeFailed(String)
     case conflict(Layer2Ownership.ConflictEvent, services: [NamespacedName])
+    /// No Service has the address anymore, so its counters can be removed.
+    case addressReleased(IPAddress)
     /// Not all of this node's interfaces fit in the gossip metadata.
     case interfacesOmitted
     case shutdown(ShutdownStep)
@@ -115,7 +117,7 @@ package struct SpeakerStateMachine: Sendable {
     package var isReport: Bool {
       switch self {
       case .layer2Changed, .bgpChanged, .updateStatus, .nodeFailed, .conflict, .interfacesOmitted,
-        .shutdownBegan, .stopped:
+        .addressReleased, .shutdownBegan, .stopped:
         true
       case .layer2, .setPeers, .setRoutes, .completeInitialRoutes, .publish, .setFailureDetection,
         .probe, .readProxyStatus, .wake, .nodesChanged, .shutdown:
@@ -224,6 +226,9 @@ package struct SpeakerStateMachine: Sendable {
     case .configuration(let new): setConfiguration(new, now: now)
     case .nodes(let nodes):
       table.setNodes(nodes) { [configuration] in configuration.treatsAlike($0, $1) }
+      for name in silenceStartTimes.keys where cluster.nodes[name] == nil {
+        trackSilence(of: name, now: now)
+      }
     case .speakerPods(let pods):
       table.tracksPods = pods != nil
       for (name, isReady) in pods ?? [:] { table.setPod(of: name, isReady: isReady) }

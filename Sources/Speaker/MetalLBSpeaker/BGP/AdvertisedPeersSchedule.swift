@@ -41,10 +41,11 @@ struct AdvertisedPeersSchedule {
   /// Returns the Services to check now, or nil for all Services.
   mutating func takeDueServices(now: ContinuousClock.Instant) -> Set<NamespacedName>? {
     defer { (changedServices, hasPeerCaughtUp) = ([], false) }
-    if hasPeerCaughtUp {
+    let isFullCheckDue = nextFullCheckTime.map { $0 <= now } ?? false
+    if hasPeerCaughtUp || isFullCheckDue {
       undeliveredChanges = undeliveredChanges.filter { now - $0.value < Self.deliveryTimeout }
     }
-    if let time = nextFullCheckTime, time <= now {
+    if isFullCheckDue {
       nextFullCheckTime = nil
       return nil
     }

@@ -25,6 +25,7 @@ extension BGPReconciler {
       defer { passPeersToBackend(state) }
       state.routerID =
         state.routerID ?? RouterIdentifier.defaultID(forNode: view.node, addresses: addresses)
+      state.sessionHistory.removePeers(except: Set(peers.map(\.name)))
       return exchange(&state.peers, with: peers)
     }
     for subject in Set(previous.map(\.sessionKey)).subtracting(peers.map(\.sessionKey)) {

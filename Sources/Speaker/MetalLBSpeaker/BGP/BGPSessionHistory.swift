@@ -43,4 +43,9 @@ struct BGPSessionHistory {
     }
     return initial.password == peer.password ? nil : ["password"]
   }
+
+  mutating func removePeers(except names: Set<String>) {
+    transitionTimesByPeer = transitionTimesByPeer.filter { names.contains($0.key) }
+    passwordsInUse = passwordsInUse.filter { names.contains($0.key) }
+  }
 }

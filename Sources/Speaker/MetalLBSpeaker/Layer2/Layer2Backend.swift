@@ -38,8 +38,10 @@ protocol Layer2Backend: Sendable {
   /// Probes this node's links to find the hosts that answer for the requested addresses. Also checks whether these
   /// hosts accept connections on the requested ports.
   func probeLinks(_ request: LinkProbeRequest) async -> LinkProbeResult
-  /// Returns the number of frames sent for the addresses since startup.
+  /// Returns the number of frames sent for the addresses.
   func sentFrameCount(for addresses: [IPAddress]) -> SentFrameCount
+  /// Removes the frame counts and metrics of an address as soon as this node no longer answers for it.
+  func removeCounters(of address: IPAddress)
   /// Announces addresses until the task is canceled or ``stop()`` is called.
   func run() async throws
   /// Makes ``run()`` return.

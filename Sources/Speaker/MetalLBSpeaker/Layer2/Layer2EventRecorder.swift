@@ -11,27 +11,25 @@ import NetworkAddresses
 
 /// Reports layer 2 announcements, withdrawals and problems in logs, Kubernetes events and metrics.
 struct Layer2EventRecorder: Sendable {
+  let addressCounters: AddressCounters
   /// The recorder for the logs, events and metrics that are common to all protocols.
   let announcementRecorder: AnnouncementEventRecorder
   private let services: Store<KubernetesAPI.Service>
-  private let factory: any MetricsFactory
   private let failoverTimer: Metrics.Timer
 
   init(
     _ announcementRecorder: AnnouncementEventRecorder, informers: SpeakerInformers,
-    metrics: any MetricsFactory
+    core: SpeakerCore, metrics: any MetricsFactory
   ) {
     self.announcementRecorder = announcementRecorder
     services = informers.services.store
-    factory = metrics
+    addressCounters = AddressCounters(factory: metrics) { address in
+      core.read { $0.isAssigned(address) }
+    }
     failoverTimer = Metrics.Timer(label: "metallb_layer2_failover_seconds", factory: metrics)
   }
 
   private var node: String { announcementRecorder.node }
-
-  private func incrementCounter(_ label: String, dimensions: [(String, String)]) {
-    Counter(label: label, dimensions: dimensions, factory: factory).increment()
-  }
 
   // MARK: Services
 
@@ -103,9 +101,8 @@ struct Layer2EventRecorder: Sendable {
   func recordMove(_ move: Layer2Move) {
     guard !move.newAddresses.isEmpty else { return }
     for address in move.newAddresses {
-      incrementCounter(
-        "metallb_layer2_takeovers_total",
-        dimensions: [("ip", "\(address)"), ("cause", move.cause.metricLabel)])
+      addressCounters.increment(
+        "metallb_layer2_takeovers_total", of: address, label: ("cause", move.cause.metricLabel))
     }
     if let outage = move.outage { failoverTimer.record(duration: outage) }
   }
@@ -128,11 +125,9 @@ struct Layer2EventRecorder: Sendable {
   func record(_ addressEvent: AddressEvent) {
     switch addressEvent {
     case .claimed(let claim):
-      incrementCounter(
-        "metallb_layer2_conflicts_total",
-        dimensions: [
-          ("ip", "\(claim.address)"), ("claimant", claim.peer == nil ? "other" : "node"),
-        ])
+      addressCounters.increment(
+        "metallb_layer2_conflicts_total", of: claim.address,
+        label: ("claimant", claim.peer == nil ? "other" : "node"))
     case .transferred(let address, let owner):
       announcementRecorder.logger.debug(
         "address transferred",

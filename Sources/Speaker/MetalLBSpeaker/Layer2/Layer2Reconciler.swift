@@ -60,7 +60,7 @@ final class Layer2Reconciler: Reconciler {
     self.gossip = gossip
     self.core = core
     self.runProbe = runProbe
-    self.events = Layer2EventRecorder(events, informers: informers, metrics: metrics)
+    self.events = Layer2EventRecorder(events, informers: informers, core: core, metrics: metrics)
     (node, queue, time) = (options.nodeName, manager.makeQueue(), manager.time)
     statusCache = NodeStatusCache(
       of: .allNodes, options: options, client: client, time: time, logger: manager.logger)
