@@ -97,8 +97,9 @@ let groups: [[Target]] = [
     "Base",
     [
       pure("NetworkAddresses"),
+      pure("CompactCollections", [orderedCollections]),
       pure("Timekeeping"),
-      pure("PrometheusMetrics", [coreMetrics]),
+      pure("PrometheusMetrics", ["CompactCollections", coreMetrics]),
       // OpenSSL's libcrypto, whose static library comes with the headers
       .systemLibrary(name: "CLibCrypto", providers: [.apt(["libssl-dev"])]),
       pure("Cryptography", ["CLibCrypto"]),
@@ -109,6 +110,7 @@ let groups: [[Target]] = [
       .target(name: "CLinuxNetwork"),
       shell("LinuxNetwork", ["CLinuxNetwork", "NetworkAddresses"]),
       tests("NetworkAddresses", ["SeededRandomness", "GoldenFiles"], exclude: ["Golden"]),
+      tests("CompactCollections", ["SeededRandomness", orderedCollections]),
       tests("Timekeeping", ["ManualTime", "SeededRandomness"]),
       tests("Cryptography", ["SeededRandomness", nioSSL]),
       tests("PrometheusMetrics", [coreMetrics]),
@@ -138,7 +140,8 @@ let groups: [[Target]] = [
       shell(
         "ControllerRuntime",
         [
-          "Timekeeping", "ErrorText", "KubernetesAPI", "KubernetesClient", dequeModule, heapModule,
+          "CompactCollections", "Timekeeping", "ErrorText", "KubernetesAPI", "KubernetesClient",
+          dequeModule, heapModule,
           logging,
           serviceLifecycle,
         ]),
@@ -169,7 +172,8 @@ let groups: [[Target]] = [
       tests(
         "ControllerRuntime",
         [
-          "Timekeeping", "KubernetesAPI", "KubernetesClient", "KubernetesTesting", "LabCluster",
+          "CompactCollections", "Timekeeping", "KubernetesAPI", "KubernetesClient",
+          "KubernetesTesting", "LabCluster",
           "ManualTime",
           "SeededRandomness", logging, serviceLifecycle,
         ]),
@@ -221,17 +225,19 @@ let groups: [[Target]] = [
   group(
     "Controller",
     [
-      pure("IPAllocation", ["NetworkAddresses", algorithms]),
+      pure("IPAllocation", ["CompactCollections", "NetworkAddresses", algorithms]),
       pure(
         "ServiceAssignment",
         [
-          "NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "LegacyConfiguration",
+          "CompactCollections", "NetworkAddresses", "KubernetesAPI", "MetalLBAPI",
+          "LegacyConfiguration",
           "ClusterConfiguration", "IPAllocation",
         ]),
       shell(
         "MetalLBController",
         [
-          "ErrorText", "Timekeeping", "NetworkAddresses", "IPAllocation", "ServiceAssignment",
+          "CompactCollections", "ErrorText", "Timekeeping", "NetworkAddresses", "IPAllocation",
+          "ServiceAssignment",
           "KubernetesAPI",
           "MetalLBAPI", "LegacyConfiguration", "ClusterConfiguration", "KubernetesClient",
           "ControllerRuntime", "ConfigurationWatch", "WebhookServer", asyncHTTPClient,
@@ -257,20 +263,24 @@ let groups: [[Target]] = [
   group(
     "Speaker",
     [
-      pure("Layer2", ["NetworkAddresses", "Timekeeping", algorithms]),
+      pure("Layer2", ["CompactCollections", "NetworkAddresses", "Timekeeping", algorithms]),
       pure("Membership", ["Cryptography", algorithms]),
       pure("BFD", ["NetworkAddresses"]),
       pure(
         "Announcement",
         [
-          "NetworkAddresses", "Layer2", "BGP", "Membership", "KubernetesAPI", "MetalLBAPI",
+          "CompactCollections", "NetworkAddresses", "Layer2", "BGP", "Membership", "KubernetesAPI",
+          "MetalLBAPI",
           "ClusterConfiguration", "Cryptography", algorithms,
         ]),
       pure("BGPMessages", ["NetworkAddresses"]),
-      pure("BGP", ["NetworkAddresses", "BGPMessages", orderedCollections]),
+      pure("BGP", ["CompactCollections", "NetworkAddresses", "BGPMessages", orderedCollections]),
       shell(
         "Layer2Transport",
-        ["Timekeeping", "NetworkAddresses", "Layer2", "LinuxNetwork", logging, metrics]),
+        [
+          "CompactCollections", "Timekeeping", "NetworkAddresses", "Layer2", "LinuxNetwork",
+          logging, metrics,
+        ]),
       shell(
         "BFDTransport",
         ["NetworkAddresses", "BFD", "LinuxNetwork", logging, metrics, serviceLifecycle]),
@@ -300,7 +310,8 @@ let groups: [[Target]] = [
       shell(
         "MetalLBSpeaker",
         [
-          "BFD", "BFDTransport", "Timekeeping", "ErrorText", "NetworkAddresses", "Layer2",
+          "CompactCollections", "BFD", "BFDTransport", "Timekeeping", "ErrorText",
+          "NetworkAddresses", "Layer2",
           "KubernetesAPI",
           "KubernetesYAML",
           "MetalLBAPI",
@@ -310,7 +321,9 @@ let groups: [[Target]] = [
           "KubernetesClient", "ControllerRuntime", "ConfigurationWatch", asyncHTTPClient,
           coreMetrics, dequeModule, logging, metrics, nioCore, nioHTTP1, serviceLifecycle,
         ]),
-      tests("Layer2", ["NetworkAddresses", "SeededRandomness"], resources: [.copy("Fixtures")]),
+      tests(
+        "Layer2", ["CompactCollections", "NetworkAddresses", "SeededRandomness"],
+        resources: [.copy("Fixtures")]),
       tests("Membership", ["SeededRandomness"], resources: [.copy("Fixtures")]),
       tests("BFD", ["NetworkAddresses", "SeededRandomness"], resources: [.copy("Fixtures")]),
       tests(
@@ -328,7 +341,8 @@ let groups: [[Target]] = [
       tests(
         "Announcement",
         [
-          "NetworkAddresses", "KubernetesAPI", "MetalLBAPI", "ClusterConfiguration", "Layer2",
+          "CompactCollections", "NetworkAddresses", "KubernetesAPI", "MetalLBAPI",
+          "ClusterConfiguration", "Layer2",
           "BGP", "SeededRandomness", "Cryptography", "GoldenFiles",
         ], exclude: ["Golden"]),
       tests(
@@ -366,7 +380,8 @@ let groups: [[Target]] = [
       tests(
         "MetalLBSpeaker",
         [
-          "Timekeeping", "NetworkAddresses", "PrometheusMetrics", "Layer2", "BGP", "BGPMessages",
+          "Timekeeping", "NetworkAddresses", "PrometheusMetrics", "Layer2",
+          "BGP", "BGPMessages",
           "BGPTransport", "KubernetesAPI",
           "MetalLBAPI",
           "LegacyConfiguration", "Announcement", "Layer2Transport", "LinuxNetwork", "Membership",

@@ -1,3 +1,4 @@
+import CompactCollections
 package import CoreMetrics
 import Synchronization
 
@@ -20,7 +21,7 @@ package final class PrometheusRegistry: Sendable {
     var kind: Kind?
     var help: String?
     var buckets: [Double]?
-    var series: [LabelSet: any RenderableSeries] = [:]
+    var series: CompactDictionary<LabelSet, any RenderableSeries> = [:]
   }
 
   private let families = Mutex<[String: Family]>([:])

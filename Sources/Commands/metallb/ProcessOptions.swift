@@ -152,7 +152,8 @@ extension Readiness {
 func runUntilSignaled(_ services: [any Service], gracePeriod: Duration, logger: Logger) async throws
 {
   raiseDescriptorLimit()
-  let group = ServiceGroup(running: services, gracePeriod: gracePeriod, logger: logger)
+  let group = ServiceGroup(
+    running: [HeapTrimmer()] + services, gracePeriod: gracePeriod, logger: logger)
   let signals = await UnixSignalsSequence(trapping: .sigterm, .sigint)
   do {
     try await withThrowingTaskGroup(of: Void.self) { tasks in

@@ -1,7 +1,7 @@
 package import KubernetesAPI
 
 /// The keys of Service annotations. To add an annotation, add a case. The compiler then requires it to be handled in
-/// ``traits`` and ``ServiceAnnotations``.
+/// ``hasDeprecatedKey`` and ``ServiceAnnotations``.
 ///
 /// Each upstream annotation also has a deprecated key under `metallb.universe.tf/`, which is used if the stable key is
 /// absent. A stable key with an empty value overrides the deprecated key.
@@ -19,15 +19,10 @@ package enum ServiceAnnotation: String, Sendable, Hashable, CaseIterable {
   /// Written by the controller: the Service's most recent addresses. The controller prefers them when it reallocates.
   case lastAddresses = "last-addresses"
 
-  /// Whether the annotation has a deprecated key, and whether speakers need it. Speakers cache only the annotations
-  /// that they need.
-  private var traits: (hasDeprecatedKey: Bool, isUsedBySpeakers: Bool) {
+  private var hasDeprecatedKey: Bool {
     switch self {
-    case .addressPool, .loadBalancerIPs, .allocatedFromPool:
-      (hasDeprecatedKey: true, isUsedBySpeakers: false)
-    case .allowSharedIP: (hasDeprecatedKey: true, isUsedBySpeakers: true)
-    case .addressCount: (hasDeprecatedKey: false, isUsedBySpeakers: true)
-    case .lastAddresses: (hasDeprecatedKey: false, isUsedBySpeakers: false)
+    case .addressPool, .loadBalancerIPs, .allowSharedIP, .allocatedFromPool: true
+    case .addressCount, .lastAddresses: false
     }
   }
 
@@ -36,20 +31,12 @@ package enum ServiceAnnotation: String, Sendable, Hashable, CaseIterable {
   package var key: String { "metallb.io/\(rawValue)" }
   /// The deprecated key, or nil if the annotation never had one.
   package var deprecatedKey: String? {
-    traits.hasDeprecatedKey ? "\(Self.deprecatedPrefix)/\(rawValue)" : nil
+    hasDeprecatedKey ? "\(Self.deprecatedPrefix)/\(rawValue)" : nil
   }
 
   /// Returns whether the key may be a MetalLB annotation with either prefix. This fast check rules out most keys.
   package static func hasMetalLBPrefix(_ key: String) -> Bool {
     key.utf8.starts(with: "metallb.".utf8)
-  }
-
-  /// Returns whether speakers need the annotation with this key.
-  package static func isUsedBySpeakers(_ key: String) -> Bool {
-    hasMetalLBPrefix(key)
-      && allCases.contains {
-        $0.traits.isUsedBySpeakers && [$0.key, $0.deprecatedKey].contains(key)
-      }
   }
 }
 

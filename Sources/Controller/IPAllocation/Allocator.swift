@@ -1,3 +1,4 @@
+import CompactCollections
 package import NetworkAddresses
 
 /// Allocates addresses from pools to Services.
@@ -30,7 +31,7 @@ package struct Allocator: Sendable {
     package var cause: AllocationError
   }
 
-  private var claims: [ServiceKey: Claim] = [:]
+  private var claims: CompactDictionary<ServiceKey, Claim> = [:]
   var table = PoolTable([])
   var holders = AddressHolders()
   /// Addresses that are not allocated automatically because another host on the link uses them.

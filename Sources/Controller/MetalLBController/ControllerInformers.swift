@@ -1,4 +1,5 @@
 import ClusterConfiguration
+import CompactCollections
 import ConfigurationWatch
 import ControllerRuntime
 import KubernetesAPI

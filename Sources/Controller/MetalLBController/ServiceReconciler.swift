@@ -1,4 +1,5 @@
 import ClusterConfiguration
+import CompactCollections
 import ControllerRuntime
 import CoreMetrics
 import IPAllocation
@@ -141,7 +142,7 @@ final class ServiceReconciler: Reconciler {
       state.bgpPoolNames = Set(pools.filter { !$0.bgpAdvertisements.isEmpty }.map(\.name))
       state.convergence.now = time.wallClock
       let lostClaims = state.convergence.configure(assessment)
-      state.convergence.adopt(services.snapshot.values.map { state.latestVersion(of: $0) })
+      state.convergence.adopt(services.values.map { state.latestVersion(of: $0) })
       return lostClaims
     }
     if !lostClaims.isEmpty {

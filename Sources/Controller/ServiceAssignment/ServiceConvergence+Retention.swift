@@ -1,4 +1,5 @@
 package import ClusterConfiguration
+import CompactCollections
 import IPAllocation
 package import KubernetesAPI
 import NetworkAddresses

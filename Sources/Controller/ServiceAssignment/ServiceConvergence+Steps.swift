@@ -1,4 +1,5 @@
 import ClusterConfiguration
+import CompactCollections
 import IPAllocation
 package import KubernetesAPI
 import MetalLBAPI

@@ -1,4 +1,5 @@
 import ClusterConfiguration
+import CompactCollections
 import IPAllocation
 import KubernetesAPI
 import MetalLBAPI

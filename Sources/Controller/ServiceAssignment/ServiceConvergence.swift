@@ -1,4 +1,5 @@
 package import ClusterConfiguration
+import CompactCollections
 package import IPAllocation
 package import KubernetesAPI
 import LegacyConfiguration
@@ -27,7 +28,7 @@ package struct ServiceConvergence: Sendable {
   package private(set) var isConfigured = false
   /// Whether pools may be missing because of configuration errors. If so, Services keep addresses that no pool covers.
   private(set) var mayBeMissingPools = false
-  var records: [ServiceKey: Record] = [:]
+  var records: CompactDictionary<ServiceKey, Record> = [:]
   /// The requests of Services that are waiting for an address or for additional addresses.
   var pendingRequests: [ServiceKey: ServiceRequest] = [:]
   private var lastRetryGeneration: UInt64 = 0

@@ -1,3 +1,4 @@
+internal import CompactCollections
 internal import KubernetesAPI
 
 /// A decoded watch event, which is the input of `WatchStateMachine`.
@@ -13,7 +14,7 @@ enum DecodedWatchEvent<R: KubernetesResource>: Sendable, Equatable {
 /// The contents of a collection at one resource version.
 struct WatchSnapshot<R: KubernetesResource>: Sendable, Equatable {
   var version = ""
-  var objects: [NamespacedName: R] = [:]
+  var objects: CompactDictionary<NamespacedName, R> = [:]
   /// The objects that exist but cannot be decoded.
   var unreadableKeys: Set<NamespacedName> = []
 }

@@ -1,3 +1,4 @@
+internal import CompactCollections
 internal import KubernetesAPI
 import Timekeeping
 
@@ -26,7 +27,8 @@ struct EventCorrelator {
   }
 
   private struct Entry {
-    var name: String
+    /// The number in the Event's name.
+    var number: UInt64
     var count: Int
     var lastUsed: Instant
   }
@@ -47,8 +49,10 @@ struct EventCorrelator {
 
   let component: String
   let host: String?
-  private var entries: [EventContent: Entry] = [:]
-  private var budgets: [ObjectReference: Budget] = [:]
+  // Both tables are keyed by randomly seeded 64-bit hash values. Strings would outlive their objects, and keep pages
+  // all over the heap from returning to the kernel.
+  private var entries: CompactDictionary<Int, Entry> = [:]
+  private var budgets: CompactDictionary<Int, Budget> = [:]
   private var nameCounter: UInt64 = 0
 
   init(component: String, host: String?) {
@@ -62,12 +66,14 @@ struct EventCorrelator {
     }
     let content = content.withoutResourceVersion
     let namespace = content.namespace
-    if var entry = entries[content], entry.lastUsed.duration(to: now) < Self.entryLifetime {
+    if var entry = entries[content.hashValue], entry.lastUsed.duration(to: now) < Self.entryLifetime
+    {
       entry.count += 1
       entry.lastUsed = now
-      self.entries[content] = entry
+      self.entries[content.hashValue] = entry
       return .count(
-        content, namespace: namespace, name: entry.name, count: entry.count, last: wallTime)
+        content, namespace: namespace, name: content.eventName(number: entry.number),
+        count: entry.count, last: wallTime)
     }
     return .create(makeEvent(content, now: now, wallTime: wallTime))
   }
@@ -77,9 +83,10 @@ struct EventCorrelator {
   mutating func makeEvent(_ content: EventContent, now: Instant, wallTime: Timestamp)
     -> Event
   {
-    let name = nextName(for: content, wallTime: wallTime)
+    let number = nextNumber(wallTime: wallTime)
+    let name = content.eventName(number: number)
     if entries.count >= Self.capacity { evictOldest(now: now) }
-    entries[content] = Entry(name: name, count: 1, lastUsed: now)
+    entries[content.hashValue] = Entry(number: number, count: 1, lastUsed: now)
     var event = Event(
       metadata: ObjectMeta(name: name, namespace: content.namespace), involvedObject: content.object
     )
@@ -95,26 +102,23 @@ struct EventCorrelator {
     return event
   }
 
-  /// Returns a name for a new Event: the involved object's name plus a unique suffix. As in other Kubernetes
-  /// components, the suffix is the time in nanoseconds. A counter fills in the sub-microsecond part.
-  private mutating func nextName(for content: EventContent, wallTime: Timestamp) -> String {
+  /// Returns a unique number for the name of a new Event. As in other Kubernetes components, it is the time in
+  /// nanoseconds. A counter fills in the sub-microsecond part.
+  private mutating func nextNumber(wallTime: Timestamp) -> UInt64 {
     nameCounter += 1
-    let number = UInt64(bitPattern: wallTime.microseconds) &* 1000 &+ nameCounter % 1000
-    let suffix = ".\(String(number, radix: 16))"
-    let object = content.object.name ?? ""
-    // Names are limited to 253 characters (RFC 1123 subdomain).
-    return String(object.prefix(253 - suffix.count)) + suffix
+    return UInt64(bitPattern: wallTime.microseconds) &* 1000 &+ nameCounter % 1000
   }
 
   private mutating func tryConsumeBudget(for object: ObjectReference, now: Instant) -> Bool {
-    var budget = budgets[object] ?? Budget(lastUsed: now)
+    let key = object.hashValue
+    var budget = budgets[key] ?? Budget(lastUsed: now)
     budget.lastUsed = now
     let isAllowed = budget.limiter.tryAcquire(at: now)
-    if budgets[object] == nil, budgets.count >= Self.capacity {
+    if budgets[key] == nil, budgets.count >= Self.capacity {
       budgets = budgets.filter { $0.value.lastUsed.duration(to: now) < Self.refillInterval }
       if budgets.count >= Self.capacity { budgets = [:] }
     }
-    budgets[object] = budget
+    budgets[key] = budget
     return isAllowed
   }
 
@@ -129,6 +133,13 @@ struct EventCorrelator {
 }
 
 extension EventContent {
+  /// Returns the involved object's name with the number as a suffix.
+  fileprivate func eventName(number: UInt64) -> String {
+    let suffix = ".\(String(number, radix: 16))"
+    // Names are limited to 253 characters (RFC 1123 subdomain).
+    return String((object.name ?? "").prefix(253 - suffix.count)) + suffix
+  }
+
   /// The event's namespace, which is the involved object's namespace, or `default` if the object is cluster-scoped.
   var namespace: String {
     object.namespace.flatMap { $0.isEmpty ? nil : $0 } ?? "default"

@@ -46,6 +46,8 @@ package final class EventRecorder: ServiceLifecycle.Service {
 
     mutating func remove(at index: Int) -> EventContent {
       if queue[index].type == .normal { normalEventCount -= 1 }
+      // Free the storage of a backlog.
+      defer { if queue.isEmpty { queue = Deque() } }
       return queue.remove(at: index)
     }
   }

@@ -1,3 +1,4 @@
+internal import CompactCollections
 package import KubernetesAPI
 package import KubernetesClient
 package import Logging
@@ -175,7 +176,8 @@ package final class Informer<R: KubernetesResource>: ServiceLifecycle.Service {
       transform?(&object)
       parts[object.namespacedName] = relevantPart(object)
     }
-    var cached = store.snapshot.compactMapValues(relevantPart)
+    var cached: [NamespacedName: Part] = [:]
+    for (key, object) in store.snapshot { cached[key] = relevantPart(object) }
     for key in unreadableKeys { cached[key] = nil }
     return parts == cached
   }

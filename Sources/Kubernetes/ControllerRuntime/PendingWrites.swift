@@ -1,3 +1,4 @@
+import CompactCollections
 package import KubernetesAPI
 
 /// Tracks writes that an informer has not delivered yet. A reconcile that runs right after a write can then use the
@@ -17,7 +18,7 @@ package struct PendingWrites<Key: Hashable & Sendable, Object: KubernetesResourc
     case deleted(uid: String?)
   }
 
-  private var states: [Key: State] = [:]
+  private var states: CompactDictionary<Key, State> = [:]
 
   package init() {}
 

@@ -1,3 +1,4 @@
+internal import CompactCollections
 internal import ErrorText
 internal import KubernetesAPI
 internal import KubernetesClient
@@ -175,7 +176,6 @@ actor Reflector<R: KubernetesResource> {
       let list = try await client.list(
         selection.kind, namespace: selection.namespace, options: options, as: { decode($0) })
       var snapshot = WatchSnapshot<R>(version: list.metadata.resourceVersion ?? "")
-      snapshot.objects.reserveCapacity(list.items.count)
       for item in list.items {
         switch item {
         case .upsert(let object, _): snapshot.objects[object.namespacedName] = object

@@ -1,3 +1,4 @@
+package import CompactCollections
 package import KubernetesAPI
 internal import Synchronization
 
@@ -24,11 +25,11 @@ package final class Store<R: KubernetesResource>: Sendable {
   package subscript(key: NamespacedName) -> R? { contents.withLock { $0.objects[key] } }
 
   /// A snapshot of all objects. Taking it is cheap, but retaining it forces the next write to copy the dictionary.
-  package var snapshot: [NamespacedName: R] { contents.withLock { $0.objects } }
+  package var snapshot: CompactDictionary<NamespacedName, R> { contents.withLock { $0.objects } }
 
   /// All objects, in no particular order.
   package var values: [R] { Array(snapshot.values) }
-  package var keys: [NamespacedName] { Array(snapshot.keys) }
+  package var keys: [NamespacedName] { snapshot.keys }
   package var count: Int { contents.withLock { $0.objects.count } }
 
   /// Returns the objects stored under `key` in the named index. Returns an empty array if the index does not exist.

@@ -1,15 +1,16 @@
+internal import CompactCollections
 internal import KubernetesAPI
 
 /// A store's objects and its secondary indexes, which map index values to object keys. Every mutation also updates the
 /// indexes.
 struct StoreContents<R: KubernetesResource> {
-  private(set) var objects: [NamespacedName: R] = [:]
+  private(set) var objects: CompactDictionary<NamespacedName, R> = [:]
   private let indexes: [StoreIndex<R>]
-  private var keysByIndex: [String: [String: Set<NamespacedName>]] = [:]
+  private var keysByIndex: [String: CompactMultimap<String, NamespacedName>] = [:]
 
   init(indexes: [StoreIndex<R>] = []) { self.indexes = indexes }
 
-  func keys(index: String, key: String) -> Set<NamespacedName> { keysByIndex[index]?[key] ?? [] }
+  func keys(index: String, key: String) -> [NamespacedName] { keysByIndex[index]?[key] ?? [] }
 
   /// Inserts or replaces an object. Returns `nil` if the store already holds an identical object.
   mutating func upsert(_ object: R) -> Change<R>? {
@@ -32,7 +33,7 @@ struct StoreContents<R: KubernetesResource> {
   /// Replaces all objects, except those whose keys are in `kept`. Returns the deletions first, followed by the other
   /// changes in no particular order.
   mutating func replace(
-    _ replacement: [NamespacedName: R], keeping kept: Set<NamespacedName> = []
+    _ replacement: CompactDictionary<NamespacedName, R>, keeping kept: Set<NamespacedName> = []
   ) -> [Change<R>] {
     if objects.isEmpty {
       objects = replacement
@@ -52,7 +53,7 @@ struct StoreContents<R: KubernetesResource> {
   private mutating func index(_ object: R, _ key: NamespacedName) {
     for index in indexes {
       for value in index.keys(object) {
-        keysByIndex[index.name, default: [:]][value, default: []].insert(key)
+        keysByIndex[index.name, default: CompactMultimap()].insert(key, forKey: value)
       }
     }
   }
@@ -60,10 +61,7 @@ struct StoreContents<R: KubernetesResource> {
   private mutating func unindex(_ object: R, _ key: NamespacedName) {
     for index in indexes {
       for value in index.keys(object) {
-        keysByIndex[index.name]?[value]?.remove(key)
-        if keysByIndex[index.name]?[value]?.isEmpty ?? false {
-          keysByIndex[index.name]?[value] = nil
-        }
+        keysByIndex[index.name]?.remove(key, forKey: value)
       }
     }
   }

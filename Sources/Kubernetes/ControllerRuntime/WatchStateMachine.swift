@@ -1,3 +1,4 @@
+internal import CompactCollections
 internal import KubernetesAPI
 internal import KubernetesClient
 internal import Timekeeping

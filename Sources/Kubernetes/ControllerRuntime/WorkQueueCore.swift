@@ -1,3 +1,4 @@
+internal import CompactCollections
 internal import DequeModule
 internal import HeapModule
 
@@ -149,8 +150,9 @@ struct WorkQueueCore<Key: Hashable & Sendable> {
     if phases.isEmpty, phases.capacity > Self.maximumIdleCapacity {
       (phases, readyBuckets) = ([:], [])
     }
-    if delayedEntries.isEmpty, delayedEntries.capacity > Self.maximumIdleCapacity {
-      (delayHeap, delayedEntries, delayedKeys) = (Heap(), [:], [:])
+    if delayedEntries.shrinkIfSparse() {
+      delayedKeys.shrinkIfSparse()
+      delayHeap = Heap(delayedEntries.values)
     }
   }
 }

@@ -1,3 +1,4 @@
+import CompactCollections
 package import KubernetesAPI
 package import NetworkAddresses
 

@@ -1,4 +1,5 @@
 import ClusterConfiguration
+import CompactCollections
 package import KubernetesAPI
 package import NetworkAddresses
 
@@ -73,13 +74,13 @@ package struct AddressOwners: Sendable {
   /// The name of the local node.
   let localNode: String
   /// The Services whose owners are recorded.
-  private(set) var entries: [NamespacedName: ServiceEntry] = [:]
+  private(set) var entries: CompactDictionary<NamespacedName, ServiceEntry> = [:]
   /// The Services that use each address in `ServiceEntry.groupKeys`. Services that share an address have the same owner.
-  private(set) var servicesByAddress: [IPAddress: [NamespacedName]] = [:]
-  private var recordsByService: [NamespacedName: [Record]] = [:]
+  private(set) var servicesByAddress: CompactDictionary<IPAddress, [NamespacedName]> = [:]
+  private var recordsByService: CompactDictionary<NamespacedName, [Record]> = [:]
   /// The addresses that this node has taken over, with their terms. These claims take effect locally even before other
   /// nodes have read this node's record.
-  private var acquiredTerms: [IPAddress: Int64] = [:]
+  private var acquiredTerms: CompactDictionary<IPAddress, Int64> = [:]
   /// The next owner of each address that is unowned or is moving away from its owner.
   private var pendingOwners: [IPAddress: String] = [:]
   /// The addresses that are moving even though their current owner is still eligible.

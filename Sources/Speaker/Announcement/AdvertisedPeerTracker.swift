@@ -1,3 +1,4 @@
+import CompactCollections
 package import KubernetesAPI
 
 /// Tracks which peers have received the routes of each Service, for use in status objects.
@@ -8,7 +9,7 @@ package struct AdvertisedPeerTracker: Sendable {
   /// How long a peer stays listed after its session goes down.
   package static let sessionDownGracePeriod = Duration.seconds(30)
 
-  private var peersByService: [NamespacedName: Set<String>] = [:]
+  private var peersByService: CompactDictionary<NamespacedName, Set<String>> = [:]
   /// When each disconnected peer's session went down.
   private var downSince: [String: ContinuousClock.Instant] = [:]
   /// When the sessions were started. For ``sessionDownGracePeriod`` after this time, a Service is reported only once

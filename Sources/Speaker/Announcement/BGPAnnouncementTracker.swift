@@ -1,4 +1,5 @@
 package import BGP
+import CompactCollections
 package import KubernetesAPI
 
 /// Tracks the BGP announcements of one node for all Services across successive decisions of ``BGPAnnouncementPolicy``.
@@ -17,9 +18,9 @@ package import KubernetesAPI
 package struct BGPAnnouncementTracker: Sendable {
   /// The result of the last decision about a Service.
   package enum Outcome: Hashable, Sendable {
-    case announced(BGPAnnouncement)
+    indirect case announced(BGPAnnouncement)
     /// The node asks routers to prefer other nodes until the deadline, and then withdraws the routes.
-    case draining(BGPAnnouncement, BGPWithholdReason, until: ContinuousClock.Instant)
+    indirect case draining(BGPAnnouncement, BGPWithholdReason, until: ContinuousClock.Instant)
     case withheld(BGPWithholdReason)
 
     /// The announcement that is currently advertised to routers.
@@ -47,7 +48,7 @@ package struct BGPAnnouncementTracker: Sendable {
   package static let drainDuration = Duration.seconds(5)
 
   package var policy: BGPAnnouncementPolicy
-  private var outcomes: [NamespacedName: Outcome] = [:]
+  private var outcomes: CompactDictionary<NamespacedName, Outcome> = [:]
 
   package init(policy: BGPAnnouncementPolicy) {
     self.policy = policy

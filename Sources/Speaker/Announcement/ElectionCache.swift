@@ -1,3 +1,4 @@
+import CompactCollections
 import KubernetesAPI
 import NetworkAddresses
 
@@ -51,7 +52,7 @@ package struct ElectionCache: Sendable {
 
   private var viewGeneration = 0
   private var groups: [PlacementConstraints: CandidateGroup] = [:]
-  private var leaders: [IPAddress: CachedLeader] = [:]
+  private var leaders: CompactDictionary<IPAddress, CachedLeader> = [:]
   private var lastGroupID = 0
   /// The number of candidates ranked so far, which tests use to measure the cost of elections.
   private(set) var comparisonCount = 0

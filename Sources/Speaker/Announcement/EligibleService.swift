@@ -69,7 +69,8 @@ package struct EligibleService: Sendable, Hashable {
     info = service
     pool = found
     peers = configuration.peers
-    self.addresses = addresses
+    // Several tables keep this array, so share its storage with the Service.
+    self.addresses = addresses == service.addresses ? service.addresses : addresses
     self.primaryAddress = first
     ignoredEntries += service.nonIPIngressEntries
   }

@@ -1,3 +1,4 @@
+import CompactCollections
 package import KubernetesAPI
 package import NetworkAddresses
 
@@ -29,8 +30,8 @@ package struct KubeProxySyncGate: Sendable {
 
   private let node: String
   /// The addresses that had usable endpoints when each Service was last evaluated.
-  private var servedAddresses: [NamespacedName: [IPAddress]] = [:]
-  private var pendingSyncs: [NamespacedName: PendingSync] = [:]
+  private var servedAddresses: CompactDictionary<NamespacedName, [IPAddress]> = [:]
+  private var pendingSyncs: CompactDictionary<NamespacedName, PendingSync> = [:]
   private var lastStatus: KubeProxySyncStatus?
   /// The start time of kube-proxy's last sync for each family, relative to the Unix epoch.
   private var lastSyncStart: [AddressFamily: Duration] = [:]

@@ -1,3 +1,5 @@
+import Algorithms
+import CompactCollections
 import KubernetesAPI
 import NetworkAddresses
 
@@ -11,21 +13,25 @@ struct Layer2AnnouncementTable: Sendable {
     case withdraw(IPAddress)
   }
 
-  private(set) var announcements: [NamespacedName: Layer2Announcement] = [:]
-  /// The Services that use each announced address, with their settings.
-  private var settingsByAddress: [IPAddress: [NamespacedName: AnnouncementSettings]] = [:]
+  struct Entry: Equatable {
+    var addresses: [IPAddress]
+    var settings: AnnouncementSettings
+  }
+
+  private(set) var announcements: CompactDictionary<NamespacedName, Entry> = [:]
+  private var servicesByAddress = CompactMultimap<IPAddress, NamespacedName>()
 
   /// The announced addresses, in no particular order.
-  var addresses: some Collection<IPAddress> { settingsByAddress.keys }
+  var addresses: some Collection<IPAddress> { servicesByAddress.keys }
 
   /// Returns the Services for which an address is announced, in no particular order.
   func services(of address: IPAddress) -> [NamespacedName] {
-    settingsByAddress[address].map { Array($0.keys) } ?? []
+    servicesByAddress[address]
   }
 
   /// The settings of an announced address.
   func settings(of address: IPAddress) -> AnnouncementSettings? {
-    AnnouncementSettings.merged((settingsByAddress[address] ?? [:]).values)
+    AnnouncementSettings.merged(services(of: address).compactMap { announcements[$0]?.settings })
   }
 
   /// Replaces the announcement of a Service, or withdraws it if `announcement` is nil. Returns the changes to apply to
@@ -34,34 +40,23 @@ struct Layer2AnnouncementTable: Sendable {
     _ announcement: Layer2Announcement?, for service: NamespacedName
   ) -> [Change] {
     let old = announcements[service]
-    guard old != announcement else { return [] }
-    announcements[service] = announcement
-    let removed = Set(old?.addresses ?? []).subtracting(announcement?.addresses ?? [])
-    var changes: [Change] = []
-    for address in removed.sorted() {
-      changes += updateSettings(of: address) { $0[service] = nil }
+    let new = announcement.map { Entry(addresses: $0.addresses, settings: $0.settings) }
+    guard old != new else { return [] }
+    let current = new?.addresses ?? []
+    let removed = Set(old?.addresses ?? []).subtracting(current).sorted()
+    let previousSettings = (removed + current).uniqued().map { ($0, settings(of: $0)) }
+    announcements[service] = new
+    for address in removed { servicesByAddress.remove(service, forKey: address) }
+    for address in current { servicesByAddress.insert(service, forKey: address) }
+    return previousSettings.compactMap { address, before -> Change? in
+      let after = settings(of: address)
+      guard before != after else { return nil }
+      return after.map { .announce(address, $0) } ?? .withdraw(address)
     }
-    guard let announcement else { return changes }
-    for address in announcement.addresses {
-      changes += updateSettings(of: address) { $0[service] = announcement.settings }
-    }
-    return changes
   }
 
   /// Removes all announcements, and returns the addresses to withdraw in ascending order.
   mutating func removeAll() -> [IPAddress] {
     exchange(&self, with: Self()).addresses.sorted()
-  }
-
-  private mutating func updateSettings(
-    of address: IPAddress, _ body: (inout [NamespacedName: AnnouncementSettings]) -> Void
-  ) -> [Change] {
-    var services = settingsByAddress[address] ?? [:]
-    let before = AnnouncementSettings.merged(services.values)
-    body(&services)
-    settingsByAddress[address] = services.isEmpty ? nil : services
-    let after = AnnouncementSettings.merged(services.values)
-    guard before != after else { return [] }
-    return [after.map { .announce(address, $0) } ?? .withdraw(address)]
   }
 }

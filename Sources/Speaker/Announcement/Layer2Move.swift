@@ -1,3 +1,4 @@
+import CompactCollections
 package import KubernetesAPI
 package import MetalLBAPI
 package import NetworkAddresses
@@ -50,12 +51,12 @@ package struct Layer2MoveHistory: Sendable {
   package let startTime: Timestamp
   /// The recent moves, oldest first.
   package private(set) var moves: [Layer2Move] = []
-  private var latestByService: [NamespacedName: Layer2Move] = [:]
+  private var latestByService: CompactDictionary<NamespacedName, Layer2Move> = [:]
   /// The addresses that have moved to this node and have not been withdrawn since.
   private var movedAddresses: Set<IPAddress> = []
   /// The time of each Service's first announcement. Includes only Services that this node has announced since
   /// startup, and only while their previous owner is unknown.
-  private var initialAnnouncementTimes: [NamespacedName: Timestamp] = [:]
+  private var initialAnnouncementTimes: CompactDictionary<NamespacedName, Timestamp> = [:]
 
   package init(startTime: Timestamp) { self.startTime = startTime }
 
@@ -75,6 +76,7 @@ package struct Layer2MoveHistory: Sendable {
     departure: (String) -> Layer2Move.Departure?, isDrained: (String) -> Bool
   ) -> Layer2Move? {
     movedAddresses.subtract(change.previousAddresses.filter { !change.addresses.contains($0) })
+    movedAddresses.shrinkIfSparse()
     guard change.outcome.announcement != nil else {
       latestByService[service] = nil
       initialAnnouncementTimes[service] = nil

@@ -3,6 +3,26 @@ package import NetworkAddresses
 
 /// The endpoints that can receive a Service's traffic, counted per node.
 package struct UsableEndpoints: Sendable, Hashable {
+  /// The part of an EndpointSlice that determines the usable endpoints.
+  package struct Slice: Sendable, Hashable {
+    fileprivate struct Endpoint: Hashable {
+      var nodeName: String?
+      var isReady: Bool
+    }
+
+    fileprivate let addressType: String
+    fileprivate let firstAddress: String?
+    fileprivate let usableEndpoints: [Endpoint]
+
+    package init(_ slice: EndpointSlice) {
+      addressType = slice.addressType
+      firstAddress = slice.endpoints?.first?.addresses.min()
+      usableEndpoints = (slice.endpoints ?? []).filter(\.isUsable).map {
+        Endpoint(nodeName: $0.nodeName, isReady: $0.conditions?.ready ?? true)
+      }
+    }
+  }
+
   /// Whether the Service has a usable endpoint anywhere.
   package var hasAny: Bool
   /// The number of usable endpoints on each node. Nodes without any are omitted.
@@ -20,6 +40,10 @@ package struct UsableEndpoints: Sendable, Hashable {
 
   /// - Parameter slices: All slices of the Service, of either family.
   package init(_ slices: some Sequence<EndpointSlice>) {
+    self.init(merging: slices.map(Slice.init))
+  }
+
+  package init(merging slices: [Slice]) {
     hasAny = false
     // A dual-stack Pod is in one slice of each family.
     var families: [String: [String: Int]] = [:]
@@ -27,15 +51,15 @@ package struct UsableEndpoints: Sendable, Hashable {
     var addresses: [String] = []
     var hasExternalEndpoint = false
     for slice in slices {
-      addresses += slice.endpoints?.first?.addresses ?? []
-      for endpoint in slice.endpoints ?? [] where endpoint.isUsable {
+      if let address = slice.firstAddress { addresses.append(address) }
+      for endpoint in slice.usableEndpoints {
         hasAny = true
         guard let node = endpoint.nodeName else {
           hasExternalEndpoint = true
           continue
         }
         families[slice.addressType, default: [:]][node, default: 0] += 1
-        if endpoint.conditions?.ready ?? true { readyNodes.insert(node) }
+        if endpoint.isReady { readyNodes.insert(node) }
       }
     }
     if hasAny, !hasExternalEndpoint { podAddress = addresses.min().flatMap { IPAddress($0) } }

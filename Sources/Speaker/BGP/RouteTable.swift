@@ -1,3 +1,4 @@
+import CompactCollections
 import NetworkAddresses
 import OrderedCollections
 
@@ -47,9 +48,7 @@ struct RouteTable: Sendable {
   /// The free slots. An entry may be stale, because a prefix that is announced again reclaims its old slot.
   private var freeSlots: [Int] = []
   private var unclaimedSlotCount = 0
-  /// The routes of each source, in arbitrary order. A `Dictionary` would need twice the memory because of empty
-  /// buckets.
-  private var routesBySource: OrderedDictionary<RouteSource, [SourceRoute]> = [:]
+  private var routesBySource: CompactDictionary<RouteSource, [SourceRoute]> = [:]
   private var attributes = InternedValues<AnnouncementAttributes>()
   private(set) var selections = InternedValues<NameSelection>()
   /// Whether all routes are advertised with a lower preference, so that routers prefer other nodes.
@@ -86,13 +85,7 @@ struct RouteTable: Sendable {
           selection: selections.intern(announcement.peers)))
     }
     guard old != new else { return [] }
-    if new.isEmpty, let index = routesBySource.index(forKey: source) {
-      // Only the last element can be removed in constant time.
-      routesBySource.swapAt(index, routesBySource.count - 1)
-      routesBySource.removeLast()
-    } else {
-      routesBySource[source] = new
-    }
+    routesBySource[source] = new.isEmpty ? nil : new
     var changed: [Slot] = []
     // Most changes affect only a few of the source's routes.
     for index in 0..<max(old.count, new.count) {

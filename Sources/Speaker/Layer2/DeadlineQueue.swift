@@ -1,4 +1,5 @@
 import Algorithms
+import CompactCollections
 
 /// A queue ordered by deadline. Elements with the same deadline are dequeued in FIFO order.
 ///
@@ -26,6 +27,7 @@ struct DeadlineQueue<Element: Sendable>: Sendable {
     head += 1
     if head * 2 >= entries.count {
       entries.removeFirst(head)
+      entries.shrinkIfSparse()
       head = 0
     }
     return entry.element

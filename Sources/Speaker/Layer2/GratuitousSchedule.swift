@@ -1,3 +1,4 @@
+import CompactCollections
 import Timekeeping
 
 /// Schedules gratuitous frames, which announce the owner of an address.
@@ -36,7 +37,7 @@ package struct GratuitousSchedule<Target: Hashable & Sendable>: Sendable {
   }
 
   private let timing: Timing
-  private var bursts: [Target: Burst] = [:]
+  private var bursts: CompactDictionary<Target, Burst> = [:]
   private var firstRounds = DeadlineQueue<Entry>()
   private var repeatRounds = DeadlineQueue<Entry>()
   private var refreshRounds = DeadlineQueue<Entry>()

@@ -1,3 +1,4 @@
+import CompactCollections
 package import NetworkAddresses
 import Timekeeping
 
@@ -224,13 +225,14 @@ extension Layer2Responder {
     by sender: MACAddress, peer: String?, stage: AddressClaim.Stage, address: IPAddress,
     on interface: ResponderInterface, now: ContinuousClock.Instant
   ) {
-    let times = entries[address]?.lastClaimReportTimes
+    let entry = entries[address]
+    let last = peer == nil ? entry?.lastHostReportTime : entry?.lastPeerReportTime
     let interval = stage == .probing ? Self.inUseReportInterval : Self.claimReportInterval
-    if let last = peer == nil ? times?.other : times?.peer, now - last < interval { return }
+    if let last, now - last < interval { return }
     if peer == nil {
-      entries[address]?.lastClaimReportTimes.other = now
+      entries[address]?.lastHostReportTime = now
     } else {
-      entries[address]?.lastClaimReportTimes.peer = now
+      entries[address]?.lastPeerReportTime = now
     }
     pendingEvents.append(
       .claimed(

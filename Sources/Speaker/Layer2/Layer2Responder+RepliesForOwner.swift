@@ -1,3 +1,4 @@
+import CompactCollections
 package import NetworkAddresses
 
 /// Sends replies on behalf of a node whose speaker is temporarily down.

@@ -1,3 +1,4 @@
+import CompactCollections
 package import NetworkAddresses
 import Timekeeping
 
@@ -50,20 +51,19 @@ package struct Layer2Responder: Sendable {
     /// Identifies the current timer. Timers with another generation are stale.
     var timerGeneration: UInt64 = 0
     /// When a claim was last reported, tracked separately for peers and for other hosts.
-    var lastClaimReportTimes: (peer: ContinuousClock.Instant?, other: ContinuousClock.Instant?) = (
-      nil, nil
-    )
-    var lastDefenseTime: ContinuousClock.Instant?
+    @RarelySet var lastPeerReportTime: ContinuousClock.Instant?
+    @RarelySet var lastHostReportTime: ContinuousClock.Instant?
+    @RarelySet var lastDefenseTime: ContinuousClock.Instant?
     /// The most recent claim. While the address is announced, only claims by peers are recorded. While this node
     /// replies on behalf of the owner, claims by any host are recorded.
-    var lastClaim: (time: ContinuousClock.Instant, by: MACAddress)?
+    @RarelySet var lastClaim: (time: ContinuousClock.Instant, by: MACAddress)?
     var unknownClaimants = UnknownClaimants()
     /// Whether probing has found that another host uses the address.
     var wasInUse = false
     /// Whether a request is scheduled to recheck the claims to an announced address.
     var isRecheckScheduled = false
     /// The deadline of a transfer, and the first unknown host that claimed the address during it.
-    var transfer: (end: ContinuousClock.Instant, claimant: MACAddress?)?
+    @RarelySet var transfer: (end: ContinuousClock.Instant, claimant: MACAddress?)?
     /// The owner's MAC address for each local interface, used when this node replies on the owner's behalf.
     var ownerMACAddresses: [String: MACAddress] = [:]
 
@@ -91,7 +91,7 @@ package struct Layer2Responder: Sendable {
   }
 
   /// The state of each address. Add and remove entries only through ``replaceEntry(for:with:now:)``.
-  var entries: [IPAddress: Entry] = [:]
+  var entries: CompactDictionary<IPAddress, Entry> = [:]
   private var ipv6EntryCount = 0
   var interfaces: [Int32: ResponderInterface] = [:]
   var peerTable = PeerTable()

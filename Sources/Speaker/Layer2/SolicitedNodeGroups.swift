@@ -1,3 +1,4 @@
+import CompactCollections
 package import NetworkAddresses
 
 /// The solicited-node groups to join on each interface. They are reference-counted, because several addresses can share
@@ -8,7 +9,7 @@ package struct SolicitedNodeGroups: Sendable {
     case leave(MulticastMembership)
   }
 
-  private var referenceCounts: [MulticastMembership: Int] = [:]
+  private var referenceCounts: CompactDictionary<MulticastMembership, Int> = [:]
   private var changes: [Change] = []
 
   mutating func join(_ address: IPv6Address, on interface: Int32) {

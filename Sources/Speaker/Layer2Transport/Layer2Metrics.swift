@@ -1,3 +1,4 @@
+import CompactCollections
 import Layer2
 import Metrics
 import NetworkAddresses
@@ -6,16 +7,17 @@ import Synchronization
 /// Counts frames per address, using upstream's metric names. Only one thread uses this type.
 struct Layer2Metrics {
   /// The counters of one address. They are created lazily, because most addresses in a large cluster get no requests.
+  /// A `Counter` around each handler would take another 200 bytes.
   private struct Counters {
-    var requestsReceived: Counter?
-    var responsesSent: Counter?
-    var gratuitousSent: Counter?
+    var requestsReceived: (any CounterHandler)?
+    var responsesSent: (any CounterHandler)?
+    var gratuitousSent: (any CounterHandler)?
     let frameTally: SentFrameCounters.Tally
   }
 
   private let factory: any MetricsFactory
   private let sentFrameCounters: SentFrameCounters
-  private var counters: [IPAddress: Counters] = [:]
+  private var counters: CompactDictionary<IPAddress, Counters> = [:]
   private var ignoredFrameCounters: [FrameIgnoreReason: Counter] = [:]
   private let failureCounter: Counter
 
@@ -69,9 +71,11 @@ struct Layer2Metrics {
 
   mutating func removeCounters(of address: IPAddress) {
     guard let removed = counters.removeValue(forKey: address) else { return }
-    removed.requestsReceived?.destroy()
-    removed.responsesSent?.destroy()
-    removed.gratuitousSent?.destroy()
+    for case let counter? in [
+      removed.requestsReceived, removed.responsesSent, removed.gratuitousSent,
+    ] {
+      factory.destroyCounter(counter)
+    }
     sentFrameCounters.removeTally(for: address)
   }
 
@@ -81,14 +85,14 @@ struct Layer2Metrics {
   }
 }
 
-extension Counter? {
+extension Optional where Wrapped == any CounterHandler {
   /// Increments the counter, creating it on first use.
   fileprivate mutating func add(
     _ amount: Int, metricName name: String, address: IPAddress, factory: any MetricsFactory
   ) {
     if self == nil {
-      self = Counter(label: name, dimensions: [("ip", address.description)], factory: factory)
+      self = factory.makeCounter(label: name, dimensions: [("ip", address.description)])
     }
-    self?.increment(by: amount)
+    self?.increment(by: Int64(amount))
   }
 }

@@ -1,3 +1,4 @@
+import CompactCollections
 import NetworkAddresses
 import Synchronization
 
@@ -8,7 +9,7 @@ final class SentFrameCounters: Sendable {
     let gratuitousFrames = Atomic(0)
   }
 
-  private let tallies = Mutex<[IPAddress: Tally]>([:])
+  private let tallies = Mutex<CompactDictionary<IPAddress, Tally>>([:])
 
   /// Returns the counters for an address, creating them if needed. The event loop thread updates these counters.
   func tally(for address: IPAddress) -> Tally {

@@ -33,7 +33,7 @@ struct AnnouncementEventRecorder: Sendable {
       ])
   }
 
-  func recordNodeAssigned(on service: KubernetesAPI.Service?) {
+  func recordNodeAssigned(on service: CachedService?) {
     record(
       .normal, .nodeAssigned,
       "announcing from \(AnnouncementEvent.sourcePhrase(node: node, protocolName: protocolName))",
@@ -43,7 +43,7 @@ struct AnnouncementEventRecorder: Sendable {
   /// Reports ingress entries in a Service's status that are outside all pools. Such entries come from another
   /// controller.
   func recordIgnoredLoadBalancerIngress(
-    _ entries: [String], for key: NamespacedName, on service: KubernetesAPI.Service?
+    _ entries: [String], for key: NamespacedName, on service: CachedService?
   ) {
     let list = entries.map { "\"\($0)\"" }.joined(separator: ", ")
     logger.warning(
@@ -80,7 +80,7 @@ struct AnnouncementEventRecorder: Sendable {
   }
 
   func record(
-    _ type: EventType, _ reason: EventReason, _ message: String, on service: KubernetesAPI.Service?
+    _ type: EventType, _ reason: EventReason, _ message: String, on service: CachedService?
   ) {
     guard let service else { return }
     recorder.record(type, reason: reason.rawValue, message, on: service)

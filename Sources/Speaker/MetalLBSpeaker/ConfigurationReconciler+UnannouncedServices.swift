@@ -1,5 +1,6 @@
 import Announcement
 import ClusterConfiguration
+import CompactCollections
 import ControllerRuntime
 import KubernetesAPI
 import Logging
@@ -11,11 +12,13 @@ extension ConfigurationReconciler {
   struct DeferredCheckState {
     /// The interfaces that were interrupted when the nodes last changed.
     var interruptedInterfaces: [String: [SpeakerMetadata.Interface]] = [:]
-    fileprivate var labelsByService: [NamespacedName: SpeakerMetrics.ServiceLabels] = [:]
+    fileprivate var labelsByService:
+      CompactDictionary<NamespacedName, SpeakerMetrics.ServiceLabels> = [:]
     fileprivate var counts: [SpeakerMetrics.ServiceLabels: Int] = [:]
     /// The Services that no node announces, each with the reason and the time when its next report is due.
     fileprivate var unannouncedServices:
-      [NamespacedName: (reason: UnannouncedReason, due: ContinuousClock.Instant)] = [:]
+      CompactDictionary<NamespacedName, (reason: UnannouncedReason, due: ContinuousClock.Instant)> =
+        [:]
   }
 
   /// The grace period before an unannounced Service is reported. It avoids false alarms while related objects are

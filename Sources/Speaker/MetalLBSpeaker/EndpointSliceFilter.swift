@@ -1,4 +1,5 @@
 import Announcement
+import CompactCollections
 import ControllerRuntime
 import KubernetesAPI
 import KubernetesClient
@@ -8,8 +9,8 @@ import Timekeeping
 
 /// Restricts the EndpointSlice informer to the Services that the speaker needs, following `EndpointSliceWatchPolicy`.
 final class EndpointSliceFilter: ServiceLifecycle.Service {
-  private let services: Informer<KubernetesAPI.Service>
-  private let slices: Informer<EndpointSlice>
+  private let services: Informer<CachedService>
+  private let slices: Informer<CachedEndpointSlice>
   private let filterChosen: Latch
   private let client: APIClient
   private let time: TimeSource
@@ -19,7 +20,7 @@ final class EndpointSliceFilter: ServiceLifecycle.Service {
 
   /// - Parameter filterChosen: The latch that starts `slices`. It opens when the first filter has been chosen.
   init(
-    services: Informer<KubernetesAPI.Service>, slices: Informer<EndpointSlice>, filterChosen: Latch,
+    services: Informer<CachedService>, slices: Informer<CachedEndpointSlice>, filterChosen: Latch,
     client: APIClient,
     time: TimeSource
   ) {
@@ -76,7 +77,7 @@ final class EndpointSliceFilter: ServiceLifecycle.Service {
   }
 }
 
-extension KubernetesAPI.Service {
+extension CachedService {
   /// Whether a speaker may need the Service's endpoints. The store has external IPs only if host rules are enabled.
-  fileprivate var needsEndpoints: Bool { spec?.type == .loadBalancer || spec?.externalIPs != nil }
+  fileprivate var needsEndpoints: Bool { info.isLoadBalancer || !externalIPs.isEmpty }
 }

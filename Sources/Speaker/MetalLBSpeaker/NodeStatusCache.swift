@@ -1,4 +1,5 @@
 import Announcement
+import CompactCollections
 import ControllerRuntime
 import KubernetesAPI
 import KubernetesClient
@@ -34,7 +35,8 @@ struct NodeStatusCache<Object: NodeStatusObject>: Sendable {
       client: client, namespace: namespace,
       labelSelector: scope == .ownNode ? own.joined(separator: ",") : nil,
       indexes: [StoreIndex(name: Self.subjectIndex) { $0.subject.map { ["\($0)"] } ?? [] }],
-      isOptional: true, time: time, logger: logger)
+      isOptional: true, time: time, logger: logger
+    ) { $0.metadata.shareStorage() }
   }
 
   /// Returns the cached objects for a subject.
@@ -52,4 +54,14 @@ struct NodeStatusCache<Object: NodeStatusObject>: Sendable {
 
 extension NodeStatusObject {
   fileprivate var creationTime: Int64 { metadata.creationTimestamp?.microseconds ?? 0 }
+}
+
+private let owners = Interner<[OwnerReference]>(capacity: 256)
+
+extension ObjectMeta {
+  /// Saves memory by sharing the storage of the fields that thousands of status objects have in common.
+  mutating func shareStorage() {
+    labels = labels.withSharedKeys
+    ownerReferences = owners.intern(ownerReferences)
+  }
 }

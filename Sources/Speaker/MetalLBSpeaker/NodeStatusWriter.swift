@@ -374,8 +374,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
       generateName: Object.namePrefix(node: cache.node), namespace: cache.namespace,
       labels: Object.labels(for: subject, node: cache.node),
       ownerReferences: owner.map { [$0] } ?? [])
-    var object = try await client.create(Object(metadata: metadata, status: nil))
-    object.metadata.shareStorage(with: metadata)
+    let object = try await client.create(Object(metadata: metadata, status: nil))
     let key = object.namespacedName
     state.withLock { $0.pendingWrites.add(key, created: object, cached: cache.informer.store[key]) }
     return object
@@ -393,7 +392,7 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
         resourceVersion: object.metadata.resourceVersion)
       var written = try await client.updateStatus(
         Object(metadata: identity, status: object.status))
-      written.metadata.shareStorage(with: object.metadata)
+      written.metadata.shareStorage()
       state.withLock { _ = $0.pendingWrites.finishWrite(of: key, written: written) }
       return written
     } catch {
@@ -419,16 +418,5 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
       }
       throw error
     }
-  }
-}
-
-extension ObjectMeta {
-  /// Saves memory by sharing storage with `other` for fields that are equal.
-  ///
-  /// Pass the metadata that this process sent, because its strings are already shared by thousands of objects.
-  fileprivate mutating func shareStorage(with other: ObjectMeta) {
-    if generateName == other.generateName { generateName = other.generateName }
-    if labels == other.labels { labels = other.labels }
-    if ownerReferences == other.ownerReferences { ownerReferences = other.ownerReferences }
   }
 }

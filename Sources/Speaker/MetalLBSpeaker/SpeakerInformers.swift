@@ -20,9 +20,9 @@ struct SpeakerInformers: Sendable {
   private static let relistJitterPerNode = Duration.milliseconds(5)
 
   /// Watches LoadBalancer Services, or all Services if host rules are enabled or the API server is older than 1.31.
-  let services: Informer<KubernetesAPI.Service>
+  let services: Informer<CachedService>
   /// Watches at least the EndpointSlices of LoadBalancer Services. See ``EndpointSliceFilter``.
-  let endpointSlices: Informer<EndpointSlice>
+  let endpointSlices: Informer<CachedEndpointSlice>
   let nodes: Informer<Node>
   /// The speakers' Pods, or nil if every Node is assumed to run a speaker.
   let speakerPods: SpeakerPodTracker?
@@ -52,10 +52,10 @@ struct SpeakerInformers: Sendable {
       client: streamingClient,
       listPolicy: streamed, time: time, logger: logger
     ) { [options, sliceFilterChosen] service in
-      service.dropUnusedFields(keepingPorts: options.hasICMPReplies)
+      if !options.hasICMPReplies { service.dropFieldsForHostRules() }
       // If there are too many LoadBalancer Services to name in a label selector, EndpointSlices are not filtered.
       // The EndpointSlice informer can then start before the Service list is complete.
-      if service.spec?.type == .loadBalancer,
+      if service.info.isLoadBalancer,
         counts.decodedLoadBalancers.add(1, ordering: .relaxed).newValue == EndpointSliceWatchPolicy
           .nameLimit + 1
       {
@@ -67,8 +67,7 @@ struct SpeakerInformers: Sendable {
     endpointSlices = Informer(
       client: streamingClient,
       indexes: [StoreIndex(name: Self.serviceIndex) { $0.service.map { ["\($0)"] } ?? [] }],
-      startsAfter: sliceFilterChosen, listPolicy: streamed, time: time, logger: logger
-    ) { $0.dropUnusedFields() }
+      startsAfter: sliceFilterChosen, listPolicy: streamed, time: time, logger: logger)
     sliceFilter = EndpointSliceFilter(
       services: services, slices: endpointSlices, filterChosen: sliceFilterChosen, client: client,
       time: time)
@@ -135,59 +134,9 @@ extension SpeakerInformers {
 
   /// Returns the current state of a Service as an input for the state machine.
   func input(for key: NamespacedName) -> SpeakerStateMachine.Input {
-    .service(
-      key, services.store[key].map { ServiceInfo($0) },
-      UsableEndpoints(endpointSlices.store.values(index: Self.serviceIndex, key: "\(key)")))
-  }
-}
-
-extension KubernetesAPI.Service {
-  fileprivate mutating func dropUnusedFields(keepingPorts: Bool) {
-    var kept = Spec(type: spec?.type)
-    if keepingPorts {
-      kept.ports = spec?.ports
-      kept.externalIPs = spec?.externalIPs
-      kept.loadBalancerSourceRanges = spec?.loadBalancerSourceRanges
-    }
-    if spec?.type == .loadBalancer {
-      // These fields are needed to probe whether a node serves traffic.
-      kept.ports = spec?.ports
-      kept.sessionAffinity = spec?.sessionAffinity
-      kept.healthCheckNodePort = spec?.healthCheckNodePort
-      kept.loadBalancerSourceRanges = spec?.loadBalancerSourceRanges
-    }
-    kept.loadBalancerClass = spec?.loadBalancerClass
-    kept.externalTrafficPolicy = spec?.externalTrafficPolicy
-    spec = kept
-    metadata.annotations = metadata.annotations.filter {
-      ServiceAnnotation.isUsedBySpeakers($0.key)
-    }
-    metadata.ownerReferences = []
-    if status?.loadBalancer?.ingress?.isEmpty ?? true { status = nil }
-    status?.conditions = nil
-  }
-}
-
-extension EndpointSlice {
-  /// The Service that the slice belongs to.
-  var service: NamespacedName? {
-    guard let name = metadata.labels[Self.serviceNameLabel], let namespace = metadata.namespace
-    else { return nil }
-    return NamespacedName(namespace: namespace, name: name)
-  }
-
-  fileprivate mutating func dropUnusedFields() {
-    metadata.labels = metadata.labels.filter { $0.key == Self.serviceNameLabel }
-    metadata.annotations = [:]
-    metadata.ownerReferences = []
-
-    ports = nil
-    // `UsableEndpoints` needs only the first address.
-    endpoints = endpoints?.enumerated().map { index, endpoint in
-      Endpoint(
-        addresses: index == 0 ? endpoint.addresses : [], conditions: endpoint.conditions,
-        nodeName: endpoint.nodeName)
-    }
+    let slices = endpointSlices.store.values(index: Self.serviceIndex, key: "\(key)")
+    return .service(
+      key, services.store[key]?.info, UsableEndpoints(merging: slices.map(\.endpoints)))
   }
 }
 

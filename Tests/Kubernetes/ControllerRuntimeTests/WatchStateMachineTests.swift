@@ -1,3 +1,4 @@
+import CompactCollections
 import KubernetesClient
 import SeededRandomness
 import Testing

@@ -1,3 +1,4 @@
+import CompactCollections
 import KubernetesAPI
 import Layer2
 import NetworkAddresses
@@ -36,7 +37,7 @@ import Testing
     #expect(
       table.set(announcement(firstAddress, secondAddress), for: web)
         == [announce(firstAddress), announce(secondAddress)])
-    #expect(table.announcements[web] == announcement(firstAddress, secondAddress))
+    #expect(table.announcements[web]?.addresses == [firstAddress, secondAddress])
     #expect(table.set(announcement(firstAddress, secondAddress), for: web) == [])
     #expect(table.set(nil, for: web) == [.withdraw(firstAddress), .withdraw(secondAddress)])
     #expect(table.set(nil, for: web) == [])

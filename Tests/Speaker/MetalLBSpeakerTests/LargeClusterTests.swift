@@ -1,3 +1,4 @@
+import Announcement
 import ControllerRuntime
 import KubernetesAPI
 import KubernetesClient
@@ -44,7 +45,7 @@ import Timekeeping
           == [
             "web-1"
           ])
-      #expect(informers.services.store.values.allSatisfy { $0.spec?.type == "LoadBalancer" })
+      #expect(informers.services.store.values.allSatisfy { $0.info.isLoadBalancer })
     }
   }
 

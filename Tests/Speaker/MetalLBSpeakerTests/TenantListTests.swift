@@ -104,7 +104,8 @@ import Testing
     let snapshot = ServiceSnapshot(
       name, ServiceInfo(service), endpoints: UsableEndpoints([slice]),
       configuration: original.assessment.configuration)
-    var hosted = try #require(HostedService(service, snapshot, isAnnounced: true, node: "node1"))
+    var hosted = try #require(
+      HostedService(CachedService(service), snapshot, isAnnounced: true, node: "node1"))
     // In the worst case, this node announces every external IP for another Service.
     hosted.announcedAddresses = hosted.addresses
     var rules = HostRules()

@@ -8,6 +8,12 @@
 /// process, which crashes a static binary.
 void process_use_builtin_name_services(void);
 
+/// Gives large allocations their own mappings, which return to the kernel as soon as they are freed.
+void process_map_large_allocations(void);
+
+/// Returns the free pages of the heap to the kernel. It locks one arena at a time, and does no I/O.
+void process_trim_heap(void);
+
 /// Makes a fatal signal write one line to standard error and to the termination message. Call it once.
 ///
 /// The line has `version`, the signal, the thread, the build ID and the addresses of the thread's stack frames, innermost first.

@@ -1,3 +1,4 @@
+import CompactCollections
 import KubernetesAPI
 package import Layer2
 package import NetworkAddresses
@@ -22,9 +23,9 @@ package struct DuplicateAddressDetector: Sendable {
   package static let newAddressProbeWindow = Duration.seconds(600)
 
   /// The number of Services that have each address.
-  private var serviceCounts: [IPAddress: Int] = [:]
+  private var serviceCounts: CompactDictionary<IPAddress, Int> = [:]
   /// The assignment time of each address that no node has announced yet.
-  private var assignmentTimes: [IPAddress: ContinuousClock.Instant] = [:]
+  private var assignmentTimes: CompactDictionary<IPAddress, ContinuousClock.Instant> = [:]
   /// The addresses that are currently being probed and are not announced yet.
   package private(set) var probingAddresses: Set<IPAddress> = []
   private var conflicts: [IPAddress: Conflict] = [:]
@@ -83,6 +84,7 @@ package struct DuplicateAddressDetector: Sendable {
   /// Discards the state of an address that this node no longer announces.
   package mutating func remove(_ address: IPAddress) {
     probingAddresses.remove(address)
+    probingAddresses.shrinkIfSparse()
     conflicts[address] = nil
   }
 

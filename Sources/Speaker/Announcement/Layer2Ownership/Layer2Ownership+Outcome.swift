@@ -5,12 +5,12 @@ package import NetworkAddresses
 extension Layer2Ownership {
   /// The latest layer 2 decision for a Service: either this node's announcement or the reason for not announcing.
   package enum Outcome: Hashable, Sendable {
-    case announced(Layer2Announcement)
+    indirect case announced(Layer2Announcement)
     case withheld(Layer2WithholdReason)
     /// This node is the leader, but has no suitable interface for any of the addresses.
-    case interfacesMissing(MissingInterfaces)
+    indirect case interfacesMissing(MissingInterfaces)
     /// This node would be the leader, but a higher-ranked node that is partitioned from gossip answers on the link.
-    case yielded(Layer2Announcement, to: String)
+    indirect case yielded(Layer2Announcement, to: String)
 
     package var announcement: Layer2Announcement? {
       guard case .announced(let announcement) = self else { return nil }

@@ -1,3 +1,4 @@
+import CompactCollections
 package import KubernetesAPI
 package import NetworkAddresses
 
@@ -31,7 +32,9 @@ extension Layer2Ownership {
   /// - Returns: The commands for the links, and the announced Services with the addresses that this node answered for.
   package mutating func stop() -> (commands: [Command], announced: [NamespacedName: [IPAddress]]) {
     pendingTransfers = pendingTransfers ?? []
-    let announced = outcomes.compactMapValues(\.announcement).keys.map { ($0, addresses(of: $0)) }
+    let announced = outcomes.filter { $0.value.announcement != nil }.keys.map {
+      ($0, addresses(of: $0))
+    }
     outcomes = [:]
     activeAddresses = [:]
     let withdrawn = announcementTable.removeAll() + exchange(&proxyCounts, with: [:]).keys.sorted()

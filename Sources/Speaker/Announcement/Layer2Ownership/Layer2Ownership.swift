@@ -1,3 +1,4 @@
+import CompactCollections
 package import KubernetesAPI
 import Layer2
 package import NetworkAddresses
@@ -34,10 +35,10 @@ package struct Layer2Ownership: Sendable {
 
   package let policy: Layer2Policy
   /// The last decision about each existing Service.
-  package internal(set) var outcomes: [NamespacedName: Outcome] = [:]
+  var outcomes: CompactDictionary<NamespacedName, Outcome> = [:]
   var announcementTable = Layer2AnnouncementTable()
   /// The addresses that this node answers for, by Service, as last returned in a ``Change``.
-  var activeAddresses: [NamespacedName: [IPAddress]] = [:]
+  var activeAddresses: CompactDictionary<NamespacedName, [IPAddress]> = [:]
 
   var electionCache = ElectionCache()
   /// The address owners of the Services that use recorded ownership.
@@ -47,9 +48,9 @@ package struct Layer2Ownership: Sendable {
   var splitBrainResolver = SplitBrainResolver()
   var duplicateDetector = DuplicateAddressDetector()
   /// The addresses for which this node answers on behalf of other nodes, by Service.
-  var proxiedAddresses: [NamespacedName: [IPAddress: ProxiedAddress]] = [:]
+  var proxiedAddresses: CompactDictionary<NamespacedName, [IPAddress: ProxiedAddress]> = [:]
   /// The number of Services in `proxiedAddresses` that use each address.
-  var proxyCounts: [IPAddress: Int] = [:]
+  var proxyCounts: CompactDictionary<IPAddress, Int> = [:]
   /// The Services whose elected node has a speaker that is starting or restarting.
   var servicesInTransition: Set<NamespacedName> = []
   /// The addresses that are waiting for their next owner during shutdown, or nil if shutdown has not begun.
@@ -151,6 +152,8 @@ package struct Layer2Ownership: Sendable {
     }
 
     let togglesOwnerRecording = recordOwnership(outcome, of: snapshot)
+    servicesWithRecordedOwners.shrinkIfSparse()
+    servicesInTransition.shrinkIfSparse()
     outcomes[key] = snapshot.info == nil ? nil : outcome
     let changes = announcementTable.set(outcome.announcement, for: key)
     var commands = changes.map { command(for: $0, outcome, now: now) }
@@ -158,9 +161,10 @@ package struct Layer2Ownership: Sendable {
     commands += updateProxiedAddresses(proxied ?? [:], for: key, cluster)
 
     let previousAddresses = addresses(of: key)
-    let active = (outcome.announcement?.addresses ?? []).filter {
-      !duplicateDetector.probingAddresses.contains($0)
-    }
+    var active = outcome.announcement?.addresses ?? []
+    let isProbing = { [probing = duplicateDetector.probingAddresses] in probing.contains($0) }
+    // Unless it has to change, the array shares its storage with the announcement.
+    if active.contains(where: isProbing) { active.removeAll(where: isProbing) }
     activeAddresses[key] = active.isEmpty ? nil : active
     return Change(
       commands: commands, outcome: outcome, previousOutcome: previous,

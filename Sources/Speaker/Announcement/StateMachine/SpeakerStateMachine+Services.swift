@@ -1,4 +1,5 @@
 import ClusterConfiguration
+import CompactCollections
 package import KubernetesAPI
 import Layer2
 package import NetworkAddresses
@@ -14,7 +15,7 @@ extension SpeakerStateMachine {
   /// Returns a Service as the policies see it.
   package func snapshot(of key: NamespacedName) -> ServiceSnapshot {
     func servicesWithAddress(_ address: IPAddress) -> [ServiceInfo] {
-      servicesByAddress[address, default: []].compactMap { services[$0]?.info }
+      servicesByAddress[address].compactMap { services[$0]?.info }
     }
     let record = services[key]
     var snapshot = ServiceSnapshot(
@@ -29,7 +30,7 @@ extension SpeakerStateMachine {
   /// Returns the Services whose announcement depends on the endpoints of a Service, because of ``SharingRanks``.
   package func servicesRanked(with key: NamespacedName) -> [NamespacedName] {
     (services[key]?.info.addresses ?? []).filter { sharingRanks[$0] != nil }
-      .flatMap { servicesByAddress[$0, default: []] }
+      .flatMap { servicesByAddress[$0] }
   }
 
   /// Returns whether this node announces a Service over any protocol.
@@ -38,7 +39,7 @@ extension SpeakerStateMachine {
   }
 
   /// Returns whether any Service has an address.
-  package func isAssigned(_ address: IPAddress) -> Bool { servicesByAddress[address] != nil }
+  package func isAssigned(_ address: IPAddress) -> Bool { !servicesByAddress[address].isEmpty }
 
   mutating func setService(
     _ key: NamespacedName, _ info: ServiceInfo?, _ endpoints: UsableEndpoints,
@@ -53,10 +54,9 @@ extension SpeakerStateMachine {
       if !isSameService || hasNewAddress { gracePeriods[key] = nil }
     }
     for address in old?.info.addresses ?? [] {
-      servicesByAddress[address]?.removeAll { $0 == key }
-      if servicesByAddress[address] == [] { servicesByAddress[address] = nil }
+      servicesByAddress.remove(key, forKey: address)
     }
-    for address in info?.addresses ?? [] { servicesByAddress[address, default: []].append(key) }
+    for address in info?.addresses ?? [] { servicesByAddress.insert(key, forKey: address) }
 
     // Another load balancer may use the same addresses on a different network.
     func handledAddresses(_ info: ServiceInfo?) -> [IPAddress] {
@@ -74,7 +74,7 @@ extension SpeakerStateMachine {
     // A Service of another class is announced only while no other Service has its address.
     for address in (old?.info.addresses ?? []) + (info?.addresses ?? []) {
       dirtyServices.formUnion(
-        servicesByAddress[address, default: []].filter {
+        servicesByAddress[address].filter {
           services[$0]?.info.loadBalancerClass != settings.loadBalancerClass
         })
       updateSharingRanks(of: address)
@@ -86,7 +86,7 @@ extension SpeakerStateMachine {
 
   /// Ranks the nodes for an address again. If the ranks have changed, all of its Services are reconciled.
   private mutating func updateSharingRanks(of address: IPAddress) {
-    let keys = servicesByAddress[address, default: []]
+    let keys = servicesByAddress[address]
     guard keys.count > 1 || sharingRanks[address] != nil else { return }
     let ranks = SharingRanks(
       of: address,
@@ -150,8 +150,7 @@ extension SpeakerStateMachine {
   /// Repeats the announcements of some addresses, except for those that may have a new recorded owner.
   mutating func reannounce(_ addresses: [IPAddress]) {
     for address in addresses
-    where !servicesByAddress[address, default: []].contains(where: layer2.owners.hasOutdatedRecords)
-    {
+    where !servicesByAddress[address].contains(where: layer2.owners.hasOutdatedRecords) {
       effects.append(.layer2(.reannounce(address)))
     }
   }

@@ -1,4 +1,5 @@
 package import BGP
+import CompactCollections
 package import KubernetesAPI
 
 /// Decides what happens to this node's addresses and routes when the process is told to exit.

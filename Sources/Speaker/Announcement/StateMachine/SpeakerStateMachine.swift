@@ -1,5 +1,6 @@
 package import BGP
 package import ClusterConfiguration
+import CompactCollections
 package import KubernetesAPI
 package import Layer2
 package import MetalLBAPI
@@ -77,15 +78,16 @@ package struct SpeakerStateMachine: Sendable {
     case leftGossip
   }
 
+  /// A pass over all Services returns several effects for each, so the large cases are indirect.
   package enum Effect: Sendable {
     case layer2(Layer2Ownership.Command)
     case setPeers(Layer2Peers)
     /// Replace the routes of a Service.
     case setRoutes(NamespacedName, [RouteAnnouncement])
     /// The layer 2 decision about a Service has changed.
-    case layer2Changed(NamespacedName, Layer2Ownership.Change)
+    indirect case layer2Changed(NamespacedName, Layer2Ownership.Change)
     /// The BGP decision about a Service has changed.
-    case bgpChanged(NamespacedName, BGPAnnouncementTracker.Change)
+    indirect case bgpChanged(NamespacedName, BGPAnnouncementTracker.Change)
     /// The routes of all Services have been set, so routers may discard stale ones.
     case completeInitialRoutes
     /// The result of ``Layer2Ownership/desiredStatus(of:exists:now:)`` may have changed.
@@ -94,7 +96,7 @@ package struct SpeakerStateMachine: Sendable {
     case publish([UInt8])
     case setFailureDetection(FailureDetection)
     /// Send a probe, and reply with ``Input/probeResult(_:_:)``.
-    case probe(Probe)
+    indirect case probe(Probe)
     /// Read kube-proxy's state, and reply with ``Input/proxyStatus(_:wallTime:)``.
     case readProxyStatus
     case wake(at: ContinuousClock.Instant)
@@ -102,7 +104,7 @@ package struct SpeakerStateMachine: Sendable {
     case nodesChanged(affectsCandidates: Bool)
     /// This speaker's probes show that a node whose speaker is down does not serve traffic.
     case nodeFailed(String)
-    case conflict(Layer2Ownership.ConflictEvent, services: [NamespacedName])
+    indirect case conflict(Layer2Ownership.ConflictEvent, services: [NamespacedName])
     /// No Service has the address anymore, so its counters can be removed.
     case addressReleased(IPAddress)
     /// Not all of this node's interfaces fit in the gossip metadata.
@@ -159,8 +161,8 @@ package struct SpeakerStateMachine: Sendable {
   var syncGate: KubeProxySyncGate
   var shutdown: Shutdown?
   var gracePeriods: [NamespacedName: GracePeriod] = [:]
-  var services: [NamespacedName: ServiceRecord] = [:]
-  var servicesByAddress: [IPAddress: [NamespacedName]] = [:]
+  var services: CompactDictionary<NamespacedName, ServiceRecord> = [:]
+  var servicesByAddress = CompactMultimap<IPAddress, NamespacedName>()
   var sharingRanks: [IPAddress: SharingRanks] = [:]
   /// The Services to reconcile before the current input has been handled.
   var dirtyServices: Set<NamespacedName> = []
@@ -169,7 +171,7 @@ package struct SpeakerStateMachine: Sendable {
   var needsFullPass = false
   private var hasMembership = false
   private var hasCompletedRoutes = false
-  var timers: [Timer: ContinuousClock.Instant] = [:]
+  var timers: CompactDictionary<Timer, ContinuousClock.Instant> = [:]
   private var wakeTime: ContinuousClock.Instant?
   /// The time since which each of ``NodeTable/silentNodes`` has been silent.
   private var silenceStartTimes: [String: ContinuousClock.Instant] = [:]

@@ -1,4 +1,5 @@
 import Announcement
+import CompactCollections
 import KubernetesAPI
 
 /// Decides when to check which peers have received each Service's routes. Querying the backend about thousands of
@@ -13,7 +14,7 @@ struct AdvertisedPeersSchedule {
   /// The Services that have changed since the last check.
   private var changedServices: Set<NamespacedName> = []
   /// The time of each Service's latest route change, kept until the change is assumed to have reached all peers.
-  private var undeliveredChanges: [NamespacedName: ContinuousClock.Instant] = [:]
+  private var undeliveredChanges: CompactDictionary<NamespacedName, ContinuousClock.Instant> = [:]
   /// The time at which to check all Services.
   private var nextFullCheckTime: ContinuousClock.Instant?
 

@@ -9,7 +9,7 @@ import NetworkAddresses
 /// Writes the logs, Kubernetes events and metrics for BGP announcements and sessions.
 struct BGPEventRecorder: Sendable {
   let announcementRecorder: AnnouncementEventRecorder
-  let services: Store<KubernetesAPI.Service>
+  let services: Store<CachedService>
 
   /// Records a change in a Service's announcement.
   func record(_ change: BGPAnnouncementTracker.Change, of name: NamespacedName) {

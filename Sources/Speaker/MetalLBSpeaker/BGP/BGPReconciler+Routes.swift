@@ -1,5 +1,6 @@
 import Announcement
 import BGP
+import CompactCollections
 import KubernetesAPI
 import NetworkAddresses
 import Synchronization
@@ -10,6 +11,7 @@ extension BGPReconciler {
     state.withLock { state in
       if change.addresses.isEmpty {
         state.servicesAwaitingNodeAssignedEvent.remove(name)
+        state.servicesAwaitingNodeAssignedEvent.shrinkIfSparse()
       } else if case .announced = change.outcome, change.addresses != change.previousAddresses {
         state.servicesAwaitingNodeAssignedEvent.insert(name)
       }

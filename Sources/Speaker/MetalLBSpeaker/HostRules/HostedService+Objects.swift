@@ -11,26 +11,21 @@ extension HostedService {
   ///   - isAnnounced: Whether this node announces the Service.
   ///   - node: The name of this node.
   init?(
-    _ service: KubernetesAPI.Service, _ snapshot: ServiceSnapshot, isAnnounced: Bool, node: String
+    _ service: CachedService, _ snapshot: ServiceSnapshot, isAnnounced: Bool, node: String
   ) {
-    guard let info = snapshot.info, let spec = service.spec else { return nil }
-    let external = (spec.externalIPs ?? []).prefix(KubernetesAPI.Service.maximumExternalIPs)
+    guard let info = snapshot.info else { return nil }
+    let external = service.externalIPs.prefix(KubernetesAPI.Service.maximumExternalIPs)
       .compactMap { IPAddress($0)?.unmapped }
     let addresses = Set(info.addresses + external)
     guard !addresses.isEmpty else { return nil }
-    let ports = (spec.ports ?? []).compactMap { port in
-      HostPort.Transport(port.effectiveProtocol).flatMap { transport in
-        UInt16(exactly: port.port).map { HostPort(transport, $0) }
-      }
-    }
-    let ranges = (spec.loadBalancerSourceRanges ?? []).map { CIDRBlock($0.trimmed) }
+    let ranges = service.info.ports.sourceRanges.map { CIDRBlock($0.trimmed) }
     // A range that cannot be parsed allows no clients.
     let sources = Set(ranges.map { $0 ?? Self.unmatchableRange })
     self.init(
       addresses: addresses,
       announcedAddresses: isAnnounced
         ? Set((try? snapshot.eligibility.get())?.addresses ?? []) : [],
-      ports: Set(ports), sourceRanges: sources, hasEndpoints: snapshot.endpoints.hasAny,
+      ports: Set(service.hostPorts), sourceRanges: sources, hasEndpoints: snapshot.endpoints.hasAny,
       hasUsableEndpoint: snapshot.hasEndpoint(reachableFrom: node))
   }
 

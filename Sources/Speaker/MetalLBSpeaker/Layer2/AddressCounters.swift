@@ -1,3 +1,4 @@
+import CompactCollections
 import CoreMetrics
 import NetworkAddresses
 import Synchronization
@@ -6,7 +7,7 @@ import Synchronization
 final class AddressCounters: Sendable {
   private let factory: any MetricsFactory
   private let isAssigned: @Sendable (IPAddress) -> Bool
-  private let counters = Mutex<[IPAddress: [any CounterHandler]]>([:])
+  private let counters = Mutex<CompactDictionary<IPAddress, [any CounterHandler]>>([:])
 
   init(factory: any MetricsFactory, isAssigned: @escaping @Sendable (IPAddress) -> Bool) {
     self.factory = factory

@@ -14,7 +14,7 @@ struct Layer2EventRecorder: Sendable {
   let addressCounters: AddressCounters
   /// The recorder for the logs, events and metrics that are common to all protocols.
   let announcementRecorder: AnnouncementEventRecorder
-  private let services: Store<KubernetesAPI.Service>
+  private let services: Store<CachedService>
   private let failoverTimer: Metrics.Timer
 
   init(
@@ -111,7 +111,7 @@ struct Layer2EventRecorder: Sendable {
     AnnouncementEvent.sourcePhrase(node: node, protocolName: announcementRecorder.protocolName)
   }
 
-  private func record(_ missingInterfaces: MissingInterfaces, on service: KubernetesAPI.Service?) {
+  private func record(_ missingInterfaces: MissingInterfaces, on service: CachedService?) {
     let addresses = missingInterfaces.addresses.map(\.description).joined(separator: ", ")
     announcementRecorder.record(
       .warning, .announceFailed,

@@ -1,4 +1,5 @@
 import Announcement
+import CompactCollections
 import ControllerRuntime
 import KubernetesAPI
 import Layer2
@@ -51,13 +52,12 @@ extension Layer2Reconciler {
       return .requeue(after: Self.kernelPollInterval)
     }
     let kernel = backend.kernelAddresses
-    for service in informers.services.store.values
-    where service.spec?.type == .loadBalancer
-      && service.spec?.loadBalancerClass == informers.handledLoadBalancerClass
+    for service in informers.services.store.snapshot.values.map(\.info)
+    where service.isLoadBalancer && service.loadBalancerClass == informers.handledLoadBalancerClass
     {
-      for address in service.ingressIPs.compactMap({ IPAddress($0)?.unmapped }) {
+      for address in service.addresses {
         guard let exposure = kernel.arpExposure(of: address) else { continue }
-        events.record(exposure, of: address, service: service.namespacedName, on: object)
+        events.record(exposure, of: address, service: service.key, on: object)
         return .done
       }
     }
