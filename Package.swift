@@ -446,7 +446,7 @@ let groups: [[Target]] = [
         [
           "ErrorText", "NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI",
           "LegacyConfiguration", "OperatorRendering", "KubernetesClient",
-          "ClusterInspection", "CProcess", "Cryptography", argumentParser,
+          "ClusterInspection", "CProcess", "Cryptography", argumentParser, nioCore,
         ]),
       .executableTarget(
         name: "kubectl-metallb", dependencies: ["KubectlPlugin"], swiftSettings: settings),

@@ -43,8 +43,11 @@ class Comparison:
         """Calls `measure` with each path in turn. It returns a dictionary from the titles of rows to values."""
         for name in list(self.paths if names is None else names) * rounds:
             for row, value in measure(self.paths[name]).items():
-                print(f"{name}: {row}: {value:.2f}", file=sys.stderr, flush=True)
-                self.rows.setdefault(row, {}).setdefault(name, []).append(value)
+                self.add(name, row, value)
+
+    def add(self, name, row, value):
+        print(f"{name}: {row}: {value:.2f}", file=sys.stderr, flush=True)
+        self.rows.setdefault(row, {}).setdefault(name, []).append(value)
 
     def print_table(self, title):
         """Prints the median of each result."""

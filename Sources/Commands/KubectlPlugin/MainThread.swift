@@ -1,5 +1,6 @@
 internal import CProcess
 internal import Cryptography
+internal import NIOCore
 internal import OperatorRendering
 
 #if canImport(Glibc)
@@ -14,6 +15,9 @@ package enum MainThread {
     process_report_crashes(ProductVersion.current)
     process_use_builtin_name_services()
     LibCrypto.ignoreHostConfiguration()
+    // By default, each of these pools has a thread for every core of the node.
+    NIOSingletons.groupLoopCountSuggestion = 1
+    NIOSingletons.blockingPoolThreadCountSuggestion = 2
     Task.detached {
       await body()
       exit(0)

@@ -34,7 +34,7 @@ struct RenderWorkloadsCommand: ParsableCommand {
     }
     let backend = BGPBackend.effective(for: metalLB, environment: environment, speaker: nil)
     for warning in MetalLBValidation.warnings(about: metalLB, backend: backend) {
-      writeToStandardError("warning: \(warning)")
+      writeToStandardError("warning: \(warning.message)")
     }
     let ports =
       installation.apiServerPorts.isEmpty

@@ -1,9 +1,6 @@
 import ErrorText
-import Glibc
-import KubectlPlugin
 import KubernetesAPI
 import Logging
-import Synchronization
 import Timekeeping
 
 /// Writes each log entry as a JSON object on its own line, to standard output. The keys are `ts` (RFC 3339,
@@ -12,9 +9,6 @@ struct JSONLogHandler: LogHandler {
   var metadata: Logger.Metadata = [:]
   var metadataProvider: Logger.MetadataProvider?
   var logLevel: Logger.Level
-
-  /// Prevents lines from interleaving when several threads log concurrently.
-  private static let outputLock = Mutex(())
 
   subscript(metadataKey key: String) -> Logger.Metadata.Value? {
     get { metadata[key] }
@@ -34,7 +28,7 @@ struct JSONLogHandler: LogHandler {
     if let error = event.error { line["error"] = .string(error.plainText) }
     var bytes = JSONValue.object(line).jsonBytes
     bytes.append(UInt8(ascii: "\n"))
-    Self.outputLock.withLock { _ in writeAll(bytes, to: STDOUT_FILENO) }
+    LogOutput.write(bytes)
   }
 
   private static func json(_ value: Logger.MetadataValue) -> JSONValue {

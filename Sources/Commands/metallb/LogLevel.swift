@@ -1,4 +1,5 @@
 import ArgumentParser
+import Glibc
 import Logging
 import OperatorRendering
 
@@ -27,6 +28,7 @@ enum LogLevel: String, ExpressibleByArgument, CaseIterable {
         JSONLogHandler(logLevel: level)
       }
     }
+    atexit { LogOutput.flush() }
     let logger = Logger(label: label)
     logger.info(
       "starting", metadata: ["component": "\(label)", "version": "\(ProductVersion.current)"])

@@ -1,9 +1,12 @@
 import ArgumentParser
+import CProcess
 import ClusterConfiguration
+import Glibc
 import HTTPServing
 import HostRules
 import KubernetesClient
 import LegacyConfiguration
+import Logging
 import MetalLBAPI
 import MetalLBSpeaker
 import OperatorRendering
@@ -86,6 +89,7 @@ struct SpeakerCommand: AsyncParsableCommand {
   func run() async throws {
     let logger = process.logLevel.startLogging(label: "metallb-speaker")
     ignoredFlags.logWarnings(to: logger)
+    lockTimeCriticalPages(logger: logger)
     let client = try makeClient(component: "speaker", kubeconfig: process.kubeconfig)
     var options = SpeakerOptions(
       namespace: effectiveNamespace(namespace, client: client), nodeName: nodeName)
@@ -122,6 +126,16 @@ struct SpeakerCommand: AsyncParsableCommand {
       watchdog: speaker.watchdog, registry: registry, client: client, logger: logger,
       reportMetricsFailure: speaker.reportMetricsFailure)
     try await runUntilSignaled(endpoints + [speaker], gracePeriod: .seconds(25), logger: logger)
+  }
+
+  private func lockTimeCriticalPages(logger: Logger) {
+    let code = process_lock_time_critical_pages()
+    guard code != 0 else { return }
+    logger.info(
+      """
+      cannot lock the speaker's code in memory, so a slow disk can delay BFD, gossip and ARP; \
+      raise the container runtime's limit on locked memory to 8 MiB
+      """, metadata: ["error": "\(String(cString: strerror(code)))"])
   }
 
   private func state(of variable: String) -> FeatureState {

@@ -60,6 +60,8 @@ package enum MetalLBReason: String, Sendable, Hashable, CaseIterable {
   case hostRulesOff = "HostRulesOff"
   /// A field of the MetalLB resource has no effect, typically because it belongs to another BGP backend.
   case ignoredField = "IgnoredField"
+  /// A memory limit in the MetalLB resource is below the smallest one that was tested.
+  case lowMemoryLimit = "LowMemoryLimit"
 }
 
 /// A reason for the conditions of a configuration resource. The conditions can also have a `FieldError` reason.

@@ -54,7 +54,7 @@ package struct OperatorWebhooks: Sendable {
       warnings.append(
         "this MetalLB resource will be ignored: metadata.name must be \(MetalLB.singletonName)")
     } else if let backend = try? await backend(for: metalLB) {
-      warnings += MetalLBValidation.warnings(about: metalLB, backend: backend)
+      warnings += MetalLBValidation.warnings(about: metalLB, backend: backend).map(\.message)
     }
     return .allowed(warnings: warnings)
   }

@@ -133,3 +133,22 @@ def test_neither_a_slow_api_server_nor_the_lowest_cpu_limit_fails_the_liveness_p
     assert restarts() == before
     for pod in lab.api.list("Pod", NAMESPACE):
         assert "has made no progress" not in run(f"kubectl -n {NAMESPACE} logs {pod['metadata']['name']}")
+
+
+@on_release_lab
+def test_the_smallest_limits_of_the_sizing_page_work_under_a_kubelet(lab, installation):
+    limits = {"speakerConfig": "24Mi", "controllerConfig": "32Mi"}
+    lab.api.patch(
+        "MetalLB", "metallb", spec={name: {"resources": {"limits": {"memory": limit}}} for name, limit in limits.items()}
+    )
+    installation.wait_until_available()
+    assert condition(lab.api.get("MetalLB", "metallb"), "PlatformSupported")["reason"] != "LowMemoryLimit"
+    installation.serve()
+    for pod in installation.speakers():
+        [pid] = lab.pod_processes(pod)
+        assert re.search(r"VmLck:\s+[1-9]", run(f"cat /proc/{pid}/status"))
+    assert {
+        status["restartCount"] for pod in lab.api.list("Pod", NAMESPACE) for status in pod["status"]["containerStatuses"]
+    } == {0}
+    lab.api.patch("MetalLB", "metallb", spec={"speakerConfig": {"resources": {"limits": {"memory": "23Mi"}}}})
+    lab.api.wait_for_event("LowMemoryLimit", "at least 24Mi")

@@ -131,9 +131,9 @@ class SpeakerNetwork:
         url = f"https://{node_address(node)}:{METRICS_PORT}/metrics"
         return run(["curl", "-fsSk", "--compressed", "--max-time", 10, "--header", "Authorization: Bearer admin", url])
 
-    def probe(self, node, path):
-        """Requests /healthz or /readyz with the kubelet's default timeout. Raises CommandError if that fails."""
-        return on(f"n{node}", f"curl -fsS --max-time 1 --write-out %{{http_code}} http://127.0.0.1:17472{path}")
+    def probe(self, node, path, timeout=1):
+        """Requests /healthz or /readyz, by default with the kubelet's timeout. Raises CommandError if that fails."""
+        return on(f"n{node}", f"curl -fsS --max-time {timeout} --write-out %{{http_code}} http://127.0.0.1:17472{path}")
 
     @contextlib.contextmanager
     def router(self, bfd_interval=None):
@@ -161,3 +161,47 @@ class SpeakerNetwork:
 
     def is_bfd_up(self):
         return " Up " in self.plane.birdc("show bfd sessions")
+
+
+class SmallCluster(contextlib.ExitStack):
+    """Ten Services, a router, and speakers on nodes 2 and 3. The caller starts the speaker on node 1, which peers with the router."""
+
+    def __init__(self, network, path, bfd_interval=None):
+        super().__init__()
+        self.network = network
+        self.has_bfd = bool(bfd_interval)
+        self.addresses = network.create_services(range(10))
+        self.bird = self.enter_context(network.router(bfd_interval))
+        self.others = [self.enter_context(network.start_speaker(path, node)) for node in (2, 3)]
+
+    def wait_for_speaker(self, speaker, timeout=120):
+        def is_announcing():
+            speaker.require_running()
+            has_sessions = self.network.has_routes(len(self.addresses)) and (not self.has_bfd or self.network.is_bfd_up())
+            return has_sessions and self.replies_to_arp()
+
+        wait_until(is_announcing, "node 1 announces with BGP and on layer 2", timeout)
+
+    def replies_to_arp(self):
+        return {1} in find_owners(self.addresses).values()
+
+    def exercise(self, timeout=5):
+        """Requires the speaker to follow a new Service in time, and to respond to the kubelet, Prometheus and a client."""
+        count = len(self.addresses)
+        self.network.create_services([count])
+        try:
+            wait_until(lambda: self.network.has_routes(count + 1), "a new Service is advertised", timeout)
+            self.network.probe(1, "/healthz", timeout / 5)
+            self.network.metrics(1)
+        finally:
+            self.network.delete_services([count])
+        wait_until(lambda: self.network.has_routes(count), "the Service is withdrawn", timeout)
+        assert self.replies_to_arp()
+
+    def drops_bfd_after_eviction(self, node):
+        """Evicts the page cache of a SmallNode, and returns whether the router declares the speaker down."""
+        self.bird.read()
+        node.evict_page_cache()
+        for _ in range(5):
+            find_owners(self.addresses)
+        return any("from Up to Down" in line for line in self.bird.read())

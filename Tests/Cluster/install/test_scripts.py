@@ -47,7 +47,8 @@ class Workstation:
         run(["cp", "-r", "--parents", "hack", "LICENSE", "docs/requirements.txt", directory])
         (directory / "bin").mkdir()
         (directory / "bin/python3").symlink_to(os.path.realpath(sys.executable))
-        for name in "awk bash cat clang cmp dirname env grep id mkdir mktemp ps rm sed sort stat swift tee uname unshare".split():
+        tools = "awk bash cat clang cmp dirname env grep gzip id mkdir mktemp ps rm sed sort stat swift tee uname unshare"
+        for name in tools.split():
             (directory / "bin" / name).symlink_to(shutil.which(name))
 
     def fake(self, programs):

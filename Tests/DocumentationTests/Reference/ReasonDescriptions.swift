@@ -458,6 +458,11 @@ enum ReasonDescriptions {
         .platformSupported,
         "The namespace does not allow the system-critical priority classes, so the Pods run without a priority class and without CPU and memory requests."
       )
+    case .lowMemoryLimit:
+      (
+        .platformSupported,
+        "The memory limit of the speakers or the controller is below the smallest limit that was tested."
+      )
     case .ignoredField:
       (
         .platformSupported,

@@ -237,7 +237,8 @@ import Testing
   @Test func `General advice does not hide an ignored field`() {
     var info = PlatformInfo()
     info.add(Self.node(providerID: "openstack:///x"))
-    let support = PlatformSupport(info, fieldWarnings: ["spec.image has no effect"])
+    let support = PlatformSupport(
+      info, fieldWarnings: [.init(reason: .ignoredField, message: "spec.image has no effect")])
     #expect(support.status == .supported && support.reason == .ignoredField)
     #expect(support.message.hasPrefix("spec.image has no effect; 1 node is on OpenStack"))
   }

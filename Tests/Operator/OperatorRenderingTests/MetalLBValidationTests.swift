@@ -14,6 +14,25 @@ import Testing
       .map(\.field)
   }
 
+  @Test(
+    arguments: [
+      ("16Mi", ["speakerConfig", "controllerConfig"]),
+      ("128m", ["speakerConfig", "controllerConfig"]),
+      (24_000_000, ["speakerConfig", "controllerConfig"]), ("24Mi", ["controllerConfig"]),
+      ("32Mi", []), ("0", []),
+    ] as [(JSONValue, [String])])
+  func `Warns about a memory limit below the tested ones`(limit: JSONValue, fields: [String]) {
+    var spec = MetalLB.Spec()
+    spec.speakerConfig = .init()
+    spec.speakerConfig?.resources = ["limits": ["memory": limit]]
+    spec.controllerConfig = spec.speakerConfig
+    var metalLB = MetalLB(metadata: ObjectMeta(name: MetalLB.singletonName))
+    metalLB.spec = spec
+    let warnings = MetalLBValidation.warnings(about: metalLB, backend: .native)
+    #expect(warnings.map { String($0.message.split(separator: ".")[1]) } == fields)
+    #expect(warnings.allSatisfy { $0.reason == .lowMemoryLimit })
+  }
+
   @Test func `Validation messages match the golden file`() throws {
     let affinity: JSONValue = [
       "podAffinity": [

@@ -76,7 +76,7 @@ import Testing
       metalLB: metalLB, environment: environment, platform: .kubernetes, backend: effective)
     return Outcome(
       output: [try Workloads.render(input)],
-      warnings: MetalLBValidation.warnings(about: metalLB, backend: effective),
+      warnings: MetalLBValidation.warnings(about: metalLB, backend: effective).map(\.message),
       errors: MetalLBValidation.problems(in: spec, environment: environment).map(\.description))
   }
 

@@ -23,3 +23,7 @@ void process_report_crashes(const char *version);
 /// Writes the container's termination message, which the kubelet copies into the Pod's status.
 /// Does nothing outside a container, where the file does not exist. Safe in a signal handler.
 void process_write_termination_message(const char *message);
+
+/// Keeps the parts of a release binary in memory that the threads for BFD, gossip and layer 2 use, so that these threads do not
+/// wait for the disk after the kernel has evicted the page cache. Needs no capability. Returns 0, or the error number of mlock(2).
+int process_lock_time_critical_pages(void);

@@ -7,7 +7,7 @@ extension InstallationPlan {
   /// Sets the conditions of the MetalLB resource.
   mutating func report(
     _ metalLB: MetalLB, rollout: RolloutState? = nil, problem: MetalLBConditions.Problem?,
-    fieldWarnings: [String] = []
+    fieldWarnings: [MetalLBValidation.Warning] = []
   ) {
     let reports = snapshot.speakerReports
     conditions = MetalLBConditions(

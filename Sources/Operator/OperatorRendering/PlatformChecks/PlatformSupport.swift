@@ -38,12 +38,13 @@ extension PlatformSupport {
   ///   - hostRulesFailures: The reasons why nodes cannot use nftables rules. Ignored unless an extension needs such
   ///     rules.
   ///   - contestedServices: The Services whose status another controller keeps overwriting.
-  ///   - fieldWarnings: The warnings about fields of the MetalLB resource that have no effect.
+  ///   - fieldWarnings: The warnings about fields of the MetalLB resource.
   package init(
     _ platformInfo: PlatformInfo, loadBalancerClass: String? = nil,
     rejections: [String: String] = [:],
     extensions: MetalLB.Extensions? = nil, hostRulesFailures: [String] = [],
-    contestedServices: [ConfigurationState.ContestedService] = [], fieldWarnings: [String] = []
+    contestedServices: [ConfigurationState.ContestedService] = [],
+    fieldWarnings: [MetalLBValidation.Warning] = []
   ) {
     var platformInfo = platformInfo
     // Only layer 2 mode needs strict ARP.
@@ -54,7 +55,7 @@ extension PlatformSupport {
       + Self.hostRulesFindings(failures: hostRulesFailures, extensions: extensions)
       + (contestedServices.isEmpty ? [] : [Self.statusConflictFinding(contestedServices)])
     findings += fieldWarnings.map {
-      Finding(status: .supported, reason: .ignoredField, message: $0)
+      Finding(status: .supported, reason: $0.reason, message: $0.message)
     }
     // General advice comes last, because its reason causes no event and would hide the other findings.
     let advice = findings.filter { $0.reason == .supportedWithAdvice }

@@ -1,0 +1,75 @@
+"""A speaker works with little memory, a slow disk, a log that nobody reads, and hundreds of cores."""
+
+import fcntl
+import json
+import os
+
+import pytest
+
+from harness import BINARIES, RELEASE_BINARIES
+from harness.commands import Background
+from harness.limits import SmallNode, disk_waits, many_cores
+from harness.speakers import SmallCluster, SpeakerNetwork, create_configuration, process_status
+
+DEBUG = BINARIES / "metallb"
+RELEASE = RELEASE_BINARIES / "metallb"
+pytestmark = pytest.mark.control_plane(lan="198.51.100.1/24")
+
+
+@pytest.fixture
+def network(control_plane):
+    create_configuration(control_plane)
+    network = SpeakerNetwork(control_plane)
+    network.create_nodes([1, 2, 3])
+    return network
+
+
+@pytest.mark.ci
+def test_a_speaker_keeps_working_while_nobody_reads_its_log(network, tmp_path):
+    os.mkfifo(pipe := tmp_path / "log")
+    with open(pipe, "r+b", buffering=0) as stalled_reader, SmallCluster(network, DEBUG) as cluster:
+        stalled_reader.write(b"\n" * fcntl.fcntl(stalled_reader, fcntl.F_GETPIPE_SZ))
+        # At this level, the threads for ARP and gossip also log.
+        with network.start_speaker(DEBUG, 1, ["--log-level=debug"], ["sh", "-c", f'exec "$@" >{pipe}', "sh"]) as speaker:
+            cluster.wait_for_speaker(speaker, timeout=60)
+            with Background(["cat", pipe]) as reader:
+                assert speaker.stop() == 0
+                reader.wait_for_output("withdrew all announcements")
+                messages = [json.loads(line)["msg"] for line in reader.read() if line]
+    assert messages[0] == "starting"
+    assert "member joined" in messages
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("locked_bytes", [8 << 20, 64 << 10])
+def test_a_speaker_works_in_24_mebibytes_whether_or_not_it_may_lock_pages(network, locked_bytes):
+    with SmallCluster(network, RELEASE, bfd_interval=300) as cluster, SmallNode(RELEASE, 24, locked_bytes=locked_bytes) as node:
+        with network.start_speaker(node.path, 1, wrapper=node.wrapper) as speaker:
+            cluster.wait_for_speaker(speaker, timeout=30)
+            for _ in range(10):
+                cluster.exercise()
+            assert "from Up to Down" not in cluster.bird.output
+            assert ("cannot lock" in speaker.output) == (locked_bytes < 8 << 20)
+
+
+@pytest.mark.release
+def test_bfd_gossip_and_arp_do_not_wait_for_the_disk(network):
+    with SmallCluster(network, RELEASE, bfd_interval=300) as cluster, SmallNode(RELEASE, 64, disk_megabytes_per_second=5) as node:
+        with network.start_speaker(node.path, 1, wrapper=node.wrapper) as speaker:
+            cluster.wait_for_speaker(speaker)
+            before = disk_waits(speaker)
+            assert [cluster.drops_bfd_after_eviction(node) for _ in range(5)] == [False] * 5
+            waiting = {name for name, count in disk_waits(speaker).items() if count > before.get(name, 0)}
+            assert waiting, "no pages were evicted"
+            time_critical = {"bfd", "gossip", "layer2"}
+            assert time_critical <= before.keys() - waiting, "the function order may be stale: run hack/bench function-order"
+
+
+@pytest.mark.release
+def test_a_speaker_has_few_threads_on_384_cores(network):
+    with SmallCluster(network, RELEASE, bfd_interval=300) as cluster:
+        with network.start_speaker(RELEASE, 1, wrapper=many_cores(384)) as speaker:
+            cluster.wait_for_speaker(speaker)
+            cluster.exercise()
+            assert process_status(speaker, "Threads") <= 32
+            assert len(os.listdir(f"/proc/{speaker.pid}/fd")) <= 100
