@@ -16,7 +16,16 @@ from harness import NAMESPACE
 from harness.api import ingress_addresses, metallb_object, new_object
 from harness.commands import CommandError, run
 from harness.limits import SmallNode, many_cores
-from harness.speakers import POOL, SmallCluster, SpeakerNetwork, component_environment, node_address, process_status
+from harness.speakers import (
+    METRICS_PORT,
+    POOL,
+    SmallCluster,
+    SpeakerNetwork,
+    component_environment,
+    descriptor_count,
+    node_address,
+    process_status,
+)
 from harness.waiting import wait_until
 
 LIMITS = [16, 20, 24, 32, 40, 50, 64, 80, 100, 128, 160, 200, 256]
@@ -71,7 +80,9 @@ def controller_limit(network, path):
     environment = component_environment("controller", node_address(1), has_gossip=False)
 
     def start(node):
-        return network.start(node.path, "controller", 1, ["--webhook-mode=disabled", "--port=7472"], environment, node.wrapper)
+        return network.start(
+            node.path, "controller", 1, ["--webhook-mode=disabled", f"--port={METRICS_PORT}"], environment, node.wrapper
+        )
 
     def check(_):
         for timeout in STARTUP_TIMEOUT, 5, 5, 5, 5:
@@ -99,8 +110,10 @@ def threads(network, path):
     with SmallCluster(network, path) as cluster, network.start_speaker(path, 1, wrapper=many_cores(384)) as speaker:
         cluster.wait_for_speaker(speaker)
         wait_for_metrics(network)
-        descriptors = os.listdir(f"/proc/{speaker.pid}/fd")
-        return {"384 cores: threads": process_status(speaker, "Threads"), "384 cores: file descriptors": len(descriptors)}
+        return {
+            "384 cores: threads": process_status(speaker, "Threads"),
+            "384 cores: file descriptors": descriptor_count(speaker),
+        }
 
 
 def measure_nodes(comparison):

@@ -1,7 +1,6 @@
 """Creates and deletes objects with unique names, and fails unless the resource usage of every process reaches a plateau."""
 
 import argparse
-import os
 import statistics
 import sys
 import time
@@ -10,7 +9,7 @@ import warnings
 from harness import BINARIES
 from harness.churn import SERVICES_PER_ROUND, Churn
 from harness.control_plane import ControlPlane
-from harness.speakers import process_status
+from harness.speakers import descriptor_count, process_status
 from harness.waiting import wait_until_empty
 
 ROUND_SECONDS = 60
@@ -23,7 +22,7 @@ def sample(churn, name):
     process = churn.processes[name]
     return {
         "private KiB": process_status(process, "RssAnon") + process_status(process, "VmSwap"),
-        "descriptors": len(os.listdir(f"/proc/{process.pid}/fd")),
+        "descriptors": descriptor_count(process),
         "threads": process_status(process, "Threads"),
         "series": len(churn.series(name)),
     }

@@ -1,4 +1,4 @@
-"""A speaker works with little memory, a slow disk, a log that nobody reads, and hundreds of cores."""
+"""Tests the speaker with a low memory limit, a slow disk, a full log pipe, and hundreds of cores."""
 
 import fcntl
 import json
@@ -9,7 +9,7 @@ import pytest
 from harness import BINARIES, RELEASE_BINARIES
 from harness.commands import Background
 from harness.limits import SmallNode, disk_waits, many_cores
-from harness.speakers import SmallCluster, SpeakerNetwork, create_configuration, process_status
+from harness.speakers import SmallCluster, SpeakerNetwork, create_configuration, descriptor_count, process_status
 
 DEBUG = BINARIES / "metallb"
 RELEASE = RELEASE_BINARIES / "metallb"
@@ -72,4 +72,4 @@ def test_a_speaker_has_few_threads_on_384_cores(network):
             cluster.wait_for_speaker(speaker)
             cluster.exercise()
             assert process_status(speaker, "Threads") <= 32
-            assert len(os.listdir(f"/proc/{speaker.pid}/fd")) <= 100
+            assert descriptor_count(speaker) <= 100

@@ -46,6 +46,10 @@ def process_status(process, field):
     return int(re.search(rf"{field}:\s+(\d+)", pathlib.Path(f"/proc/{process.pid}/status").read_text())[1])
 
 
+def descriptor_count(process):
+    return len(os.listdir(f"/proc/{process.pid}/fd"))
+
+
 def create_configuration(plane, addresses=POOL):
     """Creates the CRDs, the gossip key, and a pool named "pool" that is advertised in layer 2."""
     plane.install_crds()
