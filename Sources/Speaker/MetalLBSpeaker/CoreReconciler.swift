@@ -158,7 +158,7 @@ actor CoreReconciler: Reconciler {
     handle(.members(current == nil ? nil : changes))
   }
 
-  private func handleSubmittedInputs() {
+  func handleSubmittedInputs() {
     for input in core.takeSubmittedInputs() { handle(input) }
   }
 

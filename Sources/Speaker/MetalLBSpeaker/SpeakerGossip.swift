@@ -34,7 +34,6 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     var peers: [String: MemberAddress] = [:]
     /// Members that left gracefully and have not returned.
     var gracefulDepartures: Set<String> = []
-
   }
 
   private let options: GossipOptions?
@@ -51,6 +50,8 @@ final class SpeakerGossip: ServiceLifecycle.Service {
   private let changes = EventSource<Void>()
   /// Fires when other nodes may have considered this node dead and announced its addresses.
   let possibleSplitBrains = EventSource<Void>()
+  /// Open this latch once the metadata lists the node's interfaces.
+  let interfacesPublished = Latch()
 
   init(
     options: SpeakerOptions, informers: SpeakerInformers, metrics factory: any MetricsFactory,
@@ -140,8 +141,11 @@ final class SpeakerGossip: ServiceLifecycle.Service {
     let source = GossipKeys.Source(options)
     do {
       // Join only when ready to announce, because a member is assigned addresses immediately, even if it cannot reach
-      // the API server.
-      try await cancelWhenGracefulShutdown { [informers] in try await informers.waitForSync() }
+      // the API server. Without its interfaces, the others could neither probe the node nor reply on its behalf.
+      try await cancelWhenGracefulShutdown { [informers, interfacesPublished] in
+        try await informers.waitForSync()
+        try await interfacesPublished.wait()
+      }
     } catch is CancellationError {
       return
     }

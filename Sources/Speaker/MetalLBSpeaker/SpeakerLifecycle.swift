@@ -52,6 +52,8 @@ struct SpeakerLifecycle: ServiceLifecycle.Service {
 
   private func waitForBackends() async throws {
     try await layer2.interfacesLoaded.wait()
+    await coreReconciler.handleSubmittedInputs()
+    gossip.interfacesPublished.open()
     onReady(.sockets)
     await configuration.enableConfigurationCheck()
   }

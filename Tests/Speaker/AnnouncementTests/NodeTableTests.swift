@@ -82,6 +82,32 @@ import Testing
     #expect(table.view.nodes["b"]?.speaker == .absent)
   }
 
+  /// The states are what gossip reports, with the old metadata, until the new speaker's `alive` message arrives.
+  @Test(
+    arguments: [[], [.lost], [.departed], [.suspected], [.departed, .suspected]]
+      as [[GossipMember.Status]])
+  mutating func `A rebooted node is absent until its speaker rejoins, and is then probed`(
+    states: [GossipMember.Status]
+  ) {
+    for status in [.dead] + states {
+      table.setMember("b", to: GossipMember(status, metadata: Self.metadata(2).encoded))
+      #expect(table.view.nodes["b"]?.speaker == .absent)
+    }
+    table.setMember(
+      "b", to: GossipMember(.alive, metadata: Self.metadata(2, .awaitingProbes).encoded))
+    #expect(table.takeChanges().returns == ["b": [.all]])
+  }
+
+  @Test mutating func `A Node that is created again keeps its speaker Pod`() {
+    table.usesGossip = false
+    table.tracksPods = true
+    table.setPod(of: "d", isReady: true)
+    for names in [["a", "d"], ["a"], ["a", "d"]] {
+      table.setNodes(names.map { Self.node($0) }, isEquivalent: ==)
+    }
+    #expect(table.view.nodes["d"]?.speaker == .running)
+  }
+
   @Test mutating func `A report counts only while a move is postponed and its sender is connected`()
   {
     var reporter = Self.metadata(2)

@@ -58,12 +58,13 @@ final class FakeLayer2Daemon: Layer2Backend {
   private let state = Mutex(State())
   private let waiters = Mutex<[Waiter]>([])
 
-  init(interfaces: [String] = ["eth0"], completesImmediately: Bool = true) {
+  /// - Parameter interfaces: The names of the interfaces, or nil if the kernel has yet to report them.
+  init(interfaces: [String]? = ["eth0"], completesImmediately: Bool = true) {
     self.completesImmediately = completesImmediately
     (events, eventContinuation) = AsyncStream.makeStream()
     (interfaceChanges, interfaceContinuation) = AsyncStream.makeStream()
     interfaceStatuses = Mutex([])
-    setInterfaces(interfaces)
+    if let interfaces { setInterfaces(interfaces) }
   }
 
   func setInterfaces(_ names: [String]) {

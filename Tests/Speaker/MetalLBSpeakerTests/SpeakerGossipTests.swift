@@ -59,6 +59,26 @@ import Testing
     }
   }
 
+  @Test func `A speaker joins only after it has read its interfaces`() async throws {
+    try await SpeakerFixture.with { fixture in
+      try await hosts.assignPodIPs(in: fixture)
+      let options = try hosts.options(forSpeaker: 0)
+      try await fixture.withSpeaker(
+        on: fixture.nodes[0], announcer: FakeLayer2Daemon(interfaces: nil),
+        change: { $0.gossip = options },
+        { first in
+          await first.readinessChecks.wait(for: .caches)
+          try await withSpeaker(1, of: fixture) { second in
+            try await second.waitUntilAnnouncing([fixture.address])
+            // This check passes after the first attempt to join.
+            #expect(!first.readinessChecks.all.contains(.configuration))
+            first.announcer.setInterfaces(["eth0"])
+            try await first.waitUntilAnnouncing([fixture.address])
+          }
+        })
+    }
+  }
+
   @Test func `A new speaker waits for other starting speakers before it takes over`()
     async throws
   {

@@ -93,7 +93,10 @@ struct NodeTable: Sendable {
       changes.affectsCandidates = true
     }
     for name in old.keys where view.nodes[name] == nil {
-      if records[name]?.status?.isConnected != true { records[name] = nil }
+      if let record = records[name], record.status?.isConnected != true {
+        // The Pod is not reported again if the kubelet registers the Node anew.
+        records[name] = record.isPodReady.map { Record(isPodReady: $0) }
+      }
       silentNodes.remove(name)
       disconnectedNodes.remove(name)
     }
@@ -123,8 +126,9 @@ struct NodeTable: Sendable {
     let old = records[name] ?? Record()
     guard name != localNode, member != nil || old.status != nil else { return }
     var status = member?.status ?? (old.status == .departed ? .departed : .lost)
-    // The kernel of a missing node responds before its speaker rejoins. That does not mean that the speaker has left.
-    if status == .departed, old.status?.isMissing == true { status = .lost }
+    // A missing node responds before its speaker rejoins. Until then, the metadata can be from before a reboot.
+    let hasYetToRejoin = status == .departed || status == .suspected
+    if hasYetToRejoin, old.status?.isMissing == true { status = .lost }
     if !status.isMissing { records[name]?.isConfirmed = false }
     if status.isConnected { awaitedSpeakers[name] = nil }
     records[name, default: Record()].memberlistState = member?.memberlistState
