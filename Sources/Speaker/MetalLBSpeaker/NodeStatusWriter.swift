@@ -157,7 +157,8 @@ final class NodeStatusWriter<Object: NodeStatusObject>: Sendable {
       time: reconciler.time, logger: reconciler.logger)
     cache.informer.skipOwnWrites(
       lastWrite: { [self] name in state.withLock { $0.pendingWrites.lastWrite(of: name) } },
-      hasBacklog: { [self] in !state.withLock { $0.backlog.subjects.isEmpty } },
+      // Never pause this watch. HTTP/2 keeps receiving, and each unread event would retain a whole receive buffer.
+      hasBacklog: { false },
       willRelist: { [self] in
         let written = state.withLock { $0.pendingWrites.discardCompletedWrites() }
         // The delay lets the watch deliver a write that is newer than the list.

@@ -3,13 +3,15 @@
 import fcntl
 import json
 import os
+import re
 
 import pytest
 
 from harness import BINARIES, RELEASE_BINARIES
 from harness.commands import Background
 from harness.limits import SmallNode, disk_waits, many_cores
-from harness.speakers import SmallCluster, SpeakerNetwork, create_configuration, descriptor_count, process_status
+from harness.speakers import SmallCluster, SpeakerNetwork, create_configuration, descriptor_count, find_owners, process_status
+from harness.waiting import wait_until
 
 DEBUG = BINARIES / "metallb"
 RELEASE = RELEASE_BINARIES / "metallb"
@@ -24,6 +26,14 @@ def network(control_plane):
     return network
 
 
+def provoke_arp_replies(cluster):
+    """Sends many requests, and returns how many replies node 1 has sent in total."""
+    owned = [address for address, nodes in find_owners(cluster.addresses, wait=0.1).items() if 1 in nodes]
+    for _ in range(10):
+        find_owners(owned[:1] * 200, wait=0.05)
+    return sum(map(float, re.findall(r"^metallb_layer2_responses_sent\S* (\S+)", cluster.network.metrics(1), re.MULTILINE)))
+
+
 @pytest.mark.ci
 def test_a_speaker_keeps_working_while_nobody_reads_its_log(network, tmp_path):
     os.mkfifo(pipe := tmp_path / "log")
@@ -32,7 +42,10 @@ def test_a_speaker_keeps_working_while_nobody_reads_its_log(network, tmp_path):
         # At this level, the threads for ARP and gossip also log.
         with network.start_speaker(DEBUG, 1, ["--log-level=debug"], ["sh", "-c", f'exec "$@" >{pipe}', "sh"]) as speaker:
             cluster.wait_for_speaker(speaker, timeout=60)
+            # Each reply logs a line, and these lines overflow the speaker's queue of 2 MiB.
+            wait_until(lambda: provoke_arp_replies(cluster) > 15_000, "the speaker has sent many replies", 400, interval=0)
             with Background(["cat", pipe]) as reader:
+                reader.wait_for_output("dropped log lines")
                 assert speaker.stop() == 0
                 reader.wait_for_output("withdrew all announcements")
                 messages = [json.loads(line)["msg"] for line in reader.read() if line]
@@ -63,6 +76,15 @@ def test_bfd_gossip_and_arp_do_not_wait_for_the_disk(network):
             assert waiting, "no pages were evicted"
             time_critical = {"bfd", "gossip", "layer2"}
             assert time_critical <= before.keys() - waiting, "the function order may be stale: run hack/bench function-order"
+
+
+@pytest.mark.release
+def test_memory_does_not_peak_while_several_speakers_write_thousands_of_statuses(network):
+    with SmallCluster(network, RELEASE, services=5000) as cluster, network.start_speaker(RELEASE, 1) as speaker:
+        for kind in "ServiceL2Status", "ServiceBGPStatus":
+            network.wait_for_statuses(speaker, kind, 5000, timeout=240)
+        peak_mebibytes = [process_status(process, "VmHWM") / 1024 for process in (speaker, *cluster.others)]
+        assert max(peak_mebibytes) < 80
 
 
 @pytest.mark.release

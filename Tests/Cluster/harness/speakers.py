@@ -131,6 +131,16 @@ class SpeakerNetwork:
         environment["METALLB_NODE_NAME"] = f"n{node}"
         return self.start(path, "speaker", node, ["--port", METRICS_PORT, *arguments], environment, wrapper)
 
+    def wait_for_statuses(self, speaker, kind, count, timeout):
+        """Allows for a few resources that a speaker has duplicated or left behind."""
+
+        def current_count():
+            speaker.require_running()
+            page = self.api.request("GET", self.api.path(kind, namespace=""), limit=1)
+            return len(page["items"]) + page["metadata"].get("remainingItemCount", 0)
+
+        wait_until(lambda: count <= current_count() <= count + 50, f"there are {count} {kind} resources", timeout, interval=2)
+
     def metrics(self, node):
         url = f"https://{node_address(node)}:{METRICS_PORT}/metrics"
         return run(["curl", "-fsSk", "--compressed", "--max-time", 10, "--header", "Authorization: Bearer admin", url])
@@ -168,13 +178,13 @@ class SpeakerNetwork:
 
 
 class SmallCluster(contextlib.ExitStack):
-    """Ten Services, a router, and speakers on nodes 2 and 3. The caller starts the speaker on node 1, which peers with the router."""
+    """Services, a router, and speakers on nodes 2 and 3. The caller starts the speaker on node 1, which peers with the router."""
 
-    def __init__(self, network, path, bfd_interval=None):
+    def __init__(self, network, path, bfd_interval=None, services=10):
         super().__init__()
         self.network = network
         self.has_bfd = bool(bfd_interval)
-        self.addresses = network.create_services(range(10))
+        self.addresses = network.create_services(range(services))
         self.bird = self.enter_context(network.router(bfd_interval))
         self.others = [self.enter_context(network.start_speaker(path, node)) for node in (2, 3)]
 
