@@ -49,6 +49,13 @@ class Comparison:
         print(f"{name}: {row}: {value:.2f}", file=sys.stderr, flush=True)
         self.rows.setdefault(row, {}).setdefault(name, []).append(value)
 
+    def print_samples(self):
+        """Prints the name of the build, the row and the value of each round, separated by tabs."""
+        for row, builds in self.rows.items():
+            for name, values in builds.items():
+                for value in values:
+                    print(name, row, value, sep="\t")
+
     def print_table(self, title):
         """Prints the median of each result."""
         print(f"| {title} | {' | '.join(self.paths)} |")

@@ -12,9 +12,8 @@ import signal
 import time
 
 from comparison import Comparison, private_mebibytes, start_control_plane
-from harness import NAMESPACE
-from harness.api import ingress_addresses, metallb_object, new_object
-from harness.commands import CommandError, run
+from harness.api import ingress_addresses, new_object
+from harness.commands import CommandError
 from harness.limits import SmallNode, many_cores
 from harness.speakers import (
     METRICS_PORT,
@@ -67,12 +66,13 @@ def smallest_limit(network, path, start, check):
 def speaker_limit(network, path):
     def check(speaker):
         cluster.wait_for_speaker(speaker, STARTUP_TIMEOUT)
+        network.wait_for_statuses(speaker, "ServiceBGPStatus", options.services, STARTUP_TIMEOUT + options.services / 20)
         for _ in range(5):
             cluster.exercise()
 
-    with SmallCluster(network, path) as cluster:
+    with SmallCluster(network, path, services=options.services) as cluster:
         limit = smallest_limit(network, path, lambda node: network.start_speaker(node.path, 1, wrapper=node.wrapper), check)
-    return {"Smallest tested limit of a speaker with 10 Services (Mi)": limit}
+    return {f"Smallest tested limit of a speaker with {options.services:,} Services (Mi)": limit}
 
 
 def controller_limit(network, path):
@@ -91,7 +91,8 @@ def controller_limit(network, path):
             network.probe(1, "/healthz")
             network.metrics(1)
 
-    return {"Smallest tested limit of a controller with 10 Services (Mi)": smallest_limit(network, path, start, check)}
+    limit = smallest_limit(network, path, start, check)
+    return {f"Smallest tested limit of a controller with {options.services:,} Services (Mi)": limit}
 
 
 def evictions(network, path):
@@ -116,69 +117,54 @@ def threads(network, path):
         }
 
 
-def measure_nodes(comparison):
+def on_three_nodes(comparison, *measurements):
     with new_network([1, 2, 3]) as network:
         network.plane.create_pod("controller", "n1", node_address(1), "controller")
-        for measure in speaker_limit, controller_limit, evictions, threads:
+        for measure in measurements:
             comparison.alternate(lambda path: measure(network, path), options.rounds)
 
 
-def start_separate_speaker(network, path, node):
-    """Starts a speaker that has its own namespace, announces all Services, and cannot see the other speakers."""
-    namespace = f"n{node}"
-    pod = network.api.get("Pod", f"speaker-{node}", NAMESPACE)
-    objects = [
-        new_object("v1", "Pod", f"speaker-{node}", labels=pod["metadata"]["labels"], spec=pod["spec"]),
-        metallb_object("IPAddressPool", "pool", addresses=[POOL]),
-        metallb_object("L2Advertisement", "pool", nodeSelectors=[{"matchLabels": {"kubernetes.io/hostname": f"n{node}"}}]),
-    ]
-    for item in objects:
-        item["metadata"]["namespace"] = namespace
-    network.api.apply(new_object("v1", "Namespace", namespace), *objects)
-    network.api.patch("Pod", f"speaker-{node}", namespace, status=pod["status"])
-    run(f"bridge link set dev n{node}-eth0 isolated on")
-    return network.start_speaker(path, node, ["--namespace", namespace])
+def burst(path):
+    def memory_at_rest(services, seconds):
+        network.wait_for_statuses(speaker, "ServiceL2Status", services, timeout=1800)
+        # Prometheus scrapes the speaker in the meantime.
+        for _ in range(seconds // 30):
+            network.metrics(1)
+            time.sleep(30)
+        return private_mebibytes(speaker)
 
-
-def measure_burst(comparison):
-    """Runs all rounds at the same time, because most of a round is waiting."""
-    names = dict(enumerate(list(comparison.paths) * options.rounds, 1))
-    with new_network(names) as network:
-        speakers = {node: start_separate_speaker(network, comparison.paths[name], node) for node, name in names.items()}
-
-        def status_count():
-            for speaker in speakers.values():
-                speaker.require_running()
-            page = network.api.request("GET", network.api.path("ServiceL2Status", namespace=""), limit=1)
-            return len(page["items"]) + page["metadata"].get("remainingItemCount", 0)
-
-        def record(title, services, seconds):
-            wait_until(lambda: status_count() == services * len(speakers), f"{services} Services are announced", 1800, interval=5)
-            # Prometheus scrapes the speakers in the meantime.
-            for _ in range(seconds // 30):
-                for node in speakers:
-                    network.metrics(node)
-                time.sleep(30)
-            for node, speaker in speakers.items():
-                comparison.add(names[node], f"Private memory {title} (MiB)", private_mebibytes(speaker))
-
+    with new_network([1]) as network, network.start_speaker(path, 1) as speaker:
         network.create_services(range(200))
-        record("with 200 Services, before a burst", 200, 60)
-        network.create_services(range(200, options.services))
-        record(f"with {options.services:,} Services", options.services, 60)
-        network.delete_services(range(200, options.services))
-        record("five minutes after all but 200 are deleted", 200, 300)
+        before = memory_at_rest(200, 60)
+        network.create_services(range(200, options.burst_services))
+        peak = memory_at_rest(options.burst_services, 60)
+        network.delete_services(range(200, options.burst_services))
+        after = memory_at_rest(200, 300)
+    return {
+        "Private memory with 200 Services (MiB)": before,
+        f"Private memory with {options.burst_services:,} Services (MiB)": peak,
+        "Private memory five minutes after all but 200 are deleted (MiB)": after,
+    }
 
 
-PARTS = {"nodes": measure_nodes, "burst": measure_burst}
+PARTS = {
+    "limits": lambda comparison: on_three_nodes(comparison, speaker_limit, controller_limit),
+    "nodes": lambda comparison: on_three_nodes(comparison, evictions, threads),
+    "burst": lambda comparison: comparison.alternate(burst, options.rounds),
+}
 
 parser = argparse.ArgumentParser(prog="hack/bench memory", description=__doc__)
 parser.add_argument("builds", nargs="+", metavar="NAME=PATH", help="a metallb binary, or a directory with upstream's binaries")
 parser.add_argument("--parts", nargs="+", choices=PARTS, default=PARTS, help="the parts to run (default: all)")
 parser.add_argument("--rounds", type=int, default=3, help="the number of runs of each build (default: %(default)s)")
-parser.add_argument("--services", type=int, default=5000, help="the number of Services in the burst (default: %(default)s)")
+parser.add_argument("--services", type=int, default=10, help="the number of Services for the limits (default: %(default)s)")
+parser.add_argument("--burst-services", type=int, default=5000, help="the number of Services in the burst (default: %(default)s)")
+parser.add_argument("--samples", action="store_true", help="print the value of each round instead of a table")
 options = parser.parse_args()
 results = Comparison(options.builds)
 for part in options.parts:
     PARTS[part](results)
-results.print_table(f"Median of {options.rounds} rounds")
+if options.samples:
+    results.print_samples()
+else:
+    results.print_table(f"Median of {options.rounds} rounds")

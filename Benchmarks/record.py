@@ -5,9 +5,9 @@ benchmarks are kept only if they were measured on the same day with the same ver
 """
 
 import argparse
+import concurrent.futures
 import contextlib
 import gzip
-import itertools
 import json
 import math
 import os
@@ -18,17 +18,52 @@ import sys
 import time
 import traceback
 
-from harness import BINARIES, ROOT, UPSTREAM, faults
+from harness import BINARIES, NAMESPACE, ROOT, UPSTREAM, faults, guide
 from harness.commands import is_isolated, run
 from harness.installation import Installation
 from harness.lab import Lab
 from harness.traffic import Requests, Streams
+from harness.upstream_images import import_upstream_images
 
-OURS, THEIRS = "This project", "Upstream"
+OURS = "This project"
+THEIRS = "Upstream"
+THEIRS_WITH_FRR_K8S = "Upstream with frr-k8s"
+BUILDS = [f"{OURS}={BINARIES}/metallb", f"{THEIRS}={UPSTREAM}"]
 
 
 def output(*command):
     return run(command, timeout=None).strip()
+
+
+def samples(*command):
+    """Runs a benchmark that prints one sample per line, with tabs between the fields."""
+    return [line.split("\t") for line in output("hack/lib/isolate", *command).splitlines() if "\t" in line]
+
+
+class UpstreamChart(Installation):
+    """Upstream's Helm chart with its default values, apart from the BGP backend."""
+
+    speaker_labels = "app.kubernetes.io/component=speaker"
+    speaker_workload = "daemonset/metallb-speaker"
+
+    def __init__(self, lab, uses_frr_k8s):
+        self.lab = lab
+        self.api = lab.api
+        self.implementation = "upstream"
+        import_upstream_images(lab)
+        run(guide.commands("docs/installation/helm.md", "Create the namespace"))
+        run(f"helm install metallb {UPSTREAM}/chart -n {NAMESPACE} --set frrk8s.enabled={json.dumps(uses_frr_k8s)}")
+        run(f"kubectl -n {NAMESPACE} rollout status deployment,daemonset --timeout=4m")
+
+
+def on_labs(measure_lab):
+    """Measures each implementation on a new lab, with the default timers of MetalLB and Kubernetes."""
+    for name in OURS, THEIRS, THEIRS_WITH_FRR_K8S:
+        with Lab() as lab, lab.as_client():
+            installation = Installation(lab) if name == OURS else UpstreamChart(lab, name == THEIRS_WITH_FRR_K8S)
+            services = installation.serve(bgp_policy="Cluster", holdTime=None, extensions=None)
+            for row, value in measure_lab(installation, services):
+                yield name, row, value
 
 
 # Each benchmark yields samples of the form (implementation, row, value). The name of a row can end with a unit in parentheses.
@@ -70,9 +105,38 @@ def rest():
 
 
 def workload(name, count):
-    arguments = ["100", "--rounds=1"] if options.smoke else [str(count), f"--rounds={options.rounds}"]
-    text = output("hack/lib/isolate", f"{BINARIES}/workload-benchmark", name, "--samples", *arguments)
-    return [line.split("\t") for line in text.splitlines() if "\t" in line]
+    count = 100 if options.smoke else count
+    return samples(f"{BINARIES}/workload-benchmark", name, "--samples", count, f"--rounds={options.rounds}")
+
+
+def memory(*arguments):
+    return samples(sys.executable, "Benchmarks/memory.py", "--samples", *arguments)
+
+
+def burst():
+    """Runs all rounds at the same time, each on its own control plane, because most of a round is waiting."""
+    arguments = ["--parts=burst", "--rounds=1", *(["--burst-services=300"] if options.smoke else [])]
+    builds = BUILDS * options.rounds
+    with concurrent.futures.ThreadPoolExecutor(len(builds)) as pool:
+        for result in pool.map(lambda build: memory(build, *arguments), builds):
+            yield from result
+
+
+def installation_memory(installation, _):
+    time.sleep(60)
+    pods = installation.api.list("Pod", NAMESPACE)
+    containers = [(pod, index) for pod in pods for index in range(len(pod["spec"]["containers"]))]
+    statuses = ""
+    for pod, index in containers:
+        processes = installation.lab.pod_processes(pod, index)
+        assert processes, f"a container of {pod['metadata']['name']} is not running"
+        for pid in processes:
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # FRR's scripts start short-lived processes.
+                statuses += pathlib.Path(f"/proc/{pid}/status").read_text()
+    yield "Pods", len(pods)
+    yield "Containers", len(containers)
+    for row, field in ("Private memory (MiB)", "RssAnon"), ("Resident memory (MiB)", "VmRSS"):
+        yield row, sum(map(int, re.findall(rf"{field}:\s+(\d+)", statuses))) / 1024
 
 
 def speaker_restarts(installation, services):
@@ -101,21 +165,19 @@ def node_failures(lab, address):
         yield "Policy Local, the owner's kubelet and containers stop: seconds of failed connections", round(requests.outage(), 2)
 
 
-def failover():
-    """Uses the default timers of MetalLB and Kubernetes."""
-    for name, implementation in (OURS, "ours"), (THEIRS, "upstream"):
-        with Lab() as lab, lab.as_client():
-            installation = Installation(lab, implementation)
-            services = installation.serve(bgp_policy="Cluster", holdTime=None, extensions=None)
-            for row, value in itertools.chain(speaker_restarts(installation, services), node_failures(lab, services.address)):
-                yield name, row, value
+def failover(installation, services):
+    yield from speaker_restarts(installation, services)
+    yield from node_failures(installation.lab, services.address)
 
 
 BENCHMARKS = {
     "size": size,
     "rest": rest,
     "speaker": lambda: workload("speaker", 5000),
-    "failover": failover,
+    "nodes": lambda: memory(*BUILDS, f"--rounds={options.rounds}", "--parts", "limits", "nodes"),
+    "burst": burst,
+    "installation": lambda: on_labs(installation_memory),
+    "failover": lambda: on_labs(failover),
     "backlog": lambda: workload("backlog", 2000),
     "bgp-services": lambda: workload("bgp-services", 1000),
     "bgp": lambda: workload("bgp", 100_000),
@@ -147,26 +209,28 @@ def measure(name):
     return rows
 
 
+def save(environment, name, rows):
+    file = ROOT / (".build/smoke-results.json" if options.smoke else "Benchmarks/results.json")
+    results = {"environment": environment, "benchmarks": {}}
+    if file.exists() and (earlier := json.loads(file.read_text()))["environment"] == environment:
+        results = earlier
+    results["benchmarks"][name] = rows
+    # Each list of values takes one line.
+    file.write_text(re.sub(r"\[\n[^]]*]", lambda match: json.dumps(json.loads(match[0])), json.dumps(results, indent=2)) + "\n")
+
+
 def main():
     assert is_isolated(), "run this script as root, with hack/bench"
     os.chdir(ROOT)
-    file = ROOT / (".build/smoke-results.json" if options.smoke else "Benchmarks/results.json")
-    results = {"environment": describe_environment(), "benchmarks": {}}
-    if file.exists() and (earlier := json.loads(file.read_text()))["environment"] == results["environment"]:
-        results = earlier
+    environment = describe_environment()
     failures = []
     for name in options.benchmarks:
         print(f"== {time.strftime('%T')} {name}", flush=True)
         try:
-            results["benchmarks"][name] = measure(name)
+            save(environment, name, measure(name))
         except Exception:
             traceback.print_exc()
             failures.append(name)
-            continue
-        # Each list of values takes one line.
-        file.write_text(
-            re.sub(r"\[\n[^]]*]", lambda match: json.dumps(json.loads(match[0])), json.dumps(results, indent=2)) + "\n"
-        )
     if failures:
         sys.exit(f"error: these benchmarks failed: {' '.join(failures)}")
 
@@ -182,12 +246,14 @@ parser.add_argument(
     help="description of upstream's build (default: the name of its directory)",
 )
 parser.add_argument(
-    "--rounds", type=int, default=3, help="number of rounds of speaker, backlog, bgp-services and bgp (default: 3)"
+    "--rounds", type=int, default=3, help="number of rounds of speaker, nodes, burst, backlog, bgp-services and bgp (default: 3)"
 )
 parser.add_argument(
     "--smoke", action="store_true", help="test the benchmarks with small sizes, and write to .build/smoke-results.json"
 )
 options = parser.parse_args()
+if options.smoke:
+    options.rounds = 1
 if not UPSTREAM:
-    parser.error("set METALLB_UPSTREAM to a directory with upstream's controller and speaker binaries")
+    parser.error("set METALLB_UPSTREAM to the directory that hack/lib/upstream creates")
 main()

@@ -109,6 +109,9 @@ class Installation:
     Installing the operator takes longer than most tests, so an operator from the same manifest is reused.
     """
 
+    speaker_labels = "component=speaker"
+    speaker_workload = "daemonset/speaker"
+
     def __init__(self, lab, implementation="ours", extensions=None, manifest=None):
         self.lab = lab
         self.api = lab.api
@@ -256,7 +259,7 @@ class Installation:
         return wait_until(only_node, f"one node announces {service}")
 
     def speakers(self, node=None):
-        return self.api.list("Pod", NAMESPACE, "component=speaker", node and f"spec.nodeName={node}")
+        return self.api.list("Pod", NAMESPACE, self.speaker_labels, node and f"spec.nodeName={node}")
 
     def _ready_containers(self, node):
         statuses = [status for pod in self.speakers(node) for status in pod["status"].get("containerStatuses", [])]
@@ -273,8 +276,8 @@ class Installation:
         wait_until(lambda: len(self._ready_containers(node)) == count, "the new speakers are ready")
 
     def roll_speakers(self):
-        run(f"kubectl -n {NAMESPACE} rollout restart daemonset/speaker")
-        run(f"kubectl -n {NAMESPACE} rollout status daemonset/speaker --timeout=3m")
+        run(f"kubectl -n {NAMESPACE} rollout restart {self.speaker_workload}")
+        run(f"kubectl -n {NAMESPACE} rollout status {self.speaker_workload} --timeout=3m")
 
     def crash_speaker(self, node):
         """Kills a speaker, and waits until the kubelet has restarted it."""

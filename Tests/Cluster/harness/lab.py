@@ -144,9 +144,10 @@ class Lab(contextlib.AbstractContextManager):
     def node_processes(self, name):
         return [pid for node in self.nodes for pid in self.processes(node, name)]
 
-    def pod_processes(self, pod):
-        """Returns the IDs of the processes in a Pod's first container."""
-        return self.processes(pod["spec"]["nodeName"], cgroup=pod["status"]["containerStatuses"][0]["containerID"].split("/")[-1])
+    def pod_processes(self, pod, container=0):
+        """Returns the IDs of the processes in one of a Pod's containers."""
+        identifier = pod["status"]["containerStatuses"][container]["containerID"].split("/")[-1]
+        return self.processes(pod["spec"]["nodeName"], cgroup=identifier)
 
     def cached_owner(self, address):
         """Returns the node in the client's neighbor entry for a layer 2 address, or None."""
