@@ -210,7 +210,9 @@ let groups: [[Target]] = [
           "ClusterConfiguration", "KubernetesClient", "ControllerRuntime", logging,
           serviceLifecycle,
         ]),
-      tests("MetalLBAPI", ["KubernetesAPI", "KubernetesYAML"]),
+      tests(
+        "MetalLBAPI",
+        ["ErrorText", "KubernetesAPI", "KubernetesYAML", "KubernetesClient", "KubernetesTesting"]),
       tests(
         "LegacyConfiguration",
         ["NetworkAddresses", "KubernetesAPI", "KubernetesYAML", "MetalLBAPI", "GoldenFiles"],

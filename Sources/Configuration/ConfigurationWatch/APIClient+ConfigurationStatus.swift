@@ -6,9 +6,11 @@ extension APIClient {
   /// Replaces the status of a configuration resource, and returns the stored object.
   ///
   /// - Throws: `KubernetesError`, also if a client manages a BGPPeer as v1beta1 and the conversion webhook is down.
-  package func updateConfigurationStatus<R: ConfigurationResource>(_ object: R) async throws -> R {
+  package func updateConfigurationStatus<R: ConfigurationResource>(
+    _ object: R, options: WriteOptions = WriteOptions()
+  ) async throws -> R {
     if let peer = object as? BGPPeer { try await checkConversion(of: peer) }
-    return try await updateStatus(object)
+    return try await updateStatus(object, options: options)
   }
 
   /// Without the conversion webhook, the API server would accept an update, but discard the peer's `managedFields`.

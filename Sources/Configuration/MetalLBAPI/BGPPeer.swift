@@ -67,6 +67,14 @@ package struct BGPPeer: ConfigurationResource {
     self.metadata = metadata
     self.spec = spec
   }
+
+  /// The schema does not require a spec. A peer without one gets the ASN 0, so that validation reports it.
+  package init(from decoder: any Decoder) throws {
+    let container = try decoder.container(keyedBy: CodingKeys.self)
+    metadata = try container.decode(ObjectMeta.self, forKey: .metadata)
+    spec = try container.decodeIfPresent(Spec.self, forKey: .spec) ?? Spec(myASN: 0)
+    status = try container.decodeIfPresent(ConfigurationStatus.self, forKey: .status)
+  }
 }
 
 /// `core/v1 SecretReference`. A BGPPeer uses only the name, because the Secret must be in MetalLB's namespace.

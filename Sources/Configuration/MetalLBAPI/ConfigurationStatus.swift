@@ -1,8 +1,21 @@
 package import KubernetesAPI
 
+/// The status of a resource that users write. It counts as absent if it cannot be decoded, so that the spec stays in
+/// effect. For example, the CRDs of upstream 0.14 reduce the status of every pool to `{}`.
+package protocol DiscardableStatus: Codable, Sendable, Hashable {}
+
+extension KeyedDecodingContainer {
+  /// The synthesized decoders in this module choose this overload over the standard library's.
+  func decodeIfPresent<Status: DiscardableStatus>(
+    _ type: Status.Type, forKey key: Key
+  ) throws -> Status? {
+    try? decode(type, forKey: key)
+  }
+}
+
 /// The status fields that all configuration kinds have. They follow the kstatus conventions, which Helm and Flux use to
 /// wait for a resource.
-package protocol ReadinessStatus: Codable, Sendable, Hashable {
+package protocol ReadinessStatus: DiscardableStatus {
   /// The `metadata.generation` that the conditions describe. The CRDs set it to -1 until the first report.
   var observedGeneration: Int64? { get set }
   /// The conditions. See ``Readiness``.

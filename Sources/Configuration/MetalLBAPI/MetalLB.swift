@@ -153,7 +153,7 @@ package struct MetalLB: KubernetesResource {
     package init() {}
   }
 
-  package struct Status: Codable, Sendable, Hashable {
+  package struct Status: DiscardableStatus {
     /// The generation that the conditions describe, or -1 until the operator has processed the resource.
     package var observedGeneration: Int64?
     package var conditions: [Condition]?

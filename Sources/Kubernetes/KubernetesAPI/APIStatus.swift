@@ -49,4 +49,18 @@ package struct Condition: Codable, Sendable, Hashable {
     self.reason = reason
     self.message = message
   }
+
+  /// Accepts a null `lastTransitionTime`. The schema requires the field, but the API server does not enforce that for
+  /// Services.
+  package init(from decoder: any Decoder) throws {
+    let container = try decoder.container(keyedBy: CodingKeys.self)
+    type = try container.decode(String.self, forKey: .type)
+    status = try container.decode(ConditionStatus.self, forKey: .status)
+    observedGeneration = try container.decodeIfPresent(Int64.self, forKey: .observedGeneration)
+    lastTransitionTime =
+      try container.decodeIfPresent(Timestamp.self, forKey: .lastTransitionTime)
+      ?? Self.empty.lastTransitionTime
+    reason = try container.decode(String.self, forKey: .reason)
+    message = try container.decode(String.self, forKey: .message)
+  }
 }

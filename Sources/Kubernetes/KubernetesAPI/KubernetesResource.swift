@@ -43,6 +43,9 @@ package struct ResourceKind: Sendable, Hashable, CustomStringConvertible {
 
 /// A Kubernetes kind that has a Swift type. `apiVersion` and `kind` come from the type and are not stored. Decoding
 /// drops fields that the type does not declare.
+///
+/// Synthesized decoders ignore default values, so a field that the schema does not require needs an optional type or a
+/// custom decoder. Add each new kind to `SchemaDecodingTests`, which checks this.
 package protocol KubernetesResource: Codable, Sendable, Hashable {
   typealias ProtobufDecoder = @Sendable (ProtobufMessage) throws -> Self
 

@@ -22,6 +22,16 @@ package struct NetworkPolicy: KubernetesResource {
       self.ingress = ingress
       self.egress = egress
     }
+
+    /// Decodes a missing `podSelector` as an empty one, which selects all Pods.
+    package init(from decoder: any Decoder) throws {
+      let container = try decoder.container(keyedBy: CodingKeys.self)
+      podSelector =
+        try container.decodeIfPresent(LabelSelector.self, forKey: .podSelector) ?? LabelSelector()
+      policyTypes = try container.decodeIfPresent([String].self, forKey: .policyTypes)
+      ingress = try container.decodeIfPresent([Rule].self, forKey: .ingress)
+      egress = try container.decodeIfPresent([Rule].self, forKey: .egress)
+    }
   }
 
   package struct Rule: Codable, Sendable, Hashable {

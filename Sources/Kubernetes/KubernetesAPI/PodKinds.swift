@@ -25,6 +25,12 @@ package struct PodTemplateSpec: Codable, Sendable, Hashable {
     self.metadata = metadata
     self.spec = spec
   }
+
+  package init(from decoder: any Decoder) throws {
+    let container = try decoder.container(keyedBy: CodingKeys.self)
+    metadata = try container.decodeIfPresent(ObjectMeta.self, forKey: .metadata) ?? ObjectMeta()
+    spec = try container.decodeIfPresent(PodSpec.self, forKey: .spec) ?? PodSpec()
+  }
 }
 
 /// `core/v1 PodSpec`. Pass-through fields, such as `affinity`, are kept as untyped JSON.

@@ -26,7 +26,7 @@ extension APIClient {
     var options = options
     if options.representation != .metadata { options.representation = Representation(of: R.self) }
     return try await list(R.resource, namespace: namespace, options: options) { item in
-      try mappingDecodingErrors { try item.decode(R.self) }
+      try decode(item, as: R.self)
     }
   }
 
@@ -120,17 +120,18 @@ extension APIClient {
     var request = request
     request.accept = Representation(of: R.self).acceptHeader(isList: false)
     let response = try await perform(request, isIdempotent: isIdempotent) { $0 }
-    return try mappingDecodingErrors { try response.decode() }
+    return try decode(response, as: R.self)
   }
 
-  /// Runs `body` and converts decoding errors to `malformedResponse` errors.
-  private func mappingDecodingErrors<R: KubernetesResource>(_ body: () throws -> R) throws -> R {
+  /// Decodes an object, and converts decoding errors to `malformedResponse` errors.
+  private func decode<R: KubernetesResource>(_ object: EncodedObject, as type: R.Type) throws -> R {
     do {
-      return try body()
+      return try object.decode(type)
     } catch {
       let reason = error.plainText
       throw KubernetesError(
-        .malformedResponse, detail: "cannot decode an object of type \(R.resource): \(reason)",
+        .malformedResponse,
+        detail: "cannot decode \(R.resource.kind) \(object.identity.key): \(reason)",
         cause: error)
     }
   }

@@ -66,7 +66,10 @@ struct FallbackStatusReconciler: SingletonReconciler {
     updated.status = controller.status(of: object, now: time.wallClock)
     guard updated.status != object.status else { return }
     do {
-      _ = try await client.updateConfigurationStatus(updated)
+      // Another installer may have replaced the CRD since the object was cached. Without strict validation, the API
+      // server would then drop the fields and store an empty status.
+      _ = try await client.updateConfigurationStatus(
+        updated, options: WriteOptions(fieldValidation: "Strict"))
     } catch let error as KubernetesError where error.isNotFound || error.isConflict {
       // The object has changed, which triggers another reconcile.
     }

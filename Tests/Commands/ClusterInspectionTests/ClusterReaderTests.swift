@@ -54,7 +54,9 @@ import Testing
         #"namespaces: admission webhook "policy" denied the request: no"#,
       ])
     #expect(
-      reader.failedKinds == [Pod.resource, Service.resource, Event.resource, Namespace.resource])
+      Set(reader.failedKinds.keys) == [
+        Pod.resource, Service.resource, Event.resource, Namespace.resource,
+      ])
     #expect(!reader.unreadableKinds.contains(ConfigMap.resource))
   }
 

@@ -619,7 +619,7 @@ import Timekeeping
         + explanation.readIssues.text(commands: fixture.inspector().commands)
       let probe = explanation.service.checks.first { $0.step == .neighborResolution }
       #expect(probe?.reason == .speakerUnresponsive, "\(text)")
-      #expect(!text.contains(ReadFailure.forbidden.rawValue), "\(text)")
+      #expect(!text.contains(ReadFailure.forbidden.text), "\(text)")
       #expect(!text.contains("rolebinding"), "\(text)")
       #expect(text.contains(ProbeReport.QueryFailure.undelivered("").text), "\(text)")
       let status = try await fixture.inspector().status(queriesSpeakers: true)
@@ -634,7 +634,8 @@ import Timekeeping
   func `Plans do not treat unreadable objects as absent`() async throws {
     try await withFixture { fixture in
       try fixture.cluster.inject(.status(500), ["l2advertisements"])
-      let readError = InspectionError(ReadFailure.failed.message("l2advertisements"))
+      let readError = InspectionError(
+        "cannot read l2advertisements: Internal error occurred: injected fault")
       await #expect(throws: readError) {
         _ = try await fixture.inspector(probes: false).drainPlan(for: fixture.nodeNames[0])
       }

@@ -7,12 +7,14 @@ import Testing
 @Suite struct CustomResourceDefinitionsTests {
   /// A kind, the fields of its Swift type, and the schema fields that intentionally have no Swift counterpart.
   struct Row: CustomTestStringConvertible, Sendable {
+    var kind: any KubernetesResource.Type
     var resource: ResourceKind
     var fields: @Sendable () throws -> Set<String>
     var schemaOnlyFields: Set<String> = []
     var testDescription: String { resource.kind }
 
     init<Kind: KubernetesResource>(_ kind: Kind.Type, schemaOnlyFields: Set<String> = []) {
+      self.kind = kind
       resource = Kind.resource
       fields = { try FieldProbe.fields(of: kind) }
       self.schemaOnlyFields = schemaOnlyFields

@@ -189,7 +189,8 @@ extension MigrationPreview {
       case .found(let items): objects += items.map { RenderedObject(resource: kind, value: $0) }
       case .notServed: break
       case .forbidden: readFailures.append(ReadFailure.forbidden.message(kind.plural))
-      case .failed: readFailures.append(ReadFailure.failed.message(kind.plural))
+      case .failed(let reason):
+        readFailures.append(ReadFailure.failed(reason: reason).message(kind.plural))
       }
     }
     let checker = try ReferenceChecker(

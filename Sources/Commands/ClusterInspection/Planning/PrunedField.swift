@@ -63,7 +63,8 @@ extension ClusterReader {
     case .found(let objects): return objects
     case .notServed: return nil
     case .forbidden: throw InspectionError(ReadFailure.forbidden.message(kind.plural))
-    case .failed: throw InspectionError(ReadFailure.failed.message(kind.plural))
+    case .failed(let reason):
+      throw InspectionError(ReadFailure.failed(reason: reason).message(kind.plural))
     }
   }
 }

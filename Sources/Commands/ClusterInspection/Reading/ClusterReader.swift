@@ -12,7 +12,7 @@ package enum ReadResult<Value: Sendable>: Sendable {
   /// The user is not allowed to read the kind.
   case forbidden
   /// The request timed out or failed.
-  case failed
+  case failed(reason: String)
 
   package var value: Value? { if case .found(let value) = self { value } else { nil } }
   package var isUnreadable: Bool {
@@ -29,12 +29,19 @@ extension ReadResult where Value: RangeReplaceableCollection {
 }
 
 /// The reason why objects could not be read, as shown in messages.
-package enum ReadFailure: String, Sendable {
-  case forbidden = "permission denied"
-  case failed = "the API request failed"
+package enum ReadFailure: Sendable, Hashable {
+  case forbidden
+  case failed(reason: String)
+
+  package var text: String {
+    switch self {
+    case .forbidden: "permission denied"
+    case .failed(let reason): reason
+    }
+  }
 
   /// Returns the message for objects that could not be read, such as `cannot read nodes: permission denied`.
-  package func message(_ objects: String) -> String { "cannot read \(objects): \(rawValue)" }
+  package func message(_ objects: String) -> String { "cannot read \(objects): \(text)" }
 }
 
 /// Reads each kind of object independently. If a request is forbidden, fails or hangs, the failure is recorded and the
@@ -54,7 +61,7 @@ package final class ClusterReader: Sendable {
   private struct State {
     var readIssues = ReadIssues()
     var unreadableKinds: Set<ResourceKind> = []
-    var failedKinds: Set<ResourceKind> = []
+    var failedKinds: [ResourceKind: String] = [:]
     /// The kinds whose request timed out. They are not read again.
     var timeoutErrorsByKind: [ResourceKind: KubernetesError] = [:]
     /// Whether the server has responded to any request, even with an error.
@@ -96,8 +103,8 @@ package final class ClusterReader: Sendable {
   package var readIssues: ReadIssues { state.withLock(\.readIssues) }
   /// The resource kinds that the command needs but could not read.
   package var unreadableKinds: Set<ResourceKind> { state.withLock(\.unreadableKinds) }
-  /// The resource kinds that could not be read for reasons other than RBAC. Granting a role would not help.
-  package var failedKinds: Set<ResourceKind> { state.withLock(\.failedKinds) }
+  /// The error for each kind that could not be read for reasons other than RBAC. Granting a role would not help.
+  package var failedKinds: [ResourceKind: String] { state.withLock(\.failedKinds) }
 
   /// Fails fast if the API server is unresponsive, because further requests would also hang.
   ///
@@ -138,7 +145,7 @@ package final class ClusterReader: Sendable {
   ) async throws -> ReadResult<Value> {
     if let error = state.withLock({ $0.timeoutErrorsByKind[kind] }) {
       if reportsFailure { recordFailure(kind, in: namespace, error) }
-      return .failed
+      return .failed(reason: error.summary)
     }
     do {
       let value = try await body()
@@ -153,9 +160,9 @@ package final class ClusterReader: Sendable {
         }
       }
       if error.isNotFound { return .notServed }
-      if !error.isRBACDenied { state.withLock { _ = $0.failedKinds.insert(kind) } }
+      if !error.isRBACDenied { state.withLock { $0.failedKinds[kind] = error.summary } }
       if reportsFailure { recordFailure(kind, in: namespace, error) }
-      return error.isRBACDenied ? .forbidden : .failed
+      return error.isRBACDenied ? .forbidden : .failed(reason: error.summary)
     }
   }
 
@@ -173,7 +180,7 @@ package final class ClusterReader: Sendable {
       if error.isRBACDenied {
         state.readIssues.forbiddenResources.insert(kind.plural + scope)
       } else {
-        state.failedKinds.insert(kind)
+        state.failedKinds[kind] = error.summary
         state.readIssues.failedRequests.insert("\(kind.plural)\(scope): \(error.summary)")
       }
     }

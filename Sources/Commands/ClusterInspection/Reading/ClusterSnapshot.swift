@@ -25,8 +25,8 @@ package struct ClusterSnapshot: Sendable {
   package var assessment: ConfigurationAssessment
   /// The kinds that could not be read. Objects of these kinds may exist.
   package var unreadableKinds: Set<ResourceKind> = []
-  /// The kinds whose request failed or timed out. The other unreadable kinds were denied by RBAC.
-  package var failedKinds: Set<ResourceKind> = []
+  /// The error for each kind whose request failed or timed out. The other unreadable kinds were denied by RBAC.
+  package var failedKinds: [ResourceKind: String] = [:]
   /// The nodes, or nil if they cannot be read.
   package var nodes: [Node]?
   /// All Pods in MetalLB's namespace, or nil if they cannot be read.
@@ -189,18 +189,19 @@ package struct ClusterSnapshot: Sendable {
 
   package func canRead(_ kinds: ResourceKind...) -> Bool { unreadableKinds.isDisjoint(with: kinds) }
 
-  /// Copies the reader's current sets of unreadable and failed kinds.
+  /// Copies the reader's current unreadable and failed kinds.
   mutating func copyReadFailures(from reader: ClusterReader) {
     (unreadableKinds, failedKinds) = (reader.unreadableKinds, reader.failedKinds)
   }
 
-  /// Explains why some kinds could not be read: the user lacks RBAC permissions, or the API server did not respond.
+  /// Explains why some kinds could not be read: the user lacks RBAC permissions, or a request failed.
   func readFailureMessage(_ objects: String, _ kinds: ResourceKind...) -> String {
     readFailureMessage(objects, kinds)
   }
 
   func readFailureMessage(_ objects: String, _ kinds: [ResourceKind]) -> String {
-    (failedKinds.isDisjoint(with: kinds) ? ReadFailure.forbidden : .failed).message(objects)
+    let failures = kinds.compactMap { failedKinds[$0] }.map { ReadFailure.failed(reason: $0) }
+    return (failures.first ?? .forbidden).message(objects)
   }
 
   /// Verifies that the given kinds were readable, so that a plan does not treat unreadable objects as absent.

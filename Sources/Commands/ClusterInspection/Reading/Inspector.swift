@@ -259,7 +259,8 @@ package struct Inspector: Sendable {
   private static func queryFailure(of cluster: ClusterSnapshot) -> ProbeReport.QueryFailure {
     switch cluster.configurationStates {
     case .forbidden: .forbidden
-    case .failed: .undelivered("failed to list \(ConfigurationState.resource.plural)")
+    case .failed(let reason):
+      .undelivered("failed to list \(ConfigurationState.resource.plural): \(reason)")
     case .notServed: .upstream
     // Without permission to read the Pods, it is unknown whether the speakers are upstream speakers.
     case .found: cluster.distribution == .upstream ? .upstream : .noSpeaker

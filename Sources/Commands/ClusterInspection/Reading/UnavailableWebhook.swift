@@ -107,7 +107,9 @@ extension ClusterReader {
     } catch let error as KubernetesError where !error.affectsAllRequests {
       if error.message.contains("failed calling webhook") { return true }
       if !error.message.contains(".\(metalLBGroup)\" denied the request") {
-        updateReadIssues { $0.webhookProbeFailure = error.isRBACDenied ? .forbidden : .failed }
+        updateReadIssues {
+          $0.webhookProbeFailure = error.isRBACDenied ? .forbidden : .failed(reason: error.summary)
+        }
       }
       return false
     }

@@ -100,7 +100,7 @@ extension ClusterReader.ReadIssues {
       .joined()
     if let failure = webhookProbeFailure {
       lines += style.paragraph(
-        "note: webhook reachability not checked: cannot create a pool as a dry run (\(failure.rawValue))"
+        "note: webhook reachability not checked: cannot create a pool as a dry run (\(failure.text))"
       )
     }
     if !otherInstallations.isEmpty {
