@@ -55,7 +55,16 @@ struct FallbackStatusReconciler: SingletonReconciler {
       guard delay == .zero else { return .requeue(after: delay) }
       overwrites.limiter.withLock { $0.record(at: time.now) }
     }
-    for object in kinds.joined() { try await updateStatus(of: object, controller: controller) }
+    // A replaced CRD must not hold up the other kinds.
+    var rejection: KubernetesError?
+    for object in kinds.joined() {
+      do {
+        try await updateStatus(of: object, controller: controller)
+      } catch let error as KubernetesError where error.failure == .badRequest {
+        rejection = error
+      }
+    }
+    if let rejection { throw rejection }
     return .done
   }
 
