@@ -48,6 +48,15 @@ def advertised_pool(name, address):
     return pool, metallb_object("L2Advertisement", name, ipAddressPools=[name])
 
 
+def outdated_pool_crd():
+    """Returns a CRD for IPAddressPools that, like upstream's before 0.15, has no extensions and no fields in its status."""
+    definition = yaml.safe_load((ROOT / "crds/ipaddresspools.yaml").read_text())
+    fields = definition["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]
+    del fields["spec"]["properties"]["extensions"]
+    fields["status"] = {"type": "object"}
+    return definition
+
+
 def reset(lab, keeps_operator):
     """Removes what the previous test left in the cluster, the router and the client."""
     lab.stop_sharing()

@@ -5,11 +5,11 @@ import re
 import pytest
 import yaml
 
-from harness import NAMESPACE, ROOT
+from harness import NAMESPACE
 from harness.api import API_ERRORS, condition
 from harness.commands import run
 from harness.faults import EXCLUSION_LABEL
-from harness.installation import operator_manifest
+from harness.installation import operator_manifest, outdated_pool_crd
 from harness.installers import NAMESPACED_KINDS, OPERATOR, objects
 from harness.waiting import wait_until
 
@@ -86,11 +86,15 @@ def test_overwritten_objects_and_excluded_nodes_are_reported_with_a_fix_that_wor
         return api.request("PUT", api.path("IPAddressPool", "layer2"), pool, dry_run="All")["spec"].get("extensions")
 
     with subtests.test("another installer overwrites objects"):
-        # Upstream's manifests have a CRD, a Service and a role with these names.
-        definition = yaml.safe_load((ROOT / "crds/ipaddresspools.yaml").read_text())
-        del definition["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"]["extensions"]
-        api.apply(definition)
+        installation.deploy(replicas=1)
+        address = installation.expose("web")[0]
+        # Upstream's manifests have a CRD, a Service and a role with these names. test_upstream_overwrite.py applies them.
+        api.apply(outdated_pool_crd())
         wait_until(lambda: not stored_extensions(), "the API server drops the extensions", tolerating=API_ERRORS)
+        # Any write stores the empty status, which then outlasts the repair of the CRD.
+        assert api.patch("IPAddressPool", "layer2", metadata={"labels": {"edited": "true"}})["status"] == {}
+        installation.replace_speakers()
+        lab.owner(address)
         api.patch("Service", "metallb-webhook-service", NAMESPACE, spec={"selector": {"app": None, "component": "controller"}})
         rules = api.get("ClusterRole", "metallb-manager-role")["rules"]
         api.patch("ClusterRole", "metallb-manager-role", rules=[rule for rule in rules if rule["resources"] != ["nodes"]])
@@ -103,6 +107,8 @@ def test_overwritten_objects_and_excluded_nodes_are_reported_with_a_fix_that_wor
         assert cli.expect("install").count("restored ") == 3
         assert wait_until(stored_extensions, "the API server keeps the extensions", tolerating=API_ERRORS)
         assert condition(api.get("MetalLB", "metallb"), "Degraded")["status"] == "False"
+        api.delete("Service", "web")
+        wait_until(lambda: api.get("IPAddressPool", "layer2")["status"].get("assignedIPv4") == 0, "the pool counts its addresses")
 
     with subtests.test("every node has the exclusion label"):
         run(f"kubectl label nodes --all {EXCLUSION_LABEL}=")

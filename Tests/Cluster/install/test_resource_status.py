@@ -6,6 +6,7 @@ import yaml
 from harness import NAMESPACE
 from harness.api import metallb_object, new_object
 from harness.commands import attempt, run
+from harness.installation import outdated_pool_crd
 from harness.installers import objects, workload
 from harness.waiting import wait_until, wait_until_empty
 
@@ -94,6 +95,19 @@ def test_resources_are_ready_only_while_something_serves_them(control_plane, api
 
         api.delete("MetalLB")
         wait_for_states(api, "Unserved")
+
+
+def test_the_operator_does_not_store_a_status_that_a_replaced_crd_would_empty(control_plane, api):
+    with start_operator(control_plane):
+        api.apply(*RESOURCES)
+        wait_for_states(api, "Unserved")
+        metadata = api.get("IPAddressPool", "pool")["metadata"]
+        api.apply(outdated_pool_crd())
+        wait_until(lambda: api.get("IPAddressPool", "pool")["status"] == {}, "the API server hides the status")
+        api.apply(METALLB)
+        # The operator updates peers after pools.
+        wait_until(lambda: api.get("BGPPeer", "router")["status"]["observedGeneration"] == -1, "the peer awaits the controller")
+        assert api.get("IPAddressPool", "pool")["metadata"]["resourceVersion"] == metadata["resourceVersion"]
 
 
 CHART_LABELS = {"app.kubernetes.io/name": "metallb", "app.kubernetes.io/component": "controller"}
