@@ -6793,6 +6793,7 @@ metadata:
   labels:
     app: metallb
     component: webhook-server
+    metallb.io/version: 1.0.0
 spec:
   replicas: 1
   selector:
@@ -6908,6 +6909,7 @@ metadata:
     app: metallb
     component: operator
     control-plane: controller-manager
+    metallb.io/version: 1.0.0
 spec:
   replicas: 1
   selector:

@@ -6673,6 +6673,7 @@ metadata:
   labels:
     app: metallb
     component: webhook-server
+    metallb.io/version: 1.0.0
 spec:
   replicas: 1
   selector:
@@ -6790,6 +6791,7 @@ metadata:
     app: metallb
     component: operator
     control-plane: controller-manager
+    metallb.io/version: 1.0.0
 spec:
   replicas: 1
   selector:

@@ -2511,6 +2511,7 @@ spec:
         label:
           app: metallb
           component: webhook-server
+          metallb.io/version: 1.0.0
         spec:
           replicas: 1
           selector:
@@ -2624,6 +2625,7 @@ spec:
           app: metallb
           component: operator
           control-plane: controller-manager
+          metallb.io/version: 1.0.0
         spec:
           replicas: 1
           selector:

@@ -1,5 +1,5 @@
 package import KubernetesAPI
-import MetalLBAPI
+package import MetalLBAPI
 
 /// The objects that must accompany an installed operator, whichever tool has installed it.
 ///
@@ -15,9 +15,16 @@ package struct ExpectedInstallation: Sendable {
     package var isFailure: Bool
   }
 
+  private static let essentialAccounts = [
+    ServiceAccountName.operator, ServiceAccountName.webhookServer, ComponentName.controller,
+    ComponentName.speaker,
+  ]
+
   private let namespace: String
   private let affixes: NameAffixes
   private let isFromBundle: Bool
+  private let platform: Platform
+  private let variables: [EnvVar]
   private let objects: [RenderedObject]
 
   /// Returns `nil` if the Deployment does not run this project's operator.
@@ -40,8 +47,9 @@ package struct ExpectedInstallation: Sendable {
         WebhookRegistrations.configurationResource,
       ]
     }
+    platform = Platform(ofManifestWith: template)
     let installation = Installation(
-      platform: Platform(ofManifestWith: template), namespace: namespace,
+      platform: platform, namespace: namespace,
       image: try ImageReference(Installation.defaultImage))
     let definitions = InstalledCRD.names.map {
       RenderedObject(InstalledCRD.resource, ["metadata": ["name": .string($0)]])
@@ -49,25 +57,35 @@ package struct ExpectedInstallation: Sendable {
     objects = try definitions + installation.objects().filter { !omitted.contains($0.resource) }
     affixes = NameAffixes(account: account, original: ServiceAccountName.operator)
     self.namespace = namespace
+    self.variables = variables
     self.isFromBundle = isFromBundle
   }
 
   package var kinds: Set<ResourceKind> { Set(objects.map(\.resource)) }
 
-  /// Returns the differences in the order of the manifest.
+  /// Returns the differences in the order of the manifest, except for what nothing in the cluster uses.
   ///
-  /// - Parameter live: All objects of each kind that are cluster-scoped or in the operator's namespace. Kinds without an
-  ///   entry are not compared. CRDs need only their metadata; ``InstalledCRD`` compares their schemas.
-  package func differences(from live: [ResourceKind: [JSONValue]]) throws -> [Difference] {
-    try objects.compactMap { object in
-      guard let candidates = live[object.resource] else { return nil }
+  /// - Parameters:
+  ///   - live: All objects of each kind that are cluster-scoped or in the operator's namespace. Kinds without an
+  ///     entry are not compared. CRDs need only their metadata; ``InstalledCRD`` compares their schemas.
+  ///   - spec: The spec of the MetalLB resource.
+  ///   - runsFRRK8s: Whether the namespace has a DaemonSet of frr-k8s.
+  package func differences(
+    from live: [ResourceKind: [JSONValue]], spec: MetalLB.Spec? = nil, runsFRRK8s: Bool = false
+  ) throws -> [Difference] {
+    let usage = InstallationUsage(
+      live: live, platform: platform, variables: variables,
+      usesFRRK8s: runsFRRK8s || spec?.bgpBackend == BGPBackend.frrK8s.rawValue,
+      marksPodsNotReady: spec?.extensions?.failover?.failedNodePods == .markNotReady)
+    return try objects.compactMap { object in
+      guard let candidates = live[object.resource], try isUsed(object, usage) else { return nil }
       let names = possibleNames(of: object)
       let isGenerated = isFromBundle && object.resource == ClusterRoleBinding.resource
       if isGenerated, missingAccount(of: object, in: candidates) == nil { return nil }
       guard let stored = candidates.first(where: { names.contains($0.namespacedName.name) }) else {
         return Difference(kind: object.resource, name: names[0], isFailure: isEssential(object))
       }
-      return try lack(of: stored, comparedWith: object).map {
+      return try lack(of: stored, comparedWith: object, usage).map {
         Difference(
           kind: object.resource, name: stored.namespacedName.name, lack: $0, isFailure: false)
       }
@@ -82,7 +100,9 @@ package struct ExpectedInstallation: Sendable {
     return [affixes(name), affixes(original)]
   }
 
-  private func lack(of stored: JSONValue, comparedWith object: RenderedObject) throws -> String? {
+  private func lack(
+    of stored: JSONValue, comparedWith object: RenderedObject, _ usage: InstallationUsage
+  ) throws -> String? {
     if let account = missingAccount(of: object, in: [stored]) {
       return "the subject \(account)"
     }
@@ -99,7 +119,8 @@ package struct ExpectedInstallation: Sendable {
     }
     guard let rules = object.value["rules"], rules != stored["rules"] else { return nil }
     let granted = try (stored["rules"]?.arrayValue ?? []).map { try $0.decode(PolicyRule.self) }
-    return try rules.decode([PolicyRule].self).compactMap { $0.firstAction(missingFrom: granted) }
+    return try rules.decode([PolicyRule].self).filter { usage.uses($0) }
+      .compactMap { $0.firstAction(missingFrom: granted) }
       .first.map { "the permission to \($0)" }
   }
 
@@ -117,20 +138,32 @@ package struct ExpectedInstallation: Sendable {
   }
 
   private func isEssential(_ object: RenderedObject) -> Bool {
-    let essentialAccounts = [
-      ServiceAccountName.operator, ServiceAccountName.webhookServer, ComponentName.controller,
-      ComponentName.speaker,
-    ]
+    guard let users = users(of: object) else { return object.resource != NetworkPolicy.resource }
+    return users.contains { Self.essentialAccounts.contains($0) }
+  }
+
+  private func isUsed(_ object: RenderedObject, _ usage: InstallationUsage) throws -> Bool {
+    if let labels = object.value[path: ["spec", "podSelector", "matchLabels"]] {
+      return try usage.isolatesPods(labeled: labels.decode([String: String].self))
+    }
+    guard let users = users(of: object) else { return true }
+    guard users.isEmpty else { return users.contains { usage.uses(account: $0) } }
+    return object.name.name == NodeFailure.name && usage.marksPodsNotReady
+      || usage.bindsClusterRole(named: possibleNames(of: object))
+  }
+
+  /// Returns the accounts for which the manifest has a ServiceAccount, a role or a binding. Returns `nil` for other kinds.
+  private func users(of object: RenderedObject) -> [String]? {
     switch object.resource {
-    case NetworkPolicy.resource: return false
-    case ServiceAccount.resource: return essentialAccounts.contains(object.name.name)
+    case ServiceAccount.resource: return [object.name.name]
     case RoleBinding.resource, ClusterRoleBinding.resource:
-      return accounts(of: object.value).contains(where: essentialAccounts.contains)
+      return (object.value["subjects"]?.arrayValue ?? []).compactMap { $0["name"]?.stringValue }
     case Role.resource, ClusterRole.resource:
-      return objects.contains {
-        $0.value[path: ["roleRef", "name"]]?.stringValue == object.name.name && isEssential($0)
+      return objects.filter {
+        $0.value[path: ["roleRef", "name"]]?.stringValue == object.name.name
       }
-    default: return true
+      .flatMap { users(of: $0) ?? [] }
+    default: return nil
     }
   }
 }

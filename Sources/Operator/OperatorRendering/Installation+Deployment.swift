@@ -36,7 +36,8 @@ extension Installation {
       template: PodTemplateSpec(
         labels: labels, spec: pod, scc: SecurityContextConstraints.restricted, on: platform))
     spec.replicas = replicas
-    return Deployment(
-      metadata: ObjectMeta(name: name, namespace: namespace, labels: labels), spec: spec)
+    var metadata = ObjectMeta(name: name, namespace: namespace, labels: labels)
+    metadata.labels[ProductVersion.label] = ProductVersion.current
+    return Deployment(metadata: metadata, spec: spec)
   }
 }

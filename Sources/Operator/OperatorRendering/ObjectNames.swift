@@ -48,6 +48,8 @@ package enum ServiceAccountName {
   package static let webhookServer = "webhook-server"
   /// The service account that PodMonitors use. Its only permission is to read metrics.
   package static let metricsReader = "metrics-reader"
+  /// The account of OpenShift's Prometheus, in the namespace `openshift-monitoring`.
+  static let openShiftPrometheus = "prometheus-k8s"
 }
 
 /// The field manager names for server-side apply.

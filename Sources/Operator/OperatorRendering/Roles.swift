@@ -70,7 +70,8 @@ struct Roles {
   private func prometheusRoles() throws -> [RenderedObject] {
     guard platform == .openshift else { return [] }
     return try role(
-      "prometheus-k8s", accounts: ["prometheus-k8s"], accountNamespace: "openshift-monitoring",
+      "prometheus-k8s", accounts: [ServiceAccountName.openShiftPrometheus],
+      accountNamespace: "openshift-monitoring",
       [.allow(Verbs.read, "endpoints", "pods", "services")])
   }
 

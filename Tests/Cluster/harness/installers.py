@@ -2,6 +2,7 @@
 
 import functools
 import json
+import re
 import time
 
 from harness import NAMESPACE, ROOT
@@ -72,6 +73,29 @@ def run_jobs(api, namespace=NAMESPACE):
         status = {"succeeded": 1, "startTime": now, "completionTime": now, "conditions": conditions}
         api.patch("Job", job["metadata"]["name"], namespace, status=status)
     return jobs
+
+
+def k3s_annotations(*arguments):
+    """Returns the annotations of the Node of a K3s server."""
+    return {"k3s.io/node-args": json.dumps(["server", *arguments])}
+
+
+def is_unused(key):
+    """Returns whether an installation with default settings can do without the manifest's object KIND/NAME."""
+    return bool(re.search("^NetworkPolicy/|frr-k8s|metrics-reader|metallb-tools|node-failure|prometheus-k8s", key))
+
+
+def remove_unused_parts(api):
+    """Deletes the objects and the RBAC rules that an installation with default settings does not need."""
+    unused_rule = re.compile(
+        r"frrconfigurations|frrnodestates|frr-k8s|egressips|infrastructures|podmonitors|\['metallb-node-failure'\]"
+    )
+    for key, item in objects(api, ["ServiceAccount", *NAMESPACED_KINDS, *CLUSTER_KINDS]).items():
+        kind, name = key.split("/")
+        if is_unused(key) and key != "NetworkPolicy/controller":
+            api.delete(kind, name, NAMESPACE)
+        elif "rules" in item and "metallb" in name:
+            api.patch(kind, name, NAMESPACE, rules=[rule for rule in item["rules"] if not unused_rule.search(str(rule))])
 
 
 def remove_everything(api):

@@ -20,6 +20,11 @@ from harness.commands import run
 
 ASSIGNED_UID = 1000680000
 REQUIRED_SCC = "openshift.io/required-scc"
+MICROSHIFT = new_object("v1", "ConfigMap", "microshift-version", "kube-public")
+# OpenShift lists every SCC that it has tried, so its message is longer than an event may be.
+_REJECTION = "unable to validate against any security context constraint: " + ", ".join(
+    f'provider "scc-{number}": Forbidden: not usable by user or serviceaccount' for number in range(16)
+)
 
 
 class _Admission(http.server.BaseHTTPRequestHandler):
@@ -47,7 +52,7 @@ class _Admission(http.server.BaseHTTPRequestHandler):
             context = {"runAsUser": ASSIGNED_UID, "fsGroup": ASSIGNED_UID} | context
             is_allowed = context["runAsUser"] == context["fsGroup"] == ASSIGNED_UID
         patch = _encoded(json.dumps([{"op": "add", "path": "/spec/securityContext", "value": context}]))
-        rejection = {"status": {"code": 403, "message": "unable to validate against any security context constraint"}}
+        rejection = {"status": {"code": 403, "message": _REJECTION}}
         result = {"patchType": "JSONPatch", "patch": patch} if is_allowed else rejection
         review["response"] = {"uid": request["uid"], "allowed": is_allowed} | result
         self.send_response(200)

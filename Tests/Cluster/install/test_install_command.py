@@ -13,12 +13,16 @@ from harness.installers import (
     NAMESPACED_KINDS,
     OPERATOR,
     WEBHOOK_SERVER,
+    k3s_annotations,
     limit_range,
     objects,
     pod_spec,
+    remove_unused_parts,
     report_condition,
     workload,
 )
+from harness.openshift import MICROSHIFT
+from harness.releases import VERSION
 from harness.waiting import wait_until
 
 pytestmark = [pytest.mark.ci, pytest.mark.control_plane(controllers=True)]
@@ -38,10 +42,12 @@ OTHER_INSTALLATIONS = [
     ("gitops.md", "argocd-controller", workload("Deployment", OPERATOR, OUR_LABELS)),
     ("cli.md", "kubectl", workload("Deployment", OPERATOR, OUR_LABELS, "kube-system")),
 ]
+K3S = new_object("v1", "Node", "k3s", annotations=k3s_annotations())
+K3S_WITHOUT_SERVICELB = new_object("v1", "Node", "k3s", annotations=k3s_annotations("--disable", "servicelb"))
 # A message, the namespace to install in, and the object that prevents it.
 OBSTACLES = [
-    ("--disable=servicelb", NAMESPACE, new_object("v1", "Node", "k3s", annotations={"k3s.io/node-args": '["server"]'})),
-    ("MicroShift", NAMESPACE, new_object("v1", "ConfigMap", "microshift-version", "kube-public")),
+    ("--disable=servicelb", NAMESPACE, K3S),
+    ("MicroShift", NAMESPACE, MICROSHIFT),
     ("strictARP", NAMESPACE, new_object("v1", "ConfigMap", "kube-proxy", "kube-system", data={"config.conf": "mode: ipvs"})),
     ("uses ServiceAccount controller", "default", workload("StatefulSet", "shop", {"app": "shop"}, account="controller")),
     ("level baseline", "shop", new_object("v1", "Namespace", "shop", labels={"pod-security.kubernetes.io/enforce": "baseline"})),
@@ -124,6 +130,27 @@ def test_install_lists_the_services_that_would_lose_an_address(api, entry, servi
         if status:
             assert "no conflicting" not in output
             assert "The checks passed" in run(re.search("echo .*", output)[0] + " --dry-run")
+            run(re.search("kubectl .* patch service .*", output)[0])
+            metallb(f"install {ADDRESSES} --dry-run")
+
+
+def test_install_distinguishes_a_leftover_address_from_a_running_load_balancer(api, subtests):
+    service_lb = workload("DaemonSet", "svclb-router", {"svccontroller.k3s.cattle.io/svcname": "router"})
+    service = new_object("v1", "Service", "router", spec={"type": "LoadBalancer", "ports": [{"port": 80}]})
+    keep, replace = "install --filename", "patch service router"
+    for name, platform, address, advice in [
+        ("ServiceLB is disabled", [K3S_WITHOUT_SERVICELB], "192.0.2.11", []),
+        ("the address is not from ServiceLB", [K3S_WITHOUT_SERVICELB], "192.0.2.99", [keep, replace]),
+        ("ServiceLB's Pods remain", [K3S_WITHOUT_SERVICELB, service_lb], "192.0.2.11", [keep]),
+        ("ServiceLB is enabled", [K3S], "192.0.2.11", [keep]),
+        ("MicroShift", [MICROSHIFT], "192.0.2.11", [keep]),
+    ]:
+        with subtests.test(name), api.applied(service, *platform):
+            api.patch("Service", "router", status={"loadBalancer": {"ingress": [{"ip": address}]}})
+            output = metallb(f"install {ADDRESSES} --dry-run", status=2 if advice else 0)
+            assert f"default/router ({address})" in output
+            assert [command for command in (keep, replace) if command in output] == advice
+            assert api.wait_for_addresses("router") == [address]
 
 
 @pytest.fixture
@@ -251,11 +278,74 @@ def test_uninstall_asks_first_and_keeps_only_the_configuration(control_plane, ap
         run("kubectl diff --server-side -f bundle/metallb-operator-openshift.yaml")
 
 
-def test_install_repairs_only_its_own_version(api):
-    metallb("install --image=metallb:v9.0.0 --timeout=0", status=2)
-    api.delete("ClusterRole", "metallb-manager-role")
-    assert "use version 9.0.0" in metallb("install --timeout=0", status=2)
-    assert not api.find("ClusterRole", "metallb-manager-role")
+def test_install_repairs_only_its_own_version_whatever_the_image_is_called(api, subtests):
+    metallb("install --timeout=0", status=2)
+    api.wait_for_crds()
+
+    for suffix in f":v{VERSION}-1", ":v9.0.0", f"@sha256:{'0' * 64}", ":stable":
+        with subtests.test(suffix):
+            run(f"kubectl -n {NAMESPACE} set image deployment/{OPERATOR} manager=metallb{suffix}")
+            api.delete("ClusterRoleBinding", "metallb-manager-rolebinding")
+            assert "restored ClusterRoleBinding" in metallb("install --timeout=0", status=2)
+
+    def assert_nothing_changes(version, options=""):
+        api.patch("ClusterRole", "metallb-manager-role", rules=[{"apiGroups": ["future"], "resources": ["*"], "verbs": ["get"]}])
+        before = versions(api, "ClusterRole", "MetalLB")
+        output = metallb(f"install --timeout=0 {options}", status=2, input=WITH_CLASS)
+        assert versions(api, "ClusterRole", "MetalLB") == before
+        assert f"the installed version is {version}" in output and "Nothing was changed" in output
+
+    for version, options in (None, ""), ("0.99.0", ""), ("9.0.0", ""), ("9.0.0", "-f -"), ("9.0.0", "--image=metallb:2"):
+        with subtests.test(f"version {version} {options}"):
+            for name in OPERATOR, WEBHOOK_SERVER:
+                api.patch("Deployment", name, NAMESPACE, metadata={"labels": {"metallb.io/version": version}})
+            assert_nothing_changes(version or "unknown", options)
+
+    with subtests.test("the operator of another version was deleted"):
+        api.delete("Deployment", OPERATOR, NAMESPACE)
+        assert_nothing_changes("9.0.0")
+
+
+def test_removed_parts_are_reported_only_once_something_uses_them(control_plane, api):
+    control_plane.define("route.openshift.io/v1", "Route")
+    metallb("install --timeout=0", status=2)
+    api.wait_for_crds()
+    api.apply(metallb_object("MetalLB", "metallb"))
+    # No operator serves the webhook.
+    webhooks = api.get("ValidatingWebhookConfiguration", "metallb-operator-webhook-configuration")["webhooks"]
+    api.patch(
+        "ValidatingWebhookConfiguration",
+        "metallb-operator-webhook-configuration",
+        webhooks=[webhook | {"rules": []} for webhook in webhooks],
+    )
+    remove_unused_parts(api)
+    assert "restored" not in metallb("install --timeout=0", status=2)
+
+    def report():
+        problems = json.loads(attempt("metallb status --no-probe -o json").stdout)["problems"]
+        return "\n".join(problem["message"] for problem in problems if problem["reason"] == "IncompleteInstallation")
+
+    def configure(**spec):
+        api.patch("MetalLB", "metallb", spec=spec)
+
+    deny_all = new_object("networking.k8s.io/v1", "NetworkPolicy", "deny-all", NAMESPACE, spec={"podSelector": {}})
+    previous = report()
+    assert not previous
+    for finding, use in {
+        "metallb-tools-view": lambda: run("kubectl create clusterrolebinding jane --clusterrole=metallb-tools-view --user=jane"),
+        "NetworkPolicy metallb-operator": lambda: api.apply(deny_all),
+        "egressips": lambda: control_plane.define("k8s.ovn.org/v1", "EgressIP"),
+        "metrics-reader": lambda: run(f"kubectl -n {NAMESPACE} set env deployment/{OPERATOR} DEPLOY_PODMONITORS=true"),
+        "prometheus-k8s": lambda: control_plane.define("monitoring.coreos.com/v1", "ServiceMonitor"),
+        "metallb-node-failure": lambda: configure(extensions={"failover": {"failedNodePods": "MarkNotReady"}}),
+        "frr-k8s-daemon": lambda: configure(bgpBackend="frr-k8s"),
+    }.items():
+        assert finding not in previous
+        use()
+        previous = report()
+        assert finding in previous
+    metallb("install --timeout=0", status=2)
+    assert not report()
 
 
 def test_on_openshift_a_repair_keeps_the_ports_of_the_kubernetes_manifest(control_plane, api):

@@ -35,6 +35,9 @@ def test_on_openshift_the_kubernetes_manifest_works_without_uids_and_with_a_gran
         degraded = wait_until(rejection, "the operator reports a problem")
         assert degraded["reason"] == "PodsRejected"
         assert grant.splitlines()[0] in degraded["message"] and "metallb-operator-openshift.yaml" in degraded["message"]
+        api.wait_for_event("PodsRejected")
+        for event in api.list("Event", NAMESPACE, fields="reason=PodsRejected"):
+            assert grant.splitlines()[0] in event["message"]
         run(grant)
 
     assert not api.list("SecurityContextConstraints")

@@ -1,5 +1,6 @@
 """Damages a running installation. Either it restores itself, or `status` names the damage and `install` repairs it."""
 
+import itertools
 import re
 
 import pytest
@@ -10,7 +11,7 @@ from harness.api import API_ERRORS, condition
 from harness.commands import run
 from harness.faults import EXCLUSION_LABEL
 from harness.installation import operator_manifest, outdated_pool_crd
-from harness.installers import NAMESPACED_KINDS, OPERATOR, objects
+from harness.installers import NAMESPACED_KINDS, OPERATOR, is_unused, objects, remove_unused_parts
 from harness.waiting import wait_until
 
 pytestmark = pytest.mark.ci
@@ -39,7 +40,7 @@ def assert_healthy_after_a_restart(installation, address):
 def test_status_names_each_deleted_object_of_the_manifest_and_install_restores_it(lab, installation, keys):
     api = lab.api
     address = installation.serve_samples()
-    for key in keys:
+    for key in itertools.filterfalse(is_unused, keys):
         kind, name = key.split("/")
         api.delete(kind, name, NAMESPACE)
         wait_until(lambda: not api.find(kind, name, NAMESPACE), f"{key} is gone")
@@ -53,6 +54,35 @@ def test_status_names_each_deleted_object_of_the_manifest_and_install_restores_i
         assert api.find(kind, name, NAMESPACE)
     assert api.wait_for_addresses("web") == [address]
     assert_healthy_after_a_restart(installation, address)
+
+
+@pytest.mark.release
+def test_an_installation_starts_and_serves_without_its_unused_parts(lab, installation):
+    try:
+        remove_unused_parts(lab.api)
+        run(f"kubectl -n {NAMESPACE} delete pods --all")
+        run(f"kubectl -n {NAMESPACE} rollout status deployment --timeout=3m")
+        lab.api.patch("MetalLB", "metallb", spec={"logLevel": "debug"})
+        installation.wait_until_available()
+        installation.serve_samples()
+        installation.cli.wait_for("status", "is healthy\n")
+        assert "restored" not in installation.cli.expect("install", "MetalLB is ready.")
+    finally:
+        installation.apply_manifest(operator_manifest())
+
+
+@pytest.mark.parametrize(
+    "addresses, warning, result",
+    [
+        ("198.19.3.0/28", "outside the nodes' subnets", "looksHealthy"),
+        pytest.param("2001:db8:99::/120", "reserved for documentation", "works", marks=pytest.mark.release),
+    ],
+)
+def test_a_pool_that_may_be_unreachable_is_accepted_but_not_called_ready(installation, addresses, warning, result):
+    cli = installation.cli
+    assert "is ready." not in cli.wait_for(f"install --addresses {addresses}", warning)
+    assert "healthy" not in cli.wait_for("status", warning)
+    assert cli.report("status")["result"] == result
 
 
 @pytest.mark.release

@@ -1,12 +1,15 @@
 """Runs the pages in docs/getting-started as they are written."""
 
+import contextlib
 import re
 
 import pytest
 
 from harness import NAMESPACE, faults, guide
+from harness.api import new_object
 from harness.commands import Background, attempt, run
 from harness.installation import EXAMPLE_RANGE, operator_manifest
+from harness.installers import k3s_annotations
 from harness.traffic import fetch, wait_until_serving
 from harness.waiting import seconds_until, wait_until
 
@@ -55,6 +58,25 @@ def follow_quick_start(lab):
     wait_until_serving([lab.address()])
 
 
+@contextlib.contextmanager
+def leftovers_of_k3s(lab):
+    """When ServiceLB is disabled, K3s deletes its DaemonSets, but leaves the status and the finalizer of each Service."""
+    api = lab.api
+    annotations = k3s_annotations("--disable", "servicelb")
+    # The first address of the pool remains for the sample.
+    spec = {"type": "LoadBalancer", "ports": [{"port": 80}], "loadBalancerIP": lab.address(5)}
+    with api.applied(new_object("v1", "Service", "traefik", spec=spec)):
+        try:
+            api.patch("Node", "node-1", metadata={"annotations": annotations})
+            api.patch("Service", "traefik", metadata={"finalizers": ["service.kubernetes.io/load-balancer-cleanup"]})
+            ingress = [{"ip": lab.host_address(node)} for node in lab.nodes]
+            api.patch("Service", "traefik", status={"loadBalancer": {"ingress": ingress}})
+            yield
+        finally:
+            api.patch("Node", "node-1", metadata={"annotations": dict.fromkeys(annotations)})
+            api.patch("Service", "traefik", metadata={"finalizers": None})
+
+
 def explain_in_the_documented_pod():
     result = attempt(guide.commands("docs/operations/cli-tools.md", "Run the command in the cluster"))
     run(f"kubectl -n {NAMESPACE} delete --ignore-not-found serviceaccount,rolebinding,clusterrolebinding metallb-tools")
@@ -71,7 +93,9 @@ def test_the_quick_start_removes_an_installation_and_installs_again(lab, install
     run("kubectl apply -f samples/service.yaml")
     run(guide.commands(QUICK_START, "5. Clean up"), input="y\n")
     wait_until(lambda: not lab.api.list("Pod", NAMESPACE), "no Pod remains")
-    follow_quick_start(lab)
+    with leftovers_of_k3s(lab):
+        follow_quick_start(lab)
+        assert lab.api.wait_for_addresses("traefik") == [lab.address(5)]
     run("kubectl rollout status deployment/web --timeout=3m")
 
     with subtests.test("the commands that go through the kubelet work"):

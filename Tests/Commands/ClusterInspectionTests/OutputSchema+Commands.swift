@@ -11,7 +11,7 @@ extension OutputSchema {
     "status", "The output of `metallb status`.",
     [
       ("result", .values(of: InspectionResult.self), "The [result](#results)."),
-      ("version", .string, "The version of the speakers, or else of the controller."),
+      ("version", .string, "The installed version. For upstream, the tag of the image."),
       ("namespace", .string, "The namespace of the installation."),
       (
         "distribution", .values(["swift", "upstream"]),

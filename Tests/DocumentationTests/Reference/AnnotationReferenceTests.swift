@@ -81,6 +81,10 @@ import Testing
       "The namespace of the operator. The operator uses this label to find and delete objects that are no longer needed."
     ),
     (
+      "metallb.io/version", "on the Deployments of the operator and the webhook server",
+      "The version of the installed manifest, chart or bundle. `metallb install` changes only an installation of its own version."
+    ),
+    (
       "metallb.io/lost-conflict", "on pools, advertisements, BGPPeers and Communities",
       "The operator sets this annotation on a resource that has lost a conflict with another resource, and removes it once the conflict is resolved. The value names the winners, such as `IPAddressPool/gold`. Keep it in backups, so that the same resource wins after a restore."
     ),

@@ -2097,6 +2097,7 @@ metadata:
   labels:
     app: metallb
     component: webhook-server
+    metallb.io/version: 1.0.0
 spec:
   replicas: {{ .Values.replicas }}
   selector:
@@ -2200,6 +2201,7 @@ metadata:
     app: metallb
     component: operator
     control-plane: controller-manager
+    metallb.io/version: 1.0.0
 spec:
   replicas: {{ .Values.replicas }}
   selector:

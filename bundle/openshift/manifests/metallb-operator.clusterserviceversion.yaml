@@ -2554,6 +2554,7 @@ spec:
         label:
           app: metallb
           component: webhook-server
+          metallb.io/version: 1.0.0
         spec:
           replicas: 1
           selector:
@@ -2665,6 +2666,7 @@ spec:
           app: metallb
           component: operator
           control-plane: controller-manager
+          metallb.io/version: 1.0.0
         spec:
           replicas: 1
           selector:

@@ -14,7 +14,7 @@ extension InstallationChecker {
   /// Returns one problem for each object.
   func driftProblems() -> [Problem] {
     let versionNote = otherVersion.map {
-      "; this command expects the objects of version \(ProductVersion.current), but the operator has version \($0)"
+      "; this command expects the objects of version \(ProductVersion.current), but the installed version is \($0)"
     }
     return (cluster.drift?.differences ?? []).map { difference in
       let object = "\(difference.kind.kind) \(difference.name)"
@@ -30,5 +30,5 @@ extension InstallationChecker {
     }
   }
 
-  private var otherVersion: SemanticVersion? { cluster.drift?.otherVersion }
+  private var otherVersion: String? { cluster.drift?.otherVersion }
 }

@@ -117,8 +117,12 @@ package struct StatusReport: Sendable {
         BGPPeer.resource, ConfigurationState.resource)
     else { return .unclear }
     guard unresponsiveNodes.isEmpty, !isUpdating else { return .unclear }
-    return nodes.contains { $0.establishedSessionCount == nil } ? .looksHealthy : .works
+    let hasUnknownSessions = nodes.contains { $0.establishedSessionCount == nil }
+    return hasUnknownSessions || mayLackRoute ? .looksHealthy : .works
   }
+
+  /// Whether clients need a route to a layer 2 pool, and no connection has shown that they have one.
+  var mayLackRoute: Bool { problems.contains { $0.reason == .outsideSubnet } }
 
   /// Whether Pods are being replaced, or new speakers have not reported their announcements yet.
   var isUpdating: Bool {

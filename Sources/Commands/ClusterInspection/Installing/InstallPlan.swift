@@ -55,7 +55,7 @@ struct InstallPlan {
 
   /// Returns the whole manifest, or only the objects that need a repair. The other objects keep their customizations.
   func objectsToApply() throws -> [RenderedObject] {
-    let damaged = target.drift?.otherVersion == nil ? damagedObjects : []
+    let damaged = damagedObjects
     guard appliesManifest || !damaged.isEmpty else { return [] }
     let installation = try installation()
     return try (installation.customResourceDefinitions() + installation.objects()).filter {
@@ -109,7 +109,7 @@ struct InstallPlan {
 
   /// Returns the results of the checks. The installation proceeds only if none has failed.
   func checks() throws -> [InstallCheck] {
-    if let failure = target.ownershipFailure() { return [failure] }
+    if let failure = target.ownershipFailure() ?? versionFailure { return [failure] }
     let findings = [
       architectureCheck, exclusionCheck, fileCheck, namespaceFailure,
       target.sharedAccountFailure(try installation().objects()),
@@ -170,6 +170,20 @@ struct InstallPlan {
     target.namespaceObject == nil || target.namespace == Installation.defaultNamespace
   }
 
+  /// A failure if another version is installed, whose permissions and CRD fields this version's objects may lack.
+  private var versionFailure: InstallCheck? {
+    target.otherVersion.map { version in
+      InstallCheck(
+        .failed,
+        "the installed version is \(version), but this command has the objects of version \(ProductVersion.current)",
+        advice: [
+          .nextStep(
+            "to repair the installation, use the command or the manifest of the installed version"),
+          .nextStep("to change the version, see docs/installation/upgrade.md"),
+        ])
+    }
+  }
+
   private var installationCheck: InstallCheck {
     guard target.operatorDeployment != nil, let image = target.installedImages.first else {
       return InstallCheck(.ok, "no other MetalLB installation was found")
@@ -181,11 +195,6 @@ struct InstallPlan {
         .warning,
         "\(message), but no workload is ready; the manifest will be applied again with the new settings"
       )
-    }
-    if let version = target.drift?.otherVersion, !damagedObjects.isEmpty, !changesImage {
-      return InstallCheck(
-        .warning, "\(message), which this command cannot repair",
-        advice: [.nextStep("if objects are missing, use version \(version) of this command")])
     }
     guard changesImage else { return InstallCheck(.ok, message) }
     return InstallCheck(
@@ -346,7 +355,7 @@ struct InstallPlan {
     return checks
   }
 
-  private static func addresses(of node: Node) -> [IPAddress] {
+  static func addresses(of node: Node) -> [IPAddress] {
     (node.status?.addresses ?? []).compactMap { IPAddress($0.address) }
   }
 }

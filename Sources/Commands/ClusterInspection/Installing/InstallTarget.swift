@@ -46,6 +46,9 @@ struct InstallTarget: Sendable {
       .compactMap(\.self).compactMap { try? ImageReference($0) }
   }
 
+  /// The installed version, unless it is the version of this command or nothing is installed.
+  var otherVersion: String? { (operatorDeployment ?? webhookServer)?.otherVersion }
+
   /// The architectures of the installed image, or nil if they are unknown.
   var installedArchitectures: [Architecture]? {
     operatorVariable("IMAGE_ARCHITECTURES").flatMap(Architecture.parse)
@@ -142,6 +145,12 @@ extension LiveObject {
     return metadata.annotations["meta.helm.sh/release-name"].map {
       OtherOwner(name: "the Helm release \($0)", page: "helm.md")
     }
+  }
+
+  /// The version that a Deployment of the manifest records, or `unknown`. Nil if it is the version of this command.
+  var otherVersion: String? {
+    let version = metadata.labels[ProductVersion.label] ?? "unknown"
+    return version == ProductVersion.current ? nil : version
   }
 
   fileprivate var podSpec: JSONValue? {

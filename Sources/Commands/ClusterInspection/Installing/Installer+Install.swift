@@ -22,6 +22,7 @@ extension Installer {
     }
     try await applyObjects(plan)
     try await deployWorkloads(plan)
+    try await removeLeftoverAddresses(plan)
     if !request.addresses.isEmpty { try await createPool(plan) }
     try await reportResult(of: plan)
   }
@@ -30,28 +31,31 @@ extension Installer {
   private func reportResult(of plan: InstallPlan) async throws {
     let report = try await settledStatus(in: plan.target.namespace)
     var hasFailed = false
-    var hasOtherFailures = false
+    var hasShownProblems = false
     for problem in report.problems where problem.reason != .noPool {
       let isDecisive =
         problem.object == "IPAddressPool \(InstallPlan.poolName)"
-        || [.noNode, .incompleteInstallation].contains(problem.reason)
+        || [.noNode, .outsideSubnet, .documentationAddress, .incompleteInstallation].contains(
+          problem.reason)
       guard isDecisive || problem.state == .failed else { continue }
       let state = isDecisive ? problem.state : .warning
       write(InstallCheck(state, problem.message, advice: problem.advice).text(style))
       hasFailed = hasFailed || state == .failed
-      hasOtherFailures = hasOtherFailures || !isDecisive
+      hasShownProblems = true
     }
     if hasFailed { throw Stopped() }
+    let className = plan.spec.loadBalancerClass ?? ""
+    let classField = className.isEmpty ? "" : " that has spec.loadBalancerClass: \(className)"
     let conclusion =
       if report.pools.isEmpty {
         plan.addressGuidance(style)
-      } else if hasOtherFailures || report.result == .unclear {
+      } else if hasShownProblems || report.result == .unclear {
         style.sentence(
-          "MetalLB is installed, but may not be healthy. For details, run:",
+          "MetalLB is installed, but Services may not be reachable. For details, run:",
           followedBy: commands.metallb("status"))
       } else {
         style.sentence(
-          "MetalLB is ready. Create a Service of type LoadBalancer, and test it with:",
+          "MetalLB is ready. Create a Service of type LoadBalancer\(classField), and test it with:",
           followedBy: commands.metallb("explain NAME"))
       }
     write("\n" + conclusion)
@@ -112,6 +116,28 @@ extension Installer {
       try await find(metalLB)?.decode(MetalLB.self).isAvailable == true
     }
     reportSuccess("the MetalLB resource is available")
+  }
+
+  private func removeLeftoverAddresses(_ plan: InstallPlan) async throws {
+    for name in plan.servicesWithLeftovers.map(\.namespacedName) {
+      try await wait(for: "the API server to update Service \(name)") {
+        // If a pool already exists, the controller can add an address at any time.
+        guard
+          let service = try await client.find(Service.self, name.name, namespace: name.namespace)
+        else { return true }
+        var patch = plan.statusPatch(for: service)
+        patch["metadata"] = ["resourceVersion": .string(service.metadata.resourceVersion ?? "")]
+        do {
+          _ = try await client.patch(
+            Service.resource, name.name, namespace: name.namespace, .merge(patch),
+            subresource: "status")
+          return true
+        } catch let error as KubernetesError where error.isConflict {
+          return false
+        }
+      }
+      reportSuccess("removed the addresses of K3s ServiceLB from Service \(name)")
+    }
   }
 
   private func createPool(_ plan: InstallPlan) async throws {

@@ -1,12 +1,13 @@
 import KubernetesAPI
 import KubernetesClient
+import MetalLBAPI
 import OperatorRendering
 
 /// The differences between an installation of this project's operator and the objects that it should consist of.
 struct InstallationDrift: Sendable {
   var differences: [ExpectedInstallation.Difference]
-  /// The operator's version, if it is known to differ from the version of this command. Its objects may then differ too.
-  var otherVersion: SemanticVersion?
+  /// The installation's version, unless it is the version of this command. Its objects may then differ too.
+  var otherVersion: String?
   /// Whether the operator was installed with kubectl or `install`.
   var isFromManifest: Bool
 }
@@ -30,10 +31,10 @@ extension ClusterReader {
       }
       for try await (kind, objects) in group { live[kind] = objects }
     }
-    let version = cluster.components?["operator"]?.version.flatMap { SemanticVersion($0) }
     return InstallationDrift(
-      differences: try expected.differences(from: live),
-      otherVersion: version == SemanticVersion(ProductVersion.current) ? nil : version,
+      differences: try expected.differences(
+        from: live, spec: cluster.metalLB?.spec, runsFRRK8s: cluster.components?["frr-k8s"] != nil),
+      otherVersion: deployment.otherVersion,
       isFromManifest: deployment.isOperatorFromManifest)
   }
 

@@ -1,6 +1,7 @@
 import ClusterConfiguration
 package import KubernetesAPI
 import MetalLBAPI
+import OperatorRendering
 
 /// The workloads of an installation, and their settings.
 package struct InstalledComponents: Sendable, Hashable {
@@ -29,6 +30,7 @@ package struct InstalledComponents: Sendable, Hashable {
   private(set) var drainOn: Set<DrainTrigger> = []
   /// The speakers' gossip port, or nil if it is not set explicitly.
   private(set) var gossipPort: String?
+  private var recordedVersion: String?
 
   /// - Parameters:
   ///   - deployments: The Deployments, or nil if the user may not read them.
@@ -39,6 +41,7 @@ package struct InstalledComponents: Sendable, Hashable {
       let name: String
       if deployment.metadata.isOperator {
         name = "operator"
+        recordedVersion = deployment.metadata.labels[ProductVersion.label]
       } else if deployment.metadata.isComponent("controller") {
         name = "controller"
         loadBalancerClass = containers.optionValue("lb-class") ?? ""
@@ -92,8 +95,10 @@ package struct InstalledComponents: Sendable, Hashable {
 
   package subscript(name: String) -> Component? { all.first { $0.name == name } }
 
-  /// The version of the installation, taken from the speakers. Falls back to the controller's version.
-  package var version: String? { self["speaker"]?.version ?? self["controller"]?.version }
+  /// The version to display. Upstream's installations record none, so their image tag stands in for it.
+  package var version: String? {
+    recordedVersion ?? self["speaker"]?.version ?? self["controller"]?.version
+  }
 }
 
 extension InstalledComponents.Component: ReportRow {

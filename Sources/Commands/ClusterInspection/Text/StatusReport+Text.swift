@@ -73,8 +73,10 @@ extension StatusReport {
     let place = "\(name) in namespace \(cluster.location.namespace)"
     switch result {
     case .works:
-      return "\(place) is healthy"
-        + (problems.isEmpty ? "" : ", with \(style.warning(problems.count.counted("warning")))")
+      guard !problems.isEmpty else { return "\(place) is healthy" }
+      return "\(place) is running, with \(style.warning(problems.count.counted("warning")))"
+    case .looksHealthy where mayLackRoute:
+      return "\(place) is running, but \(style.warning("clients may not reach some addresses"))"
     case .looksHealthy:
       return "\(place) looks healthy, but the state of some BGP sessions is unknown"
     case .unclear:

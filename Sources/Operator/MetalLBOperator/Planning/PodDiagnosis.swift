@@ -19,7 +19,7 @@ struct PodDiagnosis: Sendable {
     var workload: LiveWorkload
     var nextDiagnosisTime: ContinuousClock.Instant
     var wasRejected = false
-    /// The message to report if the API server rejects the workload's Pods.
+    /// The API server's reason for rejecting the workload's Pods.
     var rejection: String?
     var pods = PodAssessment()
 
@@ -37,14 +37,15 @@ struct PodDiagnosis: Sendable {
   /// The problem to report if the API server rejects Pods that MetalLB needs.
   var rejection: MetalLBConditions.Problem? {
     // A rejection of the image pull Pods is not final, because the rollout may be able to proceed without them.
-    let rejections = stalls.filter { $0.workload.metadata.name != ComponentName.speakerImage }
-      .compactMap(\.rejection)
-    guard !rejections.isEmpty else { return nil }
-    return .init(reason: .podsRejected, message: rejections.joined(separator: "; "))
+    let required = stalls.filter { $0.workload.metadata.name != ComponentName.speakerImage }
+    return Self.rejectionMessage(for: required).map { .init(reason: .podsRejected, message: $0) }
   }
 
   /// The reasons why workloads are not ready.
-  var causes: [String] { stalls.compactMap { $0.rejection ?? $0.pods.cause } }
+  var causes: [String] {
+    [Self.rejectionMessage(for: stalls)].compactMap(\.self)
+      + stalls.filter { $0.rejection == nil }.compactMap(\.pods.cause)
+  }
   var unreadyNodes: [String] { Set(stalls.flatMap(\.pods.unreadyNodes)).sorted() }
   /// Whether any workload needs another diagnosis.
   var needsPolling: Bool { !stalls.isEmpty }
@@ -66,9 +67,7 @@ struct PodDiagnosis: Sendable {
       if workload.isGenerationObserved, now >= stall.nextDiagnosisTime {
         stall.workload = workload
         do {
-          stall.rejection = try diagnoseRejection(&stall, in: snapshot).map {
-            Self.rejectionMessage(for: workload, reason: $0)
-          }
+          stall.rejection = try diagnoseRejection(&stall, in: snapshot)
           stall.pods = try assessPods(of: workload, in: snapshot) ?? stall.pods
         } catch let incomplete as InstallationSnapshot.IncompleteError {
           // Collect the lookups of all workloads, so that fewer plans are computed.
@@ -164,26 +163,35 @@ struct PodDiagnosis: Sendable {
     return pod
   }
 
-  private static func rejectionMessage(for workload: LiveWorkload, reason: String) -> String {
-    var text = """
-      \(workload.key.resource.kind) \(workload.metadata.name) lacks \
-      \(workload.desiredCount - workload.createdCount) of \(workload.desiredCount) Pods because the API server \
-      rejects them: \(reason)
-      """
-    if reason.contains("violates PodSecurity") {
-      text += """
-        ; label namespace \(workload.key.name.namespace) with \
-        pod-security.kubernetes.io/enforce=privileged
+  /// Returns `nil` if no Pods are rejected. All remedies come first, because a single reason can exceed an event's length.
+  private static func rejectionMessage(for stalls: [Stall]) -> String? {
+    var advice: [String] = []
+    var details: [String] = []
+    for stall in stalls {
+      guard let reason = stall.rejection else { continue }
+      let workload = stall.workload
+      advice += remedies(for: workload, reason: reason).filter { !advice.contains($0) }
+      details.append(
         """
-    } else if reason.contains("security context constraint") {
-      text += "; install MetalLB with metallb-operator-openshift.yaml or the OpenShift OLM bundle"
-      if let pod = workload.template?.spec, pod.hostNetwork == true {
-        text += """
-          , or with the Kubernetes manifest, run "oc adm policy add-scc-to-user privileged \
-          -n \(workload.key.name.namespace) -z \(pod.serviceAccountName ?? "")"
-          """
-      }
+        \(workload.key.resource.kind) \(workload.metadata.name) lacks \
+        \(workload.desiredCount - workload.createdCount) of \(workload.desiredCount) Pods: \(reason)
+        """)
     }
-    return text
+    guard !details.isEmpty else { return nil }
+    return (["the API server rejects Pods"] + advice + details).joined(separator: "; ")
+  }
+
+  private static func remedies(for workload: LiveWorkload, reason: String) -> [String] {
+    let namespace = workload.key.name.namespace
+    if reason.contains("violates PodSecurity") {
+      return ["label namespace \(namespace) with pod-security.kubernetes.io/enforce=privileged"]
+    }
+    guard reason.contains("security context constraint") else { return [] }
+    let reinstall =
+      "install MetalLB with metallb-operator-openshift.yaml or the OpenShift OLM bundle"
+    guard let pod = workload.template?.spec, pod.hostNetwork == true else { return [reinstall] }
+    let grant =
+      "oc adm policy add-scc-to-user privileged -n \(namespace) -z \(pod.serviceAccountName ?? "")"
+    return [reinstall, "to keep the Kubernetes manifest, run \"\(grant)\""]
   }
 }

@@ -22,7 +22,14 @@ package struct PlatformInfo: Sendable, Hashable {
   /// Service.
   package var isStrictARPMissing = false
   package var isMicroShift = false
+  package var isK3s = false
 
+  /// Whether the distribution's own load balancer handles the Services that have no class.
+  package var runsBuiltInLoadBalancer: Bool {
+    isMicroShift || serviceLBNode != nil || serviceLBWorkload != nil
+  }
+
+  private static let k3sArgumentsAnnotation = "k3s.io/node-args"
   private static let kubeProxy = NamespacedName(namespace: "kube-system", name: "kube-proxy")
   private static let microShiftVersion = NamespacedName(
     namespace: "kube-public", name: "microshift-version")
@@ -33,6 +40,7 @@ package struct PlatformInfo: Sendable, Hashable {
 
   package mutating func add(_ node: Node) {
     nodeCountsByProvider[NodeProvider(node), default: 0] += 1
+    if node.metadata.annotations[Self.k3sArgumentsAnnotation] != nil { isK3s = true }
     if Self.runsServiceLB(node) {
       serviceLBNode = Self.firstInSortOrder(serviceLBNode, node.metadata.name)
     }
@@ -76,7 +84,7 @@ package struct PlatformInfo: Sendable, Hashable {
   /// Returns whether the node is a K3s server with ServiceLB enabled, which is the default. K3s records the server's
   /// arguments, including those from its configuration file, in a Node annotation.
   private static func runsServiceLB(_ node: Node) -> Bool {
-    guard let text = node.metadata.annotations["k3s.io/node-args"],
+    guard let text = node.metadata.annotations[k3sArgumentsAnnotation],
       let arguments = try? JSONValue(parsing: text).arrayValue?.compactMap(\.stringValue),
       arguments.first == "server"
     else { return false }
