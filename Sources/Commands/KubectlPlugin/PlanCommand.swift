@@ -75,7 +75,7 @@ package struct PlanCommand: AsyncParsableCommand {
 
   @Flag(
     help:
-      "Preview a migration from upstream MetalLB. Uses the MetalLB resource from --filename, the resource in the cluster, or an empty resource, in that order."
+      "Preview a migration from upstream MetalLB. Uses the MetalLB resource from --filename or from the cluster. Without one, assumes that upstream's Helm chart is replaced with this project's chart, and prints the values to add."
   )
   var migrate = false
 

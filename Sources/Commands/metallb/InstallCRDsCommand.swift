@@ -56,19 +56,32 @@ struct InstallCRDsCommand: AsyncParsableCommand {
       _ = try await client.apply(definition, resource, fieldManager: Self.fieldManager, force: true)
       print("applied \(name)")
     }
-    // The operator installs the frr-k8s CRDs, but a release of upstream's chart may already own them. Mark those CRDs
-    // so that Helm keeps them during the upgrade.
+    // The operator installs the frr-k8s CRDs, but upstream's chart may have rendered them. Mark those CRDs so that
+    // they survive the switch to this chart.
     for (plural, _) in CustomResourceDefinitions.frrK8s {
       let name = "\(plural).\(frrK8sGroup)"
       do {
-        let annotations = try await client.get(resource, name)[path: ["metadata", "annotations"]]
-        guard annotations?["meta.helm.sh/release-namespace"] == .string(namespace) else { continue }
-        var patch: JSONValue = [:]
-        patch[path: HelmChart.resourcePolicyPath] = "keep"
+        let metadata = try await client.get(resource, name)["metadata"]?.decode(ObjectMeta.self)
+        guard metadata?.mayBelongToChart(in: namespace) == true else { continue }
+        let patch: JSONValue = [
+          "metadata": ["annotations": .strings(HelmChart.retentionAnnotations)]
+        ]
         _ = try await client.patch(resource, name, .merge(patch))
       } catch let error as KubernetesError where error.isNotFound {
         continue
       }
     }
+  }
+}
+
+extension ObjectMeta {
+  /// Returns whether Helm or Argo CD may have installed the object for a namespace. Before version 3, Argo CD tracks
+  /// objects with a label, which does not include the namespace.
+  fileprivate func mayBelongToChart(in namespace: String) -> Bool {
+    if let owner = annotations["meta.helm.sh/release-namespace"] { return owner == namespace }
+    if let id = annotations["argocd.argoproj.io/tracking-id"] {
+      return id.hasSuffix(":\(namespace)/\(name)")
+    }
+    return labels.keys.contains { $0.hasSuffix("/instance") }
   }
 }

@@ -89,6 +89,14 @@ struct InstallationClient: Sendable {
       logger.info("installed frr-k8s CRD", metadata: ["object": "\(key.name)"])
     case .createGossipSecret(let owner, let copiedKey):
       try await createGossipSecret(key.name, owner: owner, copiedKey: copiedKey)
+    case .adoptGossipSecret(let owner):
+      do {
+        _ = try await client.patch(
+          key.resource, key.name.name, namespace: key.name.namespace,
+          .merge(["metadata": ["ownerReferences": JSONValue(encoding: [owner])]]))
+      } catch let error as KubernetesError where error.isNotFound {
+        try await createGossipSecret(key.name, owner: owner, copiedKey: nil)
+      }
     case .enableFRRK8s(let patch):
       _ = try await client.patch(
         key.resource, key.name.name, .merge(patch),

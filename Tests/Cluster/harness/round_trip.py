@@ -98,6 +98,21 @@ class RoundTrip(Installation):
                     self.run(script[:end])
             self.run(script)
 
+    def preview(self):
+        """Saves `migration.yaml` as the guide does, and returns the report."""
+        command = guide.commands("docs/installation/migration.md", "Preview the result").strip()
+        # The preview exits with status 2 if it finds a difference.
+        self.run(f"{command} || [ $? = 2 ]")
+        self.report = json.loads(attempt("metallb plan --migrate -o json --request-timeout=1m").stdout)
+        return self.report
+
+    def assert_as_predicted(self, services):
+        """Compares the Services with the last preview. `guarded` has shown that their addresses are unchanged."""
+        assert self.report["addressChanges"] == self.report["unhandledServices"] == self.report["rejections"] == []
+        assert self.report["announced"] == 1
+        [node] = [move.get("expectedNode") for move in self.report["moves"]] or [services.owner]
+        wait_until(lambda: self.announcing_node() == node, f"the announcing node is {node}")
+
     def wait_for_pods(self):
         run(f"kubectl -n {NAMESPACE} rollout status deployment,daemonset --timeout=4m")
 
@@ -143,7 +158,7 @@ class RoundTrip(Installation):
             # The timeout allows for a second SYN, because flushing a neighbor entry can drop the first.
             clients = {
                 mode: stack.enter_context(Requests([address], _REQUESTS_PER_SECOND, connect_timeout=1.9))
-                for mode, address in (("layer 2", services.address), ("BGP", services.routed[0]))
+                for mode, address in zip(["layer 2", "BGP"], [services.address, *services.routed])
             }
             yield
             wait_until(lambda: "graceful restart active" not in self.lab.birdc("show protocols all"), "no route is stale", 180, 1)
@@ -172,4 +187,5 @@ class RoundTrip(Installation):
     def assert_serving(self, services):
         """Asserts that a new client reaches the Services, and that new Services also work."""
         run("ip neighbour flush all")
-        wait_until_serving(services.addresses + self.expose("new-web", "layer2") + self.expose("new-routed", "bgp"))
+        routed = self.expose("new-routed", "bgp") if services.routed else []
+        wait_until_serving(services.addresses + self.expose("new-web", "layer2") + routed)

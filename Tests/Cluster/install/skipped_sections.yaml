@@ -49,11 +49,10 @@ uninstall:
   If the namespace is stuck in Terminating: needs a broken installation
 migration:
   List the unused objects: test_manifest_round_trip.py runs it
-  Keep custom settings: test_manifest_round_trip.py saves the resource
+  Keep custom settings: the operator's tests force a takeover
   Create the MetalLB resource: test_manifest_round_trip.py runs it
   If the dry run rejects a probe: test_manifest_round_trip.py runs it if upstream has such a probe
   Remove unused objects: test_manifest_round_trip.py runs it
-  Upgrade the release: test_chart_round_trip.py runs it
   Resume an interrupted migration: test_chart_round_trip.py runs it
   Convert a vendor pack: the chart tests convert the sample packs
   Convert a legacy ConfigMap: needs a legacy ConfigMap

@@ -1,16 +1,13 @@
-"""Installs MetalLB with Argo CD as the guide describes, and changes its configuration through Git.
+"""Installs MetalLB with Argo CD as the guide describes, and changes its configuration through Git."""
 
-Argo CD's application controller and repository server run on the lab's client.
-"""
-
-import contextlib
 import re
 
 import pytest
 import yaml
 
 from harness import NAMESPACE, ROOT, guide
-from harness.api import API_ERRORS, condition, ingress_addresses, metallb_object, new_object, schemaless_crd
+from harness.api import API_ERRORS, condition, ingress_addresses, metallb_object
+from harness.argocd import Repository, argo_cd
 from harness.commands import Background, run
 from harness.faults import changed
 from harness.waiting import wait_until
@@ -19,77 +16,24 @@ PAGE = "docs/installation/gitops.md"
 # The first three bytes of the addresses of each pool kind.
 NETWORKS = {"IPAddressPool": "198.51.100", "AddressPool": "203.0.113"}
 ADVERTISEMENT = metallb_object("L2Advertisement", "all")
-SERVERS = {
-    "redis": "exec redis-server --bind 127.0.0.1",
-    "argocd-repo-server": "exec argocd --redis 127.0.0.1:6379 --address 127.0.0.1 --disable-tls",
-    "argocd-application-controller": "exec argocd --redis 127.0.0.1:6379 --repo-server 127.0.0.1:8081 --repo-server-plaintext "
-    "-n argocd --persist-resource-health",
-}
 
 
-class Repository:
-    """A Git repository, and the Applications that sync it."""
-
-    def __init__(self, api, directory):
-        self.api = api
-        self.directory = directory
-        self.run(f"ln -s '{ROOT}'/{{bundle,samples}} .; git init --initial-branch=main")
-
-    def run(self, script):
-        return run(script, cwd=self.directory)
-
+class ConfigurationRepository(Repository):
     def commit(self, *resources):
         self.resources = resources
         (self.directory / "metallb/config/resources.yaml").write_text(yaml.safe_dump_all(resources))
-        self.run("""git add metallb; git -c user.name=Test -c user.email=test@example.org commit -m Change
-            kubectl -n argocd annotate applications --all --overwrite argocd.argoproj.io/refresh=normal""")
-
-    def status(self, part="config"):
-        return self.api.get("Application", f"metallb-{part}", "argocd").get("status", {})
-
-    def wait_for_sync(self, part="config", health="Healthy"):
-        """Waits until the last commit has been applied, and returns the status of the Application."""
-        expected = [self.run("git rev-parse HEAD").strip(), "Synced", "Succeeded", health]
-        fields = ("sync", "revision"), ("sync", "status"), ("operationState", "phase"), ("health", "status")
-
-        def final_status():
-            status = self.status(part)
-            return [status.get(group, {}).get(name) for group, name in fields] == expected and status
-
-        return wait_until(final_status, f"metallb-{part} is synced and {health}", 300, interval=0.5)
+        self.push()
 
     def assert_pruned(self):
         expected = {f"{item['kind'].lower()}.metallb.io/{item['metadata']['name']}" for item in self.resources}
         assert set(run(f"kubectl -n {NAMESPACE} get metallb-config -o name").split()) == {"metallb.metallb.io/metallb", *expected}
 
-    def save_diagnostics(self, directory):
-        self.run(f"cp *.log '{directory}'; kubectl -n argocd get applications -o yaml >'{directory}/applications.yaml'")
-
 
 @pytest.fixture
 def repository(empty_lab, tmp_path, keep_on_failure):
-    api = empty_lab.api
-    labels = {"app.kubernetes.io/part-of": "argocd"}
-    settings = [
-        # Argo CD's own CRDs are not part of its binary.
-        *(schemaless_crd("argoproj.io/v1alpha1", kind) for kind in ("Application", "AppProject")),
-        new_object("v1", "Namespace", "argocd"),
-        new_object("v1", "ConfigMap", "argocd-cm", "argocd", labels),
-        new_object("v1", "Secret", "argocd-secret", "argocd", labels, stringData={"server.secretkey": "test"}),
-    ]
-    everything = {
-        "sourceRepos": ["*"],
-        "destinations": [{"server": "*", "namespace": "*"}],
-        "clusterResourceWhitelist": [{"group": "*", "kind": "*"}],
-    }
-    project = new_object("argoproj.io/v1alpha1", "AppProject", "default", "argocd", spec=everything)
-    variables = {"ARGOCD_GPG_ENABLED": "false", "ARGOCD_PLUGINSOCKFILEPATH": tmp_path, "ARGOCD_FAKE_IN_CLUSTER": "true"}
-    with api.applied(*settings), contextlib.ExitStack() as servers:
-        wait_until(lambda: api.apply(project) or True, "Argo CD's kinds are served", tolerating=API_ERRORS)
-        for name, command in SERVERS.items():
-            environment = variables | {"ARGOCD_BINARY_NAME": name}
-            servers.enter_context(Background(command, tmp_path / f"{name}.log", env=environment, cwd=tmp_path))
-        repository = Repository(api, tmp_path)
+    with argo_cd(empty_lab.api, tmp_path):
+        repository = ConfigurationRepository(empty_lab.api, tmp_path)
+        repository.run(f"ln -s '{ROOT}'/{{bundle,samples}} .")
         keep_on_failure(repository)
         yield repository
 
@@ -225,6 +169,5 @@ def test_argo_cd_installs_prunes_and_reorganizes_pools_without_changing_an_addre
     prune(repository)
     recover_from_errors(repository)
     split_merge_and_rename_pools(repository)
-    # This check comes late, because Argo CD notices only at a refresh that the CRDs are established.
     repository.wait_for_sync("operator")
     interrupt_conversion_webhook(repository)

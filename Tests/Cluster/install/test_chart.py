@@ -6,13 +6,15 @@ import pytest
 import yaml
 
 from harness import NAMESPACE, ROOT
-from harness.api import metallb_object, new_object, plural
+from harness.api import metallb_object, new_object, plural, schemaless_crd
 from harness.commands import run
 from harness.installers import CHART, OPERATOR, WEBHOOK_SERVER, Helm, environment, limit_range, node_affinity, pod_spec, workload
 
 pytestmark = pytest.mark.ci
 
 POOL = metallb_object("IPAddressPool", "gold", addresses=["192.0.2.0/28"])
+CRD_KIND = "apiextensions.k8s.io/CustomResourceDefinition"
+FRR_CRD = "frrconfigurations.frrk8s.metallb.io"
 TOLERATIONS = [{"operator": "Exists"}]
 
 
@@ -93,7 +95,7 @@ def test_helm_installs_upgrades_rolls_back_and_uninstalls_the_chart(api, helm, s
         assert api.find("IPAddressPool", "gold")
 
 
-def test_upgrade_of_a_release_that_owns_its_crds_keeps_them_and_the_bgp_backend(api, helm, tmp_path):
+def test_upgrade_of_a_release_that_owns_its_crds_keeps_them_the_pools_and_the_bgp_backend(api, helm, tmp_path):
     """The old chart resembles upstream's, whose CRDs are templates that Helm would delete."""
     templates = tmp_path / "old/templates"
     templates.mkdir(parents=True)
@@ -108,7 +110,14 @@ def test_upgrade_of_a_release_that_owns_its_crds_keeps_them_and_the_bgp_backend(
     # Helm needs this CRD before it runs the hook that applies the others.
     run(f"kubectl apply --server-side --field-manager=helm -f {CHART}/crds/metallbs.yaml")
     api.wait_for_crds()
-    api.apply(POOL)
+    # A chart that wraps upstream's may also contain the pools.
+    (templates / "pool.yaml").write_text(json.dumps(POOL))
+    helm.run("upgrade", templates.parent)
+    with pytest.raises(AssertionError, match="IPAddressPool gold belongs to this release"):
+        helm.upgrade()
+    run(f"kubectl -n {NAMESPACE} annotate ipaddresspool gold helm.sh/resource-policy=keep")
+    with pytest.raises(AssertionError, match="the values under metallb"):
+        helm.upgrade(values={"metallb.loadBalancerClass": "example.org/metallb"})
 
     helm.upgrade()
 
@@ -118,6 +127,21 @@ def test_upgrade_of_a_release_that_owns_its_crds_keeps_them_and_the_bgp_backend(
     assert resource["spec"] == {"bgpBackend": "frr-k8s"}
     for name in "ipaddresspools.metallb.io", "frrconfigurations.frrk8s.metallb.io":
         assert "deletionTimestamp" not in api.get("CustomResourceDefinition", name)["metadata"]
+
+
+@pytest.mark.parametrize(
+    "metadata, is_kept",
+    [
+        ({"annotations": {"argocd.argoproj.io/tracking-id": f"lb:{CRD_KIND}:{NAMESPACE}/{FRR_CRD}"}}, True),
+        ({"annotations": {"argocd.argoproj.io/tracking-id": f"frr:{CRD_KIND}:other/{FRR_CRD}"}}, False),
+        ({"labels": {"app.kubernetes.io/instance": "lb"}}, True),
+    ],
+)
+def test_the_hook_keeps_argo_cd_from_pruning_the_crds_of_frr_k8s(api, metadata, is_kept):
+    api.apply(schemaless_crd("frrk8s.metallb.io/v1beta1", "FRRConfiguration") | {"metadata": {"name": FRR_CRD} | metadata})
+    run(f"metallb install-crds --namespace {NAMESPACE} --kubeconfig {api.kubeconfig}")
+    annotations = api.get("CustomResourceDefinition", FRR_CRD)["metadata"].get("annotations", {})
+    assert ("Prune=false" in annotations.values()) == is_kept
 
 
 def test_only_the_first_installation_exempts_the_configuration_from_mandatory_webhooks(api, helm):

@@ -52,6 +52,11 @@ def has_policy(policy):
     )
 
 
+def subjects(name="prometheus", namespace="monitoring"):
+    return [{"kind": "ServiceAccount", "name": name, "namespace": namespace}]
+
+
+PROMETHEUS_SUBJECTS = "RoleBinding.metallb-prometheus.subjects"
 PORT = [(7000, "7000"), ("7000", "7000")]
 SECONDS = [(60, "60s"), ("60", "60s"), (1000000, "1000000s"), ("1m", "1m")]
 QUANTITIES = [(RESOURCES, RESOURCES), ({"requests": {"cpu": 0.5}}, {"requests": {"cpu": "0.5"}})]
@@ -73,6 +78,9 @@ SUPPORTED = {
     "controller.tlsMinVersion": ("VersionTLS12", "env.TLS_MIN_VERSION", same("VersionTLS13")),
     "prometheus.metricsPort": (9120, "env.METRICS_PORT", PORT),
     "prometheus.scrapeAnnotations": (False, "spec.speakerConfig.annotations", [(True, SCRAPE_ANNOTATIONS), (False, None)]),
+    "prometheus.rbacPrometheus": (True, PROMETHEUS_SUBJECTS, [(True, subjects()), (False, None)]),
+    "prometheus.serviceAccount": ("", PROMETHEUS_SUBJECTS, [("other", subjects(name="other")), ("", None)]),
+    "prometheus.namespace": ("", PROMETHEUS_SUBJECTS, [("other", subjects(namespace="other")), ("", None)]),
     "prometheus.podMonitor.enabled": (False, "env.DEPLOY_PODMONITORS", FLAG),
     "prometheus.serviceMonitor.enabled": (False, "env.DEPLOY_SERVICEMONITORS", FLAG),
     "prometheus.prometheusRule.enabled": (False, "env.DEPLOY_PROMETHEUSRULES", FLAG),
@@ -178,6 +186,8 @@ def test_every_value_has_a_test():
 )
 def test_supported_value_takes_effect(render, path, setting, value, expected):
     prerequisites = {"prometheus.podMonitor.enabled": True} if "podMonitor" in path else {}
+    if setting == PROMETHEUS_SUBJECTS:
+        prerequisites["prometheus"] = {"podMonitor": {"enabled": True}, "serviceAccount": "prometheus", "namespace": "monitoring"}
     result = render(prerequisites | {path: value})
     actual = functools.reduce(lambda parent, key: (parent or {}).get(key), setting.split("."), result)
     assert expected(actual) if callable(expected) else actual == expected, actual
@@ -265,3 +275,11 @@ def test_linters_accept_the_chart():
     settings = pathlib.Path(shutil.which("ct")).resolve().parents[1] / "etc"
     files = f"--lint-conf {settings}/lintconf.yaml --chart-yaml-schema {settings}/chart_schema.yaml"
     run(f"ct lint --charts bundle/chart --validate-maintainers=false {files}")
+
+
+def test_everything_that_the_hook_job_needs_is_an_earlier_hook():
+    objects = yaml.safe_load_all(run([*TEMPLATE, "--show-only", "templates/crds.yaml"], input="networkpolicies: {enabled: true}"))
+    weights = {item["kind"]: item["metadata"].get("annotations", {}).get("helm.sh/hook-weight") for item in objects}
+    assert weights == dict.fromkeys(["ServiceAccount", "ClusterRole", "ClusterRoleBinding", "NetworkPolicy"], "-2") | {
+        "Job": "-1"
+    }

@@ -47,12 +47,7 @@ STAGES = {
         "helm: Verify the installation",
     ],
     # The replaced release comes from this project's chart, not upstream's, so it leaves few objects behind.
-    "migrate with Helm": [
-        "migration: Save the release",
-        "migration: Check the values",
-        "migration: Replace the speakers",
-        "migration: Verify the migration",
-    ],
+    "migrate with Helm": ["migration: Helm", "migration: Verify the migration"],
 }
 # Helm needs an option to use a registry without TLS.
 HELM = 'helm() { [[ $* != *oci://* ]] || set -- "$@" --plain-http; command helm "$@"; }\n'
@@ -112,8 +107,6 @@ def test_the_documented_commands_verify_install_migrate_and_remove_a_release(lab
     def run_section(section):
         script = "".join(block for block in BLOCKS[section] if not block.startswith("podman build"))
         script = re.sub(r"(?m)^export (REGISTRY|RELEASE)=.*\n", "", script).replace(EXAMPLE_RANGE, lab.ranges[4])
-        # This project's release stands in for upstream's.
-        script = script.replace("name: metallb-controller$", "name: controller$")
         # Bash would not stop at an error on the left of `&&`.
         return run(HELM + script.replace(" &&\n", "\n"), cwd=checkout)
 
@@ -150,5 +143,7 @@ def test_the_documented_commands_verify_install_migrate_and_remove_a_release(lab
     assert f"metallb-{VERSION}" in run(f"helm -n {NAMESPACE} list")
     assert_pods_run_the_release()
     wait_for_service()
+    # These values name the image of the release.
+    run(f"helm -n {NAMESPACE} get values metallb --all -o yaml > migration.yaml", cwd=checkout)
     follow("migrate with Helm")
     wait_for_service()

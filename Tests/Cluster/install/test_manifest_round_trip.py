@@ -22,7 +22,7 @@ MANIFESTS = {
 # What the guide lists as remaining after the removal of our Helm release.
 DIFFERENCES = {
     "manifest": [],
-    "helm": [r"^CustomResourceDefinition/.*(resource-policy: None became 'keep'|categories\.0: None became 'metallb-config')"],
+    "helm": [r"^CustomResourceDefinition/.*(annotations\.(helm|argocd)\S+: None|categories\.0: None became 'metallb-config')"],
 }
 APPLY = "kubectl apply --server-side --force-conflicts -f"
 
@@ -64,9 +64,7 @@ class ManifestRoundTrip(RoundTrip):
                 self.run(f"{start}{APPLY} part.yaml")
 
     def start_migration(self):
-        save_resource = guide.commands("docs/installation/migration.md", "Keep custom settings").splitlines()[0]
-        # The preview exits with status 2 if it prints a resource.
-        self.run(f"{save_resource} || [ $? = 2 ]")
+        self.preview()
         self.follow("migration", "List the unused objects")
         if "tcpSocket" in str(self.api.find("Deployment", "metallb-operator-webhook-server", NAMESPACE)):
             self.follow("migration", "If the dry run rejects a probe")
@@ -82,6 +80,7 @@ class ManifestRoundTrip(RoundTrip):
         self.follow("migration", "Remove unused objects")
         assert self._images() == {"localhost/metallb"}, "upstream's Pods lost their permissions while they were running"
         self.follow("migration", "Verify the migration")
+        self.assert_as_predicted(self.services)
 
     def _images(self):
         pods = self.api.list("Pod", NAMESPACE, "component in (controller, speaker)")

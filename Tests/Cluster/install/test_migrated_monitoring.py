@@ -1,13 +1,12 @@
 """After a migration, Prometheus has its targets and the user's queries have their series, or the preview has reported them."""
 
-import json
 import shutil
 
 import pytest
 
 from harness import NAMESPACE, UPSTREAM
 from harness.api import API_ERRORS, metallb_object, schemaless_crd
-from harness.commands import attempt, run
+from harness.commands import run
 from harness.installers import OPERATOR
 from harness.prometheus import HTTPS, MONITORING_API, MONITORING_KINDS, DiscoveringPrometheus, alert, pod_monitor, service_monitor
 from harness.round_trip import RoundTrip
@@ -64,9 +63,8 @@ def observe(trip):
         return {name: {labels["container"] for labels in prometheus.query(query)} for name, query in QUERIES.items()}
 
 
-def preview():
-    report = json.loads(attempt("metallb plan --migrate -o json --request-timeout=1m").stdout)
-    return {line.split()[1].split("/")[-1]: line for line in report["brokenReferences"]}
+def preview(trip):
+    return {line.split()[1].split("/")[-1]: line for line in trip.preview()["brokenReferences"]}
 
 
 def lost(before, after):
@@ -80,9 +78,8 @@ def test_from_the_chart(trip):
     trip.run(f"helm install metallb {UPSTREAM}/chart -n {NAMESPACE} -f old.yaml")
     before = observe(trip)
     assert before["job-pattern"] == before["annotations"] == {"controller", "speaker"}
-    reported = preview()
-    trip.follow("migration", "Save the release", "Check the values", "Upgrade the release", "Replace the speakers")
-    trip.follow("migration", "Verify the migration")
+    reported = preview(trip)
+    trip.follow("migration", "Helm", "Verify the migration")
     assert (
         lost(before, observe(trip))
         == set(reported)
@@ -97,8 +94,8 @@ def test_from_the_manifest(trip):
     before = observe(trip)
     assert before["annotations"] == {"controller", "speaker"}
     assert before["service-job"] == {"speaker"}
-    assert set(preview()) == {"controller", "speaker"}
-    trip.run("{ metallb plan --migrate || true; } | sed '1,/^---$/d' > metallb.yaml; metallb plan --migrate -f metallb.yaml")
+    assert set(preview(trip)) == {"controller", "speaker"}
+    trip.run("metallb plan --migrate -f migration.yaml")
     trip.follow("migration", "List the unused objects", "Apply the manifest", "Create the MetalLB resource")
     trip.follow("migration", "Remove unused objects", "Verify the migration")
     assert lost(before, observe(trip)) == set()
@@ -118,7 +115,10 @@ def test_from_the_operator(trip):
     trip.run(f"kubectl -n {NAMESPACE} wait --for=condition=Available metallb/metallb --timeout=4m")
     before = observe(trip)
     assert before["service-job"] == {"speaker"}
-    assert {name: variable in line for name, line in preview().items()} == {"controller-monitor": True, "speaker-monitor": True}
+    assert {name: variable in line for name, line in preview(trip).items()} == {
+        "controller-monitor": True,
+        "speaker-monitor": True,
+    }
     trip.follow("migration", "List the unused objects", "If the dry run rejects a probe", "Apply the manifest")
     trip.run(enable_monitors)
     trip.follow("migration", "Remove unused objects", "Verify the migration")

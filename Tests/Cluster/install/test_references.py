@@ -18,6 +18,7 @@ CHART = {"helm.sh/chart": "metallb-0.15.3"}
 KEPT = {"app.kubernetes.io/name": "metallb", "app.kubernetes.io/component": "controller"}
 LOST = KEPT | {"app.kubernetes.io/instance": "lb"}
 ANNOTATIONS = {"prometheus.io/scrape": "true", "prometheus.io/port": "7472"}
+NO_SPEAKERS = metallb_object("MetalLB", "metallb", extensions={"speakers": "Disabled"})
 
 
 def controller(name, labels, annotations=None, port="monitoring"):
@@ -136,23 +137,10 @@ def api(kinds, control_plane):
     return control_plane.api
 
 
-def plan(resource=None, *options):
+def plan(resource=NO_SPEAKERS, *options):
     """Returns the exit status and the report. By default, the resource has no speakers, like the installations above."""
-    resource = resource or metallb_object("MetalLB", "metallb", extensions={"speakers": "Disabled"})
-    command = [
-        "metallb",
-        "plan",
-        "--migrate",
-        "--metallb-namespace",
-        NAMESPACE,
-        "-o",
-        "json",
-        "-f",
-        "-",
-        "--request-timeout=1m",
-        *options,
-    ]
-    result = attempt(command, input=json.dumps(resource))
+    command = ["metallb", "plan", "--migrate", "--metallb-namespace", NAMESPACE, "-o", "json", "--request-timeout=1m", *options]
+    result = attempt(command + (["-f", "-"] if resource else []), input=json.dumps(resource))
     assert result.stdout, result.stderr
     return result.returncode, json.loads(result.stdout)
 
@@ -162,15 +150,45 @@ def test_only_the_objects_that_would_stop_matching_are_reported(api, origin):
     cases = CASES[origin]
     working = [named(f"works-{row}-{column}", item) for row, case in enumerate(cases) for column, item in enumerate(case[2:])]
     broken = [named(f"breaks-{row}", case[1]) for row, case in enumerate(cases)]
+    resource = None if origin == "chart" else NO_SPEAKERS
     with api.applied(*INSTALLATIONS[origin], *working):
-        status, report = plan()
+        status, report = plan(resource)
         assert status == 0, report
         with api.applied(*broken):
-            status, report = plan()
+            status, report = plan(resource)
     assert status == 2
     for row, (advice, *_) in enumerate(cases):
         assert advice in " ".join(line for line in report["brokenReferences"] if f"breaks-{row} " in line), cases[row]
     assert [line for line in report["brokenReferences"] if "breaks-" not in line.split()[1]] == []
+
+
+@pytest.mark.parametrize(
+    "bgp, backend",
+    [
+        ([], "native"),
+        ([metallb_object("BGPPeer", "router", myASN=64512, peerASN=64513, peerAddress="192.0.2.1")], "frr-k8s"),
+        ([new_object("frrk8s.metallb.io/v1beta1", "FRRConfiguration", "own", NAMESPACE, spec={})], "frr-k8s"),
+    ],
+)
+def test_a_switch_of_the_chart_keeps_its_settings_and_the_backend_in_use_but_no_extra_alert(api, bgp, backend):
+    arguments = ["--ignore-exclude-lb", "--lb-class=a", "--ml-bindport=7000", "--ml-bindaddr=status.podIP", "--ml-labels=a=b"]
+    variables = [
+        {"name": "METALLB_BGP_TYPE", "value": "frr-k8s"},
+        {"name": "METALLB_ML_SECRET_KEY", "valueFrom": {"secretKeyRef": {"name": "gossip", "key": "secretkey"}}},
+    ]
+    speaker = workload("DaemonSet", "lb-speaker", LOST | {"app.kubernetes.io/component": "speaker"}, NAMESPACE, env=variables)
+    pod = pod_spec(speaker)
+    pod["containers"][0] |= {"name": "speaker", "image": "speaker", "args": arguments, "resources": {"limits": {"cpu": "1"}}}
+    pod |= {"hostNetwork": True, "tolerations": [{"operator": "Exists"}], "imagePullSecrets": [{"name": "registry"}]}
+    spec = {"groups": [{"rules": [{"alert": "MetalLBStaleConfig"}, {"alert": "Custom"}]}]}
+    rules = new_object(MONITORING_API, "PrometheusRule", "lb", NAMESPACE, CHART, spec=spec)
+    with api.applied(*INSTALLATIONS["chart"], speaker, rules, *bgp):
+        _, report = plan(None)
+    assert report["lostSettings"] == ["PrometheusRule lb has the rule Custom (the operator has no equivalent)"]
+    assert not report.get("suggestedResource")
+    rendered = run("helm template bundle/chart -f -", input=json.dumps(report["suggestedValues"]))
+    assert f"bgpBackend: {backend}\n" in rendered
+    assert 'value: "7472"' in rendered
 
 
 def test_annotations_for_plain_http_are_reported_until_they_are_turned_off(api):
@@ -201,7 +219,7 @@ def test_a_kind_that_cannot_be_read_makes_the_result_inconclusive(api, control_p
         wait_until(
             lambda: attempt(f"kubectl --kubeconfig {kubeconfig} get --raw /api/v1/nodes").returncode == 0, "the role applies"
         )
-        status, report = plan(None, "--kubeconfig", kubeconfig)
+        status, report = plan(NO_SPEAKERS, "--kubeconfig", kubeconfig)
     assert status == 1
     assert report["unreadable"] == [f"cannot read {kind.lower()}s: permission denied" for kind in MONITORING_KINDS]
 
@@ -231,9 +249,8 @@ def test_the_objects_of_upstreams_installers_are_not_reported(api, installer):
     ]
     for item in items:
         item["metadata"]["namespace"] = NAMESPACE
-    resource = metallb_object("MetalLB", "metallb")
     with api.applied(*items):
-        resource = plan(resource)[1].get("suggestedResource") or resource
+        resource = plan(None)[1].get("suggestedResource")
         advice = [line.rpartition("(")[2] for line in plan(resource)[1]["brokenReferences"]]
     # Only the manifest's monitor for frr-k8s has no successor.
     assert advice == (["enable the operator's monitors)"] if "frr-k8s-prometheus" in installer else [])

@@ -191,6 +191,10 @@ extension OutputSchema {
         "The stored fields that this version's CRDs would prune."
       ),
       ("suggestedResource", .openObject, "A `MetalLB` resource that keeps the settings."),
+      (
+        "suggestedValues", .openObject,
+        "The Helm values to add when switching from upstream's chart."
+      ),
       ("moves", .list(.object(migrationMove)), "The Services whose layer 2 node would change."),
     ])
 

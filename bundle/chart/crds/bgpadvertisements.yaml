@@ -3,6 +3,9 @@ kind: CustomResourceDefinition
 metadata:
   name: bgpadvertisements.metallb.io
   annotations:
+    argocd.argoproj.io/sync-wave: "-1"
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false
     helm.sh/resource-policy: keep
 spec:
   group: metallb.io

@@ -59,6 +59,9 @@ kind: NetworkPolicy
 metadata:
   name: metallb-crds
   namespace: {{ .Release.Namespace }}
+  {{- /* In a migration, the Job runs under the default-deny policy of upstream's chart. */}}
+  annotations:
+    {{- set $hooks "helm.sh/hook-weight" "-2" | toYaml | nindent 4 }}
 spec:
   podSelector:
     matchLabels: {app: metallb, component: crds}

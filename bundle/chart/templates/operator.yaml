@@ -4,6 +4,8 @@ kind: ServiceAccount
 metadata:
   name: manager-account
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 {{- with .Values.imagePullSecrets }}
 imagePullSecrets:
   {{- toYaml . | nindent 2 }}
@@ -14,6 +16,8 @@ kind: ServiceAccount
 metadata:
   name: controller
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 {{- with .Values.imagePullSecrets }}
 imagePullSecrets:
   {{- toYaml . | nindent 2 }}
@@ -24,6 +28,8 @@ kind: ServiceAccount
 metadata:
   name: speaker
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 {{- with .Values.imagePullSecrets }}
 imagePullSecrets:
   {{- toYaml . | nindent 2 }}
@@ -34,6 +40,8 @@ kind: ServiceAccount
 metadata:
   name: frr-k8s-daemon
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 {{- with .Values.imagePullSecrets }}
 imagePullSecrets:
   {{- toYaml . | nindent 2 }}
@@ -44,6 +52,8 @@ kind: ServiceAccount
 metadata:
   name: metrics-reader
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 {{- with .Values.imagePullSecrets }}
 imagePullSecrets:
   {{- toYaml . | nindent 2 }}
@@ -54,6 +64,8 @@ kind: ServiceAccount
 metadata:
   name: webhook-server
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 {{- with .Values.imagePullSecrets }}
 imagePullSecrets:
   {{- toYaml . | nindent 2 }}
@@ -63,6 +75,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: metallb-manager-role
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 rules:
 - apiGroups:
   - metallb.io
@@ -256,6 +270,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: metallb-manager-rolebinding
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -270,6 +286,8 @@ kind: Role
 metadata:
   name: metallb-manager-role
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 rules:
 - apiGroups:
   - ""
@@ -421,6 +439,8 @@ kind: RoleBinding
 metadata:
   name: metallb-manager-rolebinding
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -434,6 +454,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: {{ .Release.Namespace }}:metallb-operator-controller
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 rules:
 - apiGroups:
   - ""
@@ -514,6 +536,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: {{ .Release.Namespace }}:metallb-operator-controller
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -528,6 +552,8 @@ kind: Role
 metadata:
   name: metallb-operator-controller
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 rules:
 - apiGroups:
   - ""
@@ -654,6 +680,8 @@ kind: RoleBinding
 metadata:
   name: metallb-operator-controller
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -667,6 +695,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: metallb-node-failure
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 rules:
 - apiGroups:
   - discovery.k8s.io
@@ -693,6 +723,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: {{ .Release.Namespace }}:metallb-operator-speaker
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 rules:
 - apiGroups:
   - ""
@@ -753,6 +785,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: {{ .Release.Namespace }}:metallb-operator-speaker
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -767,6 +801,8 @@ kind: Role
 metadata:
   name: metallb-operator-pod-lister
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 rules:
 - apiGroups:
   - ""
@@ -805,6 +841,8 @@ kind: RoleBinding
 metadata:
   name: metallb-operator-pod-lister
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -822,6 +860,8 @@ kind: Role
 metadata:
   name: metallb-operator-speaker
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 rules:
 - apiGroups:
   - apps
@@ -864,6 +904,8 @@ kind: RoleBinding
 metadata:
   name: metallb-operator-speaker
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -877,6 +919,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: {{ .Release.Namespace }}:metallb-operator-webhook-configuration
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 rules:
 - apiGroups:
   - admissionregistration.k8s.io
@@ -894,6 +938,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: {{ .Release.Namespace }}:metallb-operator-webhook-configuration
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -908,6 +954,8 @@ kind: Role
 metadata:
   name: metallb-operator-webhook-service
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 rules:
 - apiGroups:
   - ""
@@ -932,6 +980,8 @@ kind: RoleBinding
 metadata:
   name: metallb-operator-webhook-service
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -945,6 +995,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: {{ .Release.Namespace }}:metallb-webhook-configuration
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 rules:
 - apiGroups:
   - admissionregistration.k8s.io
@@ -973,6 +1025,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: {{ .Release.Namespace }}:metallb-webhook-configuration
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -987,6 +1041,8 @@ kind: Role
 metadata:
   name: metallb-webhook-service
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 rules:
 - apiGroups:
   - ""
@@ -1011,6 +1067,8 @@ kind: RoleBinding
 metadata:
   name: metallb-webhook-service
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -1024,6 +1082,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: {{ .Release.Namespace }}:metallb-operator-webhook-server
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 rules:
 - apiGroups:
   - ""
@@ -1081,6 +1141,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: {{ .Release.Namespace }}:metallb-operator-webhook-server
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -1095,6 +1157,8 @@ kind: Role
 metadata:
   name: metallb-operator-webhook-server
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 rules:
 - apiGroups:
   - metallb.io
@@ -1144,6 +1208,8 @@ kind: RoleBinding
 metadata:
   name: metallb-operator-webhook-server
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -1157,6 +1223,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: {{ .Release.Namespace }}:metallb-operator-kube-rbac-proxy
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 rules:
 - apiGroups:
   - authentication.k8s.io
@@ -1175,6 +1243,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: {{ .Release.Namespace }}:metallb-operator-kube-rbac-proxy
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -1191,6 +1261,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: {{ .Release.Namespace }}:metallb-operator-frr-k8s-daemon
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 rules:
 - apiGroups:
   - ""
@@ -1259,6 +1331,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: {{ .Release.Namespace }}:metallb-operator-frr-k8s-daemon
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -1273,6 +1347,8 @@ kind: Role
 metadata:
   name: metallb-operator-frr-k8s-daemon-role
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 rules:
 - apiGroups:
   - ""
@@ -1297,6 +1373,8 @@ kind: RoleBinding
 metadata:
   name: metallb-operator-frr-k8s-daemon-rolebinding
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -1311,6 +1389,8 @@ kind: Role
 metadata:
   name: metallb-operator-frr-k8s-nodestate-cleaner-role
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 rules:
 - apiGroups:
   - ""
@@ -1335,6 +1415,8 @@ kind: RoleBinding
 metadata:
   name: metallb-operator-frr-k8s-nodestate-cleaner-rolebinding
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -1348,6 +1430,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: {{ .Release.Namespace }}:metallb-operator-frr-k8s-proxy
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 rules:
 - apiGroups:
   - authentication.k8s.io
@@ -1366,6 +1450,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: {{ .Release.Namespace }}:metallb-operator-frr-k8s-proxy
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -1379,6 +1465,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: {{ .Release.Namespace }}:metallb-operator-metrics-reader
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 rules:
 - nonResourceURLs:
   - /metrics
@@ -1389,6 +1477,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: {{ .Release.Namespace }}:metallb-operator-metrics-reader
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -1402,6 +1492,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: metallb-metrics-reader
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 rules:
 - nonResourceURLs:
   - /metrics
@@ -1412,6 +1504,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: metallb-tools-view
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 rules:
 - apiGroups:
   - ""
@@ -1558,6 +1652,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: metallb-tools-probe
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 rules:
 - apiGroups:
   - metallb.io
@@ -1571,6 +1667,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: metallb-tools-rebalance
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 rules:
 - apiGroups:
   - metallb.io
@@ -1585,6 +1683,8 @@ kind: NetworkPolicy
 metadata:
   name: metallb-operator
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 spec:
   podSelector:
     matchLabels:
@@ -1615,6 +1715,8 @@ kind: NetworkPolicy
 metadata:
   name: metallb-webhook-service
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 spec:
   podSelector:
     matchLabels:
@@ -1645,6 +1747,8 @@ kind: NetworkPolicy
 metadata:
   name: metallb-tools
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 spec:
   podSelector:
     matchLabels:
@@ -1661,12 +1765,16 @@ kind: Secret
 metadata:
   name: metallb-operator-webhook-server-cert
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 ---
 apiVersion: v1
 kind: Service
 metadata:
   name: metallb-operator-webhook-service
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 spec:
   selector:
     app: metallb
@@ -1680,6 +1788,8 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingWebhookConfiguration
 metadata:
   name: metallb-operator-webhook-configuration
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 webhooks:
 - name: metallbvalidationwebhook.metallb.io
   admissionReviewVersions:
@@ -1750,12 +1860,16 @@ kind: Secret
 metadata:
   name: metallb-webhook-cert
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 ---
 apiVersion: v1
 kind: Service
 metadata:
   name: metallb-webhook-service
   namespace: {{ .Release.Namespace }}
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 spec:
   selector:
     app: metallb
@@ -1769,6 +1883,8 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingWebhookConfiguration
 metadata:
   name: metallb-webhook-configuration
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 webhooks:
 - name: bgppeersvalidationwebhook.metallb.io
   admissionReviewVersions:
@@ -2098,6 +2214,8 @@ metadata:
     app: metallb
     component: webhook-server
     metallb.io/version: 1.0.0
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 spec:
   replicas: {{ .Values.replicas }}
   selector:
@@ -2202,6 +2320,8 @@ metadata:
     component: operator
     control-plane: controller-manager
     metallb.io/version: 1.0.0
+  annotations:
+    argocd.argoproj.io/sync-wave: "-1"
 spec:
   replicas: {{ .Values.replicas }}
   selector:

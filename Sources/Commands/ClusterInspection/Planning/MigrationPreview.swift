@@ -12,10 +12,12 @@ struct MigrationPreview: Sendable {
   /// A message for each kind that could not be checked for references.
   private(set) var readFailures: [String] = []
   private var suggestedSpec: MetalLB.Spec
-  private let renderingInput: RenderingInput
+  /// Nil unless the migration replaces upstream's chart with this project's chart.
+  private(set) var chartSwitch: ChartSwitch?
+  private var renderingInput: RenderingInput
   private let existingSpeakerPodSpec: PodSpec?
   /// Whether the migration removes a node affinity from another installation's speakers.
-  private let losesAffinity: Bool
+  private var losesAffinity: Bool
 
   /// - Parameters:
   ///   - deployments: The Deployments in MetalLB's namespace.
@@ -45,6 +47,10 @@ struct MigrationPreview: Sendable {
     if let controller, daemonSet == nil { takeover.recordMissingSpeakers(of: controller) }
     self.takeover = takeover
     suggestedSpec = takeover.suggestedSpec
+  }
+
+  var lostSettings: [WorkloadTakeover.LostSetting] {
+    chartSwitch?.lostSettings ?? takeover.lostSettings
   }
 
   /// A MetalLB resource that preserves settings that the migration would otherwise drop. Nil if no such setting can
@@ -130,7 +136,8 @@ struct MigrationPreview: Sendable {
 extension MigrationPreview {
   /// Reads the workloads from the cluster, and the objects that can refer to them.
   ///
-  /// - Parameter proposed: The MetalLB resource to preview. The default is the cluster's resource, or an empty one.
+  /// - Parameter proposed: The MetalLB resource to preview. The default is the cluster's resource, the resource that the
+  ///   chart would render in place of upstream's chart, or an empty one.
   /// - Throws: ``InspectionError`` if the user may not read the workloads.
   init(_ reader: ClusterReader, cluster: ClusterSnapshot, proposed: MetalLB?) async throws {
     let namespace = cluster.location.namespace
@@ -168,7 +175,32 @@ extension MigrationPreview {
     let workloads =
       deployments.map { RenderedObject(resource: Deployment.resource, value: $0) }
       + daemonSets.map { RenderedObject(resource: DaemonSet.resource, value: $0) }
+    let controller = SelectableObjects(workloads, namespace: namespace)[ComponentName.controller]
+    let canUseChart =
+      proposed == nil && cluster.metalLB == nil && renderingInput.platform != .openshift
+    if canUseChart, let controller, controller.isFromUpstreamChart {
+      let chart = ChartSwitch(
+        takeover, metricsPort: controller.metricsPorts.first?.containerPort,
+        usesBGP: try await mayUseBGP(reader.client))
+      chartSwitch = chart
+      renderingInput = chart.input
+      losesAffinity = false
+    }
     try await checkReferences(to: workloads, reader: reader, apiGroups: groups)
+  }
+
+  /// Returns false only if there is no BGP peer, and nothing but the speakers configures frr-k8s.
+  private func mayUseBGP(_ client: APIClient) async throws -> Bool {
+    do {
+      let peers = try await client.list(
+        BGPPeer.resource, namespace: renderingInput.environment.namespace
+      ).items
+      guard peers.isEmpty else { return true }
+      guard renderingInput.backend == .frrK8s else { return false }
+      return try await !client.list(FRRConfiguration.self).items.allSatisfy(\.isWrittenBySpeaker)
+    } catch let error as KubernetesError where error.isForbidden || error.isNotFound {
+      return true
+    }
   }
 
   private mutating func checkReferences(
@@ -193,8 +225,12 @@ extension MigrationPreview {
         readFailures.append(ReadFailure.failed(reason: reason).message(kind.plural))
       }
     }
+    for object in objects where object.resource == Monitors.prometheusRule {
+      let isDeleted = object.name.namespace == namespace && object.belongsToInstaller
+      if isDeleted { chartSwitch?.recordLostRules(in: object) }
+    }
     let checker = try ReferenceChecker(
-      objects, namespaceLabels: labels ?? [:], input: renderingInput)
+      objects, namespaceLabels: labels ?? [:], input: renderingInput, usesChart: chartSwitch != nil)
     brokenReferences = checker.brokenReferences
     checker.keepScrapeAnnotations(in: &suggestedSpec)
   }

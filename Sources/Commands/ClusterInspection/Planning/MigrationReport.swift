@@ -37,6 +37,8 @@ package struct MigrationReport: Sendable {
   fileprivate(set) var prunedFields: [PrunedField] = []
   /// A MetalLB resource that preserves the settings in ``lostSettings`` where possible.
   private(set) var suggestedResource: JSONValue?
+  /// The Helm values to add when switching from upstream's chart. The rest of the report assumes them.
+  private(set) var suggestedValues: JSONValue?
 
   /// - Parameters:
   ///   - services: All LoadBalancer Services, and all Services with external IPs.
@@ -85,10 +87,11 @@ package struct MigrationReport: Sendable {
   ) throws {
     self.init(
       services, endpoints: endpoints, in: cluster, migrated: try preview.applied(to: cluster))
-    lostSettings = preview.takeover.lostSettings
+    lostSettings = preview.lostSettings
     brokenReferences = preview.brokenReferences
     readFailures = preview.readFailures
     suggestedResource = preview.suggestedResource
+    suggestedValues = preview.chartSwitch?.values
   }
 
   package var hasDifferences: Bool {
@@ -136,8 +139,10 @@ package struct MigrationReport: Sendable {
       lines.append("Some objects were not checked for references to MetalLB:")
       lines += readFailures.map { "  \($0)" }
     }
-    let manifest = try? suggestedResource?.yamlText()
-    if manifest != nil {
+    let manifest = try? (suggestedValues ?? suggestedResource)?.yamlText()
+    if suggestedValues != nil {
+      lines.append("When you switch the chart, keep your values and add these:")
+    } else if manifest != nil {
       lines.append("To keep the settings that have a field, use this resource:")
     }
     return lines.map { style.paragraph($0) }.joined() + (manifest.map { "---\n\($0)" } ?? "")
@@ -153,6 +158,7 @@ package struct MigrationReport: Sendable {
       "unreadable": .strings(readFailures),
       "prunedFields": prunedFields.json,
       "suggestedResource": suggestedResource ?? .null,
+      "suggestedValues": suggestedValues ?? .null,
       "moves": .array(
         moves.map { move in
           [
@@ -169,7 +175,7 @@ package struct MigrationReport: Sendable {
 extension Inspector {
   /// Compares this version with the running MetalLB, without writing anything or querying a speaker.
   ///
-  /// - Parameter proposed: The MetalLB resource to preview. The default is the cluster's resource, or an empty one.
+  /// - Parameter proposed: The MetalLB resource to preview. The default depends on the existing installation.
   /// - Throws: ``InspectionError`` if the user cannot read the objects needed to compute address assignments and
   ///   announcing nodes.
   package func migrationReport(with proposed: MetalLB? = nil) async throws -> MigrationReport {

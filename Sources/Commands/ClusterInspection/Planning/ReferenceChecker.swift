@@ -43,17 +43,18 @@ struct ReferenceChecker {
 
   /// - Parameter objects: The workloads in MetalLB's namespace, and the objects of ``localKinds`` and
   ///   ``clusterWideKinds``.
-  init(_ objects: [RenderedObject], namespaceLabels: [String: String], input: RenderingInput) throws
-  {
+  init(
+    _ objects: [RenderedObject], namespaceLabels: [String: String], input: RenderingInput,
+    usesChart: Bool
+  ) throws {
     let namespace = input.environment.namespace
     let before = SelectableObjects(objects, namespace: namespace)
-    let controller = before[ComponentName.controller]
-    let usesChart = controller?.isFromUpstreamChart == true
+    let isFromChart = before[ComponentName.controller]?.isFromUpstreamChart == true
     let usesOLM = before["operator"]?.metadata.labels["olm.owner"] != nil
     func isReplaced(_ object: RenderedObject) -> Bool {
       let isLocal = [namespace, ""].contains(object.name.namespace)
       // Upstream's chart does not label all of its monitor Services.
-      let isChartService = usesChart && object.name.name.hasSuffix("-monitor-service")
+      let isChartService = isFromChart && object.name.name.hasSuffix("-monitor-service")
       return isLocal && (object.belongsToInstaller || isChartService)
     }
 
@@ -67,9 +68,6 @@ struct ReferenceChecker {
       input.environment.createsNetworkPolicies = objects.contains {
         $0.resource == NetworkPolicy.resource
           && $0.name == NamespacedName(namespace: namespace, name: ComponentName.controller)
-      }
-      if let port = controller?.metricsPorts.first {
-        input.environment.ports.metrics = port.containerPort
       }
     }
     var installation = Installation(
@@ -200,7 +198,7 @@ struct ReferenceChecker {
 
 extension SelectableWorkload {
   /// Upstream's operator sets the chart's label too, but uses other names. Bitnami's chart has higher versions.
-  fileprivate var isFromUpstreamChart: Bool {
+  var isFromUpstreamChart: Bool {
     metadata.labels["helm.sh/chart"]?.hasPrefix("metallb-0.") == true && metadata.name != component
   }
 
@@ -236,7 +234,7 @@ extension ContainerPort {
 
 extension RenderedObject {
   /// Whether the object is part of the old installation, so that the migration replaces or deletes it.
-  fileprivate var belongsToInstaller: Bool {
+  var belongsToInstaller: Bool {
     let metadata = metadata
     let isFromChart = metadata.labels["helm.sh/chart"]?.starts(with: /(metallb|frr-k8s)-\d/) == true
     let isOwned = metadata.ownerReferences.contains {

@@ -33,7 +33,8 @@ extension InstallationPlan {
 
     let nameConflict = MetalLBConditions.Problem.nameConflict(rollout.nameConflicts)
     let progress = rolloutState(of: metalLB, backend: backend).addingPendingSteps(
-      restart.pendingRestarts + [rollout.speakerHold?.rawValue].compactMap(\.self))
+      restart.pendingRestarts
+        + [rollout.controllerHold, rollout.speakerHold?.rawValue].compactMap(\.self))
     let explained = progress.addingCauses(
       diagnosis.causes + diagnosis.unreadyNodes.map { "node \($0) is not ready" })
     let problem =

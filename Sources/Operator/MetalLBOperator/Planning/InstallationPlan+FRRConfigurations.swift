@@ -54,9 +54,8 @@ extension InstallationPlan {
       if steps.isEmpty { history.speakerNodes = nodes }
       return
     }
-    // A migration from upstream's chart disables the speakers while upstream's speakers still advertise the routes.
-    let isMigrating = mayHaveOtherSpeakers && !metalLB.runsSpeakers
-    guard isRolledOut, !isMigrating, !backend.usesFRRConfigurations else { return }
+    let reliesOnOtherSpeakers = mayHaveOtherSpeakers && !metalLB.runsSpeakers
+    guard isRolledOut, !reliesOnOtherSpeakers, !backend.usesFRRConfigurations else { return }
     let isFinal = try metalLB.runsSpeakers || snapshot.pods(matching: Self.speakerSelector).isEmpty
     try cleanUpNamespaces(isFinal: isFinal)
     if !isFinal { requeue(after: pollInterval) }

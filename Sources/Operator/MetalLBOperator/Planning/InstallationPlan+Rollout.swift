@@ -13,6 +13,8 @@ extension InstallationPlan {
     /// The objects that were skipped because other applications' objects have their names.
     var nameConflicts: [ObjectKey] = []
     var speakerHold: RolloutPlan.Hold?
+    /// The reason why the controller has not been created.
+    var controllerHold: String?
   }
 
   /// Applies the objects for `metalLB` and deletes those that are no longer needed, as far as ``RolloutPlan`` allows.
@@ -45,7 +47,13 @@ extension InstallationPlan {
       isRestarting: restart.pausesSpeakerRollout,
       usesUpstreamImages: environment.images.areUpstreamImages)
     try createGossipSecret(for: metalLB)
-    let applicable = rendered.filter { !nameConflicts.contains(ObjectKey($0)) }
+    var skipped = nameConflicts
+    rollout.controllerHold = try controllerHold()
+    if rollout.controllerHold != nil {
+      skipped.append(snapshot.key(Deployment.resource, ComponentName.controller))
+      requeue(after: shortPollInterval)
+    }
+    let applicable = rendered.filter { !skipped.contains(ObjectKey($0)) }
     rollout.unknownKinds = try apply(applicable, state: &state)
     rollout.speakerHold = RolloutPlan(state).speakerHold
     // The writes may start a rollout, which the removal of old objects must wait for.

@@ -50,6 +50,25 @@ extension InstallationPlan {
     return stopsOldPodsFirst && !LiveWorkload(controller).isRolledOut
   }
 
+  /// Returns the reason not to create the controller yet: a controller from another Helm chart still assigns addresses.
+  /// Its Deployment has a different name, so no rollout orders the two.
+  func controllerHold() throws -> String? {
+    let name = ComponentName.controller
+    guard snapshot.deployments[name] == nil, try !isTakingOverController() else { return nil }
+    let pods: [Pod]
+    do {
+      pods = try snapshot.pods(matching: "app.kubernetes.io/component=\(name)")
+    } catch let error as KubernetesError where error.isForbidden {
+      return nil
+    }
+    return pods.first(where: \.isActiveChartController).map {
+      """
+      Deployment \(name): waiting for the previous controller to stop; delete or prune the Deployment of Pod \
+      \($0.metadata.name)
+      """
+    }
+  }
+
   private func unmanagedWorkload(_ kind: ResourceKind, _ name: String) throws -> ExistingWorkload? {
     try snapshot.unmanagedObject(kind, name).flatMap { ExistingWorkload(name, $0.value) }
   }
@@ -63,7 +82,16 @@ extension InstallationPlan {
   mutating func createGossipSecret(for metalLB: MetalLB) throws {
     let key = snapshot.key(Secret.resource, ObjectName.memberlistSecret)
     let isFirstRollout = metalLB.runsSpeakers && snapshot.daemonSets[ComponentName.speaker] == nil
-    guard isFirstRollout, try snapshot.storedObject(key) == nil else { return }
+    guard isFirstRollout else { return }
+    let owner = metalLB.ownerReference(controller: false, blockOwnerDeletion: false)
+    if let existing = try snapshot.storedObject(key) {
+      // The Secret would be deleted with the controller of upstream's chart, while the new speakers are starting.
+      let belongsToChart = existing.metadata.ownerReferences.contains {
+        $0.kind == Deployment.resource.kind && $0.name != ComponentName.controller
+      }
+      if belongsToChart { try add(.adoptGossipSecret(owner: owner), for: key) }
+      return
+    }
     var copiedKey: String?
     if let source = try unmanagedWorkload(DaemonSet.resource, ComponentName.speaker)?
       .gossipKeySource
@@ -71,7 +99,6 @@ extension InstallationPlan {
       let secret = try snapshot.storedObject(snapshot.key(Secret.resource, source.secret))
       copiedKey = secret?.value[path: ["data", source.key]]?.stringValue
     }
-    let owner = metalLB.ownerReference(controller: false, blockOwnerDeletion: false)
     try add(.createGossipSecret(owner: owner, copiedKey: copiedKey), for: key)
   }
 
@@ -164,5 +191,19 @@ extension InstallationPlan {
       names.append((SecurityContextConstraints.resource, [constraints]))
     }
     return names
+  }
+}
+
+extension Pod {
+  /// Whether a Pod with the component label `controller` belongs to a MetalLB chart and has not exited.
+  fileprivate var isActiveChartController: Bool {
+    // The value `nameOverride` changes the name label.
+    let variables = (spec?.containers ?? []).flatMap { $0.env ?? [] }
+    let isMetalLB =
+      metadata.labels["app.kubernetes.io/name"] == "metallb"
+      || variables.contains { $0.name == "METALLB_DEPLOYMENT" }
+    let isFromOperator = metadata.labels["component"] == ComponentName.controller
+    let hasExited = status?.phase == .succeeded || status?.phase == .failed
+    return isMetalLB && !isFromOperator && !hasExited
   }
 }

@@ -18,6 +18,8 @@ struct InstallationStep: Sendable, Hashable {
     case installCRD(JSONValue)
     /// Creates the gossip Secret with a Base64-encoded key, or with a random key if `copiedKey` is `nil`.
     case createGossipSecret(owner: OwnerReference, copiedKey: String?)
+    /// Replaces the owners of the gossip Secret, or creates the Secret if it has been deleted in the meantime.
+    case adoptGossipSecret(owner: OwnerReference)
     case enableFRRK8s(patch: JSONValue)
     /// Changes an annotation, so that the workload's controller creates the missing Pods now. After repeated failures,
     /// the controller would otherwise wait for up to 17 minutes.

@@ -89,6 +89,8 @@ extension HelmChart {
     case "validationFailurePolicy":
       "the failure policy of the validating webhooks for both new and changed resources (`Fail` or `Ignore`)"
     case "scrapeAnnotations": "the `prometheus.io` annotations of the controller and speaker Pods"
+    case "rbacPrometheus", "serviceAccount", "namespace":
+      "the RoleBinding `metallb-prometheus`, if monitors are enabled"
     case "configInline": "the ConfigMap `config`"
     default: "no setting; the default always applies"
     }

@@ -99,8 +99,8 @@ extension HelmChart {
       return variable.hasPrefix("TLS_") ? stringListSchema : booleanSchema
     }
     switch path.split(separator: ".").last {
-    case "enabled", "external", "scrapeAnnotations": return booleanSchema
-    case "repository", "tag": return stringSchema
+    case "enabled", "external", "scrapeAnnotations", "rbacPrometheus": return booleanSchema
+    case "repository", "tag", "serviceAccount", "namespace": return stringSchema
     case "logLevel": return fieldSchema(for: "logLevel", in: object)
     case "configInline": return ["type": ["object", "null"]]
     case "additionalLabels": return labelsSchema

@@ -9,9 +9,21 @@ import MetalLBAPI
 /// Helm applies the files in `crds/` only during an installation, and never deletes them. A Job therefore applies the
 /// CRDs of each version (`metallb install-crds`).
 package enum HelmChart {
-  /// The path of Helm's resource policy annotation. Unless it is set to `keep`, an upgrade from upstream's chart
-  /// deletes the CRDs that the release installed.
-  package static let resourcePolicyPath = ["metadata", "annotations", "helm.sh/resource-policy"]
+  /// The annotations that keep Helm and Argo CD from deleting a CRD that a chart no longer renders.
+  package static let retentionAnnotations = [
+    "helm.sh/resource-policy": "keep", "argocd.argoproj.io/sync-options": "Prune=false",
+    "argocd.argoproj.io/compare-options": "IgnoreExtraneous",
+  ]
+
+  /// Puts an object in the Argo CD sync wave before that of the `MetalLB` resource and of upstream's objects.
+  ///
+  /// In a migration, Argo CD then prunes upstream's speakers only when the operator is ready to replace them. It prunes
+  /// waves in reverse order, so in a return, our controller is gone before upstream's controller is created.
+  private static func inEarlySyncWave(_ object: JSONValue) -> JSONValue {
+    var object = object
+    object[path: ["metadata", "annotations", "argocd.argoproj.io/sync-wave"]] = "-1"
+    return object
+  }
 
   /// Returns each CRD in two parts: the file in `crds/`, and the conversion webhook, if there is one.
   ///
@@ -21,8 +33,10 @@ package enum HelmChart {
     plural: String, definition: JSONValue, conversion: JSONValue?
   )] {
     try CustomResourceDefinitions.packaged(namespace: namespace).map { plural, text in
-      var definition = try JSONValue(yaml: text)
-      definition[path: resourcePolicyPath] = "keep"
+      var definition = inEarlySyncWave(try JSONValue(yaml: text))
+      for (key, value) in retentionAnnotations.sorted(by: { $0.key < $1.key }) {
+        definition[path: ["metadata", "annotations", key]] = .string(value)
+      }
       let path = ["spec", "conversion"]
       guard let conversion = definition[path: path], conversion["strategy"] == "Webhook" else {
         return (plural, definition, nil)
@@ -174,7 +188,7 @@ package enum HelmChart {
     installation.createsNamespace = false
     let documents = try installation.objects().map { object in
       let group = object.name.name == OperatorDeployment.name ? "operator" : "webhookServer"
-      let text = try withPlaceholders(object).yamlText()
+      let text = try inEarlySyncWave(withPlaceholders(object)).yamlText()
         .replacing(namespace, with: "{{ .Release.Namespace }}")
         .replacing(image, with: "{{ include \"metallb.image\" . }}")
         .replacing("replicas: \(replicas)", with: "replicas: {{ .Values.replicas }}")

@@ -58,16 +58,13 @@ enum UpstreamChart {
         "metrics are always served over HTTPS on prometheus.metricsPort"),
       .ignored("prometheus.controllerMetricsTLSSecret", default: "", metricsCertificatesMessage),
       .ignored("prometheus.speakerMetricsTLSSecret", default: "", metricsCertificatesMessage),
-      .ignored("prometheus.rbacPrometheus", default: true, manualRBACMessage),
-      .ignored("prometheus.serviceAccount", default: "", manualRBACMessage),
-      .ignored("prometheus.namespace", default: "", manualRBACMessage),
+      .supported("prometheus.rbacPrometheus"),
+      .supported("prometheus.serviceAccount"),
+      .supported("prometheus.namespace"),
       .ignored(
         "prometheus.rbacProxy", default: [:],
         "each component authorizes metrics requests without a proxy"),
     ] + monitorValues(for: "podMonitor") + monitorValues(for: "serviceMonitor")
-
-  private static let manualRBACMessage =
-    "grant RBAC permissions to the Prometheus ServiceAccount separately"
 
   private static func monitorValues(for kind: String) -> [Value] {
     let path = "prometheus.\(kind)"

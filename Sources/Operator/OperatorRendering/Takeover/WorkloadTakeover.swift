@@ -46,7 +46,7 @@ package struct WorkloadTakeover: Sendable {
   /// The MetalLB spec, plus the fields needed to preserve the settings that would otherwise be lost.
   package private(set) var suggestedSpec: MetalLB.Spec
 
-  private let input: RenderingInput
+  let input: RenderingInput
 
   /// - Parameters:
   ///   - workloads: The existing workloads. Those that this operator already manages are ignored.

@@ -152,6 +152,8 @@ final class PlanFixture {
     case .prune, .delete: objects[step.key] = nil
     case .installCRD(let definition): objects[step.key] = try LiveObject(definition)
     case .createGossipSecret: try add(Secret(metadata: ObjectMeta(name: step.key.name.name)))
+    case .adoptGossipSecret(let owner):
+      try set(["metadata", "ownerReferences"], of: step.key, to: JSONValue(encoding: [owner]))
     case .enableFRRK8s, .retryPodCreation, .recordImagePullTimeout: break
     }
   }

@@ -19,3 +19,26 @@ data:
   config: |
     {{- toYaml . | nindent 4 }}
 {{- end }}
+{{- $prometheus := .Values.prometheus | default dict }}
+{{- $hasMonitors := or ($prometheus.podMonitor).enabled ($prometheus.serviceMonitor).enabled }}
+{{- if and $hasMonitors $prometheus.serviceAccount $prometheus.namespace (ne (toJson $prometheus.rbacPrometheus) "false") }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: metallb-prometheus
+  namespace: {{ .Release.Namespace }}
+rules:
+- apiGroups: [""]
+  resources: [endpoints, pods, services]
+  verbs: [get, list, watch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: metallb-prometheus
+  namespace: {{ .Release.Namespace }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: metallb-prometheus}
+subjects:
+- {kind: ServiceAccount, name: {{ quote $prometheus.serviceAccount }}, namespace: {{ quote $prometheus.namespace }}}
+{{- end }}
