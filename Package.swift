@@ -345,7 +345,7 @@ let groups: [[Target]] = [
         [
           "CompactCollections", "NetworkAddresses", "KubernetesAPI", "MetalLBAPI",
           "ClusterConfiguration", "Layer2",
-          "BGP", "SeededRandomness", "Cryptography", "GoldenFiles",
+          "BGP", "Membership", "SeededRandomness", "Cryptography", "GoldenFiles",
         ], exclude: ["Golden"]),
       tests(
         "Layer2Transport",
@@ -527,7 +527,7 @@ let groups: [[Target]] = [
       name: "SpeakerSimulation",
       dependencies: [
         "NetworkAddresses", "Layer2", "Membership", "KubernetesAPI", "ClusterConfiguration",
-        "MetalLBAPI", "Announcement", "BGP", "SeededRandomness",
+        "MetalLBAPI", "Announcement", "BGP", "SeededRandomness", heapModule,
       ],
       path: "Tests/Support/SpeakerSimulation", swiftSettings: settings),
     .target(

@@ -47,13 +47,11 @@ class UpstreamChart(Installation):
     speaker_workload = "daemonset/metallb-speaker"
 
     def __init__(self, lab, uses_frr_k8s):
-        self.lab = lab
-        self.api = lab.api
-        self.implementation = "upstream"
+        self.attach(lab, "upstream")
         import_upstream_images(lab)
         run(guide.commands("docs/installation/helm.md", "Create the namespace"))
         run(f"helm install metallb {UPSTREAM}/chart -n {NAMESPACE} --set frrk8s.enabled={json.dumps(uses_frr_k8s)}")
-        run(f"kubectl -n {NAMESPACE} rollout status deployment,daemonset --timeout=4m")
+        self.wait_for_pods()
 
 
 def on_labs(measure_lab):

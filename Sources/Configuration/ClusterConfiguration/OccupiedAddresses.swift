@@ -1,4 +1,5 @@
 package import KubernetesAPI
+package import MetalLBAPI
 package import NetworkAddresses
 
 /// The addresses that belong to exactly one Node. If another host answered for such an address, that Node would
@@ -60,9 +61,11 @@ package struct OccupiedAddresses: Sendable, Hashable {
   package init(
     _ nodes: some Collection<Node>, services: some Sequence<Service> = [],
     serviceCIDRs: [ServiceCIDR] = [], apiServerSlices: [EndpointSlice] = [],
-    egressIPs: [EgressIP] = [], infrastructures: [Infrastructure] = []
+    egressIPs: [EgressIP] = [], infrastructures: [Infrastructure] = [],
+    speakerStates: [ConfigurationState] = []
   ) {
     self.nodes = NodeAddresses(nodes)
+    interfaceAddresses = NodeInterfaceAddresses(speakerStates, nodes: nodes)
     podNetworks = nodes.flatMap { node in
       (node.spec?.podCIDRs ?? node.spec?.podCIDR.map { [$0] } ?? []).compactMap { CIDRBlock($0) }
     }

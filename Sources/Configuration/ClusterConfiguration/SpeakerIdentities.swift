@@ -20,11 +20,7 @@ package struct SpeakerIdentities: Sendable, Hashable {
   package init(pods: [Pod], states: [ConfigurationState]?) {
     guard let states else { return }
     let ownNodes = Set(states.filter(\.acceptsQueries).compactMap(\.speakerNode))
-    let readySpeakers = pods.filter { pod in
-      let labels = pod.metadata.labels
-      let isSpeaker = (labels["component"] ?? labels["app.kubernetes.io/component"]) == "speaker"
-      return isSpeaker && pod.isReady
-    }
+    let readySpeakers = pods.filter { $0.component == .speaker && $0.isReady }
     hasOwnSpeakers = !ownNodes.isEmpty
     upstreamNodes = Set(readySpeakers.compactMap(\.spec?.nodeName)).subtracting(ownNodes).sorted()
   }

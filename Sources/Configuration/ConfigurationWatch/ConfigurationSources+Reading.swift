@@ -72,13 +72,12 @@ extension ConfigurationSources {
       ? nil : try await client.findSpeakers(in: namespace, isLenient: onReadFailure != nil)
     try await self.init(
       configMaps: configMaps ?? [], configMapName: LegacyDocument.configMapName, metalLB: metalLB,
-      bgpType: speakers?.bgpType ?? "")
+      bgpType: speakers?.spec?.template.spec.bgpType ?? "")
     self.nodes = try await nodes?.map(\.metadata.labels)
     occupiedAddresses = try await OccupiedAddresses(
       nodes ?? [], serviceCIDRs: serviceCIDRs ?? [], apiServerSlices: apiServerSlices ?? [],
-      egressIPs: egressIPs ?? [], infrastructures: infrastructures ?? [])
-    occupiedAddresses.interfaceAddresses = try await NodeInterfaceAddresses(
-      states ?? [], nodes: nodes ?? [])
+      egressIPs: egressIPs ?? [], infrastructures: infrastructures ?? [],
+      speakerStates: states ?? [])
     retainedAddresses = RetainedAddresses.entries(of: try await retainedEntries?.first)
     for mutation in try await mutations { mutation(&self) }
   }
@@ -94,14 +93,6 @@ extension ConfigurationSources {
       backend: Backend(metalLB, bgpType: bgpType))
     areSpeakersDisabled = metalLB?.spec?.extensions?.speakers == .disabled
     hasReturnPaths = metalLB.map { $0.spec?.extensions?.hasReturnPaths == true }
-  }
-}
-
-extension DaemonSet {
-  /// The `METALLB_BGP_TYPE` of the speakers in this DaemonSet. The operator keeps it when it takes over a cluster.
-  package var bgpType: String? {
-    let container = spec?.template.spec.containers?.first { $0.name == "speaker" }
-    return container?.env?.first { $0.name == "METALLB_BGP_TYPE" }?.value
   }
 }
 

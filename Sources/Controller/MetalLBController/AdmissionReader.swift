@@ -107,7 +107,7 @@ struct AdmissionReader: Sendable {
     async let egressIPs = cached(cluster.egressIPs)
     async let infrastructures = cached(cluster.infrastructures)
 
-    let runningType = await speakers?.first?.bgpType ?? ""
+    let runningType = await speakers?.first?.spec?.template.spec.bgpType ?? ""
     var sources = try await ConfigurationSources(
       configMaps: configMaps ?? [], configMapName: options.configMapName,
       metalLB: metalLBs?.first { $0.metadata.name == MetalLB.singletonName },
@@ -122,9 +122,8 @@ struct AdmissionReader: Sendable {
     sources.nodes = await nodes?.map(\.metadata.labels)
     sources.occupiedAddresses = await OccupiedAddresses(
       nodes ?? [], serviceCIDRs: serviceCIDRs ?? [], apiServerSlices: apiServerSlices ?? [],
-      egressIPs: egressIPs ?? [], infrastructures: infrastructures ?? [])
-    sources.occupiedAddresses.interfaceAddresses = await NodeInterfaceAddresses(
-      states ?? [], nodes: nodes ?? [])
+      egressIPs: egressIPs ?? [], infrastructures: infrastructures ?? [],
+      speakerStates: states ?? [])
     sources.retainedAddresses = RetainedAddresses.entries(
       of: try await configMaps?.first { $0.metadata.name == RetainedAddresses.configMapName })
     return sources

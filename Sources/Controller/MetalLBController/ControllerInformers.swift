@@ -86,15 +86,13 @@ struct ControllerInformers: Sendable {
   /// The addresses that the cluster itself uses. Resources that the controller has no permission to read are skipped.
   private var occupiedAddresses: OccupiedAddresses {
     let nodes = cluster.nodes.unavailableError == nil ? cluster.nodes.store.values : []
-    var occupied = OccupiedAddresses(
+    return OccupiedAddresses(
       nodes, services: services.store.snapshot.values,
       serviceCIDRs: cluster.serviceCIDRs.store.values,
       apiServerSlices: cluster.apiServerSlices.store.values,
       egressIPs: cluster.egressIPs.store.values,
-      infrastructures: cluster.infrastructures.store.values)
-    occupied.interfaceAddresses = NodeInterfaceAddresses(
-      cluster.speakerStates.store.values, nodes: nodes)
-    return occupied
+      infrastructures: cluster.infrastructures.store.values,
+      speakerStates: cluster.speakerStates.store.values)
   }
 
   /// The labels of each node, or `nil` if the Node cache has not synced or Nodes cannot be read.

@@ -164,7 +164,7 @@ extension LabScenario {
 
   private func speakerPods(on node: String) async throws -> [Pod] {
     try await client.list(Pod.self, namespace: objects.operatorNamespace).items
-      .filter { $0.spec?.nodeName == node && $0.metadata.labels["component"] == "speaker" }
+      .filter { $0.spec?.nodeName == node && $0.component == .speaker }
   }
 
   private func waitForSpeakers() async throws {

@@ -97,15 +97,18 @@ package final class Manager: Service {
     let controller = Controller(
       name: name, queue: queue, concurrency: reconciler.concurrency, logger: logger,
       waitUntilReady: { [weak self, elector, time] in
-        for watch in watches where !watch.isOptional { try await watch.waitForSync() }
-        if watches.contains(where: \.isOptional) {
+        for watch in watches where watch.requirement == .required { try await watch.waitForSync() }
+        if watches.contains(where: { $0.requirement != .required }) {
           _ = try await time.withTimeout(Manager.optionalSyncTimeout) {
-            for watch in watches where watch.isOptional { try await watch.waitForSync() }
+            for watch in watches where watch.requirement != .required {
+              try await watch.waitForSync()
+            }
           }
         }
         synced.open()
         for latch in self?.sharedSyncLatches ?? [] { try await latch.wait() }
         try await elector?.waitForLeadership()
+        for watch in watches where watch.requirement == .isolated { try await watch.waitForSync() }
         try await reconciler.waitUntilReady()
       },
       reconcile: { [serialLock, onReconcile] key in

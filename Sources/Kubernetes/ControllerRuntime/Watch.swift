@@ -1,13 +1,18 @@
 package import KubernetesAPI
 internal import Synchronization
 
+/// How much the reconcilers of a manager depend on the initial state of an event source.
+enum SyncRequirement {
+  case required, isolated, optional
+}
+
 /// Connects an event source to a reconciler by mapping each event to the keys to reconcile.
 package struct Watch<Key>: Sendable {
   package typealias Enqueue = @Sendable (Key) -> Void
 
   let subscribe: @Sendable (@escaping Enqueue) -> Void
   let waitForSync: @Sendable () async throws -> Void
-  var isOptional = false
+  var requirement = SyncRequirement.required
 
   /// Watches any source of events.
   ///
@@ -73,7 +78,14 @@ package struct Watch<Key>: Sendable {
   /// at most ``Manager/optionalSyncTimeout``.
   package var optional: Watch {
     var watch = self
-    watch.isOptional = true
+    watch.requirement = .optional
+    return watch
+  }
+
+  /// This watch, for a source that its own reconciler waits for, but that is ``optional`` for all other reconcilers.
+  package var isolated: Watch {
+    var watch = self
+    watch.requirement = .isolated
     return watch
   }
 
@@ -82,7 +94,7 @@ package struct Watch<Key>: Sendable {
     var watch = Watch<New>(waitForSync: waitForSync) { enqueue in
       self.subscribe { if let key = transform($0) { enqueue(key) } }
     }
-    watch.isOptional = isOptional
+    watch.requirement = requirement
     return watch
   }
 }

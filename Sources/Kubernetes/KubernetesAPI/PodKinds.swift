@@ -15,6 +15,18 @@ package struct Pod: KubernetesResource {
   package var isReady: Bool {
     status?.conditions?.contains { $0.type == "Ready" && $0.status == .true } ?? false
   }
+
+  /// Whether all containers have stopped for good, as after an eviction. The object can remain indefinitely.
+  package var hasExited: Bool { status?.phase == .succeeded || status?.phase == .failed }
+
+  /// The node of a DaemonSet's Pod. Until the Pod is scheduled, only its node affinity names the node.
+  package var daemonNode: String? {
+    if let name = spec?.nodeName { return name }
+    let required = spec?.affinity?["nodeAffinity"]?[
+      "requiredDuringSchedulingIgnoredDuringExecution"]
+    let field = required?["nodeSelectorTerms"]?[0]?["matchFields"]?[0]
+    return field?["values"]?[0]?.stringValue
+  }
 }
 
 package struct PodTemplateSpec: Codable, Sendable, Hashable {

@@ -80,7 +80,8 @@ final class Transport: Sendable {
   let credentials: CredentialProvider
   let time: TimeSource
   private let authenticationState = Mutex(AuthenticationState())
-  private let lastStallProbe = Mutex<ContinuousClock.Instant?>(nil)
+  /// Probing a timeout delays the retry, and the server may already be overloaded.
+  private let stallProbes = Mutex(RateLimiter(burst: 1, interval: .seconds(60)))
   private let userAgent: String
   private let hostHeader: String?
   private let httpClientConfiguration: HTTPClient.Configuration
@@ -267,22 +268,13 @@ final class Transport: Sendable {
     let limit = (alarm.deadline - time.now) / 2
     if error as? HTTPClientError != .connectTimeout {
       failure.detail = await probe.describe(error, tls: pool.tls, within: limit)
-    } else if configuration.isAttended || claimStallProbe() {
+    } else if configuration.isAttended || stallProbes.withLock({ $0.tryAcquire(at: time.now) }) {
       failure.detail = await probe.describeStall(within: limit) ?? failure.detail
     }
     try Task.checkCancellation()
     // A command prints the destination itself.
     if !configuration.isAttended { failure.detail = "\(destination): \(failure.detail)" }
     return failure
-  }
-
-  /// Returns `true` once a minute. Probing a timeout delays the retry, and the server may already be overloaded.
-  private func claimStallProbe() -> Bool {
-    lastStallProbe.withLock { last in
-      if let last, time.now < last + .seconds(60) { return false }
-      last = time.now
-      return true
-    }
   }
 
   /// Wraps a transport-level error. Throws `CancellationError` instead if the calling task was canceled.

@@ -46,7 +46,8 @@ struct AddressPoolReconciler: SingletonReconciler {
           || $0.old?.metadata.conflictWinners != $0.new?.metadata.conflictWinners
           || $0.old?.status?.conditions != $0.new?.status?.conditions
           || $0.old?.status?.observedGeneration != $0.new?.status?.observedGeneration
-      }.optional,
+      }.isolated,
+      Watch(waitingFor: [customResources.ipAddressPools]) { _ in }.isolated,
       customResources.watch.optional,
       // Reconcile when the MetalLB resource is created or deleted, because the ConfigMap exists only while that
       // resource does.
@@ -63,12 +64,7 @@ struct AddressPoolReconciler: SingletonReconciler {
     ]
   }
 
-  /// Waits for the pools. Their watches are optional only so that the other reconcilers do not wait for them.
-  func waitUntilReady() async throws {
-    try await addressPools.waitForSync()
-    try await customResources.ipAddressPools.waitForSync()
-    trigger.schedule()
-  }
+  func waitUntilReady() { trigger.schedule() }
 
   func reconcile() async throws -> ReconcileResult {
     do {

@@ -18,15 +18,10 @@ struct ConflictMarkReconciler: SingletonReconciler {
   let trigger: Trigger
 
   var watches: [Watch<Void>] {
-    [.changes(of: addressPools).optional, customResources.watchIncludingStatus.optional]
+    [.changes(of: addressPools).isolated, customResources.watchIncludingStatus.isolated]
   }
 
-  /// Waits for all objects. Their watches are optional only so that the other reconcilers do not wait for them.
-  func waitUntilReady() async throws {
-    try await addressPools.waitForSync()
-    for informer in customResources.informers { try await informer.waitForSync() }
-    trigger.schedule()
-  }
+  func waitUntilReady() { trigger.schedule() }
 
   func reconcile() async throws -> ReconcileResult {
     var sources = ConfigurationSources()

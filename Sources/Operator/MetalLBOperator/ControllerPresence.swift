@@ -20,7 +20,7 @@ enum ControllerPresence: Sendable, Hashable {
     }
     // An admission policy can rewrite the images of both Deployments.
     let images = controllers.flatMap(\.images) + [environment.images.controller.description]
-    let operatorImages = deployments.filter { $0.component == "operator" }.flatMap(\.images)
+    let operatorImages = deployments.filter { $0.component == .operator }.flatMap(\.images)
     let hasOwnImage = operatorImages.isEmpty || operatorImages.contains(where: images.contains)
     self = hasOwnImage && !environment.images.areUpstreamImages ? .own : .other
   }
@@ -70,13 +70,10 @@ extension Readiness {
 }
 
 extension Deployment {
-  var isMetalLBController: Bool { component == ComponentName.controller }
+  var isMetalLBController: Bool { component == .controller }
 
-  /// The MetalLB component according to the Pod labels that manifests, operators and charts set.
-  fileprivate var component: String? {
-    let labels = spec?.template.metadata.labels ?? [:]
-    guard [labels["app"], labels["app.kubernetes.io/name"]].contains("metallb") else { return nil }
-    return labels["component"] ?? labels["app.kubernetes.io/component"]
+  fileprivate var component: MetalLBComponent? {
+    spec.flatMap { MetalLBComponent($0.template.metadata) }
   }
 
   fileprivate var images: [String] { (spec?.template.spec.containers ?? []).compactMap(\.image) }

@@ -29,15 +29,11 @@ struct FallbackStatusReconciler: SingletonReconciler {
   var watches: [Watch<Void>] {
     [
       .changes(of: metalLBs.informer), .changes(of: deployments),
-      customResources.watchIncludingStatus.optional,
+      customResources.watchIncludingStatus.isolated,
     ]
   }
 
-  /// Waits for all objects. Their watch is optional only so that the other reconcilers do not wait for them.
-  func waitUntilReady() async throws {
-    for informer in customResources.informers { try await informer.waitForSync() }
-    trigger.schedule()
-  }
+  func waitUntilReady() { trigger.schedule() }
 
   func reconcile() async throws -> ReconcileResult {
     let controller = ControllerPresence(

@@ -39,15 +39,13 @@ package enum BGPBackend: String, Sendable, Hashable, CaseIterable {
   }
 
   /// Detects the backend of a speaker DaemonSet created by this operator or by upstream's operator. Returns `nil` if
-  /// the DaemonSet has no container named `speaker`.
+  /// the DaemonSet has no speaker container.
   package init?(speaker: DaemonSet) {
-    let containers = speaker.spec?.template.spec.containers ?? []
-    guard let container = containers.first(where: { $0.name == ComponentName.speaker }) else {
+    guard let pod = speaker.spec?.template.spec, let container = pod.container(of: .speaker) else {
       return nil
     }
-    let type = container.env?.first { $0.name == "METALLB_BGP_TYPE" }?.value ?? ""
     let isExternal = container.args?.contains { $0.hasPrefix("--frrk8s-namespace=") } ?? false
-    switch type {
+    switch pod.bgpType {
     case "frr": self = .frr
     case "frr-k8s": self = isExternal ? .frrK8sExternal : .frrK8s
     default: self = .native

@@ -1,13 +1,15 @@
+import MetalLBAPI
+
 /// The component names, which are used for workloads, containers and service accounts.
 package enum ComponentName {
-  package static let controller = "controller"
-  package static let speaker = "speaker"
+  package static let controller = MetalLBComponent.controller.rawValue
+  package static let speaker = MetalLBComponent.speaker.rawValue
   /// The DaemonSet that pulls a new image onto the nodes before the speakers restart with it.
   package static let speakerImage = "speaker-image"
   /// The DaemonSet that controls FRR on each node when the `frr-k8s` backend is used.
-  package static let frrK8s = "frr-k8s"
+  package static let frrK8s = MetalLBComponent.frrK8s.rawValue
   /// The Deployment that validates frr-k8s configuration and removes the status objects of deleted nodes.
-  package static let statusCleaner = "statuscleaner"
+  package static let statusCleaner = MetalLBComponent.statusCleaner.rawValue
 }
 
 /// The names of Kubernetes objects that other components refer to.

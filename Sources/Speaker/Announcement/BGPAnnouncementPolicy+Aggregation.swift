@@ -94,14 +94,3 @@ extension BGPAnnouncementPolicy {
     return lengths.max().map { $0 == 128 ? 64 : $0 }
   }
 }
-
-extension ValidatedConfiguration {
-  /// Whether any BGPAdvertisement aggregates addresses.
-  package var hasAggregates: Bool {
-    pools.contains { pool in
-      pool.bgpAdvertisements.contains { advertisement in
-        AddressFamily.allCases.contains { advertisement.aggregationLength(for: $0) < $0.bitWidth }
-      }
-    }
-  }
-}

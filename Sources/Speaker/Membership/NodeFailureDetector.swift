@@ -129,8 +129,6 @@ struct NodeFailureDetector: Sendable {
   /// The stall threshold for timers. If a timer is late by more than this, the process is assumed to have stalled
   /// and may have unread responses.
   static let stallThreshold = Duration.milliseconds(50)
-  /// How long a node may keep its addresses while its speaker is down.
-  static let maximumSpeakerDowntime = Duration.seconds(30)
   /// The number of crashes within ``crashLoopWindow`` after which a speaker is considered gone.
   static let crashLoopThreshold = 3
   static let crashLoopWindow = Duration.seconds(300)

@@ -94,11 +94,6 @@ package struct MembershipView: Sendable, Hashable {
     members.filter { nodeHealth[$0.name]?.isPresent ?? $0.state.isPresent }
   }
 
-  /// The names of members whose speaker is temporarily down while their node still forwards traffic.
-  package var restartingMembers: Set<String> {
-    Set(nodeHealth.filter(\.value.isPresent).keys)
-  }
-
   /// The names of the members that have missed a probe and have not refuted the suspicion yet.
   package var suspects: Set<String> { Set(members.filter { $0.state == .suspect }.map(\.name)) }
 

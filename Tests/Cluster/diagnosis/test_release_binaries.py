@@ -101,7 +101,7 @@ def test_neither_a_slow_api_server_nor_the_lowest_cpu_limit_fails_the_liveness_p
     installation.deploy()
 
     with socket.create_server((lab.host_address("client"), 8443)):
-        # The API server waits for this webhook in vain, so that one reconcile of the operator takes several minutes.
+        # This webhook never responds, so one reconcile of the operator takes several minutes.
         webhook = {
             "name": "slow.example.org",
             "clientConfig": {"url": f"https://{lab.host_address('client')}:8443"},

@@ -122,10 +122,7 @@ class Installation:
     speaker_workload = "daemonset/speaker"
 
     def __init__(self, lab, implementation="ours", extensions=None, manifest=None):
-        self.lab = lab
-        self.api = lab.api
-        self.cli = CLI()
-        self.implementation = implementation
+        self.attach(lab, implementation)
         manifest = manifest or operator_manifest(implementation)
         reset(lab, keeps_operator=lab.installed_manifest == manifest)
         if not lab.installed_manifest:
@@ -133,6 +130,13 @@ class Installation:
         resource = yaml.safe_load((ROOT / "samples/metallb.yaml").read_text())
         self.api.apply(resource | ({"spec": {"extensions": extensions}} if extensions else {}))
         self.wait_until_available()
+
+    def attach(self, lab, implementation):
+        """Initializes the object without installing anything."""
+        self.lab = lab
+        self.api = lab.api
+        self.cli = CLI()
+        self.implementation = implementation
 
     def apply_manifest(self, manifest):
         """Installs or replaces the operator, and waits for it and its webhooks."""
@@ -155,6 +159,9 @@ class Installation:
     def upgrade(self, manifest):
         self.start_upgrade(manifest)
         self.wait_until_available()
+
+    def wait_for_pods(self):
+        run(f"kubectl -n {NAMESPACE} rollout status deployment,daemonset --timeout=4m")
 
     def wait_until_available(self):
         """Waits until the operator has applied the current MetalLB resource, and the workloads have rolled out."""

@@ -68,10 +68,8 @@ class RoundTrip(Installation):
     """
 
     def __init__(self, lab, directory, substitutions=None):
-        self.lab = lab
-        self.api = lab.api
         # The configuration must be valid for both implementations.
-        self.implementation = "upstream"
+        self.attach(lab, "upstream")
         self.directory = directory
         self.substitutions = substitutions or {}
         for name in "bundle", "samples":
@@ -112,9 +110,6 @@ class RoundTrip(Installation):
         assert self.report["announced"] == 1
         [node] = [move.get("expectedNode") for move in self.report["moves"]] or [services.owner]
         wait_until(lambda: self.announcing_node() == node, f"the announcing node is {node}")
-
-    def wait_for_pods(self):
-        run(f"kubectl -n {NAMESPACE} rollout status deployment,daemonset --timeout=4m")
 
     def record(self):
         """Returns the fields of all objects that an installation or its configuration can consist of."""

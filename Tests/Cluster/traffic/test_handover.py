@@ -54,8 +54,7 @@ def drained(lab, services):
 
 
 @pytest.fixture
-def services(lab, installation, policy):
-    lab.forget_connections()  # The tests count conntrack entries.
+def services(installation, policy):
     services = installation.serve(policy, "Local" if policy == "Cluster" else "Cluster")
     if installation.implementation == "ours":
         assert list(map(ip_version, services.addresses)) == [4, 6, 4, 6]

@@ -153,6 +153,27 @@ private let noOpLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
     #expect(log.recordedEntries == ["begin", "end", "begin", "end"])
   }
 
+  @Test func `an isolated watch blocks only its own reconciler`() async throws {
+    let clock = ManualClock()
+    let log = EventLog()
+    let synced = Latch()
+    let manager = Manager(isSerial: true, time: TimeSource(clock: clock), logger: noOpLogger)
+    let slow = KeyedReconciler(
+      queue: manager.makeQueue(), watches: [makeWatch("slow", syncedBy: synced, log: log).isolated],
+      onReady: { #expect(synced.isOpen) }, onReconcile: { log.append($0) })
+    let other = KeyedReconciler(queue: manager.makeQueue()) { log.append($0) }
+    manager.add(slow, name: "slow")
+    manager.add(other, name: "other")
+    other.queue.add("other")
+    try await withRunningManager(manager) {
+      await clock.waitForSleepers()
+      clock.advance(by: Manager.optionalSyncTimeout)
+      try await log.wait(for: "other")
+      synced.open()
+      try await log.wait(for: "slow")
+    }
+  }
+
   @Test func `a failed reconcile is reported, and retried on the manager's clock`() async throws {
     let (clock, log) = (ManualClock(), EventLog())
     let manager = Manager(

@@ -2,6 +2,7 @@ import Announcement
 import ClusterConfiguration
 import KubernetesAPI
 import Layer2
+import Membership
 import MetalLBAPI
 import NetworkAddresses
 import Testing
@@ -76,7 +77,7 @@ import Testing
     ]
     let other = try cluster.reconcile(service: serviceKey, one, records: superseded, now: now)
     #expect(other.outcome == .withheld(.ownedByOtherNode("node2")))
-    #expect(other.commands == [.transfer(addresses[0], within: Layer2Ownership.transferTimeout)])
+    #expect(other.commands == [.transfer(addresses[0], within: OwnershipTiming.transferTimeout)])
     // This node's record is outdated, so the node removes it.
     #expect(cluster.ownership.desiredStatus(of: serviceKey, exists: true, now: now) == .absent)
   }

@@ -2,6 +2,7 @@ import Announcement
 import ClusterConfiguration
 import KubernetesAPI
 import Layer2
+import Membership
 import NetworkAddresses
 import Testing
 
@@ -64,7 +65,7 @@ import Testing
     #expect(try reconcile(&first, restarting: ["node3": ownerMACAddresses]).commands == [])
     #expect(
       try reconcile(&first).commands
-        == [.stopRespondingForOwner(address, within: Layer2Ownership.transferTimeout)])
+        == [.stopRespondingForOwner(address, within: OwnershipTiming.transferTimeout)])
   }
 
   @Test func `A third node that becomes the helper keeps answering`() throws {
@@ -124,7 +125,7 @@ import Testing
     #expect(change.outcome.announcement != nil)
     #expect(
       try reconcile(&ownership).commands == [
-        .transfer(address, within: Layer2Ownership.transferTimeout)
+        .transfer(address, within: OwnershipTiming.transferTimeout)
       ])
   }
 

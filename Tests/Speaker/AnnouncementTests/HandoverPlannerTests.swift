@@ -2,6 +2,7 @@ import Announcement
 import BGP
 import ClusterConfiguration
 import KubernetesAPI
+import Membership
 import MetalLBAPI
 import NetworkAddresses
 import Testing
@@ -160,7 +161,7 @@ import Testing
     #expect(peers.isAwaitingPeers)
     var abandoned = peers
     peers.update(["a": node(status("10.0.0.2"))], now: start)
-    abandoned.update([:], now: start + HandoverPeers.restartTimeout)
+    abandoned.update([:], now: start + OwnershipTiming.restartTimeout)
     #expect(!peers.isAwaitingPeers && !abandoned.isAwaitingPeers)
   }
 

@@ -1,6 +1,7 @@
 import ClusterConfiguration
 import KubernetesAPI
 import Layer2
+import Membership
 import NetworkAddresses
 import Testing
 
@@ -107,7 +108,7 @@ import Testing
       receiveClaim(&ownership, after: time)
       let moved = try #require(
         reconcile(&ownership, members: members, after: time, advertisement: .on(zone: "b")))
-      #expect(moved.commands == [.transfer(address, within: Layer2Ownership.transferTimeout)])
+      #expect(moved.commands == [.transfer(address, within: OwnershipTiming.transferTimeout)])
       #expect(receiveClaim(&ownership, after: time).commands.isEmpty)
     }
   }
@@ -137,7 +138,7 @@ import Testing
       reconcile(
         &ownership, members: ["node1", "node2"], after: .seconds(1), advertisement: .on(zone: "b")))
     #expect(moved.outcome == .withheld(.noMatchingAdvertisement(leader: "node2")))
-    #expect(moved.commands == [.transfer(address, within: Layer2Ownership.transferTimeout)])
+    #expect(moved.commands == [.transfer(address, within: OwnershipTiming.transferTimeout)])
     _ = reconcile(&ownership, members: ["node1", "node2"], after: .seconds(2))
     let withdrawn = try #require(
       reconcile(

@@ -1,6 +1,7 @@
 import Announcement
 import ClusterConfiguration
 import KubernetesAPI
+import Membership
 import NetworkAddresses
 import SeededRandomness
 
@@ -145,7 +146,7 @@ package struct AdversaryScenario {
     cluster.updateNode(node) { $0.isNetworkUnavailable = false }
     cluster.resume(node)
     if !cluster.isRunning(node) { try cluster.boot(node) }
-    watch(for: LocalNode.returnLimit + .seconds(10))
+    watch(for: OwnershipTiming.returnLimit + .seconds(10))
     return counts
   }
 

@@ -114,7 +114,10 @@ struct InstallPlan {
       architectureCheck, exclusionCheck, fileCheck, namespaceFailure,
       target.sharedAccountFailure(try installation().objects()),
     ]
-    return [installationCheck] + platformChecks + serviceChecks + findings.compactMap(\.self)
+    let serviceChecks = serviceChecks
+    let harmsServices = serviceChecks.contains { $0.state == .failed }
+    return [installationCheck] + platformChecks(harmsServices: harmsServices) + serviceChecks
+      + findings.compactMap(\.self)
       + addressChecks
   }
 
@@ -260,7 +263,7 @@ struct InstallPlan {
       advice: [.nextStep("to change the MetalLB resource, apply the file with kubectl")])
   }
 
-  private var platformChecks: [InstallCheck] {
+  private func platformChecks(harmsServices: Bool) -> [InstallCheck] {
     let findings = PlatformSupport.platformFindings(
       target.platformInfo, hasLoadBalancerClass: spec.loadBalancerClass?.isEmpty == false)
     var blockingReasons: [MetalLBReason] = [
@@ -268,7 +271,6 @@ struct InstallPlan {
     ]
     // Only layer 2 mode needs strict ARP.
     if !request.addresses.isEmpty { blockingReasons.append(.strictARPRequired) }
-    let harmsServices = serviceChecks.contains { $0.state == .failed }
     guard findings.isEmpty else {
       return findings.map {
         let needsClass = $0.reason == .microShiftLoadBalancerPresent && !harmsServices

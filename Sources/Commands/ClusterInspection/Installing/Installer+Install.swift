@@ -10,7 +10,8 @@ extension Installer {
   /// - Throws: ``Stopped`` or `KubernetesError`.
   package func install(_ request: InstallRequest, isDryRun: Bool) async throws {
     try require([await checkInstallPermissions()])
-    var plan = InstallPlan(request: request, target: try await readTarget(), commands: commands)
+    var plan = InstallPlan(
+      request: request, target: try await readTarget(findsDamage: true), commands: commands)
     try require(plan.checks())
     try require(await checkAdmission(of: &plan))
     guard !isDryRun else {

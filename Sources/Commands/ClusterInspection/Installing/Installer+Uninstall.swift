@@ -12,7 +12,7 @@ extension Installer {
   package func uninstall(confirm: () -> Bool) async throws {
     let kinds = try Self.manifestKinds() + [MetalLB.resource, DaemonSet.resource]
     try require([await checkPermissions(["delete": kinds])])
-    let target = try await readTarget()
+    let target = try await readTarget(findsDamage: false)
     let namespace = target.namespace
     if let failure = target.ownershipFailure() { try require([failure]) }
     let installed = try await installedObjects(in: target)

@@ -85,7 +85,8 @@ package struct Installer: Sendable {
       advice: [.nextStep("run this command as a user with the cluster-admin role")])
   }
 
-  func readTarget() async throws -> InstallTarget {
+  /// - Parameter findsDamage: Whether to also look for objects and CRDs that need a repair.
+  func readTarget(findsDamage: Bool) async throws -> InstallTarget {
     let groups = try await client.getJSON("/apis")["groups"]?.arrayValue ?? []
     let deployments = try await objects(Deployment.resource)
     let daemonSets = try await objects(DaemonSet.resource)
@@ -108,13 +109,15 @@ package struct Installer: Sendable {
       IPAddressPool.resource, L2Advertisement.resource, BGPAdvertisement.resource)
     target.pools = snapshot.configuration.pools
     target.l2Advertisements = snapshot.sources.l2Advertisements
-    target.drift = try await reader.installationDrift(in: snapshot)
     target.loadBalancers = try await client.list(Service.self).items.filter {
       $0.spec?.type == .loadBalancer
     }
-    for name in InstalledCRD.names
-    where try await client.find(InstalledCRD.self, name)?.isOutdated == true {
-      target.outdatedCRDs.append(name)
+    if findsDamage {
+      target.drift = try await reader.installationDrift(in: snapshot)
+      for name in InstalledCRD.names
+      where try await client.find(InstalledCRD.self, name)?.isOutdated == true {
+        target.outdatedCRDs.append(name)
+      }
     }
 
     target.platformInfo.version = KubernetesVersion(try await client.getJSON("/version"))

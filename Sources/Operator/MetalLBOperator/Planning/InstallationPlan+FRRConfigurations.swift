@@ -121,18 +121,14 @@ extension InstallationPlan {
     guard let workload = snapshot.workload(ComponentName.speaker),
       workload.isGenerationObserved
     else { return nil }
-    let active = try snapshot.pods(matching: Self.speakerSelector).filter {
-      $0.status?.phase != .succeeded && $0.status?.phase != .failed
-    }
+    let active = try snapshot.pods(matching: Self.speakerSelector).filter { !$0.hasExited }
     let nodes = Set(active.compactMap(\.daemonNode))
     return nodes.count == workload.desiredCount + workload.misscheduledCount ? nodes : nil
   }
 
   private static func frrK8sNamespace(of speaker: DaemonSet) -> String? {
     let flag = "--frrk8s-namespace="
-    let container = speaker.spec?.template.spec.containers?.first {
-      $0.name == ComponentName.speaker
-    }
+    let container = speaker.spec?.template.spec.container(of: .speaker)
     return container?.args?.first { $0.hasPrefix(flag) }.map { String($0.dropFirst(flag.count)) }
   }
 }

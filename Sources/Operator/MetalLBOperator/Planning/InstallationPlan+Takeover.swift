@@ -197,13 +197,7 @@ extension InstallationPlan {
 extension Pod {
   /// Whether a Pod with the component label `controller` belongs to a MetalLB chart and has not exited.
   fileprivate var isActiveChartController: Bool {
-    // The value `nameOverride` changes the name label.
-    let variables = (spec?.containers ?? []).flatMap { $0.env ?? [] }
-    let isMetalLB =
-      metadata.labels["app.kubernetes.io/name"] == "metallb"
-      || variables.contains { $0.name == "METALLB_DEPLOYMENT" }
     let isFromOperator = metadata.labels["component"] == ComponentName.controller
-    let hasExited = status?.phase == .succeeded || status?.phase == .failed
-    return isMetalLB && !isFromOperator && !hasExited
+    return component == .controller && !isFromOperator && !hasExited
   }
 }

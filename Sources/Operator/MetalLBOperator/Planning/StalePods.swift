@@ -28,7 +28,7 @@ struct StalePods: Sendable, Hashable {
       // Ignore Pods without a controller, because nothing would replace them.
       pod.spec?.serviceAccountName == account.metadata.name
         && pod.metadata.ownerReferences.contains { $0.controller == true }
-        && ![.failed, .succeeded].contains(pod.status?.phase)
+        && !pod.hasExited
     }
     func isStale(_ pod: Pod) -> Bool {
       pod.metadata.creationTimestamp.map { $0 < accountCreated } ?? false

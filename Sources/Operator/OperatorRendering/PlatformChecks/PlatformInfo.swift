@@ -108,11 +108,8 @@ package struct PlatformInfo: Sendable, Hashable {
 
   /// Recognizes a speaker by its image, or by the labels that the manifests, the operator or the chart set.
   private static func isSpeaker(template: JSONValue?, containers: [JSONValue]) -> Bool {
-    let labels = template?[path: ["metadata", "labels"]]
-    let isLabeled =
-      labels?["app"] == "metallb" && labels?["component"] == "speaker"
-      || labels?["app.kubernetes.io/name"] == "metallb"
-        && labels?["app.kubernetes.io/component"] == "speaker"
+    let metadata = (try? template?["metadata"]?.decode(ObjectMeta.self)) ?? ObjectMeta()
+    let isLabeled = metadata.mentionsMetalLB && MetalLBComponent(metadata) == .speaker
     return isLabeled
       || containers.contains {
         $0["image"]?.stringValue?.contains("metallb") == true && imageName($0) == "speaker"

@@ -1,4 +1,5 @@
 package import KubernetesAPI
+import MetalLBAPI
 
 /// The speaker DaemonSet or the controller Deployment of a MetalLB installation.
 ///
@@ -34,9 +35,7 @@ package struct ExistingWorkload: Sendable {
   package init?(_ component: String, _ value: JSONValue) {
     guard let metadata = try? value["metadata"]?.decode(ObjectMeta.self),
       let template = try? value[path: ["spec", "template"]]?.decode(PodTemplateSpec.self),
-      let container = template.spec.containers?.first(where: {
-        $0.name == component || $0.name == "metallb-\(component)"
-      })
+      let container = MetalLBComponent(rawValue: component).flatMap(template.spec.container(of:))
     else { return nil }
     self.component = component
     self.value = value

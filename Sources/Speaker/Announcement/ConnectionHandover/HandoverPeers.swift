@@ -1,3 +1,5 @@
+import Membership
+
 /// The other nodes that take part in connection handover, including those that have just disappeared from gossip.
 ///
 /// | State of the peer's speaker | Position in the handover chains |
@@ -29,8 +31,6 @@ package struct HandoverPeers: Sendable, Hashable {
 
   /// How long to keep a node at the end of each ``HandoverChain`` after it disappears from gossip.
   package static let silenceTimeout = Duration.seconds(10)
-  /// How long a node passes packets on while its speaker is down. The node's nftables rules outlast this timeout.
-  package static let restartTimeout = Duration.seconds(30)
   /// The time allowed for all speakers to learn that a speaker has left.
   package static let departureTimeout = Duration.seconds(2)
   /// The time allowed for gossip to converge after an outage.
@@ -53,7 +53,7 @@ package struct HandoverPeers: Sendable, Hashable {
   package var isAwaitingPeers: Bool { !awaitedNodes.isEmpty }
 
   /// - Parameter awaitedNodes: The other nodes that are expected to publish a status. The speaker stops waiting
-  ///   for them once ``restartTimeout`` has elapsed since the first update.
+  ///   for them once `OwnershipTiming.restartTimeout` has elapsed since the first update.
   package init(awaiting awaitedNodes: Set<String> = []) { self.awaitedNodes = awaitedNodes }
 
   /// The peers, keyed by node name.
@@ -70,7 +70,8 @@ package struct HandoverPeers: Sendable, Hashable {
     firstUpdateTime = start
     awaitedNodes = awaitedNodes.filter { name in
       let isDisabled = nodes[name]?.metadata.map { $0.handover == nil } ?? false
-      return recordsByNode[name] == nil && !isDisabled && now - start < Self.restartTimeout
+      return recordsByNode[name] == nil && !isDisabled
+        && now - start < OwnershipTiming.restartTimeout
     }
     let hasSuspects = nodes.values.contains { $0.gossip == .suspected }
     if hasSuspects || recordsByNode.values.contains(where: \.peer.isSilent) { lastOutageTime = now }
@@ -98,7 +99,8 @@ package struct HandoverPeers: Sendable, Hashable {
       node?.gossip == .departed && node?.isReady == true && node?.isShuttingDown == false
     if record.lostSince == nil, isRestarting || hasDeparted {
       // Nothing probes a departed node, so it must not block the nodes after it if it goes down.
-      if now - downSince >= (isRestarting ? Self.restartTimeout : Self.departureTimeout) {
+      if now - downSince >= (isRestarting ? OwnershipTiming.restartTimeout : Self.departureTimeout)
+      {
         record.peer.forwardsPackets = false
       }
       (record.lastFallbackTime, record.peer.fallbackSince) = (now, downSince)

@@ -1,6 +1,7 @@
 import CompactCollections
 import KubernetesAPI
 import Layer2
+import Membership
 import NetworkAddresses
 
 /// Handles the addresses of nodes whose speaker is starting or restarting.
@@ -115,7 +116,8 @@ extension Layer2Ownership {
       } else if count == 0, let owner = old[address]?.owner {
         commands.append(
           cluster.nodes[owner]?.speaker == .running
-            ? .stopRespondingForOwner(address, within: Self.transferTimeout) : .withdraw(address))
+            ? .stopRespondingForOwner(address, within: OwnershipTiming.transferTimeout)
+            : .withdraw(address))
       }
     }
     return commands

@@ -1,6 +1,7 @@
 import CompactCollections
 package import KubernetesAPI
 import Layer2
+import Membership
 package import NetworkAddresses
 
 /// Tracks the layer 2 announcements of one node for all Services, across successive decisions of ``Layer2Policy`` and
@@ -27,12 +28,6 @@ package import NetworkAddresses
 /// | Answering for a restarting speaker | the proxied addresses | `Layer2Ownership+Restarts.swift` |
 /// | Shutdown | the pending transfers | `Layer2Ownership+Shutdown.swift` |
 package struct Layer2Ownership: Sendable {
-  /// The maximum time to keep answering for an address after another node has become the leader.
-  ///
-  /// This node stops answering as soon as the new leader announces the address. A long timeout is therefore
-  /// harmless, and helps if the new leader is busy or its first frames are lost.
-  package static let transferTimeout = Duration.seconds(3)
-
   package let policy: Layer2Policy
   /// The last decision about each existing Service.
   var outcomes: CompactDictionary<NamespacedName, Outcome> = [:]
@@ -206,7 +201,7 @@ package struct Layer2Ownership: Sendable {
       // address. The address events cannot be used for this decision, because a delayed event may refer to an earlier
       // move.
       return wasResponding && hasNextOwner
-        ? .transfer(address, within: Self.transferTimeout) : .withdraw(address)
+        ? .transfer(address, within: OwnershipTiming.transferTimeout) : .withdraw(address)
     }
   }
 

@@ -1,3 +1,4 @@
+import Membership
 import NetworkAddresses
 
 /// Tracks which other nodes answer for this node's addresses on the link, so that only one owner remains when gossip
@@ -10,12 +11,8 @@ struct SplitBrainResolver: Sendable {
     var isReported = false
   }
 
-  /// The lifetime of an observation, measured from the observed node's last frame. The node is probed every second.
-  private static let observationLifetime = Duration.seconds(3)
   /// The delay before reconciling a Service again to check whether the other node has stopped answering.
-  static let recheckDelay = observationLifetime + .milliseconds(100)
-  /// How long two nodes may both announce an address during a move. A longer overlap counts as a split brain.
-  static let toleratedOverlap = Duration.seconds(2)
+  static let recheckDelay = OwnershipTiming.observationLifetime + .milliseconds(100)
 
   /// The observations by address and node name.
   private var observations: [IPAddress: [String: Observation]] = [:]
@@ -29,11 +26,11 @@ struct SplitBrainResolver: Sendable {
   ) -> Bool? {
     var observation =
       observations[address]?[node].flatMap {
-        now - $0.lastSeen < Self.observationLifetime ? $0 : nil
+        now - $0.lastSeen < OwnershipTiming.observationLifetime ? $0 : nil
       } ?? Observation(firstSeen: now, lastSeen: now)
     defer { observations[address, default: [:]][node] = observation }
     observation.lastSeen = now
-    guard now - observation.firstSeen >= Self.toleratedOverlap else { return nil }
+    guard now - observation.firstSeen >= OwnershipTiming.toleratedOverlap else { return nil }
     return !exchange(&observation.isReported, with: true)
   }
 
@@ -59,9 +56,11 @@ struct SplitBrainResolver: Sendable {
   ) -> String? {
     guard !observations.isEmpty, let key = addresses.first else { return nil }
     return addresses.flatMap { observations[$0] ?? [:] }.filter { name, observation in
-      guard let node = cluster.nodes[name], now - observation.lastSeen < Self.observationLifetime
+      guard let node = cluster.nodes[name],
+        now - observation.lastSeen < OwnershipTiming.observationLifetime
       else { return false }
-      let isPersistent = observation.lastSeen - observation.firstSeen >= Self.observationLifetime
+      let isPersistent =
+        observation.lastSeen - observation.firstSeen >= OwnershipTiming.observationLifetime
       // A probe that fails later must not take the address back from a node that still answers for it.
       if hasYielded, node.gossip?.isMissing == true, node.hasReadyPod { return true }
       guard node.isPartitioned else {

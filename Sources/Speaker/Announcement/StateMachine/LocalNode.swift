@@ -1,3 +1,4 @@
+import Membership
 import NetworkAddresses
 
 /// Decides what this speaker publishes about its own node, and when.
@@ -36,16 +37,6 @@ package struct LocalNode: Sendable {
     }
   }
 
-  /// How long a new speaker gives its monitor to report on the node before it takes addresses from other nodes.
-  package static let probeWindow = Duration.seconds(2)
-  /// How long failed probes can delay the return of addresses to a node.
-  package static let returnLimit = Duration.seconds(90)
-  /// How long a node that still serves traffic keeps its addresses while it is `NetworkUnavailable`. Calico sets that
-  /// condition whenever its Pod restarts.
-  package static let networkUnavailableTolerance = Duration.seconds(30)
-  /// How long a speaker that started together with the others reports that more may follow. BGP sessions also get this
-  /// much time to come up.
-  private static let startupPeriod = Duration.seconds(10)
   /// The time by which a loss must outlast the tolerated outage. Gossip has the same margin.
   private static let debounceMargin = Duration.milliseconds(500)
 
@@ -108,26 +99,29 @@ package struct LocalNode: Sendable {
     }
 
     if metadata.flags.contains(.recentlyStarted) {
-      let period = metadata.flags.contains(.awaitingProbes) ? Self.probeWindow : Self.startupPeriod
+      let period =
+        metadata.flags.contains(.awaitingProbes)
+        ? OwnershipTiming.probeWindow : OwnershipTiming.startupPeriod
       if hasPassed(period, since: startTime) {
         metadata.flags.subtract([.recentlyStarted, .awaitingProbes])
       }
     }
     if metadata.flags.contains(.returning), !metadata.flags.contains(.awaitingProbes) {
       let isHeldBack = node?.unservedTraffic.isEmpty == false
-      if !isHeldBack || hasPassed(Self.returnLimit, since: startTime) {
+      if !isHeldBack || hasPassed(OwnershipTiming.returnLimit, since: startTime) {
         metadata.flags.remove(.returning)
       }
     }
     let areSessionsDown = !facts.contains(.bgpSession)
     metadata.flags.set(
-      .bgpSessionsDown, to: areSessionsDown && hasPassed(Self.startupPeriod, since: startTime))
+      .bgpSessionsDown,
+      to: areSessionsDown && hasPassed(OwnershipTiming.startupPeriod, since: startTime))
 
     let isUnavailable = node?.isNetworkUnavailable == true
     networkUnavailableSince = isUnavailable ? networkUnavailableSince ?? now : nil
     let isConfirmed =
       metadata.flags.contains(.networkUnavailable) || !context.isMonitored
-      || hasPassed(Self.networkUnavailableTolerance, since: networkUnavailableSince)
+      || hasPassed(OwnershipTiming.networkUnavailableTolerance, since: networkUnavailableSince)
     metadata.flags.set(.networkUnavailable, to: isUnavailable && isConfirmed)
     return next
   }

@@ -1,4 +1,5 @@
 import KubernetesAPI
+import Membership
 
 /// Schedules the probes of other nodes, and decides from their results how long a move is postponed.
 ///
@@ -81,7 +82,7 @@ struct NodeProber: Sendable {
       failingSince = start
       failureCount += 1
       step = .waiting(until: failure.isTimeout ? now : now + NodeProber.retryInterval)
-      return now - start >= NodeProber.outageTolerance
+      return now - start >= OwnershipTiming.toleratedOutage
     }
   }
 
@@ -96,7 +97,6 @@ struct NodeProber: Sendable {
   private static let quickProbeCount = 20
   private static let quickProbeInterval = Duration.milliseconds(10)
   private static let retryInterval = Duration.milliseconds(200)
-  private static let outageTolerance = Duration.seconds(3)
   private static let refusalThreshold = 4
   /// The number of failed controls after which a filter is assumed to block all probes.
   private static let failedControlThreshold = 3

@@ -2,6 +2,7 @@ import ClusterConfiguration
 import CompactCollections
 package import KubernetesAPI
 import Layer2
+import Membership
 package import NetworkAddresses
 
 /// Keeps the Services, and reconciles them for both protocols.
@@ -168,7 +169,7 @@ extension SpeakerStateMachine {
     // A member can take an address and give it up again before this node learns why. Clients would then stay with it.
     timers[.claim(claim.address)] = nil
     if reaction.commands.isEmpty, cluster.nodes[peer]?.gossip == .alive {
-      setTimer(.claim(claim.address), at: now + SplitBrainResolver.toleratedOverlap)
+      setTimer(.claim(claim.address), at: now + OwnershipTiming.toleratedOverlap)
     }
   }
 }

@@ -1,6 +1,7 @@
 package import BGP
 import CompactCollections
 package import KubernetesAPI
+import Membership
 
 /// Decides what happens to this node's addresses and routes when the process is told to exit.
 ///
@@ -39,13 +40,6 @@ extension SpeakerStateMachine {
   private static let restartLookupTimeout = Duration.seconds(3)
   /// How long to wait for the API server if the node may be about to power off.
   private static let urgentLookupTimeout = Duration.milliseconds(500)
-  /// The time for the `leaving` flag to reach all members. A leave message that overtook the flag would look like a
-  /// restart, and gossip discards a member's older messages.
-  private static let leavingFlagDelay = Duration.milliseconds(600)
-  /// How long to keep answering while other nodes take over.
-  private static let shutdownTransferTimeout = Duration.seconds(2)
-  /// How long to keep answering before a restart, so that other speakers can start answering on this node's behalf.
-  private static let restartOverlap = Duration.milliseconds(300)
   private static let statusUpdateTimeout = Duration.seconds(2)
   /// The timeout for closing all sessions, including the time that routers need to shift traffic to other nodes.
   private static let sessionCloseTimeout = Duration.seconds(3)
@@ -80,10 +74,12 @@ extension SpeakerStateMachine {
     let reason = SpeakerShutdownReason(node: cluster.nodes[table.localNode], workload: workload)
     let spreadsFlag =
       reason != .restart && hasOtherMembers && cluster.extensions.contains(.gracefulRestart)
-    shutdown = Shutdown(reason: reason, leaveTime: spreadsFlag ? now + Self.leavingFlagDelay : now)
+    shutdown = Shutdown(
+      reason: reason, leaveTime: spreadsFlag ? now + OwnershipTiming.leavingFlagDelay : now)
     if reason != .restart { localNode.metadata.flags.insert(.leaving) }
     let transfers = layer2.beginShutdown(
-      within: hasOtherMembers ? Self.shutdownTransferTimeout : .zero, isRestarting: keepsAddresses)
+      within: hasOtherMembers ? OwnershipTiming.shutdownTransferTimeout : .zero,
+      isRestarting: keepsAddresses)
     effects += transfers.map(Effect.layer2)
     effects += [.publish(encodedMetadata), .shutdownBegan(reason, transferCount: transfers.count)]
     switch reason {
@@ -105,8 +101,9 @@ extension SpeakerStateMachine {
       effects.append(.shutdown(.leaveGossip))
     }
     if case .leftGossip = input {
-      let overlap = keepsAddresses && hasOtherMembers ? Self.restartOverlap : .zero
-      state.stopTimes = (now + overlap)...(now + Self.shutdownTransferTimeout + .seconds(1))
+      let overlap = keepsAddresses && hasOtherMembers ? OwnershipTiming.restartOverlap : .zero
+      state.stopTimes =
+        (now + overlap)...(now + OwnershipTiming.shutdownTransferTimeout + .seconds(1))
     }
     let stopTime = state.stopTimes.map { layer2.isTransferComplete ? $0.lowerBound : $0.upperBound }
     if state.isAnswering, let stopTime, stopTime <= now {

@@ -3,6 +3,7 @@ package import ClusterConfiguration
 import CompactCollections
 package import KubernetesAPI
 package import Layer2
+import Membership
 package import MetalLBAPI
 package import NetworkAddresses
 
@@ -25,7 +26,7 @@ package struct SpeakerStateMachine: Sendable {
     /// The class of Services to handle, or nil for Services without a class.
     package var loadBalancerClass: String?
     /// The longest outage of a node that moves no address.
-    package var toleratedOutage = Duration.seconds(3)
+    package var toleratedOutage = OwnershipTiming.toleratedOutage
     /// Whether this speaker probes Services through other nodes while it postpones a move.
     package var usesServiceProbes = true
     package var usesConnectionHandover = false
@@ -141,8 +142,6 @@ package struct SpeakerStateMachine: Sendable {
     var endpoints: UsableEndpoints
   }
 
-  /// How long a new speaker waits for the speakers that are about to start.
-  package static let startupGracePeriod = Duration.seconds(5)
   /// The delay before this node repeats its announcements after a possible split brain. It gives members time to agree
   /// on owners.
   private static let reannounceDelay = Duration.seconds(1)
@@ -244,7 +243,7 @@ package struct SpeakerStateMachine: Sendable {
       if !exchange(&hasMembership, with: true), table.usesGossip {
         // A move caused by a wrong guess would be permanent with `placement: Balanced`.
         table.awaitStartingSpeakers(includesReadyPods: configuration.balancesOwners)
-        setTimer(.awaitedSpeakers, at: now + Self.startupGracePeriod)
+        setTimer(.awaitedSpeakers, at: now + OwnershipTiming.startupGracePeriod)
       }
     case .possibleSplitBrain: setTimer(.reannounce, at: now + Self.reannounceDelay)
     case .service(let key, let info, let endpoints): setService(key, info, endpoints, now: now)

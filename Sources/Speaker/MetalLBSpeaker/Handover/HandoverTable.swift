@@ -20,7 +20,9 @@ import NetworkAddresses
 /// The rules apply only to the addresses in the sets. Set elements expire unless a speaker renews them.
 struct HandoverTable: Sendable {
   static let name = "metallb-handover"
-  private static let renewalInterval = Duration.seconds(15)
+  static let renewalInterval = Duration.seconds(15)
+  /// The rules outlast `OwnershipTiming.restartTimeout`, even if the speaker stops just before a renewal.
+  static let defaultElementLifetime = Duration.seconds(60)
   private static let counterName = "forwarded"
   private static let addressSetName = "addresses"
   private static let policyMapName = "policies"
@@ -65,7 +67,7 @@ struct HandoverTable: Sendable {
   private var lastPacketCount: UInt64?
 
   /// - Parameter elementLifetime: How long the rules apply after their last renewal.
-  init(family: AddressFamily, elementLifetime: Duration = .seconds(60)) {
+  init(family: AddressFamily, elementLifetime: Duration = Self.defaultElementLifetime) {
     self.family = family
     self.elementLifetime = elementLifetime
   }
