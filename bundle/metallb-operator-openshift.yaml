@@ -175,6 +175,12 @@ spec:
                 description: >-
                   The metadata.generation that the conditions describe, or -1 if the operator has not processed the
                   resource yet.
+              conflictsWith:
+                type: array
+                description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
+                maxItems: 16
+                items:
+                  type: string
               conditions:
                 type: array
                 description: >-
@@ -397,6 +403,12 @@ spec:
                 description: >-
                   The metadata.generation that the conditions describe, or -1 if the operator has not processed the
                   resource yet.
+              conflictsWith:
+                type: array
+                description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
+                maxItems: 16
+                items:
+                  type: string
               conditions:
                 type: array
                 description: >-
@@ -593,6 +605,12 @@ spec:
                 type: integer
                 format: int64
                 description: The metadata.generation that the conditions describe, or -1 before the first report.
+              conflictsWith:
+                type: array
+                description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
+                maxItems: 16
+                items:
+                  type: string
               conditions:
                 type: array
                 description: >-
@@ -927,6 +945,12 @@ spec:
                 type: integer
                 format: int64
                 description: The metadata.generation that the conditions describe, or -1 before the first report.
+              conflictsWith:
+                type: array
+                description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
+                maxItems: 16
+                items:
+                  type: string
               conditions:
                 type: array
                 description: >-
@@ -1282,6 +1306,12 @@ spec:
                 type: integer
                 format: int64
                 description: The metadata.generation that the conditions describe, or -1 before the first report.
+              conflictsWith:
+                type: array
+                description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
+                maxItems: 16
+                items:
+                  type: string
               conditions:
                 type: array
                 description: >-
@@ -1486,6 +1516,12 @@ spec:
                 type: integer
                 format: int64
                 description: The metadata.generation that the conditions describe, or -1 before the first report.
+              conflictsWith:
+                type: array
+                description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
+                maxItems: 16
+                items:
+                  type: string
               conditions:
                 type: array
                 description: >-
@@ -1609,6 +1645,12 @@ spec:
                 type: integer
                 format: int64
                 description: The metadata.generation that the conditions describe, or -1 before the first report.
+              conflictsWith:
+                type: array
+                description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
+                maxItems: 16
+                items:
+                  type: string
               conditions:
                 type: array
                 description: >-
@@ -1710,6 +1752,41 @@ spec:
               errorSummary:
                 type: string
                 description: Configuration errors, one per line. Omitted if the configuration is valid.
+              problems:
+                type: array
+                description: >-
+                  Errors and warnings of the conditions in machine-readable form, errors first. Lists up to 32 for each
+                  reason and 128 in total. Upstream MetalLB does not report this field.
+                maxItems: 128
+                items:
+                  type: object
+                  required: [severity, message]
+                  properties:
+                    severity:
+                      type: string
+                      description: Either "Error" or "Warning". Treat other values as warnings.
+                    reason:
+                      type: string
+                      description: Machine-readable reason, in CamelCase. Later versions can add reasons.
+                    source:
+                      type: object
+                      description: Resource that has the problem.
+                      properties:
+                        kind:
+                          type: string
+                          description: Kind of the resource.
+                        name:
+                          type: string
+                          description: Name of the resource.
+                        entry:
+                          type: string
+                          description: Part of the resource, such as a pool in a ConfigMap.
+                    field:
+                      type: string
+                      description: Field that has the error, such as "spec.addresses[0]".
+                    message:
+                      type: string
+                      description: Human-readable description, shortened to 1,024 characters.
               conditions:
                 type: array
                 description: Conditions that list the errors and warnings that the component found in the configuration.
@@ -2094,6 +2171,12 @@ spec:
                 type: integer
                 format: int64
                 description: The metadata.generation that the conditions describe, or -1 before the first report.
+              conflictsWith:
+                type: array
+                description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
+                maxItems: 16
+                items:
+                  type: string
               conditions:
                 type: array
                 description: >-
@@ -2475,6 +2558,12 @@ spec:
                 type: integer
                 format: int64
                 description: The metadata.generation that the conditions describe, or -1 before the first report.
+              conflictsWith:
+                type: array
+                description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
+                maxItems: 16
+                items:
+                  type: string
               conditions:
                 type: array
                 description: >-

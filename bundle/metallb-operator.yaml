@@ -174,6 +174,12 @@ spec:
                 description: >-
                   The metadata.generation that the conditions describe, or -1 if the operator has not processed the
                   resource yet.
+              conflictsWith:
+                type: array
+                description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
+                maxItems: 16
+                items:
+                  type: string
               conditions:
                 type: array
                 description: >-
@@ -396,6 +402,12 @@ spec:
                 description: >-
                   The metadata.generation that the conditions describe, or -1 if the operator has not processed the
                   resource yet.
+              conflictsWith:
+                type: array
+                description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
+                maxItems: 16
+                items:
+                  type: string
               conditions:
                 type: array
                 description: >-
@@ -592,6 +604,12 @@ spec:
                 type: integer
                 format: int64
                 description: The metadata.generation that the conditions describe, or -1 before the first report.
+              conflictsWith:
+                type: array
+                description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
+                maxItems: 16
+                items:
+                  type: string
               conditions:
                 type: array
                 description: >-
@@ -926,6 +944,12 @@ spec:
                 type: integer
                 format: int64
                 description: The metadata.generation that the conditions describe, or -1 before the first report.
+              conflictsWith:
+                type: array
+                description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
+                maxItems: 16
+                items:
+                  type: string
               conditions:
                 type: array
                 description: >-
@@ -1281,6 +1305,12 @@ spec:
                 type: integer
                 format: int64
                 description: The metadata.generation that the conditions describe, or -1 before the first report.
+              conflictsWith:
+                type: array
+                description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
+                maxItems: 16
+                items:
+                  type: string
               conditions:
                 type: array
                 description: >-
@@ -1485,6 +1515,12 @@ spec:
                 type: integer
                 format: int64
                 description: The metadata.generation that the conditions describe, or -1 before the first report.
+              conflictsWith:
+                type: array
+                description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
+                maxItems: 16
+                items:
+                  type: string
               conditions:
                 type: array
                 description: >-
@@ -1608,6 +1644,12 @@ spec:
                 type: integer
                 format: int64
                 description: The metadata.generation that the conditions describe, or -1 before the first report.
+              conflictsWith:
+                type: array
+                description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
+                maxItems: 16
+                items:
+                  type: string
               conditions:
                 type: array
                 description: >-
@@ -1709,6 +1751,41 @@ spec:
               errorSummary:
                 type: string
                 description: Configuration errors, one per line. Omitted if the configuration is valid.
+              problems:
+                type: array
+                description: >-
+                  Errors and warnings of the conditions in machine-readable form, errors first. Lists up to 32 for each
+                  reason and 128 in total. Upstream MetalLB does not report this field.
+                maxItems: 128
+                items:
+                  type: object
+                  required: [severity, message]
+                  properties:
+                    severity:
+                      type: string
+                      description: Either "Error" or "Warning". Treat other values as warnings.
+                    reason:
+                      type: string
+                      description: Machine-readable reason, in CamelCase. Later versions can add reasons.
+                    source:
+                      type: object
+                      description: Resource that has the problem.
+                      properties:
+                        kind:
+                          type: string
+                          description: Kind of the resource.
+                        name:
+                          type: string
+                          description: Name of the resource.
+                        entry:
+                          type: string
+                          description: Part of the resource, such as a pool in a ConfigMap.
+                    field:
+                      type: string
+                      description: Field that has the error, such as "spec.addresses[0]".
+                    message:
+                      type: string
+                      description: Human-readable description, shortened to 1,024 characters.
               conditions:
                 type: array
                 description: Conditions that list the errors and warnings that the component found in the configuration.
@@ -2093,6 +2170,12 @@ spec:
                 type: integer
                 format: int64
                 description: The metadata.generation that the conditions describe, or -1 before the first report.
+              conflictsWith:
+                type: array
+                description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
+                maxItems: 16
+                items:
+                  type: string
               conditions:
                 type: array
                 description: >-
@@ -2474,6 +2557,12 @@ spec:
                 type: integer
                 format: int64
                 description: The metadata.generation that the conditions describe, or -1 before the first report.
+              conflictsWith:
+                type: array
+                description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
+                maxItems: 16
+                items:
+                  type: string
               conditions:
                 type: array
                 description: >-

@@ -335,6 +335,12 @@ spec:
                 type: integer
                 format: int64
                 description: The metadata.generation that the conditions describe, or -1 before the first report.
+              conflictsWith:
+                type: array
+                description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
+                maxItems: 16
+                items:
+                  type: string
               conditions:
                 type: array
                 description: >-

@@ -128,7 +128,7 @@ package struct AddressPoolAdmission: Sendable {
   private func conflict(for pool: ParsedPool) -> FieldError? {
     if let other = sourcesByPoolName[pool.name] {
       return FieldError(
-        .duplicateName, field: "metadata.name",
+        .duplicateName, field: "metadata.name", rival: other,
         "\(other) has the same name: rename one of the pools")
     }
     guard let overlap = claims.overlap(of: pool, named: pool.name) else { return nil }
@@ -136,6 +136,7 @@ package struct AddressPoolAdmission: Sendable {
     let owner = sourcesByPoolName[other.pool].map(\.description) ?? "pool \(other.pool)"
     return FieldError(
       .overlappingAddresses, field: "spec.addresses[\(overlap.rangeIndex)]",
+      rival: sourcesByPoolName[other.pool],
       "\(pool.notations[overlap.rangeIndex]) overlaps \(other.notation) in \(owner): \(overlap.advice(canReplace: true))"
     )
   }

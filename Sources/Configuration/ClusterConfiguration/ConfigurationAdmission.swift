@@ -33,9 +33,8 @@ package struct ConfigurationAdmission: Sendable {
     // During a restore, the loser of a conflict can be created first. It must not keep the winner out.
     let winners = isNew ? before.conflictWinners : [:]
     let blocking = newProblems.filter { problem in
-      let rivals = LostConflictMark.markNames(in: problem.error.message)
-      let losesAgain =
-        problem.error.reason.isConflict && !rivals.isDisjoint(with: winners[problem.object] ?? [])
+      let marked = winners[problem.object] ?? []
+      let losesAgain = problem.error.conflictsWith.contains(where: marked.contains)
       return !problem.error.isMissingReference && !losesAgain
     }
     let problemInObject = blocking.first { $0.object.isSameObject(as: object) }

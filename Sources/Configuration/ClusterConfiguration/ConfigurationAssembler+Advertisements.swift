@@ -183,7 +183,7 @@ extension ConfigurationAssembler {
       {
         return FieldError(
           field == "localPref" ? .conflictingLocalPref : .conflictingAttribute,
-          field: "spec.\(field)",
+          field: "spec.\(field)", rival: other.source,
           "\(value) conflicts with the value in \(other.source) (\(otherValue)) for pool \"\(pool.name)\": use the same value, or use different peers, nodes or aggregation lengths"
         )
       }
@@ -220,7 +220,7 @@ extension ConfiguredL2Advertisement {
           rival != gateway, nodes.haveCommonNode(nodeSelectors, other.nodeSelectors) == true
         else { continue }
         return FieldError(
-          .conflictingGateways, field: Gateway.field,
+          .conflictingGateways, field: Gateway.field, rival: other.source,
           "\(gateway) conflicts with gateway \(rival) of \(other.source) for pool \"\(pool)\": use the same gateway, or select different interfaces or nodes"
         )
       }

@@ -34,7 +34,7 @@ extension ConfigurationAssembler {
       {
         guard other.source.isConfigMap, !object.isConfigMap else {
           return FieldError(
-            .duplicateName, field: "metadata.name",
+            .duplicateName, field: "metadata.name", rival: other.source,
             "BFD profile \"\(profile.name)\" already exists as \(other.source): rename one of them")
         }
         if let difference = profile.difference(from: other) {
@@ -175,7 +175,7 @@ extension ConfigurationAssembler {
 extension FieldError {
   fileprivate static func duplicatePeer(_ name: String, of other: ConfigurationObject) -> Self {
     FieldError(
-      .duplicateName, field: "metadata.name",
+      .duplicateName, field: "metadata.name", rival: other,
       "peer \"\(name)\" already exists as \(other): rename one of them")
   }
 }
@@ -207,7 +207,8 @@ struct AcceptedCommunities {
       guard owner.isConfigMap, isSame else {
         let value = values[name].map { isSame ? "" : " with the value \($0)" } ?? ""
         return CommunityNames.duplicateNameError(
-          name, field: "spec.communities[\(index)]", detail: " (also defined in \(owner)\(value))")
+          name, field: "spec.communities[\(index)]", rival: owner,
+          detail: " (also defined in \(owner)\(value))")
       }
       entry = owner
     }

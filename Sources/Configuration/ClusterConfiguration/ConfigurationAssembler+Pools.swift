@@ -233,7 +233,7 @@ private struct AcceptedPools {
   private func duplicateNameError(for pool: ParsedPool, existingKey key: String) -> FieldError {
     let owner = pools[key].map { "\($0.configured.source)" } ?? key
     return FieldError(
-      .duplicateName, field: "metadata.name",
+      .duplicateName, field: "metadata.name", rival: pools[key]?.configured.source,
       "pool \"\(pool.name)\" already exists as \(owner): rename one of them")
   }
 
@@ -247,6 +247,7 @@ private struct AcceptedPools {
     let owner = other.map { " (\($0.configured.source))" } ?? ""
     return FieldError(
       .overlappingAddresses, field: isEntry ? field.legacyKeyPath : field,
+      rival: other?.configured.source,
       "CIDR \"\(pool.notations[index])\" in pool \"\(pool.name)\" overlaps with already defined CIDR \"\(claim.notation)\" of pool \"\(other?.configured.name ?? claim.pool)\"\(owner): \(overlap.advice(canReplace: !isEntry))"
     )
   }

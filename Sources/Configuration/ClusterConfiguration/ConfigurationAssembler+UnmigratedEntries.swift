@@ -30,7 +30,7 @@ extension ConfigurationAssembler {
           reason: problems.problemDescription(kinds: ["BGPPeer"], name: accepted.name)
             ?? problems.first {
               $0.object.reference.kind == "BGPPeer"
-                && $0.error.message.contains("\(accepted.source)")
+                && $0.error.rival == accepted.source
             }?.summary
             ?? peers.lazy.filter { !$0.source.isConfigMap && $0.endpoint == accepted.endpoint }
             .compactMap { other in
@@ -55,10 +55,7 @@ extension ConfigurationAssembler {
       entries.append(
         UnmigratedEntry(
           entry: "community \"\(community.name)\"",
-          reason: problems.first {
-            $0.error.reason == .duplicateCommunity
-              && $0.error.message.contains("\"\(community.name)\"")
-          }?.summary))
+          reason: problems.first { $0.error.communityName == community.name }?.summary))
     }
     entries += problems.filter(\.object.isConfigMap).map {
       UnmigratedEntry(entry: $0.object.entry ?? "the configuration", reason: "\($0.error)")

@@ -95,10 +95,17 @@ package struct FieldError: Error, Hashable {
   package var field: String
   /// A description of the error and its fix.
   package var message: String
+  /// The source that wins the conflict, or nil if the error involves no other source.
+  package var rival: ConfigurationObject?
+  /// The name that is defined twice, if the reason is ``Reason/duplicateCommunity``.
+  var communityName: String?
 
-  package init(_ reason: Reason, field: String, _ message: String) {
+  package init(
+    _ reason: Reason, field: String, rival: ConfigurationObject? = nil, _ message: String
+  ) {
     self.reason = reason
     self.field = field
+    self.rival = rival
     self.message = message
   }
 }

@@ -33,7 +33,7 @@ struct EntryDifference: Sendable, Hashable {
   /// - Parameter owner: The source that contains the entry.
   func conflictError(owner: ConfigurationObject) -> FieldError {
     FieldError(
-      .duplicateName, field: field,
+      .duplicateName, field: field, rival: owner,
       "\(owner) already exists and \(entryValue.phrase): make the two definitions match, or change the existing definition first"
     )
   }

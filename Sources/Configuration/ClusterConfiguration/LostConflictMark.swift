@@ -31,10 +31,10 @@ package enum LostConflictMark {
     let metadata = object.metadata
     let isUnedited = metadata.generation == 1
     var winners: Set<String> = []
-    if let conflict = object.reportedConflict {
+    if object.reportsConflict {
       // An edited object may be in use with its last valid version, which must keep its precedence.
       guard isUnedited else { return .keep }
-      winners = self.winners(of: conflict, lostBy: object, among: objects)
+      winners = self.winners(over: object, among: objects)
     }
     let marked = metadata.conflictWinners
     guard winners != marked else { return .keep }
@@ -46,10 +46,10 @@ package enum LostConflictMark {
   }
 
   private static func winners(
-    of conflict: Condition, lostBy loser: some ConfigurationResource,
+    over loser: some ConfigurationResource,
     among objects: [any ConfigurationResource]
   ) -> Set<String> {
-    let named = markNames(in: conflict.message).union(loser.metadata.conflictWinners)
+    let named = loser.metadata.conflictWinners.union(loser.status?.conflictsWith ?? [])
     let pool = loser.parsedPool
     let winners = objects.filter { other in
       // During a restore, the winner can briefly report a conflict with the object that it has defeated.
@@ -65,14 +65,13 @@ package enum LostConflictMark {
     }
     return Set(winners.map { $0.markName })
   }
+}
 
-  /// Converts each `KIND NAMESPACE/NAME` in the message of a conflict to `KIND/NAME`.
-  static func markNames(in message: String) -> Set<String> {
-    let words = message.split { $0.isWhitespace || "(),:".contains($0) }
-    let names = zip(words, words.dropFirst()).compactMap { kind, path in
-      path.firstIndex(of: "/").map { "\(kind)\(path[$0...])" }
-    }
-    return Set(names)
+extension FieldError {
+  /// The entries that the error contributes to `status.conflictsWith`.
+  package var conflictsWith: [String] {
+    guard let kind = rival?.reference.kind, let name = rival?.reference.name else { return [] }
+    return ["\(kind)/\(name)"]
   }
 }
 
@@ -95,8 +94,8 @@ extension ConfigurationResource {
     }
   }
 
-  fileprivate var reportedConflict: Condition? {
-    currentConditions.first { FieldError.Reason(rawValue: $0.reason)?.isConflict == true }
+  fileprivate var reportsConflict: Bool {
+    currentConditions.contains { FieldError.Reason(rawValue: $0.reason)?.isConflict == true }
   }
 
   fileprivate var isAccepted: Bool {

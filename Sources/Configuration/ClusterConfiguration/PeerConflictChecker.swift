@@ -90,7 +90,7 @@ struct PeerConflictChecker {
     }
     // The message starts with upstream's wording, because scripts and tests match on it.
     return FieldError(
-      .conflictingPeers, field: field,
+      .conflictingPeers, field: field, rival: other.source,
       "peer \(peer.endpoint.text) already exists: \(other.source) connects to the same router and selects some of the same nodes, but a router accepts only one session per node: \(remedy)"
     )
   }
@@ -110,13 +110,13 @@ struct PeerConflictChecker {
       }
       if other.routerID != peer.routerID, sharesNodes {
         return FieldError(
-          .conflictingPeers, field: "spec.routerID",
+          .conflictingPeers, field: "spec.routerID", rival: other.source,
           "\(other.source) uses a different router ID and selects some of the same nodes, but FRR supports only one router ID per node: use the same routerID"
         )
       }
       if other.myASN != peer.myASN, other.vrf == peer.vrf, sharesNodes {
         return FieldError(
-          .conflictingPeers, field: "spec.myASN",
+          .conflictingPeers, field: "spec.myASN", rival: other.source,
           "\(other.source) uses local ASN \(other.myASN) and selects some of the same nodes, but FRR supports only one ASN per VRF: use the same myASN, and set localASN to present a different ASN to a peer"
         )
       }

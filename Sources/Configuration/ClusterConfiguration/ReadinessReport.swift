@@ -40,6 +40,7 @@ package struct ReadinessReport: Sendable {
     return Readiness(
       decisive.error.isMissingReference ? .reconciling : .stalled,
       reason: decisive.error.reason.rawValue,
-      message: problems.map(\.details).joined(separator: "\n"))
+      message: problems.map(\.details).joined(separator: "\n"),
+      conflictsWith: problems.flatMap(\.error.conflictsWith))
   }
 }

@@ -63,6 +63,8 @@ extension ConfigurationState.Status {
     self.init(
       result: assessment.isValid ? .valid : .invalid,
       errorSummary: assessment.isValid ? nil : validity.message, conditions: conditions)
+    problems = ConfigurationState.Problem.entries(
+      errors: assessment.problems, warnings: assessment.warnings)
   }
 
   /// Joins as many messages as fit into a condition message, one per line.

@@ -38,7 +38,7 @@ package final class ConfigurationStateWriter: Sendable {
     }
   }
 
-  /// The retry interval while the CRD is not installed.
+  /// The retry interval while the CRD is not installed, or lacks `status.problems`.
   private static let retryInterval = Duration.seconds(60)
 
   /// Sends an event after each ``report(_:)``, and when the metrics endpoint opens or closes.
@@ -51,6 +51,8 @@ package final class ConfigurationStateWriter: Sendable {
   private let time: TimeSource
   private let owner: @Sendable () async throws -> OwnerReference?
   private let assessment = Mutex<ConfigurationAssessment?>(nil)
+  /// The time until which `status.problems` is omitted, because the installed CRD is upstream's and rejects it.
+  private let schemaRetryTime = Mutex<ContinuousClock.Instant?>(nil)
   /// Upstream's RBAC rules may forbid writing these objects.
   private let permission: PermissionBackoff
 
@@ -107,9 +109,24 @@ package final class ConfigurationStateWriter: Sendable {
       // Keep the status that the previous process wrote until there is a new assessment.
       return
     }
-    let status = ConfigurationState.Status(
+    var status = ConfigurationState.Status(
       assessment, by: component, metricsFailure: metricsEndpoint.failure,
       previous: existing?.status, now: time.wallClock)
+    if let retryTime = schemaRetryTime.withLock({ $0 }), time.now < retryTime {
+      status.problems = nil
+    }
+    do {
+      try await apply(status, to: existing)
+    } catch let error as KubernetesError where error.serverMessage.reportsUndeclaredField {
+      schemaRetryTime.withLock { $0 = time.now + Self.retryInterval }
+      status.problems = nil
+      try await apply(status, to: existing)
+    }
+  }
+
+  private func apply(_ status: ConfigurationState.Status, to existing: ConfigurationState?)
+    async throws
+  {
     // Leave `extensions` out of the comparison, because other writers own those fields.
     var storedStatus = existing?.status
     storedStatus?.extensions = nil

@@ -48,6 +48,7 @@ package struct AddressPool: ConfigurationResource {
   package struct Status: ReadinessStatus {
     package var observedGeneration: Int64?
     package var conditions: [Condition]?
+    package var conflictsWith: [String]?
     package var extensions: StatusExtensions?
 
     package init() {}

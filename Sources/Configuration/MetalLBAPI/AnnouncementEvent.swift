@@ -1,5 +1,12 @@
 package import KubernetesAPI
 
+/// The annotations in which events repeat the parts of their messages that programs need.
+package enum EventAnnotation {
+  package static let node = "metallb.io/event-node"
+  package static let protocolName = "metallb.io/event-protocol"
+  package static let cause = "metallb.io/event-cause"
+}
+
 /// A speaker event that reports a successful or failed announcement of a Service.
 package struct AnnouncementEvent: Sendable, Hashable {
   package var node: String
@@ -10,13 +17,21 @@ package struct AnnouncementEvent: Sendable, Hashable {
   package var event: Event
 
   /// Decodes an event of any speaker version, including upstream's. Returns nil for other events.
-  ///
-  /// Upstream's events identify the protocol only in the message. The format of ``sourcePhrase(node:protocolName:)`` is
-  /// therefore a stable interface, and this initializer is the only code that depends on it.
   package init?(_ event: Event) {
     let reason = event.reason.flatMap(EventReason.init)
     guard reason == .nodeAssigned || reason == .announceFailed, let message = event.message
     else { return nil }
+    self.event = event
+    let annotations = event.metadata.annotations
+    if let node = annotations[EventAnnotation.node],
+      let name = annotations[EventAnnotation.protocolName]
+    {
+      self.node = node
+      protocolName = name
+      if reason == .announceFailed { failure = annotations[EventAnnotation.cause] ?? message }
+      return
+    }
+    // Upstream's events identify the node and the protocol only in the message.
     let parts = message.split(separator: "\"", maxSplits: 4, omittingEmptySubsequences: false)
     guard parts.count == 5, parts[2] == " with protocol " else { return nil }
     node = String(parts[1])
@@ -24,12 +39,18 @@ package struct AnnouncementEvent: Sendable, Hashable {
     if reason == .announceFailed {
       failure = parts[4].hasPrefix(": ") ? String(parts[4].dropFirst(2)) : message
     }
-    self.event = event
   }
 
-  /// Returns the phrase that identifies the node and the protocol in the message.
-  ///
-  /// In a failure message, the phrase is followed by a colon and the cause.
+  /// Returns the annotations from which ``init(_:)`` decodes an event.
+  package static func annotations(node: String, protocolName: String, failure: String? = nil)
+    -> [String: String]
+  {
+    var annotations = [EventAnnotation.node: node, EventAnnotation.protocolName: protocolName]
+    annotations[EventAnnotation.cause] = failure?.truncated(to: 1024)
+    return annotations
+  }
+
+  /// Returns the phrase that identifies the node and the protocol in the message, in upstream's wording.
   package static func sourcePhrase(node: String, protocolName: String) -> String {
     "node \"\(node)\" with protocol \"\(protocolName)\""
   }

@@ -20,6 +20,8 @@ package protocol ReadinessStatus: DiscardableStatus {
   var observedGeneration: Int64? { get set }
   /// The conditions. See ``Readiness``.
   var conditions: [Condition]? { get set }
+  /// The objects to which the resource loses a conflict, each as `KIND/NAME`.
+  var conflictsWith: [String]? { get set }
 
   init()
 }
@@ -35,6 +37,7 @@ package protocol ConfigurationResource: KubernetesResource {
 package struct ConfigurationStatus: ReadinessStatus {
   package var observedGeneration: Int64?
   package var conditions: [Condition]?
+  package var conflictsWith: [String]?
 
   package init() {}
 }
@@ -75,15 +78,21 @@ package struct Readiness: Sendable, Hashable {
 
   /// The maximum length of a message. Every speaker receives the status, so the limit is lower than the schema's.
   private static let maximumMessageLength = 4096
+  /// The maximum length of `status.conflictsWith` in the CRDs.
+  private static let maximumConflicts = 16
 
   package var state: State
   package var reason: String
   package var message: String
+  /// The value of ``ReadinessStatus/conflictsWith``.
+  package let conflictsWith: [String]?
 
-  package init(_ state: State, reason: String, message: String) {
+  package init(_ state: State, reason: String, message: String, conflictsWith: [String] = []) {
     self.state = state
     self.reason = reason
     self.message = message
+    let names = Set(conflictsWith).sorted().prefix(Self.maximumConflicts)
+    self.conflictsWith = names.isEmpty ? nil : Array(names)
   }
 
   /// Returns the condition of the state, preceded by a false `Ready` condition if the resource has an error. A condition
@@ -106,6 +115,7 @@ extension ReadinessStatus {
   /// Restores the state of a new resource. Conditions that other clients added are kept.
   package mutating func markUnobserved() {
     observedGeneration = -1
+    conflictsWith = nil
     conditions?.removeAll { Readiness.State(rawValue: $0.type) != nil }
   }
 
@@ -113,6 +123,7 @@ extension ReadinessStatus {
   package mutating func record(_ readiness: Readiness, generation: Int64?, now: Timestamp) {
     let previous = conditions ?? []
     observedGeneration = generation
+    conflictsWith = readiness.conflictsWith
     conditions =
       readiness.conditions(generation: generation, previous: previous, now: now)
       + previous.filter { Readiness.State(rawValue: $0.type) == nil }

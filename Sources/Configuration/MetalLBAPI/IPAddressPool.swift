@@ -79,6 +79,7 @@ package struct IPAddressPool: ConfigurationResource {
     package var availableIPv6: Int64 = 0
     package var observedGeneration: Int64?
     package var conditions: [Condition]?
+    package var conflictsWith: [String]?
 
     package init() {}
   }

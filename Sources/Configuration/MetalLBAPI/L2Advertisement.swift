@@ -71,6 +71,7 @@ package struct L2Advertisement: ConfigurationResource {
   package struct Status: ReadinessStatus {
     package var observedGeneration: Int64?
     package var conditions: [Condition]?
+    package var conflictsWith: [String]?
     package var extensions: StatusExtensions?
 
     package init() {}

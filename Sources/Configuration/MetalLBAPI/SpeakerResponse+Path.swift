@@ -55,6 +55,15 @@ extension SpeakerResponse {
       package init(rawValue: String) { self.rawValue = rawValue }
     }
 
+    /// One end of a BGP session.
+    package struct Side: OpenEnum {
+      package static let node: Self = "node"
+      package static let router: Self = "router"
+
+      package let rawValue: String
+      package init(rawValue: String) { self.rawValue = rawValue }
+    }
+
     package var step: Step
     /// The reason for the failure, or nil if the step works.
     package var cause: Cause?
@@ -65,10 +74,22 @@ extension SpeakerResponse {
     package var address: String?
     package var port: Int?
     package var peer: String?
+    /// The prefix that is not sent to ``peer``, and the side that must change.
+    package var prefix: String?
+    package var side: Side?
+
+    /// The finding without its text, which is equal for all nodes that observe the same thing.
+    package var withoutText: Self {
+      var finding = self
+      finding.message = ""
+      finding.nextSteps = []
+      return finding
+    }
 
     package init(
       _ step: Step, _ cause: Cause?, _ message: String, nextSteps: [String] = [],
-      address: String? = nil, port: Int? = nil, peer: String? = nil
+      address: String? = nil, port: Int? = nil, peer: String? = nil, prefix: String? = nil,
+      side: Side? = nil
     ) {
       self.step = step
       self.cause = cause
@@ -77,6 +98,8 @@ extension SpeakerResponse {
       self.address = address
       self.port = port
       self.peer = peer
+      self.prefix = prefix
+      self.side = side
     }
   }
 }

@@ -172,8 +172,12 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
     package var peer: String
     package var state: BGPSessionState.BGPStatus
     package var since: Timestamp?
-    /// The number of prefixes that were announced to the peer.
+    /// The number of prefixes that were announced to the peer. Absent if the speaker knows only ``configured``.
     package var sent: Int?
+    /// The number of prefixes that frr-k8s was asked to announce to the peer.
+    package var configured: Int?
+    /// The number of ``routes`` before the response was shortened.
+    package var routeCount: Int? { sent ?? configured }
     /// The BFD state, or nil if the session does not use BFD.
     package var bfd: BFDState?
     /// The error on this node that prevents BFD from monitoring the path.
@@ -194,18 +198,31 @@ package struct SpeakerResponse: Codable, Sendable, Hashable {
 
   /// The error that ended the last session or that prevents a new session.
   package struct SessionError: Codable, Sendable, Hashable {
+    /// The reason why no TCP connection was established.
+    package struct Reason: OpenEnum {
+      package static let connectionRefused: Self = "ConnectionRefused"
+      package static let noReply: Self = "NoReply"
+
+      package let rawValue: String
+      package init(rawValue: String) { self.rawValue = rawValue }
+    }
+
     /// The error code of the NOTIFICATION (RFC 4271 §4.5) that the peer sent. Absent if there was no connection.
     package var code: Int?
     package var subcode: Int?
+    package var reason: Reason?
+    /// The router's prefix limit, if its NOTIFICATION contains one.
+    package var prefixLimit: Int?
     package var message: String
 
-    /// The message for a TCP connection that the router refused.
-    package static let connectionRefused = "connection refused"
-    package static let noReply = "no reply"
-
-    package init(code: Int? = nil, subcode: Int? = nil, message: String) {
+    package init(
+      code: Int? = nil, subcode: Int? = nil, reason: Reason? = nil, prefixLimit: Int? = nil,
+      message: String
+    ) {
       self.code = code
       self.subcode = subcode
+      self.reason = reason
+      self.prefixLimit = prefixLimit
       self.message = message
     }
   }

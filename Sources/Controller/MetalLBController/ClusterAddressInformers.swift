@@ -32,6 +32,7 @@ struct ClusterAddressInformers: Sendable {
       state.metadata.ownerReferences = []
       state.status?.conditions = nil
       state.status?.errorSummary = nil
+      state.status?.problems = nil
     }
     nodes = Informer(
       client: client, isOptional: true, listPolicy: ListPolicy(isCompressed: true), time: time,

@@ -138,7 +138,7 @@ package struct ServiceStatusView: Sendable {
         LastAddresses(service: service.namespacedName, addresses: last).description
     }
     let digest = entries.isEmpty ? nil : sharingDigest
-    let isConditionCurrent = service.sharingCondition?.message == digest.map(Self.sharingMessage)
+    let isConditionCurrent = service.sharingCondition?.reason == digest.map(Self.sharingReason)
     guard
       entries != managedIngress || annotations != service.metadata.annotations
         || !isConditionCurrent
@@ -156,7 +156,8 @@ package struct ServiceStatusView: Sendable {
             type: Self.sharingConditionType, status: .true,
             lastTransitionTime: service.sharingCondition?.lastTransitionTime
               ?? service.metadata.creationTimestamp ?? Timestamp(seconds: 0),
-            reason: "SharingKeySet", message: Self.sharingMessage(digest)))
+            reason: Self.sharingReason(digest),
+            message: "the reason contains a digest of the sharing key, ports and traffic policy"))
       }
       status.conditions = conditions.isEmpty ? nil : conditions
     }
@@ -168,14 +169,16 @@ package struct ServiceStatusView: Sendable {
   /// condition shows which Service caused a conflict. An annotation would not do, because a tenant can forge it.
   fileprivate static let sharingConditionType = "metallb.io/AddressShareable"
 
-  private static func sharingMessage(_ digest: String) -> String {
-    "the sharing key, ports and traffic policy have the digest \(digest)"
-  }
+  /// The digest follows this prefix in the reason, because a Service's status has no other field for it.
+  private static let sharingReasonPrefix = "SharingKeySet:"
+
+  private static func sharingReason(_ digest: String) -> String { sharingReasonPrefix + digest }
 
   /// Returns whether the Service's sharing key, ports or traffic policy have changed since its status was written.
   static func hasChangedSharing(_ service: Service) -> Bool {
-    guard let condition = service.sharingCondition else { return false }
-    return condition.message != ServiceIntent(service).sharingDigest.map(sharingMessage)
+    guard let reason = service.sharingCondition?.reason, reason.hasPrefix(sharingReasonPrefix)
+    else { return false }
+    return reason != ServiceIntent(service).sharingDigest.map(sharingReason)
   }
 }
 

@@ -8,6 +8,7 @@ struct EventContent: Sendable, Hashable {
   var type: EventType
   var reason: String
   var message: String
+  var annotations: [String: String] = [:]
 }
 
 /// Decides whether a recorded event creates an Event, increments an existing Event's count or is dropped. It never
@@ -90,6 +91,7 @@ struct EventCorrelator {
     var event = Event(
       metadata: ObjectMeta(name: name, namespace: content.namespace), involvedObject: content.object
     )
+    event.metadata.annotations = content.annotations
     event.reason = content.reason
     event.message = content.message
     event.type = content.type.rawValue

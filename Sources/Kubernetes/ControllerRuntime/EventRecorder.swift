@@ -81,18 +81,23 @@ package final class EventRecorder: ServiceLifecycle.Service {
 
   /// Records an event on a typed object.
   package func record<R: KubernetesResource>(
-    _ type: EventType, reason: String, _ message: String, on object: R
+    _ type: EventType, reason: String, _ message: String, on object: R,
+    annotations: [String: String] = [:]
   ) {
-    record(type, reason: reason, message, on: ObjectReference(object))
+    record(type, reason: reason, message, on: ObjectReference(object), annotations: annotations)
   }
 
   /// Records an event on a referenced object, in the object's namespace or, if it is cluster-scoped, in `default`.
+  ///
+  /// Programs read the `annotations`, so that they do not depend on the message.
   package func record(
-    _ type: EventType, reason: String, _ message: String, on object: ObjectReference
+    _ type: EventType, reason: String, _ message: String, on object: ObjectReference,
+    annotations: [String: String] = [:]
   ) {
     // The API accepts messages of up to 1024 bytes.
     let message = message.utf8.count <= 1024 ? message : message.truncated(toUTF8Count: 1021) + "…"
-    let content = EventContent(object: object, type: type, reason: reason, message: message)
+    let content = EventContent(
+      object: object, type: type, reason: reason, message: message, annotations: annotations)
     state.withLock { state in
       if state.queue.count >= capacity {
         state.droppedCount += 1

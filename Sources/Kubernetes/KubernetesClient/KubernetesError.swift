@@ -87,14 +87,10 @@ package struct KubernetesError: Error, Sendable {
   /// quotas, LimitRanges and Pod Security, because granting permissions would not fix them.
   package var isRBACDenied: Bool {
     // A webhook or a policy can quote an RBAC error.
-    let isFromPolicy = message.contains("denied the request") || message.contains("denied request")
-    guard isForbidden, !isFromPolicy else { return false }
+    guard isForbidden, !serverMessage.isPolicyDenial else { return false }
     // Admission control never sees reads, and always gives a reason. An authorizing proxy may not give one.
     if request.hasPrefix("GET ") || message.isEmpty { return true }
-    let isFromAuthorizer = message.contains("User \"") && message.contains("\" cannot ")
-    let isEscalation = message.contains("is attempting to grant RBAC permissions")
-    let isOwnerReferenceDenied = message.contains("a resource you can't")
-    return isFromAuthorizer || isEscalation || isOwnerReferenceDenied
+    return serverMessage.reportsMissingPermission
   }
   package var isGone: Bool { failure == .gone }
   package var isTimeout: Bool { failure == .timeout }
@@ -176,9 +172,12 @@ extension Error {
 }
 
 extension KubernetesError {
+  /// The causes that only the message reveals.
+  package var serverMessage: APIServerMessage { APIServerMessage(message) }
+
   /// Whether the server's watch cache for the kind is still initializing. Kubernetes 1.31 and later reject lists and
   /// watches until the cache is ready. The response differs from an overload error only in its message.
   package var isWatchCacheInitializing: Bool {
-    failure == .tooManyRequests && message.contains("storage is (re)initializing")
+    failure == .tooManyRequests && serverMessage.reportsInitializingStorage
   }
 }

@@ -161,7 +161,8 @@ struct AddressPoolReconciler: SingletonReconciler {
     }
     let generation = pool.metadata.generation
     let change = try await statusWriter.update(
-      pool, conditions: pool.status?.conditions, observedGeneration: generation
+      pool, conditions: pool.status?.conditions, observedGeneration: generation,
+      conflictsWith: (pool.status?.conflictsWith, readiness.conflictsWith)
     ) { readiness.conditions(generation: generation, previous: $0, now: $1) }
     guard let change, change.transition(of: Readiness.State.ready.rawValue) != nil else { return }
     if readiness.state != .ready {
@@ -234,7 +235,8 @@ extension Readiness {
         let consequence =
           decision.entry == nil ? "the pool is ignored" : "the last valid version remains in use"
         self.init(
-          .stalled, reason: error.reason.rawValue, message: "\(error) (\(consequence))")
+          .stalled, reason: error.reason.rawValue, message: "\(error) (\(consequence))",
+          conflictsWith: error.conflictsWith)
       } else if isUsed {
         self.init(
           .ready, reason: ReadinessReason.accepted.rawValue,

@@ -50,7 +50,7 @@ final class PlatformScanner: ServiceLifecycle.Service {
 
   /// Whether the namespace still contains the speakers of upstream's chart, which a migration is about to delete.
   private var isMigrating: Bool {
-    platformInfo.otherSpeakerDaemonSet?.hasPrefix("DaemonSet \(namespace)/") == true
+    platformInfo.otherSpeakerDaemonSet?.namespace == namespace
   }
 
   /// A watch on the findings. It counts as synced after the first scan, even if that scan failed.

@@ -25,10 +25,12 @@ final class StatusWriter: Sendable {
   ///
   /// - Parameters:
   ///   - observedGeneration: The value for `status.observedGeneration`, if the kind has that field.
+  ///   - conflictsWith: The stored and the new value of `status.conflictsWith`, if the kind has that field.
   ///   - make: Returns the new conditions, given the previous conditions and the current time.
   /// - Returns: The change that was written, or `nil` if nothing changed or the object is gone.
   func update<R: KubernetesResource>(
     _ object: R, conditions existing: [Condition]?, observedGeneration: Int64? = nil,
+    conflictsWith: (old: [String]?, new: [String]?) = (nil, nil),
     to make: (_ previous: [Condition], _ now: Timestamp) -> [Condition]
   ) async throws -> StatusChange? {
     let uid = object.metadata.uid ?? ""
@@ -38,7 +40,7 @@ final class StatusWriter: Sendable {
     let last = lastWrites.withLock { $0[uid] }
     let previous = last.flatMap { $0.stored == stored ? $0.sent : nil } ?? stored
     let conditions = make(previous, time.wallClock)
-    guard conditions != previous else { return nil }
+    guard conditions != previous || conflictsWith.new != conflictsWith.old else { return nil }
     let value: JSONValue = [
       "apiVersion": .string(R.resource.apiVersion),
       "kind": .string(R.resource.kind),
@@ -50,7 +52,8 @@ final class StatusWriter: Sendable {
     ]
     pendingWrites.withLock { $0.beginWrite(of: uid) }
     do {
-      let response = try await apply(value, R.resource, observedGeneration: observedGeneration)
+      let response = try await apply(
+        value, R.resource, observedGeneration: observedGeneration, conflictsWith: conflictsWith.new)
       let written = try LiveObject(response)
       let result = try written.conditions
       lastWrites.withLock { $0[uid] = (conditions, result) }
@@ -64,18 +67,21 @@ final class StatusWriter: Sendable {
   }
 
   private func apply(
-    _ object: JSONValue, _ kind: ResourceKind, observedGeneration: Int64?
+    _ object: JSONValue, _ kind: ResourceKind, observedGeneration: Int64?, conflictsWith: [String]?
   ) async throws -> JSONValue {
     var complete = object
     complete[path: ["status", "observedGeneration"]] = observedGeneration.map(JSONValue.integer)
+    complete[path: ["status", "conflictsWith"]] = conflictsWith.map {
+      JSONValue.array($0.map(JSONValue.string))
+    }
     do {
       return try await client.apply(
         complete, kind, fieldManager: FieldManager.status, force: true, subresource: "status")
     } catch let error as KubernetesError
-      where observedGeneration != nil && error.message.contains("field not declared in schema")
+      where observedGeneration != nil && error.serverMessage.reportsUndeclaredField
     {
-      // Retry without `status.observedGeneration`, which upstream's CRDs do not declare.
-      return try await apply(object, kind, observedGeneration: nil)
+      // Retry without the fields that upstream's CRDs do not declare.
+      return try await apply(object, kind, observedGeneration: nil, conflictsWith: nil)
     }
   }
 

@@ -72,9 +72,7 @@ package struct NodeState: Sendable, Hashable {
     allAddresses = entries.compactMap { IPAddress($0.address) }
     isShuttingDown =
       drainTriggers.contains(.gracefulNodeShutdownInProgress)
-      || node.status?.conditions?.contains {
-        $0.type == "Ready" && $0.message == Self.shutdownMessage
-      } == true
+      || node.status?.conditions?.contains(where: \.reportsShutdown) == true
   }
 
   package var isMember: Bool { speaker != .absent }
@@ -105,12 +103,18 @@ package struct NodeState: Sendable, Hashable {
       || !unservedTraffic.contains(.all) && unservedTraffic.isDisjoint(with: traffic())
   }
 
-  /// The message of the `Ready` condition while a node is shutting down.
-  package static let shutdownMessage = "node is shutting down"
   /// The label that excludes a node from external load balancing, regardless of its value.
   package static let exclusionLabel = "node.kubernetes.io/exclude-from-external-load-balancers"
   package static let networkUnavailableCondition = "NetworkUnavailable"
   /// The Node condition types that speakers cache.
   package static let relevantConditions = Set(
     DrainTrigger.conditions.map(\.rawValue) + [networkUnavailableCondition, "Ready"])
+}
+
+extension NodeCondition {
+  /// Whether the kubelet reports that the node is shutting down. It says so only in the message of the `Ready`
+  /// condition, which also lists its other errors.
+  package var reportsShutdown: Bool {
+    type == "Ready" && message?.contains("node is shutting down") == true
+  }
 }

@@ -43,14 +43,14 @@ package struct UnannouncedReason: Sendable, Hashable, CustomStringConvertible {
       description = Layer2WithholdReason.noUsableEndpoint.descriptor.message
       return
     }
-    var reasons: [String: String] = [:]
+    var reasons: [String: ReasonDescriptor] = [:]
     if !layer2.isEmpty {
       let policy = Layer2Policy(node: "", ignoresExclusionLabel: ignoresExclusionLabel)
       guard !cache.hasCandidate(for: service, snapshot.endpoints, cluster, policy),
         let eligibility = try? policy.eligibility(of: snapshot, cluster: cluster),
         eligibility.order.isEmpty
       else { return nil }
-      reasons = eligibility.rejections.mapValues(\.descriptor.message)
+      reasons = eligibility.rejections.mapValues(\.descriptor)
     }
     if !bgp.isEmpty {
       for (node, state) in cluster.nodes where state.isMember {
@@ -61,16 +61,17 @@ package struct UnannouncedReason: Sendable, Hashable, CustomStringConvertible {
         // announce only the other Services.
         case .drain where service.sharingRanks == nil: return nil
         case .withhold(let reason), .drain(_, let reason):
-          reasons[node] = reasons[node] ?? reason.descriptor.message
+          reasons[node] = reasons[node] ?? reason.descriptor
         }
       }
     }
-    guard !reasons.values.contains(NodeRejection.sharedAddressElsewhere.descriptor.message) else {
+    let sharedElsewhere = NodeRejection.sharedAddressElsewhere.descriptor.code
+    guard !reasons.values.contains(where: { $0.code == sharedElsewhere }) else {
       description =
         "the nodes that announce the shared address \(service.primaryAddress) have no ready Pod of this Service, and externalTrafficPolicy is Local: \(NodeRejection.podAffinityAdvice)"
       return
     }
-    description = Self.summary(of: reasons)
+    description = Self.summary(of: reasons.mapValues(\.message))
   }
 
   /// Returns a message if no advertisement selects the pool, and nil otherwise.

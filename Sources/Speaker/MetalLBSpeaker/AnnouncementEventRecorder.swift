@@ -35,9 +35,21 @@ struct AnnouncementEventRecorder: Sendable {
 
   func recordNodeAssigned(on service: CachedService?) {
     record(
-      .normal, .nodeAssigned,
-      "announcing from \(AnnouncementEvent.sourcePhrase(node: node, protocolName: protocolName))",
-      on: service)
+      .normal, .nodeAssigned, "announcing from \(source)", on: service,
+      annotations: AnnouncementEvent.annotations(node: node, protocolName: protocolName))
+  }
+
+  /// Records why this node cannot announce a Service, or the given addresses of it.
+  func recordFailure(_ cause: String, of addresses: [IPAddress] = [], on service: CachedService?) {
+    let list = addresses.map { " \($0)" }.joined(separator: ",")
+    record(
+      .warning, .announceFailed, "cannot announce\(list) from \(source): \(cause)", on: service,
+      annotations: AnnouncementEvent.annotations(
+        node: node, protocolName: protocolName, failure: cause))
+  }
+
+  private var source: String {
+    AnnouncementEvent.sourcePhrase(node: node, protocolName: protocolName)
   }
 
   /// Reports ingress entries in a Service's status that are outside all pools. Such entries come from another
@@ -80,9 +92,10 @@ struct AnnouncementEventRecorder: Sendable {
   }
 
   func record(
-    _ type: EventType, _ reason: EventReason, _ message: String, on service: CachedService?
+    _ type: EventType, _ reason: EventReason, _ message: String, on service: CachedService?,
+    annotations: [String: String] = [:]
   ) {
     guard let service else { return }
-    recorder.record(type, reason: reason.rawValue, message, on: service)
+    recorder.record(type, reason: reason.rawValue, message, on: service, annotations: annotations)
   }
 }

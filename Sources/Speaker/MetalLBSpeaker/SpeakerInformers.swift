@@ -158,7 +158,7 @@ extension Node {
       .filter { NodeState.relevantConditions.contains($0.type) }
       .map { condition in
         var kept = NodeCondition(type: condition.type, status: condition.status)
-        if condition.message == NodeState.shutdownMessage { kept.message = condition.message }
+        if condition.reportsShutdown { kept.message = condition.message }
         return kept
       }
     status = kept

@@ -1,5 +1,6 @@
 """Runs both frr-k8s backends with frr-k8s, FRR and a router."""
 
+import json
 import re
 import time
 
@@ -126,6 +127,8 @@ class Scenario(Installation):
             self.check_reported_sessions(1)
         self.wait_for_sessions()
         self.check_reported_sessions(2)
+        sessions = json.loads(self.cli.attempt("peers -o json").stdout)["sessions"]
+        assert {session.get("sent") for session in sessions} == {None}, "frr-k8s does not report what it sent"
 
     def check_reported_sessions(self, count):
         # By default, frr-k8s polls FRR every 2 minutes.

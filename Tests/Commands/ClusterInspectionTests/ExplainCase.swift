@@ -355,6 +355,8 @@ extension ExplainCase {
         event.reason = EventReason.announceFailed.rawValue
         let source = AnnouncementEvent.sourcePhrase(node: "worker-2", protocolName: "layer2")
         event.message = "cannot announce 192.0.2.8 from \(source): eth0 is down"
+        event.metadata.annotations = AnnouncementEvent.annotations(
+          node: "worker-2", protocolName: "layer2", failure: "eth0 is down")
         $0.events = [event]
       },
       expectedCheck: "owner", expectedReason: .noOwner,

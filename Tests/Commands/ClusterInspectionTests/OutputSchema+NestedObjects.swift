@@ -127,7 +127,7 @@ extension OutputSchema {
       ("peerASN", .integer, "The ASN of the router, if the BGPPeer specifies a number."),
       ("state", .string, "The state as defined in RFC 4271, such as `Established`."),
       ("since", .string, "The time at which the session entered this state."),
-      ("sent", .integer, "The number of advertised prefixes."),
+      ("sent", .integer, "The number of advertised prefixes. Unknown with frr-k8s."),
       ("bfd", .values(["up", "down", "init"]), "The state of the BFD session."),
       (
         "detectionTime", .string,
@@ -145,6 +145,11 @@ extension OutputSchema {
     [
       ("code", .integer, "The error code of the BGP NOTIFICATION message."),
       ("subcode", .integer, "The error subcode."),
+      (
+        "reason", .values(["ConnectionRefused", "NoReply"]),
+        "Why no TCP connection was established."
+      ),
+      ("prefixLimit", .integer, "The prefix limit that the session exceeded."),
       ("message", .string, "A description of the error."),
     ])
 

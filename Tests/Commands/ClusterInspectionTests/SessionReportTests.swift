@@ -93,10 +93,10 @@ import Testing
 
   static let errorCases = [
     ErrorCase(
-      error: .init(message: SpeakerResponse.SessionError.connectionRefused),
+      error: .init(reason: .connectionRefused, message: "connection refused"),
       expectedSubstring: "connection refused"),
     ErrorCase(
-      error: .init(message: SpeakerResponse.SessionError.noReply),
+      error: .init(reason: .noReply, message: "no reply"),
       expectedSubstring: "4m"),
     ErrorCase(
       error: .init(message: "there is no route to the peer"),
@@ -105,7 +105,7 @@ import Testing
       error: .init(code: 2, subcode: 6, message: ""),
       expectedSubstring: "2/6"),
     ErrorCase(
-      error: .init(code: 6, subcode: 1, message: "10"),
+      error: .init(code: 6, subcode: 1, prefixLimit: 10, message: ""),
       expectedSubstring: "10"),
     ErrorCase(
       error: .init(code: 6, subcode: 2, message: "maintenance"),
@@ -123,6 +123,17 @@ import Testing
     #expect(report.result == errorCase.expectedResult)
   }
 
+  @Test(arguments: errorCases, ["other text", "connection refused", "no reply"])
+  func `The fix for an error does not depend on its message`(errorCase: ErrorCase, text: String) {
+    var reworded = errorCase.error
+    reworded.message = text
+    let reports = [errorCase.error, reworded].map {
+      SessionReport(clusterWithPeer(), responses: ["worker-1": response(.active, error: $0)])
+    }
+    #expect(reports[0].sessions[0].nextStep == reports[1].sessions[0].nextStep)
+    #expect(reports[0].result == reports[1].result)
+  }
+
   @Test func `The errors and their fixes match the golden file`() throws {
     let sections = Self.errorCases.map { errorCase in
       let session = SessionReport(
@@ -137,7 +148,7 @@ import Testing
   private func nextStepAfterTimeout(_ change: (inout BGPPeer.Spec) -> Void) -> String? {
     var cluster = clusterWithPeer(change)
     cluster.nodes?[0].status?.addresses = [NodeAddress(type: "InternalIP", address: "10.0.0.11")]
-    let error = SpeakerResponse.SessionError(message: SpeakerResponse.SessionError.noReply)
+    let error = SpeakerResponse.SessionError(reason: .noReply, message: "no reply")
     return SessionReport(cluster, responses: ["worker-1": response(.active, error: error)])
       .sessions.first?.nextStep
   }
@@ -166,7 +177,7 @@ import Testing
     var cluster = clusterWithPeer()
     cluster.configurationStates = .found([state])
     #expect(Array(cluster.queryableSpeakers.keys) == [node])
-    #expect(cluster.speakerErrors == [node: ["invalid"]])
+    #expect(cluster.speakerErrors.mapValues { $0.map(\.message) } == [node: ["invalid"]])
   }
 
   @Test func `A pending password change is shown for an established session`() {

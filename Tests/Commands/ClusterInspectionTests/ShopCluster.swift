@@ -149,11 +149,17 @@ struct ShopCluster {
     return metalLB
   }
 
-  /// Returns the state of a speaker that rejects the configuration.
+  /// Returns the state of a speaker that rejects the BGPPeer `router-a`.
   static func invalidConfigurationState(on node: String, error: String) -> ConfigurationState {
-    ConfigurationState(
+    var status = ConfigurationState.Status(result: "Invalid", errorSummary: error)
+    status.problems = [
+      .init(
+        .error, reason: "InvalidPassword", source: .init(kind: "BGPPeer", name: "router-a"),
+        message: error)
+    ]
+    return ConfigurationState(
       metadata: ObjectMeta(name: "speaker-\(node)", labels: [StatusLabel.nodeName: node]),
-      status: .init(result: "Invalid", errorSummary: error))
+      status: status)
   }
 
   /// The condition of a speaker that responds to queries.

@@ -463,12 +463,12 @@ import Testing
     let configuration = shop.snapshot.configuration
     shop.configurationStates = shop.nodes.map(\.metadata.name).map { node in
       let warnings = configuration.interfaceWarnings(node: node, labels: [:], interfaces: ["eth0"])
-      let condition = Condition(
-        type: "configReconcilerWarnings", status: "True", lastTransitionTime: ShopCluster.now,
-        reason: "LikelyMistakes", message: warnings.map(\.description).joined())
+      var status = ConfigurationState.Status(conditions: [ShopCluster.acceptsQueries])
+      status.problems = ConfigurationState.Problem.entries(errors: [], warnings: warnings)
+      status.problems?[0].message = "any text from \(node)"
       return ConfigurationState(
         metadata: ObjectMeta(name: "speaker-\(node)", labels: [StatusLabel.nodeName: node]),
-        status: .init(conditions: [condition, ShopCluster.acceptsQueries]))
+        status: status)
     }
     let services = [shop.service, ShopCluster.service("api", ["192.0.2.9"])]
     let endpoints = services.map { ($0.namespacedName, UsableEndpoints(hasAny: true, nodes: [])) }

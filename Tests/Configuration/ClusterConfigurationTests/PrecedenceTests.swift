@@ -67,7 +67,7 @@ struct PrecedenceTests {
     let kind = try #require(conflict.winner(&original, 1, nil).reference.kind)
     let marked = conflict.loser(&original, 2, "\(kind)/b")
     let error = try #require(assess(original).problems.first { $0.object == marked }?.error)
-    #expect(LostConflictMark.markNames(in: error.message).contains("\(kind)/b"))
+    #expect(error.conflictsWith == ["\(kind)/b"])
 
     let loser = conflict.loser(&before, 1, "\(kind)/b")
     var after = before
@@ -97,6 +97,20 @@ struct PrecedenceTests {
     #expect(
       ConfigurationAdmission(before: before, after: after, object: second, isNew: true).denial
         != nil)
+  }
+
+  @Test(arguments: ["", "conflicts with BGPPeer metallb-system/c"])
+  func `The mark does not depend on the message`(message: String) throws {
+    var peers = [peer("a"), peer("b"), peer("c")]
+    peers[1].metadata.generation = 1
+    let sources = ConfigurationSources(bgpPeers: peers, nodes: [[:]])
+    var readiness = try #require(
+      ReadinessReport(assess(sources), of: sources).readiness(of: peers[1]))
+    readiness.message = message
+    let now = Timestamp(seconds: 0)
+    peers[1].status = .init()
+    peers[1].status?.record(readiness, generation: 1, now: now)
+    #expect(LostConflictMark.step(for: peers[1], among: peers, now: now) == .set("BGPPeer/a"))
   }
 
   /// Returns a pool whose status has the given reason.

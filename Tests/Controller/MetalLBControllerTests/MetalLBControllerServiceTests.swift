@@ -181,6 +181,7 @@ struct MetalLBControllerServiceTests {
         #expect(
           state?.status?.conditions?.map(\.reason) == ["ConfigurationError", "LikelyMistakes"])
         #expect(state?.status?.errorSummary?.contains("/bad: spec.addresses[0]") == true)
+        #expect(state?.problems.first?.source == .init(kind: "IPAddressPool", name: "bad"))
         #expect(harness.metrics.render().contains("metallb_k8s_client_config_stale_bool 1"))
 
         try await harness.client.delete(
@@ -189,6 +190,7 @@ struct MetalLBControllerServiceTests {
           $0?.status?.result == "Valid"
         }
         #expect(repaired?.status?.errorSummary == nil)
+        #expect(repaired?.problems.contains { $0.isError } == false)
         try await harness.client.delete(
           ConfigurationState.self, "controller", namespace: harness.cluster.namespace)
         try await harness.cluster.eventually(ConfigurationState.self, "controller") {

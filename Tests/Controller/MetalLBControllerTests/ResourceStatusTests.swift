@@ -196,6 +196,25 @@ import Timekeeping
       #expect(count == Self.rows.count - 1, "one attempt for each kind")
     }
   }
+
+  @Test(.needsExclusiveCluster) func `Errors are reported if the CRD lacks the list of problems`()
+    async throws
+  {
+    let definitions = CustomResourceDefinitions.yaml.map {
+      $0.text.replacing(" problems:\n", with: " other:\n")
+    }
+    try await withTestCluster(isExclusive: true, crds: definitions) { cluster in
+      let harness = ControllerHarness(cluster: cluster, loadBalancerClass: "test.metallb.io/test")
+      try await harness.createPool("bad", ["203.0.113.300"])
+      try await harness.withController {
+        let state = try await cluster.eventually(ConfigurationState.self, "controller") {
+          $0?.status?.result == .invalid
+        }
+        #expect(state?.status?.problems == nil)
+        #expect(state?.problems.first?.isError == true)
+      }
+    }
+  }
 }
 
 extension ControllerHarness {

@@ -34,6 +34,15 @@ struct LocalSharingTests {
     #expect(convergence.settle(local("mail", port: 25)).service.ingressIPs == [address])
   }
 
+  @Test func `A change of the sharing terms is detected regardless of the condition's message`() {
+    var convergence = ServiceConvergence(sharedPool(.enabled))
+    var web = convergence.settle(local("web", port: 443)).service
+    web.status?.conditions?[0].message = "other text"
+    #expect(!ServiceStatusView.hasChangedSharing(web))
+    web.metadata.annotations["metallb.io/allow-shared-ip"] = "other"
+    #expect(ServiceStatusView.hasChangedSharing(web))
+  }
+
   @Test func `The other conditions for sharing still apply`() {
     var convergence = ServiceConvergence(sharedPool(.enabled))
     _ = convergence.settle(local("web", port: 443))

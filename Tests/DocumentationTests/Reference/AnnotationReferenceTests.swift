@@ -34,6 +34,18 @@ import Testing
 
   private static let internalAnnotations: [DocumentedKey] = [
     (
+      "metallb.io/event-node", "on events",
+      "The node that announces a Service, cannot announce it, or has failed."
+    ),
+    (
+      "metallb.io/event-protocol", "on events",
+      "The protocol of an announcement: `layer2` or `bgp`."
+    ),
+    (
+      "metallb.io/event-cause", "on events",
+      "A description of why the node cannot announce the Service."
+    ),
+    (
       "metallb.io/applied-hash", "on objects that the operator creates",
       "A hash of the content that the operator applied, before admission policies changed it. If you remove this annotation, the operator applies the object again."
     ),
@@ -127,7 +139,7 @@ import Testing
   private static let serviceConditions: [DocumentedKey] = [
     (
       "metallb.io/AddressShareable", "in `status.conditions` of a Service with a sharing key",
-      "Records a digest of the sharing key, ports and traffic policy with which the Service got its address. After a restart, the controller uses it to find the Service whose change caused a conflict."
+      "Records a digest of the sharing key, ports and traffic policy with which the Service got its address. The reason is `SharingKeySet:` followed by the digest. After a restart, the controller uses it to find the Service whose change caused a conflict."
     )
   ]
 

@@ -66,6 +66,8 @@ import Testing
           return false
         } catch let error as KubernetesError where error.isForbidden {
           #expect(error.message.contains(cause.rawValue))
+          #expect(error.serverMessage.isPodSecurityDenial == (cause == .podSecurity))
+          #expect(!error.serverMessage.isPolicyDenial)
           #expect(error.isRBACDenied == [.missingRule, .escalation].contains(cause))
           return true
         }

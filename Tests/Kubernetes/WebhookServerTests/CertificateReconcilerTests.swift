@@ -85,7 +85,7 @@ import Timekeeping
         do {
           _ = try await cluster.client.create(probe, options: WriteOptions(dryRun: true))
         } catch let error as KubernetesError {
-          if error.message.contains("denied the request") { return true }
+          if error.serverMessage.isPolicyDenial { return true }
           guard error.code == 500 else { throw error }
         }
         return false

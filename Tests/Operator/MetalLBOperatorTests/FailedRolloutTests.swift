@@ -36,7 +36,7 @@ import Testing
           part.hasPrefix("Pod \(name)-") && part.hasSuffix(SimulatedNodes.Outcome.unready.rawValue)
         case .rejected:
           part.hasPrefix("\(workload.resource.kind) \(name) lacks")
-            && part.contains("exceeded quota")
+            && APIServerMessage(String(part)).reportsExceededQuota
         }
       }
     }

@@ -32,7 +32,7 @@ import Testing
               options: WriteOptions(dryRun: true))
             return false
           } catch let error as KubernetesError where error.code == 500 {
-            return error.message.contains("failed calling webhook")
+            return error.serverMessage.reportsUnreachableWebhook
           }
         }
       }

@@ -49,13 +49,18 @@ import Testing
     #expect(table.monitors(of: "a") == (expected == .running ? ["b"] : ["c"]))
   }
 
-  @Test
-  mutating func `A restarting member is removed if it has no MAC addresses or is shutting down`() {
+  @Test(arguments: [
+    "node is shutting down",
+    "[PLEG is not healthy: pleg has yet to be successful, node is shutting down]",
+  ])
+  mutating func `A restarting member is removed if it has no MAC addresses or is shutting down`(
+    kubeletMessage: String
+  ) {
     table.setMember("b", to: GossipMember(.speakerDown, metadata: SpeakerMetadata().encoded))
     table.setMember("c", to: GossipMember(.speakerDown, metadata: Self.metadata(3).encoded))
     #expect(table.view.members == ["a", "c"])
     table.setNodes(
-      [Self.node("a"), Self.node("b"), Self.node("c", message: NodeState.shutdownMessage)],
+      [Self.node("a"), Self.node("b"), Self.node("c", message: kubeletMessage)],
       isEquivalent: ==)
     #expect(table.view.members == ["a"])
   }

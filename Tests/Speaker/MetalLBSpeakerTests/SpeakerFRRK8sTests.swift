@@ -182,6 +182,7 @@ import Testing
         let event = try await fixture.waitForEvent("announceFailed")
         #expect(event.involvedObject.name == "web")
         #expect(event.message?.contains("different asns (1 != 2)") == true)
+        #expect(event.metadata.annotations[EventAnnotation.protocolName] == "bgp")
         try await setFRRNodeState(in: fixture) { $0.lastReloadResult = "router bgp 64500\nexit" }
         _ = try await fixture.waitForObject(ConfigurationState.self) {
           $0.status?.errorSummary?.contains("the log of its reloader container") == true

@@ -148,6 +148,12 @@ spec:
                 format: int64
                 default: -1
                 description: The metadata.generation that the conditions describe, or -1 if the operator has not processed the resource yet.
+              conflictsWith:
+                type: array
+                description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
+                maxItems: 16
+                items:
+                  type: string
               conditions:
                 type: array
                 description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True.
@@ -352,6 +358,12 @@ spec:
                 format: int64
                 default: -1
                 description: The metadata.generation that the conditions describe, or -1 if the operator has not processed the resource yet.
+              conflictsWith:
+                type: array
+                description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
+                maxItems: 16
+                items:
+                  type: string
               conditions:
                 type: array
                 description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True.

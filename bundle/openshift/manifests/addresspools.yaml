@@ -163,6 +163,12 @@ spec:
                 description: >-
                   The metadata.generation that the conditions describe, or -1 if the operator has not processed the
                   resource yet.
+              conflictsWith:
+                type: array
+                description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
+                maxItems: 16
+                items:
+                  type: string
               conditions:
                 type: array
                 description: >-
@@ -385,6 +391,12 @@ spec:
                 description: >-
                   The metadata.generation that the conditions describe, or -1 if the operator has not processed the
                   resource yet.
+              conflictsWith:
+                type: array
+                description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
+                maxItems: 16
+                items:
+                  type: string
               conditions:
                 type: array
                 description: >-

@@ -234,6 +234,12 @@ spec:
                 type: integer
                 format: int64
                 description: The metadata.generation that the conditions describe, or -1 before the first report.
+              conflictsWith:
+                type: array
+                description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
+                maxItems: 16
+                items:
+                  type: string
               conditions:
                 type: array
                 description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
@@ -410,6 +416,12 @@ spec:
                 type: integer
                 format: int64
                 description: The metadata.generation that the conditions describe, or -1 before the first report.
+              conflictsWith:
+                type: array
+                description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
+                maxItems: 16
+                items:
+                  type: string
               conditions:
                 type: array
                 description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.

@@ -241,6 +241,9 @@ spec:
         description: The metadata.generation that the conditions describe, or -1 if the operator has not processed the resource yet.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
+      - path: conflictsWith
+        displayName: Conflicts With
+        description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
       - path: conditions
         displayName: Conditions
         description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True.
@@ -359,6 +362,9 @@ spec:
         description: The metadata.generation that the conditions describe, or -1 if the operator has not processed the resource yet.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
+      - path: conflictsWith
+        displayName: Conflicts With
+        description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
       - path: conditions
         displayName: Conditions
         description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True.
@@ -466,6 +472,9 @@ spec:
         description: The metadata.generation that the conditions describe, or -1 before the first report.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
+      - path: conflictsWith
+        displayName: Conflicts With
+        description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
       - path: conditions
         displayName: Conditions
         description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
@@ -632,6 +641,9 @@ spec:
         description: The metadata.generation that the conditions describe, or -1 before the first report.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
+      - path: conflictsWith
+        displayName: Conflicts With
+        description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
       - path: conditions
         displayName: Conditions
         description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
@@ -837,6 +849,9 @@ spec:
         description: The metadata.generation that the conditions describe, or -1 before the first report.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
+      - path: conflictsWith
+        displayName: Conflicts With
+        description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
       - path: conditions
         displayName: Conditions
         description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
@@ -963,6 +978,9 @@ spec:
         description: The metadata.generation that the conditions describe, or -1 before the first report.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
+      - path: conflictsWith
+        displayName: Conflicts With
+        description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
       - path: conditions
         displayName: Conditions
         description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
@@ -1025,6 +1043,9 @@ spec:
         description: The metadata.generation that the conditions describe, or -1 before the first report.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
+      - path: conflictsWith
+        displayName: Conflicts With
+        description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
       - path: conditions
         displayName: Conditions
         description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
@@ -1078,6 +1099,47 @@ spec:
       - path: errorSummary
         displayName: Error Summary
         description: Configuration errors, one per line. Omitted if the configuration is valid.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
+      - path: problems
+        displayName: Problems
+        description: Errors and warnings of the conditions in machine-readable form, errors first. Lists up to 32 for each reason and 128 in total. Upstream MetalLB does not report this field.
+      - path: problems[0].severity
+        displayName: Severity
+        description: Either "Error" or "Warning". Treat other values as warnings.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
+      - path: problems[0].reason
+        displayName: Reason
+        description: Machine-readable reason, in CamelCase. Later versions can add reasons.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
+      - path: problems[0].source
+        displayName: Source
+        description: Resource that has the problem.
+      - path: problems[0].source.kind
+        displayName: Kind
+        description: Kind of the resource.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
+      - path: problems[0].source.name
+        displayName: Name
+        description: Name of the resource.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
+      - path: problems[0].source.entry
+        displayName: Entry
+        description: Part of the resource, such as a pool in a ConfigMap.
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
+      - path: problems[0].field
+        displayName: Field
+        description: Field that has the error, such as "spec.addresses[0]".
+        x-descriptors:
+        - urn:alm:descriptor:com.tectonic.ui:text
+      - path: problems[0].message
+        displayName: Message
+        description: Human-readable description, shortened to 1,024 characters.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:text
       - path: conditions
@@ -1286,6 +1348,9 @@ spec:
         description: The metadata.generation that the conditions describe, or -1 before the first report.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
+      - path: conflictsWith
+        displayName: Conflicts With
+        description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
       - path: conditions
         displayName: Conditions
         description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.
@@ -1483,6 +1548,9 @@ spec:
         description: The metadata.generation that the conditions describe, or -1 before the first report.
         x-descriptors:
         - urn:alm:descriptor:com.tectonic.ui:number
+      - path: conflictsWith
+        displayName: Conflicts With
+        description: Up to 16 resources that conflict with this one and take precedence, each as KIND/NAME.
       - path: conditions
         displayName: Conditions
         description: Conditions of the resource. Ready is True if the current spec is accepted. Otherwise, the message explains why, and either Reconciling (a referenced object is missing) or Stalled (any other error) is True. While no controller evaluates the resource, Unserved or Unverified replaces these conditions.

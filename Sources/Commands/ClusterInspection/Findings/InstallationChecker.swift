@@ -96,10 +96,9 @@ struct InstallationChecker {
   private func conditionProblems() -> [Problem] {
     // An operator that cannot authenticate cannot update the conditions either.
     guard !stalePods.contains(where: \.metadata.isOperator) else { return [] }
-    var messages: Set<String> = []
-    let images = podsWithoutImage.flatMap(\.containersWithoutImage).map(\.image)
-    let pullErrorTerms = images.isEmpty ? [] : ContainerStatus.pullErrorReasons.union(images)
+    var reasons: Set<String> = []
     let crashingPods = componentPods.filter { !$0.isReady && $0.lastRestart != nil }
+    let hasStuckPod = (podsWithoutImage + crashingPods).contains { !$0.metadata.isOperator }
     let isRejectedByFRR = !ConfigurationState.frrRejections(in: cluster.configurationStates.items)
       .isEmpty
     return (cluster.metalLB?.status?.conditions ?? []).filter { condition in
@@ -107,10 +106,10 @@ struct InstallationChecker {
         && condition.status == .true
         // Configurations that FRR rejects are reported separately, per node.
         && !(isRejectedByFRR && condition.metalLBReason == .rejectedByFRR)
-        && !pullErrorTerms.contains { condition.message.contains($0) }
-        && !crashingPods.contains { condition.message.contains($0.metadata.name) }
+        && !(condition.metalLBReason == .imageUnavailable && !podsWithoutImage.isEmpty)
+        && !(condition.metalLBReason == .progressDeadlineExceeded && hasStuckPod)
         && !(condition.metalLBReason == .nodesNotReady && !podsOnFailedNodes.isEmpty)
-        && messages.insert(condition.message).inserted
+        && reasons.insert(condition.reason).inserted
     }.map { condition in
       guard condition.metalLBReason != .outdatedCRDs else {
         return Problem(
@@ -409,7 +408,7 @@ struct InstallationChecker {
 
   private func inspectAdvice(for component: InstalledComponents.Component) -> Advice {
     // OpenShift rejects the operator Pod from the plain Kubernetes manifest, so the operator cannot report this itself.
-    if podRejectionMessage(for: component)?.contains("security context constraint") == true {
+    if let message = podRejectionMessage(for: component), APIServerMessage(message).isSCCDenial {
       return .nextStep(
         "on OpenShift, install MetalLB with metallb-operator-openshift.yaml or the OpenShift OLM bundle, or see docs/installation/openshift.md#use-the-kubernetes-manifest"
       )

@@ -53,13 +53,16 @@ package struct MoveHistory: Sendable {
   /// Records the node failures reported in the Service's events. Duplicates are skipped, because each controller
   /// replica writes its own event for the same failure.
   package mutating func recordNodeFailures(from events: [Event]) {
+    var lastTimes: [String: Timestamp] = [:]
     for event in events.sorted(by: { $0.time < $1.time })
     where event.reason == NodeFailureEvent.reason {
       let failure = NodeFailure(time: event.time, message: event.message ?? "")
-      let isKnown = nodeFailures.contains {
-        $0.message == failure.message && failure.time.duration(since: $0.time) < .seconds(10)
+      let subject = event.metadata.annotations[EventAnnotation.node] ?? failure.message
+      if let last = lastTimes[subject], failure.time.duration(since: last) < .seconds(10) {
+        continue
       }
-      if !isKnown { nodeFailures.append(failure) }
+      lastTimes[subject] = failure.time
+      nodeFailures.append(failure)
     }
   }
 }

@@ -95,10 +95,3 @@ extension ConfigurationWarning {
     [.poolNotAdvertised, .noNodeSelected, .noPeer, .unknownPeer, .familyNotCarried].contains(reason)
   }
 }
-
-extension ConfigurationObject {
-  /// Returns whether a speaker's warning reports that its node can use none of this advertisement's interfaces.
-  func isInterfaceWarning(_ line: String) -> Bool {
-    line.hasPrefix("\(self): node ") && line.contains(" cannot announce addresses ")
-  }
-}

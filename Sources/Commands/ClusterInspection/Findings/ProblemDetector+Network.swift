@@ -84,7 +84,7 @@ extension ProblemDetector {
     let findings = speakerResponses.sorted { $0.key < $1.key }.flatMap { node, response in
       (response.path?.findings ?? []).map { (node: node, finding: $0) }
     }
-    return findings.groups { $0.finding.message.trimmingPrefix($0.node) }.map { _, reports in
+    return findings.groups { $0.finding.withoutText }.map { _, reports in
       let (node, finding) = reports[0]
       return Problem(
         .warning, finding.reason, finding.address ?? "node \(node)",

@@ -3,7 +3,6 @@ import ClusterConfiguration
 import ConfigurationWatch
 import IPAllocation
 import KubernetesAPI
-import LegacyConfiguration
 import MetalLBAPI
 import NetworkAddresses
 import ServiceAssignment
@@ -100,33 +99,17 @@ struct ProblemDetector {
   /// Returns the errors and warnings that appear only in the components' ConfigurationStates. Examples are an invalid
   /// password in a Secret and a port that is already in use.
   private func componentReportedProblems() -> [Problem] {
-    // Skip the messages that `configurationProblems()` already reports. Match by prefix, because a component may
-    // append details about a previously loaded configuration.
-    let known =
-      cluster.configurationProblems.map { "\($0.object): \($0.error)" }
-      + cluster.assessment.warnings.flatMap { ["\($0)", "\($0.asRendered)"] }
-    var reporters: [String: [ConfigurationState]] = [:]
-    var errors: Set<String> = []
     let unannounced = unannouncedObjects
-    for state in cluster.configurationStates.items.sortedByName() {
-      let warnings = state.warnings.filter { line in
-        !unannounced.contains { $0.isInterfaceWarning(line) }
-      }
-      errors.formUnion(state.errors)
-      for line in state.errors + warnings
-      where !known.contains(where: line.hasPrefix) && state.frrRejection?.contains(line) != true {
-        reporters[line, default: []].append(state)
-      }
-    }
-    // Combine the messages that differ only in the name of the reporting node.
-    let groups = reporters.sorted { $0.key < $1.key }.groups { line, states in
-      line.replacing("node \(states[0].speakerNode ?? "") ", with: "")
-    }
-    return groups.map { _, reports in
-      let line = reports[0].key
-      let states = reports.flatMap(\.value)
+    let reports = ReportedProblem.all(
+      in: cluster.configurationStates.items, except: cluster.configurationProblems,
+      cluster.assessment.warnings)
+    return reports.filter { !unannounced.contains(where: $0.problem.reportsNoInterface) }.map {
+      report in
+      let line = report.problem.message
+      let states = report.states
       let names = states.map(\.metadata.name)
-      let (first, isError) = (names[0], errors.contains(line))
+      let first = names[0]
+      let isError = report.problem.isError
       return Problem(
         isError ? .failed : .warning, isError ? .objectRejected : .likelyMistake,
         "ConfigurationState \(first)", "\(line); reported by \(names.formattedList(limit: 3))",
@@ -325,18 +308,5 @@ extension [ServiceInventory.Row] {
   /// The Services as text, for example `Services shop/api and shop/web`.
   var subject: String {
     (count == 1 ? "Service " : "Services ") + map { "\($0.name)" }.formattedList(limit: 3)
-  }
-}
-
-extension ConfigurationWarning {
-  /// The warning as the controller reports it. The controller reads AddressPools from the operator's ConfigMap.
-  fileprivate var asRendered: Self {
-    guard object.reference.kind == AddressPool.resource.kind else { return self }
-    let configMap = ConfigMap(
-      metadata: ObjectMeta(
-        name: LegacyDocument.configMapName, namespace: object.reference.namespace))
-    return Self(
-      object: ConfigurationObject(configMap, pool: object.reference.name ?? ""), reason: reason,
-      String(message.trimmingPrefix("spec.")))
   }
 }

@@ -38,7 +38,7 @@ extension ServiceChecker {
       Check(
         .nodes, .failed, .noNode, "0 of \(eligibility.rejections.count.counted("node")) eligible",
         details: groups.prefix(10).map { group in
-          let isExcluded = group.text == NodeRejection.excluded.descriptor.message
+          let isExcluded = group.nodes.allSatisfy { eligibility.rejections[$0] == .excluded }
           return Check.Detail(
             group.nodes.formattedList(limit: 10),
             group.text

@@ -150,7 +150,7 @@ package struct ServiceInventory: Sendable {
     let fullView = cluster.viewWithAllSpeakers
     let restartingNodes = cluster.restartingSpeakerNodes
     let settledNodes = cluster.liveSpeakerNodes.subtracting(restartingNodes)
-    let warningsByNode = cluster.queryableSpeakers.mapValues(\.warnings)
+    let warningsByNode = cluster.queryableSpeakers.mapValues(\.problems)
     let downPeers = cluster.bgpStatuses.value == nil ? SessionReport(cluster).downPeersByNode : [:]
     let canExplain = cluster.canRead(
       Node.resource, Pod.resource, EndpointSlice.resource, L2Advertisement.resource,
@@ -355,9 +355,13 @@ extension Service {
 
 extension [ConfiguredL2Advertisement] {
   /// Returns a message if each node's warnings show that the node has no interface for any of the advertisements.
-  fileprivate func unusableInterfacesMessage(warningsOfNodes: [[String]]) -> String? {
+  fileprivate func unusableInterfacesMessage(warningsOfNodes: [[ConfigurationState.Problem]])
+    -> String?
+  {
     let areUnusable = allSatisfy { advertisement in
-      warningsOfNodes.allSatisfy { $0.contains(where: advertisement.source.isInterfaceWarning) }
+      warningsOfNodes.allSatisfy {
+        $0.contains { $0.reportsNoInterface(for: advertisement.source) }
+      }
     }
     guard areUnusable, !isEmpty, !warningsOfNodes.isEmpty else { return nil }
     let names = map {

@@ -121,7 +121,9 @@ extension SessionReport.Session {
       lastError = "the new \(setting) takes effect when the session is reestablished"
       nextStep = "set the same \(setting) on the router, which resets the session"
     }
-    if reportedState?.sent == 0, !advertisements.contains(where: { $0.selectsPeer(peer.name) }) {
+    if reportedState?.routeCount == 0,
+      !advertisements.contains(where: { $0.selectsPeer(peer.name) })
+    {
       lastError = "no BGPAdvertisement selects this peer"
     }
   }
@@ -163,7 +165,7 @@ extension SessionReport.Session {
       nextStep = "set spec.holdTime of \(object) to a value that the router accepts"
     case (6?, 1?):
       lastError =
-        Int(error.message).map { "the router's prefix limit of \($0) was exceeded" }
+        error.prefixLimit.map { "the router's prefix limit of \($0) was exceeded" }
         ?? "the router's prefix limit was exceeded"
       nextStep =
         "raise the limit on the router, or aggregate routes with spec.aggregationLength of the BGPAdvertisement"
@@ -173,10 +175,10 @@ extension SessionReport.Session {
       nextStep =
         "if this was not intended, check that the router still has this node configured as a neighbor"
     case (_?, _): lastError = "the router closed the session: \(error.message)"
-    case (nil, _) where error.message == SpeakerResponse.SessionError.connectionRefused:
+    case (nil, _) where error.reason == .connectionRefused:
       lastError = error.message
       nextStep = "enable BGP on the router, and configure this node as a neighbor"
-    case (nil, _) where error.message != SpeakerResponse.SessionError.noReply:
+    case (nil, _) where error.reason != .noReply:
       lastError = error.message
     case (nil, _) where settings.passwordSecret != nil || settings.password != nil:
       lastError = "connection timed out (TCP MD5 authentication is enabled)"

@@ -68,8 +68,7 @@ package struct SessionReport: Sendable {
             peer, on: node, status: states.first { $0.matches(peer, node: name) }?.status,
             response: responses[name]?.peers?.first { $0.peer == peer.name },
             staleReason: staleReason,
-            rejection: errors[name]?
-              .first { $0.hasPrefix("\(peer.source): ") },
+            rejection: errors[name]?.first { $0.rejects(peer.source) }?.message,
             advertisements: advertisements, now: cluster.now))
       }
     }

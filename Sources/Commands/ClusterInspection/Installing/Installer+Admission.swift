@@ -26,7 +26,8 @@ extension Installer {
       return [InstallCheck(.ok, "\(text): \(message)")]
     }
     // A webhook or a policy can depend on the Pod's creator or ServiceAccount, which differ in this dry run.
-    let isCertain = !message.contains("denied") && !message.contains("service account")
+    let cause = APIServerMessage(message)
+    let isCertain = !cause.isPolicyDenial && !cause.concernsServiceAccount
     return [
       InstallCheck(
         isCertain ? .failed : .warning, "the API server rejects the operator's Pods: \(message)",
@@ -53,7 +54,7 @@ extension Installer {
       guard let message else { continue }
       // The Pod of an existing Deployment already counts against the namespace's quota.
       let podCount = try await find(object)?[path: ["status", "replicas"]]?.integerValue ?? 0
-      if podCount == 0 || !message.contains("exceeded quota") { return message }
+      if podCount == 0 || !APIServerMessage(message).reportsExceededQuota { return message }
     }
     return nil
   }

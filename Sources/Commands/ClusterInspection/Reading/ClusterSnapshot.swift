@@ -149,11 +149,11 @@ package struct ClusterSnapshot: Sendable {
 
   /// The configuration errors that each speaker reports, keyed by node name. Unlike
   /// ``configurationProblems``, they include errors in Secrets.
-  var speakerErrors: [String: [String]] {
-    var errors: [String: [String]] = [:]
+  var speakerErrors: [String: [ConfigurationState.Problem]] {
+    var errors: [String: [ConfigurationState.Problem]] = [:]
     for state in configurationStates.items {
       guard let node = state.speakerNode else { continue }
-      errors[node] = state.errors
+      errors[node] = state.problems.filter(\.isError)
     }
     return errors
   }
@@ -288,20 +288,5 @@ extension ClusterReader {
   package func sessions(in namespace: String) async throws -> ReadResult<[BGPSessionState]> {
     let all = try await list(BGPSessionState.self, reportsFailure: false)
     return all.isUnreadable ? try await list(BGPSessionState.self, in: namespace) : all
-  }
-}
-
-extension ConfigurationState {
-  /// The lines of the component's warnings.
-  var warnings: [String] {
-    (status?.conditions ?? []).filter { $0.type.hasSuffix("Warnings") && $0.status == .true }
-      .flatMap { $0.message.split(separator: "\n").map(String.init) }
-  }
-
-  /// The lines of the error summary. Empty unless the component rejected the configuration.
-  var errors: [String] {
-    guard status?.result == .invalid else { return [] }
-    let lines = (status?.errorSummary ?? "").split(separator: "\n").map(String.init)
-    return lines.isEmpty ? ["the configuration is invalid"] : lines
   }
 }

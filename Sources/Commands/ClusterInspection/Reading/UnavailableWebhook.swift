@@ -105,8 +105,8 @@ extension ClusterReader {
       _ = try await client.create(pool, kind, options: WriteOptions(dryRun: true))
       return true
     } catch let error as KubernetesError where !error.affectsAllRequests {
-      if error.message.contains("failed calling webhook") { return true }
-      if !error.message.contains(".\(metalLBGroup)\" denied the request") {
+      if error.serverMessage.reportsUnreachableWebhook { return true }
+      if !error.serverMessage.isWebhookDenial(from: metalLBGroup) {
         updateReadIssues {
           $0.webhookProbeFailure = error.isRBACDenied ? .forbidden : .failed(reason: error.summary)
         }

@@ -64,12 +64,16 @@ extension SessionReport {
     // Speakers omit routes if the response would be too long.
     let omissions = sessions.compactMap { session -> String? in
       let listed = session.reportedState?.routes?.count ?? 0
-      guard let sent = session.reportedState?.sent, sent > listed else { return nil }
+      guard let sent = session.reportedState?.routeCount, sent > listed else { return nil }
       return
         "Showing \(listed) of \(sent.counted("prefix", "prefixes")) that \(session.node) advertises to \(session.peer).\n"
     }
     let unknown = Set(sessions.filter { $0.reportedState == nil }.map(\.node)).sorted()
-    return table.text(style) + omissions.joined()
+    let isUnconfirmed = sessions.contains { $0.reportedState?.configured != nil }
+    let note =
+      isUnconfirmed
+      ? "These routes are configured. frr-k8s does not report whether it sent them.\n" : ""
+    return table.text(style) + omissions.joined() + note
       + (unknown.isEmpty ? "" : "The routes of \(unknown.formattedList()) are unknown.\n")
   }
 

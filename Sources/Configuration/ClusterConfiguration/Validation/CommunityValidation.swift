@@ -42,9 +42,13 @@ struct CommunityNames: Sendable, Hashable {
     }
   }
 
-  static func duplicateNameError(_ name: String, field: String, detail: String) -> FieldError {
-    FieldError(
-      .duplicateCommunity, field: field,
+  static func duplicateNameError(
+    _ name: String, field: String, rival: ConfigurationObject? = nil, detail: String
+  ) -> FieldError {
+    var error = FieldError(
+      .duplicateCommunity, field: field, rival: rival,
       "duplicate definition of community \"\(name)\"\(detail): remove one of them")
+    error.communityName = name
+    return error
   }
 }

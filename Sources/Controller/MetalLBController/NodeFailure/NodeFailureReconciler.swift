@@ -234,7 +234,8 @@ final class NodeFailureReconciler: SingletonReconciler {
         let pods = endpoints.filter { $0.services.contains(service) }.map(\.pod.name.name)
         recorder.record(
           .warning, reason: NodeFailureEvent.reason,
-          NodeFailureEvent.message(node: node, pods: pods), on: service)
+          NodeFailureEvent.message(node: node, pods: pods), on: service,
+          annotations: [EventAnnotation.node: node])
       }
     }
   }

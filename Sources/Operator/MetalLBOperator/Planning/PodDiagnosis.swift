@@ -183,10 +183,11 @@ struct PodDiagnosis: Sendable {
 
   private static func remedies(for workload: LiveWorkload, reason: String) -> [String] {
     let namespace = workload.key.name.namespace
-    if reason.contains("violates PodSecurity") {
+    let message = APIServerMessage(reason)
+    if message.isPodSecurityDenial {
       return ["label namespace \(namespace) with pod-security.kubernetes.io/enforce=privileged"]
     }
-    guard reason.contains("security context constraint") else { return [] }
+    guard message.isSCCDenial else { return [] }
     let reinstall =
       "install MetalLB with metallb-operator-openshift.yaml or the OpenShift OLM bundle"
     guard let pod = workload.template?.spec, pod.hostNetwork == true else { return [reinstall] }

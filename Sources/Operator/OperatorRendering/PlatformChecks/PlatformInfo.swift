@@ -17,7 +17,7 @@ package struct PlatformInfo: Sendable, Hashable {
   /// A workload that runs keepalived, which fails over IP addresses with VRRP.
   package var ipFailoverWorkload: String?
   /// The speaker DaemonSet of another MetalLB installation.
-  package var otherSpeakerDaemonSet: String?
+  package var otherSpeakerDaemonSet: NamespacedName?
   /// Whether kube-proxy runs in IPVS mode without strict ARP. If so, every node replies to ARP requests for every
   /// Service.
   package var isStrictARPMissing = false
@@ -68,7 +68,8 @@ package struct PlatformInfo: Sendable, Hashable {
       metadata.namespacedName == NamespacedName(namespace: namespace, name: ComponentName.speaker)
     if kind.kind == "DaemonSet", !isOwn, Self.isSpeaker(template: template, containers: containers)
     {
-      otherSpeakerDaemonSet = Self.firstInSortOrder(otherSpeakerDaemonSet, name)
+      otherSpeakerDaemonSet = min(
+        otherSpeakerDaemonSet ?? metadata.namespacedName, metadata.namespacedName)
     }
   }
 

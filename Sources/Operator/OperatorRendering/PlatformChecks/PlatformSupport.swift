@@ -147,7 +147,7 @@ extension PlatformSupport {
       add(
         .unsupported, .otherMetalLBPresent,
         """
-        \(name) belongs to another MetalLB installation, which would announce the same \
+        DaemonSet \(name) belongs to another MetalLB installation, which would announce the same \
         addresses and use the same host ports; remove one of the installations
         """)
     }

@@ -50,10 +50,7 @@ struct BGPEventRecorder: Sendable {
 
   /// Records why this node cannot announce a Service.
   func recordFailure(_ message: String, for name: NamespacedName) {
-    announcementRecorder.record(
-      .warning, .announceFailed,
-      "cannot announce from node \"\(announcementRecorder.node)\" with protocol \"bgp\": \(message)",
-      on: services[name])
+    announcementRecorder.recordFailure(message, on: services[name])
   }
 
   /// Records the aggregates that were replaced by host routes.

@@ -28,10 +28,12 @@ extension BGPReconciler {
         let text = "\(options.nodeName) does not send \(prefix) to \(peer.name)"
         return negotiated.contains(family)
           ? .init(
-            .peer, .familyNotCarried, "\(text): \(family.missingNextHopMessage)", peer: peer.name)
+            .peer, .familyNotCarried, "\(text): \(family.missingNextHopMessage)", peer: peer.name,
+            prefix: "\(prefix)", side: .node)
           : .init(
             .peer, .familyNotCarried, "\(text), because the router did not negotiate \(family)",
-            nextSteps: ["enable \(family) unicast for this neighbor on the router"], peer: peer.name
+            nextSteps: ["enable \(family) unicast for this neighbor on the router"],
+            peer: peer.name, prefix: "\(prefix)", side: .router
           )
       }
     }

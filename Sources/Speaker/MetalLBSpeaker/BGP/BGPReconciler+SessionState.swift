@@ -69,7 +69,11 @@ extension BGPReconciler {
       guard let peer = state.peers.first(where: { $0.name == status.name }) else { return }
       session.pendingSettings = state.sessionHistory.pendingSettings(for: status, peer: peer)
     }
-    session.sent = routes.count
+    if backend.writesSessionStates {
+      session.configured = routes.count
+    } else {
+      session.sent = routes.count
+    }
     session.details = SessionDetail.values(of: status, bfdDetectionTime: bfd?.remoteDetectionTime)
     session.bfd = (bfd?.isUp ?? status.isPathUp).map { $0 ? .up : .down }
     session.bfdError = bfd?.problem
@@ -101,8 +105,9 @@ extension SpeakerResponse.SessionError {
     switch failure {
     case .notification(let message): self.init(message)
     case .reportedByFRR(let text): self.init(message: text)
-    case .notConnected(.refused): self.init(message: Self.connectionRefused)
-    case .notConnected(.timedOut): self.init(message: Self.noReply)
+    case .notConnected(.refused):
+      self.init(reason: .connectionRefused, message: "connection refused")
+    case .notConnected(.timedOut): self.init(reason: .noReply, message: "no reply")
     case .notConnected, .rejected, .rejectedAfterCease, .noOpen, .noResponse, .connectionLost,
       .invalidMessage, .unexpectedAS, .duplicateRouterID, .holdTimerExpired, .sendHoldTimerExpired,
       .bfdDown, .replacedByPeer, .settingsChanged, .localShutdown:
@@ -111,17 +116,15 @@ extension SpeakerResponse.SessionError {
   }
 
   private init(_ notification: NotificationMessage) {
-    let text: String
+    self.init(
+      code: Int(notification.code), subcode: Int(notification.subcode), message: "\(notification)")
     switch (notification.code, notification.subcode) {
     // RFC 4486 §4: the data contains the AFI, the SAFI and the prefix limit.
     case (6, 1) where notification.data.count >= 7:
-      let limit = notification.data[3..<7].reduce(0) { $0 << 8 | UInt32($1) }
-      text = "\(limit)"
-    case (6, 2), (6, 4): text = notification.shutdownCommunication ?? ""
-    default: text = "\(notification)"
+      prefixLimit = Int(notification.data[3..<7].reduce(0) { $0 << 8 | UInt32($1) })
+    case (6, 2), (6, 4): message = notification.shutdownCommunication ?? ""
+    default: break
     }
-    self.init(
-      code: Int(notification.code), subcode: Int(notification.subcode), message: text)
   }
 }
 

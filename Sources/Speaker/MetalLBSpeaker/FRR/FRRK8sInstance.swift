@@ -155,7 +155,7 @@ final class FRRK8sInstance: FRRInstance {
   static func outcome(of error: KubernetesError, namespace: String) throws -> Outcome {
     switch error.failure {
     case .forbidden, .invalid, .badRequest:
-      let isRejection = error.failure != .forbidden || error.message.contains("admission webhook")
+      let isRejection = error.failure != .forbidden || error.serverMessage.isWebhookDenial
       return isRejection ? .rejected(error.message) : .unavailable("\(error)")
     case .notFound: return .unavailable("frr-k8s was not found in namespace \(namespace): \(error)")
     // The informer will deliver the newer version.

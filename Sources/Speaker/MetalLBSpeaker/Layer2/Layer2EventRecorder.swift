@@ -75,9 +75,7 @@ struct Layer2EventRecorder: Sendable {
         announcementRecorder.logger.warning(
           "not announcing a shared address",
           metadata: [LogKey.service: "\(key)", LogKey.reason: "\(descriptor.message)"])
-        announcementRecorder.record(
-          .warning, .announceFailed, "cannot announce from \(eventSource): \(descriptor.message)",
-          on: service)
+        announcementRecorder.recordFailure(descriptor.message, on: service)
       } else if !change.previousAddresses.isEmpty, reason.owner == nil {
         announcementRecorder.record(
           descriptor.severity == .intentional ? .normal : .warning, .serviceWithdrawn,
@@ -107,16 +105,9 @@ struct Layer2EventRecorder: Sendable {
     if let outage = move.outage { failoverTimer.record(duration: outage) }
   }
 
-  private var eventSource: String {
-    AnnouncementEvent.sourcePhrase(node: node, protocolName: announcementRecorder.protocolName)
-  }
-
   private func record(_ missingInterfaces: MissingInterfaces, on service: CachedService?) {
-    let addresses = missingInterfaces.addresses.map(\.description).joined(separator: ", ")
-    announcementRecorder.record(
-      .warning, .announceFailed,
-      "cannot announce \(addresses) from \(eventSource): \(missingInterfaces)",
-      on: service)
+    announcementRecorder.recordFailure(
+      "\(missingInterfaces)", of: missingInterfaces.addresses, on: service)
   }
 
   // MARK: Links

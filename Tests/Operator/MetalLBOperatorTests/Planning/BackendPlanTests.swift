@@ -165,7 +165,8 @@ import Testing
   }
 
   @Test func `Disabled speakers leave the FRRConfigurations of upstream's chart in place`() throws {
-    fixture.platformInfo.otherSpeakerDaemonSet = "DaemonSet metallb-system/metallb-speaker"
+    fixture.platformInfo.otherSpeakerDaemonSet = NamespacedName(
+      namespace: "metallb-system", name: "metallb-speaker")
     try fixture.addFRRConfigurations()
     try fixture.install(["extensions": ["speakers": "Disabled"]])
     #expect(fixture.frrConfigurations.count == 3)
